@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use jiff::Timestamp;
 use protocol::{Clock, SuiteInfo, SuiteKind};
-use reports::{Aggregate, Reading, Report, part};
+use reports::{Aggregate, Report, SourceCheck, part};
 use runner::CancelToken;
 use runner::shares::Holder;
 
@@ -198,15 +198,15 @@ impl<'a> Grading<'a> {
         reporter: &mut dyn Reporter,
     ) -> Report {
         let search = self.search();
-        let readings = self.style.as_ref().map(|style| readings(style, &self.origin));
+        let checks = self.style.as_ref().map(|style| source_checks(style, &self.origin));
         let interim = self.interim.map(|keep| Interim::new(keep, &about));
         let aggregate = nothing_yet(self.suites, session);
         let tests = session.tests.len();
         let mut collector = Collector::new(aggregate, logs, self.origin, interim, tests);
         collector.warnings_fail = self.warnings_fail;
         collector.part = self.part;
-        for reading in readings.into_iter().flatten() {
-            collector.read(&reading);
+        for check in checks.into_iter().flatten() {
+            collector.record_check(check);
         }
         let start = Instant::now();
         let report = |about: &reports::Session, of: &Aggregate, early| {
@@ -271,12 +271,12 @@ fn nothing_yet(mut suites: Vec<SuiteInfo>, session: &Session) -> Aggregate {
     aggregate
 }
 
-/// The results of the look at the sources, one for each rule.
-fn readings(outcome: &style::Findings, origin: &Origin) -> Vec<Reading> {
-    let reading = |rule: style::Rule| Reading {
+/// The results of the style check, one for each rule.
+fn source_checks(findings: &style::Findings, origin: &Origin) -> Vec<SourceCheck> {
+    let check = |rule: style::Rule| SourceCheck {
         test: rule.test(),
-        failure: style::suite::failure(outcome, rule),
+        failure: style::suite::failure(findings, rule),
         replay: origin.look_again(&rule.test()),
     };
-    style::Rule::ALL.map(reading).into()
+    style::Rule::ALL.map(check).into()
 }

@@ -2,7 +2,6 @@
 //! nothing is graded in vain.
 
 mod assignment;
-mod format;
 
 use std::cell::Cell;
 use std::env;
@@ -10,11 +9,12 @@ use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use reports::classroom50::{self, About};
+use reports::format::{Format, Options, Ungraded};
 use reports::github::{Mistake, annotations};
 use reports::units::plural;
-use reports::{Report, Writer};
+use reports::{Report, Writer, gradescope, junit};
 
-use self::format::{Details, Format};
 use crate::cli::OutputArgs;
 use crate::exit::{self, BUILD_FAILED, LISTING_FAILED, Result, Stop};
 use crate::plan::marking::Marking;
@@ -24,8 +24,10 @@ use crate::terminal::{self, Screen};
 /// All places that reports go to.
 #[derive(Debug)]
 pub(crate) struct Outputs {
-    files: Vec<(Format, Writer)>,
-    details: Details,
+    files: Vec<(&'static Format, Writer)>,
+    flaky: junit::Flaky,
+    /// The assignment, where a result for Classroom 50 is wanted.
+    assignment: Option<About>,
     github: bool,
     /// Whether the report of all runs was written, wherever it could be.
     is_final: Cell<bool>,
@@ -38,9 +40,8 @@ impl Outputs {
     /// When one cannot be written, two are standard output, or it is not known whose result it
     /// would be.
     pub(crate) fn open(mut args: OutputArgs, settings: &Settings) -> Result<Self> {
-        for format in Format::all() {
-            let typed = format.typed(&mut args);
-            *typed = typed.take().or_else(|| format.set(settings));
+        for (format, file) in settings.reports.iter() {
+            args.files.0.entry(format.name).or_insert_with(|| file.clone());
         }
         args.github = args.github.or(settings.github);
         Self::typed(args, settings)
@@ -51,16 +52,17 @@ impl Outputs {
     ///
     /// # Errors
     /// As [`open`](Self::open).
-    pub(crate) fn typed(mut args: OutputArgs, settings: &Settings) -> Result<Self> {
-        let has_assignment = args.classroom50.is_some();
-        let about = has_assignment.then(|| assignment::about(&settings.assignment)).transpose()?;
+    pub(crate) fn typed(args: OutputArgs, settings: &Settings) -> Result<Self> {
+        let has_assignment = args.files.0.contains_key(classroom50::FORMAT.name);
+        let assignment =
+            has_assignment.then(|| assignment::about(&settings.assignment)).transpose()?;
         let flaky = args.junit_flaky.or(settings.junit_flaky).unwrap_or_default().into();
         let mut files = Vec::new();
-        for format in Format::all() {
-            if let Some(path) = format.typed(&mut args) {
-                files.push((format, Writer::open(path).map_err(exit::write_failed)?));
-            }
+        for (format, path) in args.files.iter() {
+            files.push((format, Writer::open(path).map_err(exit::write_failed)?));
         }
+        // Points are written first: a platform may end the grader at any moment.
+        files.sort_by_key(|(format, _)| !format.gives_points());
         if files.iter().filter(|(_, writer)| writer.is_stdout()).count() > 1 {
             return Err(Stop::usage("only one report can go to standard output"));
         }
@@ -78,7 +80,7 @@ impl Outputs {
             }
         }
         let github = args.github.unwrap_or(false);
-        Ok(Self { files, details: Details { flaky, about }, github, is_final: Cell::new(false) })
+        Ok(Self { files, flaky, assignment, github, is_final: Cell::new(false) })
     }
 
     /// The screen for people: beside a report on standard output.
@@ -94,7 +96,7 @@ impl Outputs {
 
     /// Whether points count.
     pub(crate) fn gives_points(&self) -> bool {
-        self.files.iter().any(|(format, _)| format.is_a_result())
+        self.files.iter().any(|(format, _)| format.gives_points())
     }
 
     /// Writes the report to all places.
@@ -106,14 +108,12 @@ impl Outputs {
         let unknown = report.not_judged().count() as u64;
         let mut written = Ok(());
         for (format, writer) in &self.files {
-            let one = if unknown > 0 && format.is_a_result() {
+            let one = if unknown > 0 && format.gives_points() {
                 writer.withdraw().map_err(exit::write_failed)
             } else {
-                exit::unless_closed(
-                    writer.write(format.render(report, marking, &self.details).as_bytes()),
-                )
+                exit::unless_closed(writer.write(self.render(format, report, marking).as_bytes()))
             };
-            if one.is_err() && format.is_a_result() {
+            if one.is_err() && format.gives_points() {
                 // It may be in the way of the new one and of its end.
                 let _ = writer.withdraw();
             }
@@ -147,7 +147,7 @@ impl Outputs {
         let reason = "No test was run: the grader was stopped from outside, by a limit on time or \
                       memory, before the submission was built";
         for (format, writer) in self.files.iter().filter(|(_, writer)| writer.replaces()) {
-            if let Some(text) = format.render_failure(reason, "", &self.details) {
+            if let Some(text) = self.render_ungraded(format, reason, "") {
                 let _ = writer.write(text.as_bytes());
             }
         }
@@ -157,7 +157,7 @@ impl Outputs {
     /// the way is told with the last one.
     pub(crate) fn write_interim(&self, report: &Report, marking: &Marking) {
         for (format, writer) in self.files.iter().filter(|(_, writer)| writer.replaces()) {
-            let _ = writer.write(format.render(report, marking, &self.details).as_bytes());
+            let _ = writer.write(self.render(format, report, marking).as_bytes());
         }
     }
 
@@ -170,11 +170,11 @@ impl Outputs {
         let reason = format!("No test was run: {}", stop.message);
         let output = anstream::adapter::strip_str(&stop.details).to_string();
         for (format, writer) in &self.files {
-            if stop.is_nobodys_fault() && format.is_a_result() {
+            if stop.is_nobodys_fault() && format.gives_points() {
                 writer.withdraw().map_err(exit::write_failed)?;
                 continue;
             }
-            match format.render_failure(&reason, &output, &self.details) {
+            match self.render_ungraded(format, &reason, &output) {
                 Some(text) => exit::unless_closed(writer.write(text.as_bytes()))?,
                 // A report of an earlier submission would be taken for one of this.
                 None if stop.code == BUILD_FAILED || stop.code == LISTING_FAILED => {
@@ -192,6 +192,23 @@ impl Outputs {
             self.screen().command(&reports::github::failure(&reason, &mistakes))?;
         }
         Ok(())
+    }
+
+    fn render(&self, format: &Format, report: &Report, marking: &Marking) -> String {
+        let points = gradescope::Options {
+            scheme: &marking.scheme,
+            visibility: &|id| marking.visibility(id),
+            output: marking.output,
+            leaderboard: marking.leaderboard,
+        };
+        let assignment = self.assignment.as_ref();
+        (format.render)(report, &Options { points, flaky: self.flaky, assignment })
+    }
+
+    /// The result of a submission of which no test was run, where a platform waits for one.
+    fn render_ungraded(&self, format: &Format, reason: &str, details: &str) -> Option<String> {
+        let ungraded = Ungraded { reason, details, assignment: self.assignment.as_ref() };
+        format.render_ungraded.map(|render| render(&ungraded))
     }
 }
 

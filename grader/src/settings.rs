@@ -6,6 +6,7 @@
 mod own;
 mod profile;
 mod reading;
+mod report_keys;
 mod tables;
 mod wording;
 
@@ -17,7 +18,7 @@ use serde::Deserialize;
 use serde::de::{self, Deserializer};
 
 use crate::cli::values::{Count, Extent, Seconds, Seed, Span};
-use crate::cli::{JunitFlaky, NoTests, SandboxMode};
+use crate::cli::{JunitFlaky, NoTests, ReportFiles, SandboxMode};
 use crate::exit::{Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP, absolute};
 use crate::package;
@@ -37,7 +38,8 @@ pub(crate) const FILE: &str = "grader.toml";
 /// `docs/settings.md` repeats what is said of each field here, and the help of the flags.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
-#[serde(expecting = "a table of settings")]
+// `report_keys` implements the trait, with the function that is derived here.
+#[serde(remote = "Self")]
 pub(crate) struct Settings {
     /// See `--submission`.
     pub(crate) submission: Option<PathBuf>,
@@ -68,22 +70,9 @@ pub(crate) struct Settings {
     pub(crate) policy: Option<Policy>,
     /// See `--vlevel`.
     pub(crate) vlevel: Option<u8>,
-    /// See `--json`; in a settings file, `-` is a file like any other.
-    pub(crate) json: Option<PathBuf>,
-    /// See `--html`.
-    pub(crate) html: Option<PathBuf>,
-    /// See `--junit`.
-    pub(crate) junit: Option<PathBuf>,
-    /// See `--markdown`.
-    pub(crate) markdown: Option<PathBuf>,
-    /// See `--csv`.
-    pub(crate) csv: Option<PathBuf>,
-    /// See `--tap`.
-    pub(crate) tap: Option<PathBuf>,
-    /// See `--gradescope`.
-    pub(crate) gradescope: Option<PathBuf>,
-    /// See `--classroom50`.
-    pub(crate) classroom50: Option<PathBuf>,
+    /// The files for reports. Each format has a key of its own, as it has a flag.
+    #[serde(skip)]
+    pub(crate) reports: ReportFiles,
     /// See `--junit-flaky`.
     #[serde(deserialize_with = "word")]
     pub(crate) junit_flaky: Option<JunitFlaky>,
@@ -155,8 +144,6 @@ pub(crate) enum Unnamed {
 pub(crate) struct File {
     /// Path of the file.
     pub(crate) path: PathBuf,
-    /// Its folder, as it was reached: the paths in the file begin there.
-    folder: PathBuf,
     /// Whether somebody named it; else it was found from the current folder upwards.
     pub(crate) is_named: bool,
 }
@@ -225,15 +212,9 @@ impl Settings {
         }
         // With the dot, the file `-` is none of those that stand for standard output.
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
-        let folder = folder.unwrap_or(Path::new(".")).to_owned();
-        settings.anchor(&folder);
-        settings.file = Some(File { path: absolute(path), folder, is_named });
+        settings.anchor(folder.unwrap_or(Path::new(".")));
+        settings.file = Some(File { path: absolute(path), is_named });
         Ok(settings)
-    }
-
-    /// A path in the file, as one from the current folder.
-    pub(crate) fn resolve(&self, path: &Path) -> PathBuf {
-        self.file.as_ref().map_or_else(|| path.to_owned(), |file| file.folder.join(path))
     }
 
     /// The file, where it says what a submission may be built from.
@@ -248,8 +229,7 @@ impl Settings {
         file.filter(|_| self.go != GoSettings::default())
     }
 
-    /// Makes paths relative to `folder` instead of to the current one. Those of reports are
-    /// [resolved](Self::resolve) where the reports are written.
+    /// Makes paths relative to `folder` instead of to the current one.
     fn anchor(&mut self, folder: &Path) {
         let anchor = |path: &mut PathBuf| *path = folder.join(&path);
         let class = &mut self.class;
@@ -264,7 +244,7 @@ impl Settings {
             &mut class.list,
             &mut class.exceptions,
         ];
-        paths.into_iter().flatten().for_each(anchor);
+        paths.into_iter().flatten().chain(self.reports.0.values_mut()).for_each(anchor);
     }
 }
 
@@ -386,7 +366,7 @@ mod tests {
         assert_eq!(settings.points.flaky, Some(Flaky::AtLeast(18)));
         assert_eq!(settings.late.due, Some("2026-03-02T04:59Z".parse().expect("a time")));
         assert_eq!((settings.late.days, settings.late.penalty), (Some(3), Some(Percent(10.0))));
-        assert_eq!(settings.tap, Some("report.tap".into()));
+        assert_eq!(settings.reports.0["tap"], Path::new("report.tap"));
         assert_eq!(settings.history.keep(), Keep { days: 30, sessions: 50 });
         assert_eq!(settings.results.output, Some(TestOutput::Md));
         assert_eq!(settings.points.tests["part2/re-election"], Points(2.5));

@@ -3,7 +3,7 @@
 
 use protocol::cut;
 
-use crate::model::{FailureGroup, IterationReport, Report, SuiteReport, TestReport};
+use crate::model::{Evidence, FailureGroup, IterationReport, Report, SuiteReport, TestReport};
 use crate::replay;
 use crate::terminal::text::plain;
 use crate::units::{count, duration, plural};
@@ -36,11 +36,14 @@ pub(crate) fn of_test(suite: &SuiteReport, test: &TestReport, chars: usize) -> S
 
 /// The outcome of a test, in a sentence.
 pub(crate) fn outcome(suite: &SuiteReport, test: &TestReport) -> String {
-    if suite.reads { looked(test) } else { ran(test) }
+    match suite.evidence {
+        Evidence::Runs => ran(test),
+        Evidence::Sources => checked(test),
+    }
 }
 
-/// The outcome of a look at the sources, where there are no runs to count.
-fn looked(test: &TestReport) -> String {
+/// The outcome of a check of the sources, where there are no runs to count.
+fn checked(test: &TestReport) -> String {
     match test.verdict {
         TestVerdict::Pass => "Passed.".to_owned(),
         _ if test.is_not_run() => "Not checked.".to_owned(),
@@ -80,7 +83,7 @@ fn outcome_of_runs(test: &TestReport) -> String {
 
 /// Adds all that is told of a failure.
 fn describe(lines: &mut Vec<String>, suite: &SuiteReport, failure: &FailureGroup) {
-    if suite.reads {
+    if !suite.has_runs() {
         lines.push(failure.message.clone());
         lines.extend(failure.details.iter().map(|line| format!("  {line}")));
         return;
@@ -106,7 +109,7 @@ pub(crate) fn printed(failure: &FailureGroup) -> impl Iterator<Item = String> {
 /// The command that repeats the failure in the folder of the submission, on whatever machine; none
 /// where there was no run.
 pub(crate) fn replay(suite: &SuiteReport, failure: &FailureGroup) -> Option<String> {
-    let is_there = !suite.reads && !failure.replay.is_empty();
+    let is_there = suite.has_runs() && !failure.replay.is_empty();
     is_there.then(|| replay::elsewhere(&failure.replay))
 }
 

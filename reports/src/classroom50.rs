@@ -5,8 +5,24 @@ use jiff::{Timestamp, Unit};
 use serde::{Deserialize, Serialize};
 
 use crate::account::{self, words};
+use crate::format::Format;
 use crate::model::{Report, SuiteReport, TestReport};
 use crate::score::{Scheme, Score};
+
+/// The format `--classroom50`.
+pub const FORMAT: Format = Format {
+    name: "classroom50",
+    help: "Write a result for Classroom 50; if the submission does not build, it says why",
+    render: |report, options| {
+        render(report, options.points.scheme, options.assignment.expect(NEEDED), Timestamp::now())
+    },
+    render_ungraded: Some(|ungraded| {
+        let about = ungraded.assignment.expect(NEEDED);
+        render_failure(ungraded.reason, ungraded.details, about, Timestamp::now())
+    }),
+};
+
+const NEEDED: &str = "a result for Classroom 50 needs the assignment";
 
 /// The schema.
 pub const SCHEMA: &str = "classroom50/result/v1";

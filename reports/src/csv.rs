@@ -1,7 +1,16 @@
 //! The report as CSV, for a spreadsheet: a line for each test, under a line of headings.
 
 use crate::account::bounded;
+use crate::format::Format;
 use crate::model::{Report, Seed, Spread, SuiteReport, TestReport};
+
+/// The format `--csv`.
+pub const FORMAT: Format = Format {
+    name: "csv",
+    help: "Write one line per test, for a spreadsheet",
+    render: |report, _| render(report),
+    render_ungraded: None,
+};
 
 const HEADINGS: [&str; 25] = [
     "submission",

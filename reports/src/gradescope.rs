@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use crate::account::{self, bounded, words};
 use crate::counts::SuiteCounts;
+use crate::format::Format;
 use crate::markdown;
 use crate::model::{Report, Seed, SuiteReport, TestReport, Tool};
 use crate::score::{self, Scheme, Score};
@@ -18,6 +19,14 @@ use crate::terminal::text::Pen;
 use crate::units::{count, plural};
 use crate::verdict::TestVerdict;
 use crate::visible::tells_of_hidden;
+
+/// The format `--gradescope`.
+pub const FORMAT: Format = Format {
+    name: "gradescope",
+    help: "Write results.json for Gradescope; if the submission does not build, it says why",
+    render: |report, options| render(report, options.points),
+    render_ungraded: Some(|ungraded| render_failure(ungraded.reason, ungraded.details)),
+};
 
 /// Most characters of a text; what is longer is cut.
 const TEXT_CHARS: usize = 8_000;
@@ -243,7 +252,7 @@ fn overrun((name, output): (String, String), number: usize, visibility: Visibili
 fn leaderboard(report: &Report, options: Options<'_>) -> Vec<Row> {
     let is_seen = |test: &&TestReport| (options.visibility)(&test.id) == Visibility::Visible;
     let run = || {
-        let suites = report.suites.iter().filter(|suite| !suite.reads);
+        let suites = report.suites.iter().filter(|suite| suite.has_runs());
         suites.flat_map(|suite| &suite.tests).filter(is_seen)
     };
     let is_whole = run().next().is_some() && run().all(|test| test.verdict == TestVerdict::Pass);

@@ -149,22 +149,34 @@ impl Group {
 /// The failure as this run tells it; how often it was seen is added by [`Group::listed`].
 fn tell(outcome: &RunOutcome, failure: &Failure) -> FailureGroup {
     let hash = outcome.record.as_ref().map(|record| record.trace_hash.clone());
-    let Failure { kind, message, property, step, location, details } = failure.clone().bounded();
     FailureGroup {
-        kind,
-        property,
-        message,
-        location,
-        step,
-        details,
-        runs: 0,
-        seeds: Vec::new(),
-        replay: outcome.replay.clone(),
         output: tail(&outcome.output),
         log: outcome.log.as_deref().map(Path::to_string_lossy).map(Into::into),
         trace_hash: hash.filter(|hash| !hash.is_empty()),
-        timeline: None,
-        other_run: None,
+        ..FailureGroup::of(failure.clone(), outcome.replay.clone())
+    }
+}
+
+impl FailureGroup {
+    /// One failure, which `replay` repeats, without anything that only a run has.
+    pub(crate) fn of(failure: Failure, replay: String) -> Self {
+        let Failure { kind, message, property, step, location, details } = failure.bounded();
+        Self {
+            kind,
+            property,
+            message,
+            location,
+            step,
+            details,
+            runs: 1,
+            seeds: Vec::new(),
+            replay,
+            output: Vec::new(),
+            log: None,
+            trace_hash: None,
+            timeline: None,
+            other_run: None,
+        }
     }
 }
 

@@ -13,8 +13,18 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::exploration;
+use crate::format::Format;
 use crate::model::{PropertyReport, Report, SCHEMA_NAME, SCHEMA_VERSION, TestReport, schema_id};
 use crate::verdict::Standing;
+
+/// The format `--json`.
+pub const FORMAT: Format = Format {
+    name: "json",
+    help: "Write the report as JSON to this file. For this and the following options, - means \
+           standard output, and messages then go to standard error",
+    render: |report, _| render(report),
+    render_ungraded: None,
+};
 
 /// Depth of what belongs to a test. An object there or below is a row, that is, stays on one line:
 /// a spread, a failure, a single run. All above is indented.

@@ -14,8 +14,17 @@ use quick_junit::{
 };
 
 use crate::account::{self, words};
+use crate::format::Format;
 use crate::model::{FailureGroup, Report, SuiteReport, TestReport};
 use crate::verdict::TestVerdict;
+
+/// The format `--junit`.
+pub const FORMAT: Format = Format {
+    name: "junit",
+    help: "Write JUnit XML, for Jenkins, GitLab and others",
+    render: |report, options| render(report, options.flaky),
+    render_ungraded: None,
+};
 
 /// Most characters of what is told of a test.
 const TEXT_CHARS: usize = 20_000;

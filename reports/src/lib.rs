@@ -9,7 +9,8 @@
 //! | [`model`] | the report: what it says, in which units |
 //! | [`verdict`] | the verdict on a test, from its runs: pass, flaky, fail |
 //! | [`interval`] | the failure rate and how uncertain it is |
-//! | [`outcome`] | one run, or one look at the sources, that ended, as it is taken in |
+//! | [`outcome`] | one run that ended, as it is taken in |
+//! | `source_check` | the result of a test that checks the sources and runs nothing |
 //! | [`tally`] | from outcomes to the report, in bounded memory |
 //! | [`groups`] | failures that are the same failure |
 //! | `distinct` | each distinct text once, with the number of runs that gave it |
@@ -25,6 +26,7 @@
 //! | [`audit`] | results of the suites on faulty and on correct solutions |
 //! | [`compare`] | two reports: what got better or worse beyond noise |
 //! | [`exploration`] | the findings of an exploration |
+//! | [`mod@format`] | the list of formats that the command offers |
 //! | [`json`] | the report as JSON, written and read |
 //! | [`shard`] | a part of a session's runs, for one of several machines |
 //! | [`part`] | the file with the runs of a shard |
@@ -57,6 +59,7 @@ pub mod counts;
 pub mod csv;
 pub mod distinct;
 pub mod exploration;
+pub mod format;
 pub mod github;
 pub mod gradescope;
 pub mod groups;
@@ -77,6 +80,7 @@ pub mod sample;
 pub mod sandbox;
 pub mod score;
 pub mod shard;
+mod source_check;
 mod table;
 pub mod tally;
 pub mod tap;
@@ -89,9 +93,10 @@ pub mod visible;
 pub mod writer;
 
 pub use model::{Report, Seed, Submission, Tool};
-pub use outcome::{Noted, Overrun, Reading, RunOutcome};
+pub use outcome::{Noted, Overrun, RunOutcome};
 pub use sandbox::Sandbox;
 pub use shard::Shard;
+pub use source_check::SourceCheck;
 pub use tally::{Aggregate, Session};
 pub use timeline::Timeline;
 pub use trace::Trace;

@@ -5,12 +5,24 @@
 use std::fmt::Write;
 
 use crate::account::{self, words};
+use crate::format::Format;
 use crate::interval::Rate;
-use crate::model::{FailureGroup, Report, SuiteReport, TestReport};
+use crate::model::{Evidence, FailureGroup, Report, SuiteReport, TestReport};
 use crate::score;
 use crate::terminal::{NOTHING_TESTED, work};
 use crate::units::{Scaled, count, plural};
 use crate::verdict::TestVerdict;
+
+/// The format `--markdown`.
+pub const FORMAT: Format = Format {
+    name: "markdown",
+    help: "Write Markdown, for a comment or a wiki",
+    render: |report, _| render(report, FILE_BYTES),
+    render_ungraded: None,
+};
+
+/// Most bytes of a file: GitHub takes 65 536 characters for a comment.
+const FILE_BYTES: usize = 65_000;
 
 /// Most failures of a test, and most lines of a failure's details, that are told.
 const FAILURES_TOLD: usize = 5;
@@ -92,10 +104,9 @@ fn table(suite: &SuiteReport) -> String {
     let mut text = format!("\n### {} {}\n\n", code(&suite.id), escaped(&suite.title));
     text += "| test | verdict | passed | failure rate | time of a run |\n|---|---|---:|---|---:|\n";
     for test in &suite.tests {
-        let passed = if suite.reads {
-            "–".to_owned()
-        } else {
-            format!("{} of {}", count(test.passed()), count(test.runs))
+        let passed = match suite.evidence {
+            Evidence::Runs => format!("{} of {}", count(test.passed()), count(test.runs)),
+            Evidence::Sources => "–".to_owned(),
         };
         let rate = test.failure_rate.map_or_else(|| "–".to_owned(), Rate::brief);
         let time = test.virtual_s.map(Scaled::durations);
@@ -143,9 +154,9 @@ fn failure(
         let _ = write!(text, "\n#### {}: {}\n", code(&test.id), test.verdict);
         let _ = write!(text, "\n{}\n", escaped(&test.description));
     }
-    let often = match (suite.reads, failure.runs) {
-        (true, _) => String::new(),
-        (false, runs) => format!(" in {} of {}", count(runs), plural(test.runs, "run")),
+    let often = match (suite.evidence, failure.runs) {
+        (Evidence::Sources, _) => String::new(),
+        (Evidence::Runs, runs) => format!(" in {} of {}", count(runs), plural(test.runs, "run")),
     };
     let _ = write!(text, "\n{number}. **{}**{often}\n\n", escaped(&failure.title()));
     let mut lines = vec![failure.message.clone()];

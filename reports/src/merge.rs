@@ -219,8 +219,8 @@ impl Planned {
                     let wrong = self.mistake(part.shard, &run.test, Some(run.iteration), &mut seen);
                     wrong.map_or(Ok(line), |why| Err(lines.damaged(&why)))
                 }
-                Some(Line::Reading(reading)) => {
-                    let wrong = self.mistake(part.shard, &reading.test, None, &mut seen);
+                Some(Line::Check(check)) => {
+                    let wrong = self.mistake(part.shard, &check.test, None, &mut seen);
                     wrong.map_or(Ok(line), |why| Err(lines.damaged(&why)))
                 }
                 Some(Line::End(end)) if !end.interrupted => match lacks(&seen, end) {
@@ -229,7 +229,7 @@ impl Planned {
                 },
                 Some(Line::End(_)) | None => Ok(line),
             });
-            let is_last = !matches!(line, Ok(Some(Line::Run(_) | Line::Reading(_))));
+            let is_last = !matches!(line, Ok(Some(Line::Run(_) | Line::Check(_))));
             to.send(line).ok()?;
             if is_last {
                 return Some(());
@@ -284,7 +284,7 @@ fn add(aggregate: &mut Aggregate, lines: &Receiver<Read>) -> Result<Option<End>,
                 run.log = run.log.filter(|log| log.is_file());
                 aggregate.add(&run);
             }
-            Some(Line::Reading(reading)) => drop(aggregate.read(&reading)),
+            Some(Line::Check(check)) => aggregate.record_check(check),
             Some(Line::End(end)) => return Ok(Some(end)),
             None => return Ok(None),
         }

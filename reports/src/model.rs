@@ -9,7 +9,7 @@ use std::fmt;
 use std::path::Path;
 
 use jiff::Timestamp;
-use protocol::{Clock, FailureKind, Limits, Policy};
+use protocol::{Clock, FailureKind, Limits, Policy, TestInfo};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -160,10 +160,9 @@ pub struct SuiteReport {
     /// The clock that its runs were on, where it is another than the session's; `None` otherwise.
     #[serde(default)]
     pub clock: Option<Clock>,
-    /// Whether its tests read the submission's sources and run nothing. Each is done once, which
-    /// counts as a run; there are no seeds, rates and costs.
-    #[serde(default)]
-    pub reads: bool,
+    /// What the verdicts on its tests rest on.
+    #[serde(default, rename = "reads")]
+    pub evidence: Evidence,
     /// Seconds on the clock in use within which one iteration of all its tests should end.
     pub budget_s: f64,
     /// Seconds on the clock in use that one iteration takes: the sum of the tests' medians. `None`
@@ -173,6 +172,29 @@ pub struct SuiteReport {
     pub slow: bool,
     /// The selected tests, in the course's order.
     pub tests: Vec<TestReport>,
+}
+
+/// What the verdicts on a suite's tests rest on. In JSON it is `reads`, true for the sources.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "bool", into = "bool")]
+pub enum Evidence {
+    /// Runs of the submission.
+    #[default]
+    Runs,
+    /// One check of its sources for each test; there are no seeds, rates and costs.
+    Sources,
+}
+
+impl From<bool> for Evidence {
+    fn from(reads: bool) -> Self {
+        if reads { Self::Sources } else { Self::Runs }
+    }
+}
+
+impl From<Evidence> for bool {
+    fn from(evidence: Evidence) -> Self {
+        evidence == Evidence::Sources
+    }
 }
 
 /// How long the iterations took of suites that have a time limit as a whole. An iteration is one
@@ -414,6 +436,39 @@ pub struct SampledRun {
 }
 
 impl TestReport {
+    /// The report on `test` before the first of its `planned` runs.
+    pub(crate) fn planned(test: &TestInfo, planned: u64) -> Self {
+        Self {
+            id: test.id.clone(),
+            course_name: test.course_name.clone(),
+            description: test.description.clone(),
+            points: test.points,
+            limits: test.limits,
+            verdict: TestVerdict::Undetermined,
+            score: None,
+            planned,
+            given_up: false,
+            runs: 0,
+            failed: 0,
+            errors: 0,
+            failure_rate: None,
+            virtual_s: None,
+            wall_s: None,
+            cpu_s: None,
+            rpcs: None,
+            bytes: None,
+            commits: None,
+            servers: 0,
+            properties: Vec::new(),
+            warnings: Vec::new(),
+            warned_seed: None,
+            failures: Vec::new(),
+            unlisted_failures: 0,
+            passed_run: None,
+            sampled_runs: Vec::new(),
+        }
+    }
+
     /// The files of its timelines.
     pub fn timelines_mut(&mut self) -> impl Iterator<Item = &mut Option<String>> {
         let of_failures = self.failures.iter_mut().flat_map(|failure| {
@@ -501,6 +556,11 @@ impl FailureGroup {
 }
 
 impl SuiteReport {
+    /// Whether its tests run the submission, and so have seeds, rates and costs.
+    pub fn has_runs(&self) -> bool {
+        self.evidence == Evidence::Runs
+    }
+
     /// Whether the submission does not have the contract that the suite tests.
     pub fn is_absent(&self) -> bool {
         self.tests.iter().all(TestReport::is_absent)

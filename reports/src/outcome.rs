@@ -1,19 +1,6 @@
 //! One run that ended, as it is taken in.
 
-use protocol::Failure;
 pub use protocol::RunOutcome;
-use serde::{Deserialize, Serialize};
-
-/// A look at the sources that ended: the counterpart of a run, for a suite that reads.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Reading {
-    /// Full id of the test: `style/formatting`.
-    pub test: String,
-    /// The finding; `None` when nothing was found, and everything was looked at.
-    pub failure: Option<Failure>,
-    /// The command that looks once more.
-    pub replay: String,
-}
 
 /// Result of taking in a run: enough to tell a new failure as it happens and to keep only the logs
 /// that the report will name.

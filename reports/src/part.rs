@@ -17,8 +17,9 @@ use serde_json::Value;
 use thiserror::Error;
 
 use crate::model::{ComparedRun, Report, Seed};
-use crate::outcome::{Reading, RunOutcome};
+use crate::outcome::RunOutcome;
 use crate::shard::Shard;
+use crate::source_check::SourceCheck;
 use crate::tally::Session;
 use crate::writer::WriteError;
 
@@ -62,8 +63,9 @@ pub struct Plan {
 pub enum Line {
     /// A run that ended.
     Run(Box<RunOutcome>),
-    /// A look at the sources.
-    Reading(Reading),
+    /// A check of the sources.
+    #[serde(rename = "reading")]
+    Check(SourceCheck),
     /// All runs of the shard are made.
     End(End),
 }
@@ -193,7 +195,7 @@ fn each_path(line: &mut Line, change: impl Fn(&mut PathBuf)) {
     match line {
         Line::Run(run) => run.log.iter_mut().for_each(change),
         Line::End(end) => end.timelines.iter_mut().for_each(|timeline| change(&mut timeline.file)),
-        Line::Reading(_) => {}
+        Line::Check(_) => {}
     }
 }
 

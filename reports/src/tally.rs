@@ -9,9 +9,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use jiff::{Timestamp, Unit};
-use protocol::{
-    Clock, Failure, FailureKind, Figures, Policy, SuiteInfo, SuiteKind, TestInfo, harmless,
-};
+use protocol::{Clock, FailureKind, Figures, Policy, SuiteInfo, SuiteKind, TestInfo, harmless};
 use serde::{Deserialize, Serialize};
 
 use crate::distinct::Distinct;
@@ -19,13 +17,13 @@ use crate::groups::Groups;
 use crate::interval::Rate;
 use crate::iterations::Iterations;
 use crate::model::{
-    FailureGroup, Report, Seed, Submission, SuiteReport, TestReport, Tool, Totals, Warning,
-    schema_id,
+    Evidence, Report, Seed, Submission, SuiteReport, TestReport, Tool, Totals, Warning, schema_id,
 };
-use crate::outcome::{Noted, Reading, RunOutcome};
+use crate::outcome::{Noted, RunOutcome};
 use crate::properties::Properties;
 use crate::sample::{Column, Sample, micros, seconds};
 use crate::sandbox::Sandbox;
+use crate::source_check::SourceCheck;
 use crate::verdict::{Counts, TestVerdict};
 
 /// Facts about a session that are known before its first run.
@@ -55,7 +53,10 @@ pub struct Session {
 #[derive(Clone, Debug)]
 pub struct Aggregate {
     suites: Vec<SuiteInfo>,
+    /// The tests that are run, by full id.
     tests: BTreeMap<String, Tally>,
+    /// The tests that check the sources, each with its result once it is there.
+    checks: BTreeMap<String, Option<SourceCheck>>,
     iterations: Vec<Iterations>,
 }
 
@@ -65,13 +66,18 @@ impl Aggregate {
     /// where scenarios are explored, as often as it is.
     pub fn new(suites: Vec<SuiteInfo>, planned: u64) -> Self {
         let (iterations, indices) = Iterations::of(&suites);
-        let mut tests = BTreeMap::new();
+        let (mut tests, mut checks) = (BTreeMap::new(), BTreeMap::new());
         for (suite, iterations) in suites.iter().zip(indices) {
-            let planned = if suite.kind == SuiteKind::Runs { planned } else { 0 };
-            let tally = || Tally { iterations, kind: suite.kind, planned, ..Tally::default() };
+            if suite.kind == SuiteKind::Reads {
+                checks.extend(suite.tests.iter().map(|test| (test.id.clone(), None)));
+                continue;
+            }
+            let explores = suite.kind == SuiteKind::Explores;
+            let planned = if explores { 0 } else { planned };
+            let tally = || Tally { iterations, explores, planned, ..Tally::default() };
             tests.extend(suite.tests.iter().map(|test| (test.id.clone(), tally())));
         }
-        Self { suites, tests, iterations }
+        Self { suites, tests, checks, iterations }
     }
 
     /// Sets the number of runs that are planned of `test` (full id), where it is not that of all.
@@ -98,30 +104,26 @@ impl Aggregate {
     /// The same for a run that was made harmless before.
     pub(crate) fn add(&mut self, outcome: &RunOutcome) -> Noted {
         let tally = tally(&mut self.tests, &outcome.test);
-        assert!(tally.kind != SuiteKind::Reads, "a run of {:?}, which only reads", outcome.test);
         let overrun = tally.iterations.and_then(|at| self.iterations[at].add(outcome));
         Noted { overrun, ..tally.record(outcome) }
     }
 
-    /// Takes in a look at the sources.
+    /// Takes in the result of a test that checks the sources.
     ///
     /// # Panics
     ///
-    /// When it is of a test that was not selected, that does not read, or that has been taken in.
-    pub fn read(&mut self, reading: &Reading) -> Noted {
-        let tally = tally(&mut self.tests, &reading.test);
-        assert!(
-            tally.kind == SuiteKind::Reads,
-            "a look at the sources for {:?}, which is run",
-            reading.test
-        );
-        assert_eq!(tally.counts, Counts::default(), "a second look for {:?}", reading.test);
-        tally.read(reading)
+    /// When no such test was selected, or it has a result already.
+    pub fn record_check(&mut self, check: SourceCheck) {
+        match self.checks.get_mut(&check.test) {
+            Some(result @ None) => *result = Some(check),
+            Some(Some(_)) => panic!("a second check of {:?}", check.test),
+            None => panic!("a check of {:?}, which is no selected test of the sources", check.test),
+        }
     }
 
     /// Whether `test` (full id) is among the selected tests.
     pub fn has(&self, test: &str) -> bool {
-        self.tests.contains_key(test)
+        self.tests.contains_key(test) || self.checks.contains_key(test)
     }
 
     /// Runs taken in so far of `test` (full id): all, and those that failed. For live counts.
@@ -176,11 +178,8 @@ impl Aggregate {
     }
 
     fn suite(&self, suite: &SuiteInfo, clock: Clock) -> SuiteReport {
-        let tests: Vec<TestReport> = suite
-            .tests
-            .iter()
-            .map(|test| self.tests[&test.id].report(test, suite.implemented))
-            .collect();
+        let tests: Vec<TestReport> =
+            suite.tests.iter().map(|test| self.test(test, suite.implemented)).collect();
         let medians = tests.iter().map(|test| test.virtual_s.map(|spread| spread.median));
         // Rounded anew: a sum of rounded numbers is not itself round.
         let iteration_s = medians.sum::<Option<f64>>().map(|sum| seconds(micros(sum)));
@@ -189,12 +188,25 @@ impl Aggregate {
             title: suite.title.clone(),
             course: suite.course.clone(),
             clock: suite.clock.filter(|own| *own != clock),
-            reads: suite.kind == SuiteKind::Reads,
+            evidence: if suite.kind == SuiteKind::Reads {
+                Evidence::Sources
+            } else {
+                Evidence::Runs
+            },
             budget_s: suite.budget_s,
             iteration_s,
             slow: iteration_s.is_some_and(|iteration_s| iteration_s > suite.budget_s),
             tests,
         }
+    }
+
+    fn test(&self, test: &TestInfo, implemented: bool) -> TestReport {
+        let report = match self.checks.get(&test.id) {
+            Some(check) => SourceCheck::report(check.as_ref(), test),
+            None => self.tests[&test.id].report(test),
+        };
+        let verdict = if implemented { report.verdict } else { TestVerdict::NotImplemented };
+        TestReport { verdict, ..report }
     }
 
     fn totals(&self, suites: &[SuiteReport], wall: Duration) -> Totals {
@@ -205,7 +217,8 @@ impl Aggregate {
         }
         let sum = |column, counts: fn(&SuiteReport) -> bool| {
             let tests = suites.iter().filter(|suite| counts(suite)).flat_map(|suite| &suite.tests);
-            let micros: u128 = tests.map(|test| self.tests[&test.id].sample.sum(column)).sum();
+            let tallies = tests.filter_map(|test| self.tests.get(&test.id));
+            let micros: u128 = tallies.map(|tally| tally.sample.sum(column)).sum();
             micros as f64 / 1e6
         };
         totals.cpu_s = sum(Column::Cpu, |_| true);
@@ -218,16 +231,16 @@ impl Aggregate {
 fn tally<'a>(tests: &'a mut BTreeMap<String, Tally>, test: &str) -> &'a mut Tally {
     match tests.get_mut(test) {
         Some(tally) => tally,
-        None => panic!("a run of {test:?}, which is not among the selected tests"),
+        None => panic!("a run of {test:?}, which is not among the tests to run"),
     }
 }
 
 /// The runs of one test.
 #[derive(Clone, Debug, Default)]
 struct Tally {
-    /// Kind of the test's suite. To read the sources counts as one run.
-    kind: SuiteKind,
-    /// Runs that are planned, where it does not read; the least where it explores.
+    /// Whether its runs are scenarios that are drawn.
+    explores: bool,
+    /// Runs that are planned; the least where it explores.
     planned: u64,
     /// Whether scenarios are explored at the moment.
     is_exploring: bool,
@@ -253,76 +266,36 @@ impl Tally {
                 self.warned = Some(self.warned.map_or(this, |earlier| earlier.min(this)));
             }
         }
-        self.judged(outcome, outcome.verdict())
-    }
-
-    fn read(&mut self, reading: &Reading) -> Noted {
-        let Reading { test, failure, replay } = reading.clone();
-        // It quotes what stands in the sources.
-        let failure = failure.map(Failure::harmless);
-        let outcome = RunOutcome {
-            test,
-            iteration: 0,
-            seed: 0,
-            failure: failure.clone(),
-            record: None,
-            wall_s: 0.0,
-            cpu_s: None,
-            log: None,
-            output: Vec::new(),
-            replay,
+        let failure = outcome.verdict();
+        let kind = failure.as_ref().map(|failure| failure.kind);
+        self.counts.add(kind);
+        let (group, noted) = match &failure {
+            Some(failure) => self.failures.add(outcome, failure),
+            None => (None, Noted::passed()),
         };
-        self.judged(&outcome, failure)
-    }
-
-    fn judged(&mut self, outcome: &RunOutcome, failure: Option<Failure>) -> Noted {
-        let Some(failure) = failure else {
-            self.counts.runs += 1;
-            self.properties.add(outcome.iteration, outcome.record.as_ref(), None);
-            self.sample.add(outcome, true, None);
-            return Noted::passed();
-        };
-        let (group, noted) = self.failures.add(outcome, &failure);
-        if failure.kind.says_nothing() {
-            self.counts.errors += 1;
-            return noted;
+        if !kind.is_some_and(FailureKind::says_nothing) {
+            self.properties.add(outcome.iteration, outcome.record.as_ref(), failure.as_ref());
+            self.sample.add(outcome, failure.is_none(), group);
         }
-        self.counts.runs += 1;
-        self.counts.failed += 1;
-        self.properties.add(outcome.iteration, outcome.record.as_ref(), Some(&failure));
-        self.counts.not_implemented += u64::from(failure.kind == FailureKind::NotImplemented);
-        self.sample.add(outcome, false, group);
         noted
     }
 
     fn verdict(&self) -> TestVerdict {
-        match (self.kind, TestVerdict::of(self.counts)) {
+        match TestVerdict::of(self.counts) {
             // That most scenarios did not show a fault is no merit.
-            (SuiteKind::Explores, TestVerdict::Flaky) => TestVerdict::Fail,
-            (_, verdict) => verdict,
+            TestVerdict::Flaky if self.explores => TestVerdict::Fail,
+            verdict => verdict,
         }
     }
 
     /// The report on the test.
-    fn report(&self, test: &TestInfo, implemented: bool) -> TestReport {
+    fn report(&self, test: &TestInfo) -> TestReport {
         let Counts { runs, failed, errors, .. } = self.counts;
-        let planned = match self.kind {
-            SuiteKind::Runs => self.planned,
-            SuiteKind::Reads => 1,
-            SuiteKind::Explores => self.planned.max(runs + errors + u64::from(self.is_exploring)),
-        };
+        let explored = runs + errors + u64::from(self.is_exploring);
+        let planned = if self.explores { self.planned.max(explored) } else { self.planned };
         let (failures, places) = self.failures.listed();
-        let verdict = if implemented { self.verdict() } else { TestVerdict::NotImplemented };
-        let report = TestReport {
-            id: test.id.clone(),
-            course_name: test.course_name.clone(),
-            description: test.description.clone(),
-            points: test.points,
-            limits: test.limits,
-            verdict,
-            score: None,
-            planned,
-            given_up: false,
+        TestReport {
+            verdict: self.verdict(),
             runs,
             failed,
             errors,
@@ -339,22 +312,8 @@ impl Tally {
             warned_seed: self.warned.map(|(_, seed)| Seed(seed)),
             failures,
             unlisted_failures: self.failures.unlisted(),
-            passed_run: None,
             sampled_runs: self.sample.listed(&places),
-        };
-        if self.kind == SuiteKind::Reads { without_runs(report) } else { report }
-    }
-}
-
-/// A look at the sources has no seed, cost nothing that was measured, and would find the same
-/// again.
-fn without_runs(report: TestReport) -> TestReport {
-    let failures = report.failures.into_iter();
-    TestReport {
-        failures: failures.map(|found| FailureGroup { seeds: Vec::new(), ..found }).collect(),
-        failure_rate: None,
-        wall_s: None,
-        sampled_runs: Vec::new(),
-        ..report
+            ..TestReport::planned(test, planned)
+        }
     }
 }

@@ -4,8 +4,17 @@
 use std::fmt::Write;
 
 use crate::account::{self, words};
+use crate::format::Format;
 use crate::model::{Report, SuiteReport, TestReport};
 use crate::verdict::TestVerdict;
+
+/// The format `--tap`.
+pub const FORMAT: Format = Format {
+    name: "tap",
+    help: "Write the Test Anything Protocol, version 14",
+    render: |report, _| render(report),
+    render_ungraded: None,
+};
 
 /// Most characters of what is told of a test.
 const TEXT_CHARS: usize = 8_000;

@@ -248,7 +248,7 @@ fn confinement(page: &mut Page, sandbox: &Sandbox) {
 
 /// The tests that are run; those that read have neither rates nor logs.
 fn run_tests(report: &Report) -> impl Iterator<Item = &TestReport> {
-    report.suites.iter().filter(|suite| !suite.reads).flat_map(|suite| &suite.tests)
+    report.suites.iter().filter(|suite| suite.has_runs()).flat_map(|suite| &suite.tests)
 }
 
 /// `7 tests: 5 pass, 1 flaky, 1 fail; seed 7`

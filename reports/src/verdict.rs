@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use protocol::FailureKind;
 use serde::{Deserialize, Serialize};
 
 /// Verdict on a test, from its runs.
@@ -33,6 +34,19 @@ pub struct Counts {
     pub not_implemented: u64,
     /// Runs in which the toolkit itself failed; no part of `runs`.
     pub errors: u64,
+}
+
+impl Counts {
+    /// Counts one more, which passed or had a failure of this kind.
+    pub(crate) fn add(&mut self, failure: Option<FailureKind>) {
+        if failure.is_some_and(FailureKind::says_nothing) {
+            self.errors += 1;
+            return;
+        }
+        self.runs += 1;
+        self.failed += u64::from(failure.is_some());
+        self.not_implemented += u64::from(failure == Some(FailureKind::NotImplemented));
+    }
 }
 
 impl TestVerdict {

@@ -9,7 +9,7 @@ use crate::fixtures::{
 use proptest::prelude::*;
 use protocol::{Failure, FailureKind, Verdict};
 use reports::model::Spread;
-use reports::{Aggregate, Noted, Reading, Report, RunOutcome, Seed, TestVerdict};
+use reports::{Aggregate, Noted, Report, RunOutcome, Seed, SourceCheck, TestVerdict};
 
 /// A session of one test.
 fn of_one(runs: impl IntoIterator<Item = RunOutcome>) -> Report {
@@ -262,14 +262,14 @@ fn a_look_at_the_sources_counts_as_one_run_and_costs_nothing() {
 }
 
 #[test]
-#[should_panic(expected = "which is run")]
+#[should_panic(expected = "no selected test of the sources")]
 fn a_test_that_is_run_cannot_be_read() {
-    let reading = Reading { test: passed(0, 0).test, failure: None, replay: String::new() };
-    Aggregate::new(vec![part2(1)], 1).read(&reading);
+    let check = SourceCheck { test: passed(0, 0).test, failure: None, replay: String::new() };
+    Aggregate::new(vec![part2(1)], 1).record_check(check);
 }
 
 #[test]
-#[should_panic(expected = "which only reads")]
+#[should_panic(expected = "not among the tests to run")]
 fn a_test_that_reads_cannot_be_run() {
     let suite = protocol::SuiteInfo { kind: protocol::SuiteKind::Reads, ..part2(1) };
     Aggregate::new(vec![suite], 1).record(&passed(0, 0));

@@ -43,7 +43,7 @@ pub(crate) use explore::ExploreArgs;
 pub(crate) use go::{GoArgs, GoCommand, GradescopeArgs};
 pub(crate) use list::ListArgs;
 pub(crate) use log::LogArgs;
-pub(crate) use outputs::{JunitFlaky, OutputArgs};
+pub(crate) use outputs::{JunitFlaky, OutputArgs, ReportFiles};
 pub(crate) use packages::{Ci, LinkArgs, NewArgs};
 pub(crate) use replay::ReplayArgs;
 pub(crate) use run::RunArgs;

@@ -3,7 +3,7 @@
 use protocol::{Clock, Failure, FailureKind};
 use reports::groups::OUTPUT_LINES;
 use reports::part::Line;
-use reports::{Aggregate, Noted, Reading, RunOutcome, TestVerdict};
+use reports::{Aggregate, Noted, RunOutcome, SourceCheck, TestVerdict};
 use runner::{Ending, RunResult};
 use trace_events::stderr::PREFIX;
 
@@ -103,11 +103,11 @@ impl<'a> Collector<'a> {
         (outcome, noted)
     }
 
-    /// Takes in a look at the sources, if its test is among those that are meant.
-    pub(crate) fn read(&mut self, reading: &Reading) {
-        if self.aggregate.has(&reading.test) {
-            self.aggregate.read(reading);
-            self.note(|| Line::Reading(reading.clone()));
+    /// Takes in a check of the sources, if its test is selected.
+    pub(crate) fn record_check(&mut self, check: SourceCheck) {
+        if self.aggregate.has(&check.test) {
+            self.note(|| Line::Check(check.clone()));
+            self.aggregate.record_check(check);
         }
     }
 

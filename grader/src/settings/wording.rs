@@ -14,9 +14,13 @@ pub(super) fn plain(message: &str) -> String {
 /// From "unknown field `cuont`, expected one of `count`, `seed`".
 fn unknown_key(message: &str) -> Option<String> {
     let (key, known) = message.strip_prefix("unknown field `")?.split_once("`, expected ")?;
-    let known: Vec<&str> = known.split('`').skip(1).step_by(2).collect();
+    let mut known: Vec<&str> = known.split('`').skip(1).step_by(2).collect();
+    let is_top_level = known.contains(&"limits");
+    if is_top_level {
+        known.extend(reports::format::ALL.iter().map(|format| format.name));
+    }
     let meant = match (hint(key, known.iter().copied()), known.len()) {
-        _ if OF_LIMITS.contains(&key) && known.contains(&"limits") => {
+        _ if OF_LIMITS.contains(&key) && is_top_level => {
             "; it belongs in the table [limits]".to_owned()
         }
         (meant, _) if !meant.is_empty() => meant,
@@ -84,6 +88,10 @@ mod tests {
     fn an_unknown_key_is_told_with_what_is_there() {
         let wrong = |text: &str| parse::<Settings>(text).expect_err(text).to_string();
         assert_eq!(wrong("xyzzy = 1"), ":1: there is no key `xyzzy` here, in `xyzzy = 1`");
+        assert_eq!(
+            wrong("csv = 'a'\nmarkdwon = 'b'"),
+            ":2: there is no key `markdwon` here (did you mean `markdown`?), in `markdwon = 'b'`"
+        );
         assert_eq!(
             wrong("rpc-limit = 9"),
             ":1: there is no key `rpc-limit` here; it belongs in the table [limits], in \

@@ -281,12 +281,12 @@ fn pair(was: &TestReport, is: &TestReport, suite: &SuiteReport) -> Compared {
         (NotImplemented, _) => Change::New,
         (_, NotImplemented) => Change::Worse,
         // A look at the sources is no matter of chance.
-        (Pass, Fail) if suite.reads => Change::Worse,
-        (Fail, Pass) if suite.reads => Change::Better,
+        (Pass, Fail) if !suite.has_runs() => Change::Worse,
+        (Fail, Pass) if !suite.has_runs() => Change::Better,
         (was, is) if was == is => Change::Same,
         _ => Change::Undecided,
     };
-    let comparable = !suite.reads && !matches!(change, Change::Unknown | Change::New);
+    let comparable = suite.has_runs() && !matches!(change, Change::Unknown | Change::New);
     let p_value = comparable
         .then(|| fisher((was.failed, was.runs), (is.failed, is.runs)))
         .filter(|_| is.verdict != NotImplemented && was.verdict != NotImplemented);

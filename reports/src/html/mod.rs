@@ -36,12 +36,21 @@ use minijinja::{AutoEscape, Environment, Value};
 use serde::Serialize;
 
 use crate::account::words;
+use crate::format::Format;
 use crate::model::Report;
 use crate::timeline::Timeline;
 use crate::timeline::file::Payload;
 use bundle::Bundle;
 use timelines::Timelines;
 use view::Page;
+
+/// The format `--html`.
+pub const FORMAT: Format = Format {
+    name: "html",
+    help: "Write a self-contained web page, with timelines of failed runs",
+    render: |report, _| render(report, &Timelines::read(report)),
+    render_ungraded: None,
+};
 
 const TEMPLATES: [(&str, &str); 10] = [
     ("audit.html", include_str!("../../templates/audit.html")),

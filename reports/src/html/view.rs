@@ -12,7 +12,8 @@ use super::timelines::Timelines;
 use crate::account::words;
 use crate::groups::OUTPUT_LINES;
 use crate::model::{
-    FailureGroup, IterationReport, PropertyReport, Reason, Report, SuiteReport, TestReport, Warning,
+    Evidence, FailureGroup, IterationReport, PropertyReport, Reason, Report, SuiteReport,
+    TestReport, Warning,
 };
 use crate::score;
 use crate::terminal::iterations::took;
@@ -46,7 +47,7 @@ struct Suite<'a> {
     title: String,
     course: String,
     clock: Option<String>,
-    reads: bool,
+    has_runs: bool,
     /// How its tests came out, in words.
     summary: String,
     slow: Option<String>,
@@ -299,7 +300,7 @@ fn suite<'a>(suite: &'a SuiteReport, report: &'a Report, timelines: &'a Timeline
         title: words(&suite.title),
         course: words(&suite.course),
         clock,
-        reads: suite.reads,
+        has_runs: suite.has_runs(),
         summary: if suite.is_absent() {
             format!("not in this package: {tests}")
         } else {
@@ -328,7 +329,7 @@ fn test<'a>(
         description: words(&test.description),
         points: test.points,
         verdict: Verdict { word: test.words(), ..verdict(test.verdict) },
-        outcome: outcome(test, suite.reads),
+        outcome: outcome(test, suite.evidence),
         rate: test.failure_rate.map(RateView::from),
         servers: test.servers,
         costs: costs(test, virtual_time),
@@ -353,8 +354,9 @@ fn compared<'a>(
     Some(ComparedRun { seed: run?.seed.to_string(), timeline: payload.as_str() })
 }
 
-fn outcome(test: &TestReport, reads: bool) -> String {
+fn outcome(test: &TestReport, evidence: Evidence) -> String {
     let runs = plural(test.runs, "run");
+    let reads = evidence == Evidence::Sources;
     let words = match test.verdict {
         TestVerdict::Pass if reads => "passed".to_owned(),
         TestVerdict::Undetermined if reads => "not checked".to_owned(),

@@ -16,8 +16,8 @@ use crate::verdict::TestVerdict;
 /// The tables of `suite`, none wider than `width` where that can be done.
 pub(super) fn of(suite: &SuiteReport, clock: Clock, width: usize) -> Vec<Table> {
     let tests: Vec<&TestReport> = suite.tests.iter().collect();
-    if suite.reads {
-        return vec![flat("rule", &tests, name, reading_headings(), reading_cells)];
+    if !suite.has_runs() {
+        return vec![flat("rule", &tests, name, check_headings(), check_cells)];
     }
     let measured: Vec<&TestReport> =
         suite.tests.iter().filter(|test| test.wall_s.is_some()).collect();
@@ -155,13 +155,13 @@ fn verdict_cells(test: &TestReport) -> Vec<Cell> {
     ]
 }
 
-/// Headings of [`reading_cells`].
-fn reading_headings() -> [Heading; 3] {
+/// Headings of [`check_cells`].
+fn check_headings() -> [Heading; 3] {
     [("points", Align::Right), ("verdict", Align::Left), ("found", Align::Left)]
 }
 
 /// Cells for the result of a look at the sources, which has neither a rate nor a cost.
-fn reading_cells(test: &TestReport) -> Vec<Cell> {
+fn check_cells(test: &TestReport) -> Vec<Cell> {
     let found = match (test.verdict, &*test.failures) {
         (TestVerdict::Fail, [failure, ..]) => plain(&failure.message),
         (TestVerdict::Pass, _) => "nothing".to_owned(),

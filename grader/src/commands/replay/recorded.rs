@@ -81,7 +81,7 @@ fn latest_with_failures(base: &Base) -> Result<(Report, String)> {
 /// The failures of runs, with their tests. A look at the sources is no run, and finds the same
 /// whenever it is done.
 fn failures(report: &Report) -> impl Iterator<Item = (&TestReport, &FailureGroup)> {
-    let run = report.suites.iter().filter(|suite| !suite.reads).flat_map(|suite| &suite.tests);
+    let run = report.suites.iter().filter(|suite| suite.has_runs()).flat_map(|suite| &suite.tests);
     run.flat_map(|test| test.failures.iter().map(move |failure| (test, failure)))
 }
 

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::mem::take;
 
+use reports::format::Format;
+
 use crate::files::root;
 
 const HEAD: &str = "| key | flag | what it says |\n| --- | --- | --- |\n";
@@ -36,6 +38,7 @@ pub(crate) fn describe() -> String {
                 let Field { key, words, .. } = field;
                 tables.push(format!("\n### `[{key}{of_each}]`\n\n{words}\n\n{HEAD}{rows}"));
             }
+            _ if kind == "ReportFiles" => top.extend(reports::format::ALL.iter().map(format_row)),
             _ => top += &row(field, command),
         }
     }
@@ -77,6 +80,14 @@ fn row(Field { key, words, .. }: &Field, command: &str) -> String {
     let (flag, help) = help(&page, &format!("--{flag}"));
     let more = more.trim_end_matches('.');
     format!("| `{key}` | `{}` | {help}{more} |\n", flag.replace('|', "\\|"))
+}
+
+/// The row of the key that a format of reports has.
+fn format_row(&Format { name, .. }: &Format) -> String {
+    let more =
+        if name == "json" { "; in a settings file, `-` is a file like any other" } else { "" };
+    let words = format!("See `--{name}`{more}.");
+    row(&Field { key: name.to_owned(), kind: String::new(), words }, "run")
 }
 
 /// How a flag is written on a page of help, and what the page says about it.
