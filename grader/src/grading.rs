@@ -24,10 +24,10 @@ use crate::session::collect::Collector;
 use crate::session::deadline::{self, Deadline};
 use crate::session::early_stop::{self, Enough};
 use crate::session::event::{Event, Reporter};
+use crate::session::hang_tracker::HangTracker;
 use crate::session::interim::{self, Interim};
 use crate::session::logs::Logs;
 use crate::session::part::PartFile;
-use crate::session::patience::Patience;
 use crate::session::queue::Order;
 use crate::session::replay_line::Origin;
 use crate::session::unfinished::Unfinished;
@@ -49,7 +49,7 @@ pub(crate) struct Grading<'a> {
     /// When the session must end; none for never.
     pub(crate) deadline: Option<Deadline>,
     /// Takes the report on the runs so far, while the session goes on.
-    pub(crate) interim: Option<interim::Keep<'a>>,
+    pub(crate) interim: Option<interim::Retention<'a>>,
     /// The file for each single run, where this is a shard.
     pub(crate) part: Option<&'a PartFile>,
     /// The order of the runs.
@@ -144,7 +144,7 @@ impl<'a> Grading<'a> {
         };
         Session {
             program: self.harness.program(),
-            patience: Patience::new(tests.iter().map(|test| test.contract)),
+            hang_tracker: HangTracker::new(tests.iter().map(|test| test.contract)),
             tests,
             on_real_clock,
             order: self.order,

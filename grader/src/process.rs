@@ -79,7 +79,7 @@ pub(crate) fn run_with(
                     return kill(child).map(|()| End::Stopped);
                 }
             },
-            recv(interrupt.rung()) -> _ => return kill(child).map(|()| End::Interrupted),
+            recv(interrupt.receiver()) -> _ => return kill(child).map(|()| End::Interrupted),
             recv(late) -> _ => return kill(child).map(|()| End::TimedOut),
         }
     }

@@ -271,7 +271,7 @@ mod tests {
 
     use super::tables::Percent;
     use super::*;
-    use crate::history::Keep;
+    use crate::history::Retention;
 
     #[test]
     fn reads_every_key() {
@@ -367,7 +367,7 @@ mod tests {
         assert_eq!(settings.late.due, Some("2026-03-02T04:59Z".parse().expect("a time")));
         assert_eq!((settings.late.days, settings.late.penalty), (Some(3), Some(Percent(10.0))));
         assert_eq!(settings.reports.0["tap"], Path::new("report.tap"));
-        assert_eq!(settings.history.keep(), Keep { days: 30, sessions: 50 });
+        assert_eq!(settings.history.keep(), Retention { days: 30, sessions: 50 });
         assert_eq!(settings.results.output, Some(TestOutput::Md));
         assert_eq!(settings.points.tests["part2/re-election"], Points(2.5));
         assert_eq!(settings.class.explore, Some(Extent::Runs(500)));

@@ -22,7 +22,7 @@ pub(crate) struct Interrupt {
     /// Cancelled by the first signal alone.
     aftermath: CancelToken,
     /// Disconnected by the first signal.
-    rung: Receiver<()>,
+    receiver: Receiver<()>,
 }
 
 impl Interrupt {
@@ -30,26 +30,26 @@ impl Interrupt {
     pub(crate) fn listen() -> Result<Self> {
         let failed = |error| machine::fault("cannot listen for signals", error);
         let signals = Signals::new([SIGINT, SIGTERM, SIGHUP]).map_err(failed)?;
-        let (ring, rung) = bounded(0);
+        let (sender, receiver) = bounded(0);
         let cancel = CancelToken::new().map_err(failed)?;
         let aftermath = CancelToken::new().map_err(failed)?;
-        let interrupt = Self { signal: Arc::default(), cancel, aftermath, rung };
+        let interrupt = Self { signal: Arc::default(), cancel, aftermath, receiver };
         let heard = interrupt.clone();
         let listener = std::thread::Builder::new();
-        listener.spawn(move || heard.wait(signals, ring)).map_err(failed)?;
+        listener.spawn(move || heard.wait(signals, sender)).map_err(failed)?;
         Ok(interrupt)
     }
 
-    fn wait(self, mut signals: Signals, ring: Sender<()>) {
-        let mut ring = Some(ring);
+    fn wait(self, mut signals: Signals, sender: Sender<()>) {
+        let mut sender = Some(sender);
         for signal in signals.forever() {
-            if ring.is_none() {
+            if sender.is_none() {
                 terminal::keys::give_back();
                 std::process::exit(i32::from(exit::interrupted(signal)));
             }
-            // Whoever hears the bell asks which signal it was.
+            // Whoever is woken asks which signal it was.
             self.signal.store(signal, Ordering::Release);
-            ring = None;
+            sender = None;
             self.cancel.cancel();
             self.aftermath.cancel();
         }
@@ -66,8 +66,8 @@ impl Interrupt {
     }
 
     /// Becomes ready (disconnected) with the first signal; never carries anything.
-    pub(crate) fn rung(&self) -> &Receiver<()> {
-        &self.rung
+    pub(crate) fn receiver(&self) -> &Receiver<()> {
+        &self.receiver
     }
 
     /// The first signal's number, if one came.

@@ -1,4 +1,4 @@
-//! Calls and bytes in total. Incoming calls are counted per server by the switchboard.
+//! Calls and bytes in total. Incoming calls are counted per server by the routing table.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

@@ -10,7 +10,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use crate::carrier::Carrier;
 use crate::error::{Message, RpcError};
 use crate::network::Shared;
-use crate::switchboard::EndId;
+use crate::routing::EndId;
 use crate::tap::SendTap;
 use crate::{Answer, Name, codec};
 
@@ -46,12 +46,12 @@ use crate::{Answer, Name, codec};
 #[derive(Clone)]
 pub struct ClientEnd {
     name: Name,
-    way: Way,
+    way: Transport,
 }
 
 /// Where its calls go.
 #[derive(Clone)]
-enum Way {
+enum Transport {
     /// Over a network in this process.
     Here(NetworkEnd),
     /// Out of it.
@@ -70,12 +70,12 @@ pub(crate) struct NetworkEnd {
 impl ClientEnd {
     /// An end whose calls `carrier` carries.
     pub fn over(name: impl Into<Name>, carrier: Arc<dyn Carrier>) -> Self {
-        Self { name: name.into(), way: Way::Elsewhere(carrier) }
+        Self { name: name.into(), way: Transport::Elsewhere(carrier) }
     }
 
     /// An end of a network in this process.
     pub(crate) fn here(end: NetworkEnd) -> Self {
-        Self { name: Arc::clone(&end.name), way: Way::Here(end) }
+        Self { name: Arc::clone(&end.name), way: Transport::Here(end) }
     }
 
     /// Calls `method`, as `"Service.Method"`, with `args`, and waits for its reply.
@@ -134,8 +134,8 @@ impl ClientEnd {
     /// As [`call`](Self::call).
     pub fn exchange(&self, method: &str, request: Vec<u8>) -> Answer {
         match &self.way {
-            Way::Here(end) => end.exchange(method, request),
-            Way::Elsewhere(carrier) => carrier.carry(method, request),
+            Transport::Here(end) => end.exchange(method, request),
+            Transport::Elsewhere(carrier) => carrier.carry(method, request),
         }
     }
 
@@ -144,8 +144,8 @@ impl ClientEnd {
     #[must_use]
     pub fn tapped(self, tap: Arc<dyn SendTap>) -> Self {
         let way = match self.way {
-            Way::Here(end) => Way::Here(NetworkEnd { tap: Some(tap), ..end }),
-            elsewhere @ Way::Elsewhere(_) => elsewhere,
+            Transport::Here(end) => Transport::Here(NetworkEnd { tap: Some(tap), ..end }),
+            elsewhere @ Transport::Elsewhere(_) => elsewhere,
         };
         Self { way, ..self }
     }

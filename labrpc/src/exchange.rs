@@ -13,8 +13,8 @@ use crate::end::NetworkEnd;
 use crate::error::RpcError;
 use crate::event::record;
 use crate::fault::{Fate, ReplyFate};
+use crate::routing::Route;
 use crate::service::{Answer, Method};
-use crate::switchboard::Route;
 
 impl NetworkEnd {
     /// Sends an encoded request and waits for the encoded reply.

@@ -28,7 +28,7 @@
 //! | `carrier` | [`Carrier`]: the way of a call that leads out of this process |
 //! | `exchange` | one call's way to the handler and back |
 //! | `server`, `service` | [`Server`] and [`Service`]: what can be called |
-//! | `switchboard` | who is connected to whom, and which calls are being handled |
+//! | `routing` | who is connected to whom, and which calls are being handled |
 //! | [`knobs`] | the constants of both courses |
 //! | `fault` | the fate of a message, decided in one place |
 //! | `codec`, `error` | encoding, and [`RpcError`] |
@@ -46,9 +46,9 @@ mod exchange;
 mod fault;
 pub mod knobs;
 mod network;
+mod routing;
 mod server;
 mod service;
-mod switchboard;
 pub mod tap;
 
 use std::sync::Arc;

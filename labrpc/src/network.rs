@@ -19,8 +19,8 @@ use crate::counters::Counters;
 use crate::end::NetworkEnd;
 use crate::event::record;
 use crate::fault::{Conditions, Fate};
+use crate::routing::{CutOff, EndId, Replaced, RoutingTable};
 use crate::server::Instance;
-use crate::switchboard::{CutOff, EndId, Replaced, Switchboard};
 use crate::{ClientEnd, Knobs, Name, Server};
 
 /// A network. Clones are handles on the same one.
@@ -54,7 +54,7 @@ pub(crate) struct Shared {
     long_delays: AtomicBool,
     long_reordering: AtomicBool,
     pub(crate) counters: Counters,
-    board: Mutex<Switchboard>,
+    board: Mutex<RoutingTable>,
     /// The network's own stream of draws; seeded from the world when the first fault is drawn.
     draws: Mutex<Option<Xoshiro256PlusPlus>>,
 }
@@ -329,8 +329,8 @@ fn switch(mode: &AtomicBool, on: bool, event: TraceEvent) {
 }
 
 impl Shared {
-    /// The switchboard, for as long as one look or one change takes.
-    pub(crate) fn board(&self) -> MutexGuard<'_, Switchboard> {
+    /// The routing table, for as long as one look or one change takes.
+    pub(crate) fn board(&self) -> MutexGuard<'_, RoutingTable> {
         self.board.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

@@ -9,8 +9,8 @@
 #[path = "../tests/traces/mod.rs"]
 mod traces;
 
-use browser::kit::Kit;
-use browser::{Look, Page};
+use browser::tools::BrowserTools;
+use browser::{Appearance, Page};
 use reports::Timeline;
 use reports::html::{self, Run};
 
@@ -29,8 +29,8 @@ const PAN: &str = "
     requestAnimationFrame(step);";
 
 fn main() {
-    let kit = match Kit::find() {
-        Ok(kit) => kit,
+    let tools = match BrowserTools::find() {
+        Ok(tools) => tools,
         Err(missing) => return eprintln!("skipped: {missing}"),
     };
     let timeline = Timeline::of(&traces::long(100_000));
@@ -46,7 +46,7 @@ fn main() {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("run.html");
     std::fs::write(&file, html).expect("a page");
-    let page = Page::open(&kit, &file, Look::LAPTOP);
+    let page = Page::open(&tools, &file, Appearance::LAPTOP);
     page.until("the timeline is drawn", |page| {
         page.eval("return !!document.querySelector('.timeline').timeline?.settled()") == true
     });

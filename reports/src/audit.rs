@@ -28,7 +28,7 @@ pub use bug::{AboutBug, Bug, BugStatus, SuiteDetection, TestDetection};
 pub use detection::{Detection, SURE};
 pub use explored::Explored;
 pub use variant::{AboutVariant, Alarm, LeftOut, Variant, VariantStatus};
-pub use worth::{Worth, worths};
+pub use worth::{TestCatches, worths};
 
 /// The value of [`Audit::schema`]. Within version 1 fields may be added; none is removed, renamed
 /// or changes its meaning.
@@ -67,7 +67,7 @@ pub struct Audit {
     /// The correct solutions, lab by lab, by name.
     pub variants: Vec<Variant>,
     /// Every test that was run against a faulty solution, and what it catches.
-    pub tests: Vec<Worth>,
+    pub tests: Vec<TestCatches>,
 }
 
 impl Audit {

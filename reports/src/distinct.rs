@@ -11,11 +11,11 @@ pub const DISTINCT_CAP: usize = 20;
 
 /// Texts by their shape: those that differ only in numbers are the same.
 #[derive(Clone, Debug, Default)]
-pub struct Distinct(BTreeMap<String, Given>);
+pub struct Distinct(BTreeMap<String, Occurrences>);
 
 /// One of the texts.
 #[derive(Clone, Debug)]
-struct Given {
+struct Occurrences {
     runs: u64,
     /// The earliest iteration that gave it, and its words.
     earliest: (u64, String),
@@ -52,7 +52,7 @@ impl Distinct {
                 given.earliest = (iteration, cut(text));
             }
         } else if self.0.len() < DISTINCT_CAP {
-            self.0.insert(shape, Given { runs, earliest: (iteration, cut(text)) });
+            self.0.insert(shape, Occurrences { runs, earliest: (iteration, cut(text)) });
         }
     }
 

@@ -13,7 +13,7 @@ use crate::model::{PropertyReport, Seed, Submission, Tool, Warning};
 use crate::sandbox::Sandbox;
 use crate::shard::Shard;
 use crate::units::plural;
-use crate::verdict::Standing;
+use crate::verdict::PropertyVerdict;
 
 /// The value of [`Exploration::schema`]. Within version 1 fields may be added; none is removed,
 /// renamed or changes its meaning.
@@ -156,7 +156,8 @@ pub struct Undetermined {
 impl Exploration {
     /// The conclusion that its runs allow.
     pub fn conclusion(&self) -> Conclusion {
-        let is_unseen = |property: &PropertyReport| property.standing == Standing::NotObserved;
+        let is_unseen =
+            |property: &PropertyReport| property.standing == PropertyVerdict::NotObserved;
         if !self.violations.is_empty() {
             Conclusion::Violation
         } else if self.undetermined.runs > 0

@@ -14,8 +14,8 @@ use crate::markdown;
 use crate::model::{Report, Seed, SuiteReport, TestReport, Tool};
 use crate::score::{self, Scheme, Score};
 use crate::terminal::NOTHING_TESTED;
-use crate::terminal::tables::ink;
-use crate::terminal::text::Pen;
+use crate::terminal::tables::style;
+use crate::terminal::text::Painter;
 use crate::units::{count, plural};
 use crate::verdict::TestVerdict;
 use crate::visible::tells_of_hidden;
@@ -88,7 +88,7 @@ impl Output {
         match self {
             Self::Text => text(),
             Self::Ansi => {
-                let verdict = Pen { color: true }.paint(ink(test.verdict), test.words());
+                let verdict = Painter { color: true }.paint(style(test.verdict), test.words());
                 format!("{verdict}\n{}", text())
             }
             Self::Markdown => markdown::of_test(suite, test),

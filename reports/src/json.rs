@@ -15,7 +15,7 @@ use thiserror::Error;
 use crate::exploration;
 use crate::format::Format;
 use crate::model::{PropertyReport, Report, SCHEMA_NAME, SCHEMA_VERSION, TestReport, schema_id};
-use crate::verdict::Standing;
+use crate::verdict::PropertyVerdict;
 
 /// The format `--json`.
 pub const FORMAT: Format = Format {
@@ -145,7 +145,7 @@ fn contradiction(test: &TestReport) -> Option<String> {
         return Some(format!("{id} has {failed} failed runs of {runs}"));
     }
     for PropertyReport { property, standing, held, not_observed, violated, .. } in properties {
-        if *standing != Standing::of(*held, *not_observed, *violated) {
+        if *standing != PropertyVerdict::of(*held, *not_observed, *violated) {
             return Some(format!(
                 "{id} has {property:?} as {standing}, but of its runs {held} held, {not_observed} \
                  did not observe, {violated} violated it"

@@ -100,5 +100,5 @@ pub use source_check::SourceCheck;
 pub use tally::{Aggregate, Session};
 pub use timeline::Timeline;
 pub use trace::Trace;
-pub use verdict::{Standing, TestVerdict};
+pub use verdict::{PropertyVerdict, TestVerdict};
 pub use writer::Writer;

@@ -16,7 +16,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use crate::interval::Rate;
 use crate::sandbox::Sandbox;
 use crate::score::{Marks, Score};
-use crate::verdict::{NOT_RUN, Standing, TestVerdict};
+use crate::verdict::{NOT_RUN, PropertyVerdict, TestVerdict};
 
 /// Name of the report's schema, without its version.
 pub const SCHEMA_NAME: &str = "lab-report";
@@ -312,7 +312,7 @@ pub struct PropertyReport {
     /// Name of the property: `election safety`.
     pub property: String,
     /// Verdict on the property, from all runs.
-    pub standing: Standing,
+    pub standing: PropertyVerdict,
     /// Runs in which it was observed and never violated.
     pub held: u64,
     /// Runs that say nothing about it.

@@ -6,7 +6,7 @@ use protocol::{Failure, Observation, Record};
 
 use crate::distinct::Distinct;
 use crate::model::{PropertyReport, Reason};
-use crate::verdict::Standing;
+use crate::verdict::PropertyVerdict;
 
 /// Most properties of a test that are kept.
 const PROPERTY_CAP: usize = 50;
@@ -124,7 +124,7 @@ impl Tally {
         }
         PropertyReport {
             property: property.to_owned(),
-            standing: Standing::of(held, not_observed, violated),
+            standing: PropertyVerdict::of(held, not_observed, violated),
             held,
             not_observed,
             violated,

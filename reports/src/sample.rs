@@ -37,7 +37,7 @@ const COLUMNS: usize = 6;
 
 /// One run that is kept.
 #[derive(Clone, Debug)]
-struct Kept {
+struct KeptRun {
     iteration: u64,
     seed: Seed,
     passed: bool,
@@ -59,7 +59,7 @@ struct Extremes {
 pub struct Sample {
     extremes: [Option<Extremes>; COLUMNS],
     /// By the hash of the iteration, at most [`SAMPLE_CAP`].
-    kept: BTreeMap<u64, Kept>,
+    kept: BTreeMap<u64, KeptRun>,
 }
 
 impl Sample {
@@ -72,7 +72,7 @@ impl Sample {
             }
         }
         let (iteration, seed) = (outcome.iteration, Seed(outcome.seed));
-        self.kept.insert(mix(iteration), Kept { iteration, seed, passed, group, figures });
+        self.kept.insert(mix(iteration), KeptRun { iteration, seed, passed, group, figures });
         if self.kept.len() > SAMPLE_CAP {
             self.kept.pop_last();
         }
@@ -103,7 +103,7 @@ impl Sample {
     }
 }
 
-impl Kept {
+impl KeptRun {
     fn listed(&self, places: &[usize]) -> SampledRun {
         let figure = |column: Column| self.figures[column as usize];
         SampledRun {

@@ -2,7 +2,7 @@
 
 use unicode_width::UnicodeWidthStr;
 
-use crate::terminal::text::{Ink, Pen};
+use crate::terminal::text::{Painter, TextStyle};
 
 /// Spaces between two columns.
 const GAP: usize = 2;
@@ -19,23 +19,23 @@ pub(crate) enum Align {
     Right,
 }
 
-/// A cell: text and its ink.
+/// A cell: text and its style.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Cell {
     text: String,
-    ink: Ink,
+    style: TextStyle,
 }
 
 impl Cell {
-    /// A cell in `ink`.
-    pub(crate) fn new(text: impl Into<String>, ink: Ink) -> Self {
-        Self { text: text.into(), ink }
+    /// A cell in `style`.
+    pub(crate) fn new(text: impl Into<String>, style: TextStyle) -> Self {
+        Self { text: text.into(), style }
     }
 }
 
 impl<T: Into<String>> From<T> for Cell {
     fn from(text: T) -> Self {
-        Self::new(text, Ink::Plain)
+        Self::new(text, TextStyle::Plain)
     }
 }
 
@@ -101,15 +101,15 @@ impl Table {
     }
 
     /// The lines of the table, headings first.
-    pub(crate) fn lines(&self, pen: Pen) -> Vec<String> {
+    pub(crate) fn lines(&self, painter: Painter) -> Vec<String> {
         let headings =
-            self.columns.iter().map(|(heading, _)| Cell::new(heading, Ink::Dim)).collect();
+            self.columns.iter().map(|(heading, _)| Cell::new(heading, TextStyle::Dim)).collect();
         let widths = self.widths();
         std::iter::once(&Row::Cells(headings))
             .chain(&self.rows)
             .map(|row| match row {
-                Row::Cells(cells) => self.line(cells, &widths, pen),
-                Row::Span(cell) => pen.paint(cell.ink, &cell.text),
+                Row::Cells(cells) => self.line(cells, &widths, painter),
+                Row::Span(cell) => painter.paint(cell.style, &cell.text),
             })
             .collect()
     }
@@ -128,7 +128,7 @@ impl Table {
     }
 
     /// The cells, padded to the `widths` of their columns; no spaces at the end.
-    fn line(&self, cells: &[Cell], widths: &[usize], pen: Pen) -> String {
+    fn line(&self, cells: &[Cell], widths: &[usize], painter: Painter) -> String {
         let mut line = String::new();
         let mut pending = 0;
         for ((cell, width), (_, align)) in cells.iter().zip(widths).zip(&self.columns) {
@@ -140,7 +140,7 @@ impl Table {
             pending += before;
             if !cell.text.is_empty() {
                 line.extend(std::iter::repeat_n(' ', pending));
-                line.push_str(&pen.paint(cell.ink, &cell.text));
+                line.push_str(&painter.paint(cell.style, &cell.text));
                 pending = 0;
             }
             pending += after + GAP;
@@ -159,7 +159,7 @@ mod tests {
         table.row(vec!["größer".into(), "7".into(), "".into()]);
         table.span("a line of its own");
         table.row(vec!["b".into(), "1 000".into(), "x".into()]);
-        let lines = table.lines(Pen { color: false });
+        let lines = table.lines(Painter { color: false });
         assert_eq!(
             lines,
             ["name        n", "größer      7", "a line of its own", "b       1 000  x"]
@@ -173,16 +173,16 @@ mod tests {
         table.span("x");
         table.row(vec!["1".into(), NOTHING.into(), NOTHING.into()]);
         table.row(vec!["2".into(), NOTHING.into(), "3".into()]);
-        let lines = table.without_empty_columns().lines(Pen { color: false });
+        let lines = table.without_empty_columns().lines(Painter { color: false });
         assert_eq!(lines, ["a  c", "x", "1  –", "2  3"]);
     }
 
     #[test]
     fn colour_does_not_move_columns() {
         let mut table = Table::new([("a", Align::Right), ("b", Align::Right)]);
-        table.row(vec![Cell::new("1", Ink::Bad), "22".into()]);
-        let plain = table.lines(Pen { color: false });
-        let coloured = table.lines(Pen { color: true });
+        table.row(vec![Cell::new("1", TextStyle::Bad), "22".into()]);
+        let plain = table.lines(Painter { color: false });
+        let coloured = table.lines(Painter { color: true });
         assert!(coloured[1].contains('\u{1b}'));
         assert_eq!(anstream::adapter::strip_str(&coloured[1]).to_string(), plain[1]);
     }

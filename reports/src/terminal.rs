@@ -20,7 +20,7 @@ use crate::score;
 use crate::table::Table;
 use crate::units::{count, duration, plural};
 use crate::verdict::TestVerdict;
-use text::{Ink, Pen, plain, wrap};
+use text::{Painter, TextStyle, plain, wrap};
 
 /// How the text is laid out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,7 +45,7 @@ pub fn render(report: &Report, options: Options) -> String {
         page.blank();
         let legend = "Failure rates come with their 95 % interval. Costs are those of one run: \
                       min/median/max, or one figure where all runs agree.";
-        page.inked(Ink::Dim, legend);
+        page.inked(TextStyle::Dim, legend);
     }
     if measured || report.iterations.iter().any(|all| all.over > 0) {
         iterations::section(&mut page, report);
@@ -74,7 +74,7 @@ pub fn labelled(
     options: Options,
 ) -> String {
     let mut page = Page::new(options);
-    page.labelled(indent, columns, (label, Ink::Plain), text);
+    page.labelled(indent, columns, (label, TextStyle::Plain), text);
     page.into_text()
 }
 
@@ -85,19 +85,19 @@ const BELOW: usize = 4;
 #[derive(Debug)]
 pub(crate) struct Page {
     width: usize,
-    pen: Pen,
+    painter: Painter,
     text: String,
 }
 
 impl Page {
     pub(crate) fn new(options: Options) -> Self {
         let Options { width, color } = options;
-        Self { width: width.max(20), pen: Pen { color }, text: String::new() }
+        Self { width: width.max(20), painter: Painter { color }, text: String::new() }
     }
 
-    /// The pen with which the page is written.
-    pub(crate) fn pen(&self) -> Pen {
-        self.pen
+    /// Paints the text of the page.
+    pub(crate) fn painter(&self) -> Painter {
+        self.painter
     }
 
     /// The text of the page.
@@ -107,7 +107,7 @@ impl Page {
 
     /// A table whose lines start at column `indent`, from 0.
     pub(crate) fn table(&mut self, indent: usize, table: &Table) {
-        for line in table.lines(self.pen) {
+        for line in table.lines(self.painter) {
             self.line(&format!("{:indent$}{line}", ""));
         }
     }
@@ -137,25 +137,25 @@ impl Page {
         &mut self,
         indent: usize,
         columns: usize,
-        label: (&str, Ink),
+        label: (&str, TextStyle),
         text: &str,
     ) {
         let width = self.width.saturating_sub(indent + columns);
-        let (label, ink) = label;
+        let (label, style) = label;
         if width < self.width / 2 {
-            self.line(&format!("{:indent$}{}", "", self.pen.paint(ink, label)));
+            self.line(&format!("{:indent$}{}", "", self.painter.paint(style, label)));
             return self.wrapped(indent + BELOW, text);
         }
         for (i, line) in wrap(text, width).iter().enumerate() {
             let label = if i == 0 { label } else { "" };
-            let label = self.pen.paint(ink, &format!("{label:columns$}"));
+            let label = self.painter.paint(style, &format!("{label:columns$}"));
             self.line(&format!("{:indent$}{label}{line}", ""));
         }
     }
 
-    pub(crate) fn inked(&mut self, ink: Ink, text: &str) {
+    pub(crate) fn inked(&mut self, style: TextStyle, text: &str) {
         for line in wrap(text, self.width) {
-            let line = self.pen.paint(ink, &line);
+            let line = self.painter.paint(style, &line);
             self.line(&line);
         }
     }
@@ -163,7 +163,7 @@ impl Page {
 
 fn suite_section(page: &mut Page, suite: &SuiteReport, clock: Clock) {
     page.blank();
-    let id = page.pen.paint(Ink::Bold, &plain(&suite.id));
+    let id = page.painter.paint(TextStyle::Bold, &plain(&suite.id));
     page.line(&format!("{id}  {} ({})", plain(&suite.title), plain(&suite.course)));
     if suite.tests.iter().all(unwritten::is_unwritten) {
         let tests = plural(suite.tests.len() as u64, "test");
@@ -189,7 +189,7 @@ fn slowness(page: &mut Page, suite: &SuiteReport, clock: Clock) {
     let slow = format!(
         "{id} is slow: one run of each test takes {takes}{kind}, more than the {budget} expected"
     );
-    page.inked(Ink::Doubtful, &slow);
+    page.inked(TextStyle::Doubtful, &slow);
 }
 
 /// Suites whose contract the submission does not have, in one line.
@@ -224,7 +224,7 @@ fn closing(page: &mut Page, report: &Report, in_full: bool) {
             .sum();
         let done = report.totals.runs + report.totals.errors;
         let words = format!("stopped early: {} of {} done", count(done), plural(planned, "run"));
-        page.inked(Ink::Doubtful, &words);
+        page.inked(TextStyle::Doubtful, &words);
     }
     let logged = run_tests(report).any(|test| {
         !unwritten::is_unwritten(test) && test.failures.iter().any(|failure| failure.log.is_some())
@@ -235,15 +235,15 @@ fn closing(page: &mut Page, report: &Report, in_full: bool) {
     for line in score::story(report) {
         page.wrapped(0, &line);
     }
-    let verdicts = verdicts(page.pen, report);
+    let verdicts = verdicts(page.painter, report);
     page.line(&verdicts);
     page.wrapped(0, &work(report));
 }
 
 /// How far the runs were confined: in passing when all protections were in force.
 fn confinement(page: &mut Page, sandbox: &Sandbox) {
-    let ink = if sandbox.is_whole() { Ink::Dim } else { Ink::Doubtful };
-    page.inked(ink, &sandbox.words());
+    let style = if sandbox.is_whole() { TextStyle::Dim } else { TextStyle::Doubtful };
+    page.inked(style, &sandbox.words());
 }
 
 /// The tests that are run; those that read have neither rates nor logs.
@@ -252,12 +252,12 @@ fn run_tests(report: &Report) -> impl Iterator<Item = &TestReport> {
 }
 
 /// `7 tests: 5 pass, 1 flaky, 1 fail; seed 7`
-fn verdicts(pen: Pen, report: &Report) -> String {
+fn verdicts(painter: Painter, report: &Report) -> String {
     let totals = &report.totals;
     let words: Vec<String> = totals
         .verdicts()
         .map(|(tests, verdict, words)| {
-            pen.paint(tables::ink(verdict), &format!("{} {words}", count(tests)))
+            painter.paint(tables::style(verdict), &format!("{} {words}", count(tests)))
         })
         .collect();
     if words.is_empty() {
@@ -268,7 +268,7 @@ fn verdicts(pen: Pen, report: &Report) -> String {
         0 => String::new(),
         over => {
             let words = format!("{} exceeded", plural(over, "suite time limit"));
-            format!("; {}", pen.paint(Ink::Bad, &words))
+            format!("; {}", painter.paint(TextStyle::Bad, &words))
         }
     };
     format!("{}: {}{over}; seed {}", plural(totals.tests, "test"), words.join(", "), report.seed)

@@ -93,7 +93,7 @@ impl fmt::Display for TestVerdict {
 /// seen that could have violated the property, it is not observed; that never counts as held.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Standing {
+pub enum PropertyVerdict {
     /// Observed in every run, and never violated.
     Held,
     /// Observed in some runs, and never violated.
@@ -104,7 +104,7 @@ pub enum Standing {
     Violated,
 }
 
-impl Standing {
+impl PropertyVerdict {
     /// The standing after runs in which it held, was not observed, was violated.
     pub fn of(held: u64, not_observed: u64, violated: u64) -> Self {
         match (held, not_observed, violated) {
@@ -116,7 +116,7 @@ impl Standing {
     }
 }
 
-impl fmt::Display for Standing {
+impl fmt::Display for PropertyVerdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {
             Self::Held => "held",
@@ -167,10 +167,10 @@ mod tests {
 
     #[test]
     fn a_property_holds_only_where_it_was_observed_in_every_run() {
-        assert_eq!(Standing::of(50, 0, 0), Standing::Held);
-        assert_eq!(Standing::of(49, 1, 0), Standing::HeldInPart);
-        assert_eq!(Standing::of(0, 50, 0), Standing::NotObserved);
-        assert_eq!(Standing::of(0, 0, 0), Standing::NotObserved);
-        assert_eq!(Standing::of(48, 1, 1), Standing::Violated);
+        assert_eq!(PropertyVerdict::of(50, 0, 0), PropertyVerdict::Held);
+        assert_eq!(PropertyVerdict::of(49, 1, 0), PropertyVerdict::HeldInPart);
+        assert_eq!(PropertyVerdict::of(0, 50, 0), PropertyVerdict::NotObserved);
+        assert_eq!(PropertyVerdict::of(0, 0, 0), PropertyVerdict::NotObserved);
+        assert_eq!(PropertyVerdict::of(48, 1, 1), PropertyVerdict::Violated);
     }
 }

@@ -31,7 +31,7 @@ enum Target {
 }
 
 /// How long the reader of a pipe may take nothing. Nobody else could end a wait for it.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A report cannot be written.
 #[derive(Debug, Error)]
@@ -226,16 +226,15 @@ fn open_pipe(path: &Path) -> io::Result<File> {
 /// Writes to a pipe for as long as its reader takes something.
 fn through(mut pipe: &File, mut contents: &[u8]) -> io::Result<()> {
     use rustix::event::{PollFd, PollFlags, Timespec, poll};
-    let patience = Timespec { tv_sec: PATIENCE.as_secs().cast_signed(), tv_nsec: 0 };
+    let timeout = Timespec { tv_sec: TIMEOUT.as_secs().cast_signed(), tv_nsec: 0 };
     while !contents.is_empty() {
         match io::Write::write(&mut pipe, contents) {
             Ok(taken) => contents = &contents[taken..],
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                 let mut ready = [PollFd::new(pipe, PollFlags::OUT)];
-                if poll(&mut ready, Some(&patience))? == 0 {
-                    let why =
-                        format!("the pipe's reader took nothing for {} s", PATIENCE.as_secs());
+                if poll(&mut ready, Some(&timeout))? == 0 {
+                    let why = format!("the pipe's reader took nothing for {} s", TIMEOUT.as_secs());
                     return Err(io::Error::new(io::ErrorKind::TimedOut, why));
                 }
             }

@@ -12,8 +12,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use browser::kit::Kit;
-use browser::{Look, Page};
+use browser::tools::BrowserTools;
+use browser::{Appearance, Page};
 use protocol::Failure;
 use reports::html::timelines::Timelines;
 use reports::html::{self, Run};
@@ -61,11 +61,11 @@ impl std::ops::Deref for Open {
     }
 }
 
-fn open(kit: &Kit, html: &str, look: Look) -> Open {
+fn open(tools: &BrowserTools, html: &str, look: Appearance) -> Open {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("report.html");
     fs::write(&file, html).expect("a page");
-    Open { page: Page::open(kit, &file, look), _folder: folder }
+    Open { page: Page::open(tools, &file, look), _folder: folder }
 }
 
 impl Open {
@@ -118,8 +118,8 @@ fn with_timeline(mut report: Report, trace: &Trace, folder: &Path) -> Report {
     report
 }
 
-fn a_passing_report(kit: &Kit) {
-    let page = open(kit, &page_of(&all_pass()), Look::LAPTOP);
+fn a_passing_report(tools: &BrowserTools) {
+    let page = open(tools, &page_of(&all_pass()), Appearance::LAPTOP);
     assert_eq!(page.text(".headline"), "✓ all 3 tests passed");
     assert_eq!(page.text(".counts"), "✓ 3 pass");
     assert_eq!(page.count("details.test"), 3);
@@ -134,8 +134,8 @@ fn a_passing_report(kit: &Kit) {
     page.is_fine("passing-open");
 }
 
-fn a_flaky_report(kit: &Kit) {
-    let page = open(kit, &page_of(&flaky()), Look::LAPTOP);
+fn a_flaky_report(tools: &BrowserTools) {
+    let page = open(tools, &page_of(&flaky()), Appearance::LAPTOP);
     assert_eq!(page.text(".headline"), "✗ 1 of 3 tests passed, 1 flaky, 1 fail");
     let test = "[data-test='part2/reconcile-long-logs']";
     assert!(page.text(&format!("{test} > summary")).contains("47 of 50 runs passed"));
@@ -162,10 +162,10 @@ fn a_flaky_report(kit: &Kit) {
     page.is_fine("flaky");
 }
 
-fn a_failing_report_opens_on_its_failures(kit: &Kit) {
+fn a_failing_report_opens_on_its_failures(tools: &BrowserTools) {
     let folder = tempfile::tempdir().expect("a folder");
     let report = with_timeline(unsafe_and_slow(), &traces::story(5), folder.path());
-    let page = open(kit, &html::render(&report, &Timelines::read(&report)), Look::LAPTOP);
+    let page = open(tools, &html::render(&report, &Timelines::read(&report)), Appearance::LAPTOP);
     assert!(page.text(".remarks").contains("took longer than the"));
     page.eval("document.querySelector('.timeline').scrollIntoView()");
     page.drawn(".timeline");
@@ -175,27 +175,29 @@ fn a_failing_report_opens_on_its_failures(kit: &Kit) {
     page.is_fine("failing-timeline");
 }
 
-fn what_sources_were_read_for(kit: &Kit) {
-    let page = open(kit, &page_of(&read()), Look::LAPTOP);
+fn what_sources_were_read_for(tools: &BrowserTools) {
+    let page = open(tools, &page_of(&read()), Appearance::LAPTOP);
     assert_eq!(page.count("[data-suite='style'] svg.runs"), 0, "nothing was run");
     assert!(page.text("[data-test='style/todo-comments'] > summary").contains("failed"));
     page.is_fine("read");
 }
 
-fn on_a_phone_and_in_the_dark(kit: &Kit) {
+fn on_a_phone_and_in_the_dark(tools: &BrowserTools) {
     let folder = tempfile::tempdir().expect("a folder");
     let report = with_timeline(flaky(), &traces::story(5), folder.path());
     let html = html::render(&report, &Timelines::read(&report));
-    for (look, name) in
-        [(Look::PHONE, "phone"), (Look::LAPTOP.dark(), "dark"), (Look::PHONE.dark(), "phone-dark")]
-    {
-        let page = open(kit, &html, look);
+    for (look, name) in [
+        (Appearance::PHONE, "phone"),
+        (Appearance::LAPTOP.dark(), "dark"),
+        (Appearance::PHONE.dark(), "phone-dark"),
+    ] {
+        let page = open(tools, &html, look);
         page.is_fine(name);
         page.eval("document.querySelector('.timeline').scrollIntoView()");
         page.drawn(".timeline");
         page.is_fine(&format!("{name}-timeline"));
     }
-    let page = open(kit, &html, Look::LAPTOP);
+    let page = open(tools, &html, Appearance::LAPTOP);
     let paper = |page: &Page| page.eval("return getComputedStyle(document.body).backgroundColor");
     let light = paper(&page);
     page.click("#theme");
@@ -203,8 +205,8 @@ fn on_a_phone_and_in_the_dark(kit: &Kit) {
     assert_ne!(paper(&page), light);
 }
 
-fn tests_are_filtered_and_linked(kit: &Kit) {
-    let page = open(kit, &page_of(&flaky()), Look::LAPTOP);
+fn tests_are_filtered_and_linked(tools: &BrowserTools) {
+    let page = open(tools, &page_of(&flaky()), Appearance::LAPTOP);
     page.type_into("#filter", "Quorum");
     assert_eq!(page.count("details.test"), 1);
     assert_eq!(page.text("#shown"), "1 of 3 shown");
@@ -230,8 +232,9 @@ const FAILED: Run<'static> = Run {
     story: &[],
 };
 
-fn a_timeline_is_zoomed_panned_and_filtered(kit: &Kit) {
-    let page = open(kit, &html::run(&FAILED, &Timeline::of(&traces::story(5))), Look::LAPTOP);
+fn a_timeline_is_zoomed_panned_and_filtered(tools: &BrowserTools) {
+    let page =
+        open(tools, &html::run(&FAILED, &Timeline::of(&traces::story(5))), Appearance::LAPTOP);
     page.drawn(".timeline");
     page.click("[data-do='whole']");
     let (all, whole_us) = (page.line("visible()"), page.window_us());
@@ -262,8 +265,9 @@ fn a_timeline_is_zoomed_panned_and_filtered(kit: &Kit) {
     page.is_fine("timeline-filtered");
 }
 
-fn a_timeline_is_used_with_keys_alone(kit: &Kit) {
-    let page = open(kit, &html::run(&FAILED, &Timeline::of(&traces::story(3))), Look::LAPTOP);
+fn a_timeline_is_used_with_keys_alone(tools: &BrowserTools) {
+    let page =
+        open(tools, &html::run(&FAILED, &Timeline::of(&traces::story(3))), Appearance::LAPTOP);
     page.drawn(".timeline");
     page.eval("document.querySelector('.tl-picture').focus()");
     let press = |key: &str| {
@@ -283,8 +287,9 @@ fn a_timeline_is_used_with_keys_alone(kit: &Kit) {
     assert!(page.text(".tl-detail").contains(" s "), "{}", page.text(".tl-detail"));
 }
 
-fn logs_are_those_at_the_cursor(kit: &Kit) {
-    let page = open(kit, &html::run(&FAILED, &Timeline::of(&traces::story(3))), Look::PHONE);
+fn logs_are_those_at_the_cursor(tools: &BrowserTools) {
+    let page =
+        open(tools, &html::run(&FAILED, &Timeline::of(&traces::story(3))), Appearance::PHONE);
     let said = |page: &Page, what: &str| {
         let logs = page.eval("return document.querySelector('.timeline').timeline.logs()");
         logs.as_str().is_some_and(|logs| logs.contains(what))
@@ -306,7 +311,7 @@ fn logs_are_those_at_the_cursor(kit: &Kit) {
     page.is_fine("timeline-logs");
 }
 
-fn a_failure_is_compared_with_other_runs(kit: &Kit) {
+fn a_failure_is_compared_with_other_runs(tools: &BrowserTools) {
     let folder = tempfile::tempdir().expect("a folder");
     let keep = |name: &str, timeline: &Timeline| {
         let file = folder.path().join(name);
@@ -323,8 +328,10 @@ fn a_failure_is_compared_with_other_runs(kit: &Kit) {
     test.failures[0].other_run = Some(again);
     test.passed_run = Some(ComparedRun { seed: Seed(7), timeline: keep("passed", &longer) });
     let html = html::render(&report, &Timelines::read(&report));
-    for (look, name) in [(Look::LAPTOP, "compared"), (Look::PHONE.dark(), "compared-phone")] {
-        let page = open(kit, &html, look);
+    for (look, name) in
+        [(Appearance::LAPTOP, "compared"), (Appearance::PHONE.dark(), "compared-phone")]
+    {
+        let page = open(tools, &html, look);
         let choose = |option: u32, pictures: usize, title: &str| {
             page.click(&format!(".timeline [data-compare] option[value='{option}']"));
             page.until("the pictures are there", |page| {
@@ -356,7 +363,7 @@ fn a_failure_is_compared_with_other_runs(kit: &Kit) {
     }
 }
 
-fn a_huge_run_stays_usable(kit: &Kit) {
+fn a_huge_run_stays_usable(tools: &BrowserTools) {
     let run = Run {
         title: "4b/x, seed 7",
         outcome: "failed",
@@ -368,7 +375,7 @@ fn a_huge_run_stays_usable(kit: &Kit) {
     let html = html::run(&run, &timeline);
     assert!(timeline.events.len() >= 100_000);
     assert!(html.len() < 5 << 20, "{} bytes", html.len());
-    let page = open(kit, &html, Look::LAPTOP);
+    let page = open(tools, &html, Appearance::LAPTOP);
     page.drawn(".timeline");
     page.click("[data-do='whole']");
     assert!(page.line("visible()").as_u64() > Some(50_000));
@@ -382,10 +389,10 @@ fn a_huge_run_stays_usable(kit: &Kit) {
     page.is_fine("huge-run-failure");
 }
 
-fn a_huge_report_stays_usable(kit: &Kit) {
+fn a_huge_report_stays_usable(tools: &BrowserTools) {
     let runs = (0..3).flat_map(|test| (0..1000).map(move |iteration| passed(test, iteration)));
     let report = fixtures::report(vec![part2(3)], 1000, runs, false);
-    let page = open(kit, &page_of(&report), Look::PHONE);
+    let page = open(tools, &page_of(&report), Appearance::PHONE);
     page.click("#expand");
     page.until("charts are drawn", |page| page.count(".chart canvas") >= 6);
     page.is_fine("huge-report");
@@ -396,7 +403,7 @@ const HOSTILE: &str = "</script><script>document.title='owned'</script><img src=
                        onerror=\"document.title='owned'\"><a href=javascript:alert(1)>x</a> {{ 7 * \
                        7 }} <!-- ]]> \u{1b}[31mred\u{7} \u{202e}backwards `*_[x](javascript:1)";
 
-fn nothing_hostile_runs(kit: &Kit) {
+fn nothing_hostile_runs(tools: &BrowserTools) {
     let mut report = flaky();
     HOSTILE.clone_into(&mut report.submission.name);
     report.notes.push(HOSTILE.to_owned());
@@ -414,7 +421,7 @@ fn nothing_hostile_runs(kit: &Kit) {
     trace.end.as_mut().expect("an end").failure = Some(vec![HOSTILE.to_owned()]);
     let folder = tempfile::tempdir().expect("a folder");
     let report = with_timeline(report, &trace, folder.path());
-    let page = open(kit, &html::render(&report, &Timelines::read(&report)), Look::PHONE);
+    let page = open(tools, &html::render(&report, &Timelines::read(&report)), Appearance::PHONE);
     page.click("#expand");
     page.eval("document.querySelectorAll('details').forEach(details => { details.open = true })");
     page.eval("document.querySelector('.timeline').scrollIntoView()");
@@ -426,7 +433,7 @@ fn nothing_hostile_runs(kit: &Kit) {
     page.is_fine("hostile");
 }
 
-fn one_run(kit: &Kit) {
+fn one_run(tools: &BrowserTools) {
     let outcome =
         Failure::new(protocol::FailureKind::Check, "servers 0 and 2 disagree").to_string();
     let run = Run {
@@ -436,7 +443,7 @@ fn one_run(kit: &Kit) {
         replay: "grader replay --seed 7",
         story: &["step: 2. Agree".to_owned()],
     };
-    let page = open(kit, &html::run(&run, &Timeline::of(&traces::story(3))), Look::LAPTOP);
+    let page = open(tools, &html::run(&run, &Timeline::of(&traces::story(3))), Appearance::LAPTOP);
     assert_eq!(page.text("h1"), "part2/x, seed 7");
     assert_eq!(page.text(".headline"), "✗ check failed: servers 0 and 2 disagree");
     assert_eq!(page.text(".led"), "step: 2. Agree");
@@ -444,15 +451,15 @@ fn one_run(kit: &Kit) {
     page.is_fine("one-run");
 }
 
-fn an_audit_in_every_look(kit: &Kit) {
+fn an_audit_in_every_look(tools: &BrowserTools) {
     let html = html::audit::render(&audits::large());
     for (look, name) in [
-        (Look::LAPTOP, "audit"),
-        (Look::LAPTOP.dark(), "audit-dark"),
-        (Look::PHONE, "audit-phone"),
-        (Look::PHONE.dark(), "audit-phone-dark"),
+        (Appearance::LAPTOP, "audit"),
+        (Appearance::LAPTOP.dark(), "audit-dark"),
+        (Appearance::PHONE, "audit-phone"),
+        (Appearance::PHONE.dark(), "audit-phone-dark"),
     ] {
-        let page = open(kit, &html, look);
+        let page = open(tools, &html, look);
         let headline = "✗ 2 of 7 bugs caught, 1 of 3 correct variants passed";
         assert_eq!(page.text(".headline"), headline);
         page.is_fine(name);
@@ -464,17 +471,17 @@ fn an_audit_in_every_look(kit: &Kit) {
     }
 }
 
-fn a_class_in_every_look(kit: &Kit) {
+fn a_class_in_every_look(tools: &BrowserTools) {
     let mut class = classes::sample();
     class.submissions[2].name = Some(HOSTILE.to_owned());
     let html = html::class::render(&class, &classes::survey(&class));
     for (look, name) in [
-        (Look::LAPTOP, "class"),
-        (Look::LAPTOP.dark(), "class-dark"),
-        (Look::PHONE, "class-phone"),
-        (Look::PHONE.dark(), "class-phone-dark"),
+        (Appearance::LAPTOP, "class"),
+        (Appearance::LAPTOP.dark(), "class-dark"),
+        (Appearance::PHONE, "class-phone"),
+        (Appearance::PHONE.dark(), "class-phone-dark"),
     ] {
-        let page = open(kit, &html, look);
+        let page = open(tools, &html, look);
         assert_eq!(page.count("#tests a"), 0, "closed");
         page.click("#tests summary");
         assert!(page.text("#tests .common[open] a").starts_with("=cmd()"));
@@ -484,8 +491,8 @@ fn a_class_in_every_look(kit: &Kit) {
     }
 }
 
-fn an_audit_is_filtered_and_linked(kit: &Kit) {
-    let page = open(kit, &html::audit::render(&audits::large()), Look::LAPTOP);
+fn an_audit_is_filtered_and_linked(tools: &BrowserTools) {
+    let page = open(tools, &html::audit::render(&audits::large()), Appearance::LAPTOP);
     let (rows, entries) = (".matrix tbody tr", "details.entry");
     assert_eq!((page.count(rows), page.count(entries)), (7, 10));
     // What a row leads to opens.
@@ -511,7 +518,7 @@ fn an_audit_is_filtered_and_linked(kit: &Kit) {
     page.is_fine("audit-filtered");
 }
 
-fn nothing_hostile_runs_in_an_audit(kit: &Kit) {
+fn nothing_hostile_runs_in_an_audit(tools: &BrowserTools) {
     let mut audit = audits::large();
     for bug in &mut audit.bugs {
         bug.about.name.push_str(HOSTILE);
@@ -527,7 +534,7 @@ fn nothing_hostile_runs_in_an_audit(kit: &Kit) {
     for alarm in audit.variants.iter_mut().flat_map(|variant| &mut variant.alarms) {
         HOSTILE.clone_into(&mut alarm.message);
     }
-    let page = open(kit, &html::audit::render(&audit), Look::PHONE);
+    let page = open(tools, &html::audit::render(&audit), Appearance::PHONE);
     page.click("#expand");
     assert!(page.title().starts_with("raft, bank, weather: "), "{}", page.title());
     assert_eq!(page.count("img"), 0);

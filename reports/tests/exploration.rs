@@ -7,7 +7,7 @@ use reports::exploration::{
 };
 use reports::model::{PropertyReport, Reason, Warning};
 use reports::terminal::{self, Options};
-use reports::verdict::Standing;
+use reports::verdict::PropertyVerdict;
 use reports::{Seed, Submission, Tool};
 
 use crate::schemas::{obeys, schema};
@@ -16,15 +16,20 @@ fn render(exploration: &Exploration) -> String {
     terminal::exploration::render(exploration, Options { width: 80, color: false })
 }
 
-fn property(name: &str, standing: Standing, checks: u64, why: Option<&str>) -> PropertyReport {
+fn property(
+    name: &str,
+    standing: PropertyVerdict,
+    checks: u64,
+    why: Option<&str>,
+) -> PropertyReport {
     let runs = |when| if standing == when { 1_200 } else { 0 };
     let reason = |why: &str| Reason { reason: why.to_owned(), runs: 1_200 };
     PropertyReport {
         property: name.to_owned(),
         standing,
-        held: runs(Standing::Held),
-        not_observed: runs(Standing::NotObserved),
-        violated: runs(Standing::Violated),
+        held: runs(PropertyVerdict::Held),
+        not_observed: runs(PropertyVerdict::NotObserved),
+        violated: runs(PropertyVerdict::Violated),
         checks,
         reasons: why.map(reason).into_iter().collect(),
     }
@@ -47,8 +52,8 @@ fn clean() -> Exploration {
         virtual_s: 9_600.0,
         mixes: 1_150,
         properties: vec![
-            property("election safety", Standing::Held, 52_000, None),
-            property("log matching", Standing::NotObserved, 0, Some("no traffic was seen")),
+            property("election safety", PropertyVerdict::Held, 52_000, None),
+            property("log matching", PropertyVerdict::NotObserved, 0, Some("no traffic was seen")),
         ],
         violations: Vec::new(),
         warnings: Vec::new(),
@@ -115,7 +120,8 @@ fn violations() -> Exploration {
     };
     let mut exploration = clean();
     exploration.outcome = Conclusion::Violation;
-    exploration.properties[0] = property("election safety", Standing::Violated, 52_000, None);
+    exploration.properties[0] =
+        property("election safety", PropertyVerdict::Violated, 52_000, None);
     exploration.violations = vec![first, second];
     exploration
 }

@@ -4,7 +4,7 @@ use crate::fixtures::{error, failed, killed, panic, part2, passed, report, viola
 use protocol::{Failure, FailureKind};
 use reports::RunOutcome;
 use reports::model::PropertyReport;
-use reports::verdict::Standing;
+use reports::verdict::PropertyVerdict;
 
 const PROPERTY: &str = "election safety";
 
@@ -30,7 +30,7 @@ fn reasons(property: &PropertyReport) -> Vec<(&str, u64)> {
 #[test]
 fn holds_when_it_was_observed_in_every_run() {
     let property = of((0..50).map(seen));
-    assert_eq!((property.standing, counts(&property)), (Standing::Held, (50, 0, 0)));
+    assert_eq!((property.standing, counts(&property)), (PropertyVerdict::Held, (50, 0, 0)));
     assert_eq!((property.checks, reasons(&property)), (200, vec![]));
 }
 
@@ -40,7 +40,10 @@ fn never_holds_where_it_was_not_observed() {
     let idle = watched(passed(0, 0), PROPERTY, 0, None);
     for run in [unseen, idle] {
         let property = of([run]);
-        assert_eq!((property.standing, counts(&property)), (Standing::NotObserved, (0, 1, 0)));
+        assert_eq!(
+            (property.standing, counts(&property)),
+            (PropertyVerdict::NotObserved, (0, 1, 0))
+        );
         assert_eq!(property.reasons.len(), 1);
     }
 }
@@ -53,7 +56,7 @@ fn holds_in_part_when_some_runs_say_nothing() {
     };
     let silent = [killed(0, 7), passed(0, 8), failed(0, 9, panic())];
     let property = of((3..7).rev().map(unseen).chain(silent).chain([seen(1), error(0, 2)]));
-    assert_eq!((property.standing, counts(&property)), (Standing::HeldInPart, (1, 7, 0)));
+    assert_eq!((property.standing, counts(&property)), (PropertyVerdict::HeldInPart, (1, 7, 0)));
     let silent = "the run ended before it could report this";
     assert_eq!(reasons(&property), [("3 messages could not be read", 4), (silent, 3)]);
 }
@@ -68,7 +71,10 @@ fn holds_in_a_run_that_failed_for_another_reason() {
         properties.iter().map(|p| (p.property.as_str(), p.standing, counts(p))).collect();
     assert_eq!(
         standings,
-        [(PROPERTY, Standing::Held, (2, 0, 0)), ("log matching", Standing::Violated, (0, 1, 1)),]
+        [
+            (PROPERTY, PropertyVerdict::Held, (2, 0, 0)),
+            ("log matching", PropertyVerdict::Violated, (0, 1, 1)),
+        ]
     );
 }
 
@@ -76,7 +82,7 @@ fn holds_in_a_run_that_failed_for_another_reason() {
 fn is_violated_by_the_failure_that_names_it_whatever_the_record_says() {
     let run = watched(failed(0, 1, violation(PROPERTY, 1)), PROPERTY, 4, Some("no word"));
     let property = of([seen(0), run]);
-    assert_eq!((property.standing, counts(&property)), (Standing::Violated, (1, 0, 1)));
+    assert_eq!((property.standing, counts(&property)), (PropertyVerdict::Violated, (1, 0, 1)));
 }
 
 /// A course's demand fails as a check, or for want of progress.
@@ -85,7 +91,7 @@ fn is_violated_by_a_failure_of_any_kind_that_names_it() {
     for kind in [FailureKind::Check, FailureKind::Liveness, FailureKind::Safety] {
         let failure = Failure { kind, ..violation(PROPERTY, 1) };
         let property = of([watched(failed(0, 0, failure), PROPERTY, 4, None)]);
-        assert_eq!((property.standing, counts(&property)), (Standing::Violated, (0, 0, 1)));
+        assert_eq!((property.standing, counts(&property)), (PropertyVerdict::Violated, (0, 0, 1)));
     }
 }
 

@@ -5,7 +5,7 @@ mod fixtures;
 use std::io::Write;
 use std::process::{Command, ExitCode, Stdio};
 
-use browser::kit::Kit;
+use browser::tools::BrowserTools;
 use reports::{Report, tap};
 use serde_json::Value;
 
@@ -17,9 +17,9 @@ fn main() -> ExitCode {
 
 /// The counts that `tap-parser` reads from a report: passed, failed, skipped, and lines that it did
 /// not understand.
-fn tap_parser(kit: &Kit, report: &Report) -> (u64, u64, u64, usize) {
+fn tap_parser(tools: &BrowserTools, report: &Report) -> (u64, u64, u64, usize) {
     let mut parser = Command::new("node")
-        .arg(kit.tap_parser())
+        .arg(tools.tap_parser())
         .args(["--json"])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -37,11 +37,11 @@ fn tap_parser(kit: &Kit, report: &Report) -> (u64, u64, u64, usize) {
     (count("pass"), count("fail"), count("skip"), of("extra"))
 }
 
-fn tap_parser_reads_what_is_written(kit: &Kit) {
-    assert_eq!(tap_parser(kit, &all_pass()), (3, 0, 0, 0));
-    assert_eq!(tap_parser(kit, &flaky()), (1, 2, 0, 0));
+fn tap_parser_reads_what_is_written(tools: &BrowserTools) {
+    assert_eq!(tap_parser(tools, &all_pass()), (3, 0, 0, 0));
+    assert_eq!(tap_parser(tools, &flaky()), (1, 2, 0, 0));
     assert_eq!(
-        tap_parser(kit, &unsafe_and_slow()),
+        tap_parser(tools, &unsafe_and_slow()),
         (2, 2, 0, 0),
         "a time limit is a test of its own"
     );
@@ -54,5 +54,5 @@ fn tap_parser_reads_what_is_written(kit: &Kit) {
             failure.details = vec![says.to_owned()];
         }
     }
-    assert_eq!(tap_parser(kit, &hostile), (1, 2, 0, 0));
+    assert_eq!(tap_parser(tools, &hostile), (1, 2, 0, 0));
 }

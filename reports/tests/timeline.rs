@@ -5,7 +5,7 @@ use std::fs;
 use proptest::prelude::*;
 use reports::Timeline;
 use reports::timeline::file::Payload;
-use reports::timeline::{EVENT_CAP, Fate, Kind, RoleName, Why};
+use reports::timeline::{AbsenceCause, EVENT_CAP, Fate, Kind, RoleName};
 
 use crate::traces::{TraceWriter, long, story};
 
@@ -53,7 +53,7 @@ fn what_lasts_is_a_span() {
     assert_eq!(roles, [(RoleName::Follower, 0), (RoleName::Candidate, 1), (RoleName::Leader, 1)]);
     assert_eq!(of_1[2].to_us, timeline.end_us, "it leads to the end");
     let [absence] = &timeline.absences[..] else { panic!("{:?}", timeline.absences) };
-    assert_eq!((absence.server, absence.why), (0, Why::Crashed));
+    assert_eq!((absence.server, absence.why), (0, AbsenceCause::Crashed));
     let parted = timeline.network.last().expect("a partition");
     assert_eq!(parted.text, "partitioned: 0 2 | 1");
     assert_eq!(parted.groups, Some(vec![vec![0, 2], vec![1]]));
@@ -71,7 +71,7 @@ fn what_the_end_of_a_test_stops_has_not_crashed() {
     trace.wait(5).step("After the end");
     let timeline = Timeline::of(&trace.read());
     let away: Vec<_> = timeline.absences.iter().map(|of| (of.server, of.from_us, of.why)).collect();
-    assert_eq!(away, [(0, 5, Why::Crashed), (1, 10, Why::Stopped)]);
+    assert_eq!(away, [(0, 5, AbsenceCause::Crashed), (1, 10, AbsenceCause::Stopped)]);
     assert!(timeline.roles.iter().all(|span| span.to_us <= 10), "{:?}", timeline.roles);
 }
 

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use insta::assert_snapshot;
 use proptest::prelude::*;
 use reports::terminal::Options;
-use reports::trace::model::{Arrival, Fate, Level, Role, What};
+use reports::trace::model::{Arrival, EventKind, Fate, Level, Role};
 use reports::trace::select::Topic;
 use reports::trace::{Selection, Trace, columns};
 use unicode_width::UnicodeWidthStr;
@@ -125,7 +125,9 @@ fn a_call_is_joined_by_its_number() {
     let fate = |call| {
         let events = trace.events.iter();
         let mut found = events.filter_map(|event| match &event.what {
-            What::Request(request) if request.call == call => Some((request.fate, request.is_idle)),
+            EventKind::Request(request) if request.call == call => {
+                Some((request.fate, request.is_idle))
+            }
             _ => None,
         });
         found.next().expect("a request")
@@ -137,7 +139,7 @@ fn a_call_is_joined_by_its_number() {
         .events
         .iter()
         .filter_map(|event| match &event.what {
-            What::Answer(answer) if [200, 201].contains(&answer.call) => Some(answer.arrival),
+            EventKind::Answer(answer) if [200, 201].contains(&answer.call) => Some(answer.arrival),
             _ => None,
         })
         .collect();
@@ -165,7 +167,7 @@ fn some_leave_the_term_out_of_a_success() {
     trace.up(2);
     trace.request(0, 1, "to=1 rpc=append term=4 prev=0@0 entries=0 last=0@0 commit=0");
     trace.answer(1, 1, "rpc=append term=0 success=true next=0");
-    let follows = What::Role(Role::Follower { term: 4, leader: Some(0) });
+    let follows = EventKind::Role(Role::Follower { term: 4, leader: Some(0) });
     assert!(trace.read().events.iter().any(|event| event.what == follows));
 }
 

@@ -55,8 +55,8 @@ pub trait AggregatorHost: Send + Sync {
     /// Runs it; returns when it has returned. Only the first call does anything.
     fn run(&self);
 
-    /// Takes its next report; none when there is none within `patience`, or there will be no more.
-    fn report(&self, patience: Duration) -> Option<WeatherReport>;
+    /// Takes its next report; none when there is none within `timeout`, or there will be no more.
+    fn report(&self, timeout: Duration) -> Option<WeatherReport>;
 
     /// Tells it to quit, and does not wait until it has.
     fn quit(&self);

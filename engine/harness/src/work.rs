@@ -87,7 +87,7 @@ impl Work {
         }
     }
 
-    /// The surroundings in which it is done.
+    /// The context in which it is done.
     pub(crate) fn context(&self, submission: Submission) -> Context {
         let context = Context::new(submission, Network::with_knobs(self.knobs()));
         match self {

@@ -1,6 +1,6 @@
 //! A world that is the host of [guests](crate::guest), each in a process of its own.
 //!
-//! One of its threads stands for a guest. It [waits](Bell) until there is something for the guest
+//! One of its threads stands for a guest. It [waits](Notify) until there is something for the guest
 //! or the guest wants to run, [stands still](stand_still) while the guest does, and lets the time
 //! [pass] that this took.
 
@@ -59,13 +59,13 @@ pub fn go_last() {
     }
 }
 
-/// Wakes one thread of a simulated world. Ringing is no point of choice, and is not lost when
-/// nobody waits yet. Clones are the same bell.
+/// Wakes one thread of a simulated world. A notification is no point of choice, and is not lost
+/// when nobody waits yet. Clones share their state.
 #[derive(Clone, Debug, Default)]
-pub struct Bell(Arc<Mutex<Rung>>);
+pub struct Notify(Arc<Mutex<State>>);
 
 #[derive(Debug, Default)]
-enum Rung {
+enum State {
     /// Not since it was last heard.
     #[default]
     No,
@@ -74,37 +74,37 @@ enum Rung {
     Awaited(Waiter),
 }
 
-impl Bell {
-    /// A bell that has not rung.
+impl Notify {
+    /// One without a notification so far.
     pub fn new() -> Self {
         Self::default()
     }
 
     /// Wakes who waits, or who will.
-    pub fn ring(&self) {
-        let before = std::mem::replace(&mut *self.rung(), Rung::Yes);
-        if let (Rung::Awaited(waiter), Some(sim)) = (before, context::sim_in_task())
+    pub fn notify_one(&self) {
+        let before = std::mem::replace(&mut *self.state(), State::Yes);
+        if let (State::Awaited(waiter), Some(sim)) = (before, context::sim_in_task())
             && sim.wake(waiter, 0)
         {
-            *self.rung() = Rung::No;
+            *self.state() = State::No;
         }
     }
 
-    /// Waits until it rings, or until that moment on the world's clock. One thread does so at a
+    /// Waits for a notification, or until that moment on the world's clock. One thread does so at a
     /// time.
     #[track_caller]
     pub fn wait(&self, until: Option<Duration>) {
-        let has_rung = matches!(std::mem::take(&mut *self.rung()), Rung::Yes);
-        if has_rung {
+        let is_notified = matches!(std::mem::take(&mut *self.state()), State::Yes);
+        if is_notified {
             return;
         }
         if let Some(sim) = context::sim_in_task() {
-            let awaits = |waiter| *self.rung() = Rung::Awaited(waiter);
+            let awaits = |waiter| *self.state() = State::Awaited(waiter);
             sim.wait_until(until.map(nanos), awaits, Location::caller());
         }
     }
 
-    fn rung(&self) -> std::sync::MutexGuard<'_, Rung> {
+    fn state(&self) -> std::sync::MutexGuard<'_, State> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

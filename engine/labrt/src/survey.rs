@@ -18,13 +18,13 @@ use crate::waits::Wait;
 pub struct Survey {
     began: Instant,
     #[cfg(target_os = "linux")]
-    rests: BTreeMap<Id, Rest>,
+    rests: BTreeMap<Id, IdleThread>,
 }
 
 /// A thread that has not used the processor for a while.
 #[cfg(target_os = "linux")]
 #[derive(Clone, Copy, Debug)]
-struct Rest {
+struct IdleThread {
     /// Processor time that it had used by then.
     used: Duration,
     since: Duration,
@@ -66,7 +66,7 @@ impl Survey {
         let rest = |id: Id| {
             let used = threads::processor_time(id)?;
             let before = self.rests.get(&id).filter(|rest| rest.used == used);
-            Some((id, before.copied().unwrap_or(Rest { used, since: now })))
+            Some((id, before.copied().unwrap_or(IdleThread { used, since: now })))
         };
         self.rests = threads::others().into_iter().filter_map(rest).collect();
     }
@@ -78,7 +78,7 @@ impl Survey {
         let stacks = self.rests.iter().filter_map(|(id, rest)| Some((rest, threads::stack(*id)?)));
         // First all are asked, so that they are seen at about the same time.
         let stacks: Vec<_> = stacks.collect();
-        let thread = |(rest, frames): (&Rest, crate::os::Frames)| {
+        let thread = |(rest, frames): (&IdleThread, crate::os::Frames)| {
             let (place, inside) = frames.own_place()?;
             let wait = inside.iter().find_map(|function| awaited(function)).map(|what| Wait {
                 what: what.to_owned(),

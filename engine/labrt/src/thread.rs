@@ -12,7 +12,7 @@ use std::sync::Arc;
 use crate::context::{self, Current};
 use crate::group::Group;
 use crate::real::pool;
-use crate::sim::task::{Belongs, TaskRef, WaitFor};
+use crate::sim::task::{TaskRef, ThreadIdentity, WaitFor};
 use crate::sync::Slot;
 use crate::time::{Duration, nanos};
 use crate::trace;
@@ -94,7 +94,7 @@ pub fn spawn<T: Send + 'static>(body: impl FnOnce() -> T + Send + 'static) -> Jo
 /// ```
 #[derive(Clone, Debug, Default)]
 #[must_use]
-pub struct Builder(Belongs);
+pub struct Builder(ThreadIdentity);
 
 impl Builder {
     /// A thread without a name of its own.

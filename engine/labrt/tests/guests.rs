@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
 
 use labrt::guest::{self, Host, Pause, Turn};
-use labrt::host::{self, Bell};
+use labrt::host::{self, Notify};
 use labrt::time::{Duration, Instant};
 use labrt::world::{self, Busy, Config, Policy};
 use labrt::{sync::Slot, thread};
@@ -149,22 +149,22 @@ fn the_next_event_is_now_while_another_thread_can_run() {
 }
 
 #[test]
-fn a_bell_wakes_who_waits_and_who_will() {
+fn a_notification_wakes_who_waits_and_who_will() {
     in_simulated_worlds(|| {
-        let bell = Bell::new();
-        bell.ring();
-        bell.wait(None);
-        let (rings, heard) = (bell.clone(), Slot::new());
+        let notify = Notify::new();
+        notify.notify_one();
+        notify.wait(None);
+        let (clone, heard) = (notify.clone(), Slot::new());
         let place = heard.clone();
         thread::spawn(move || {
-            rings.wait(None);
+            clone.wait(None);
             place.set(world::elapsed());
         });
         thread::sleep(Duration::from_secs(2));
-        bell.ring();
+        notify.notify_one();
         assert!(heard.wait() >= Duration::from_secs(2));
         let before = world::elapsed();
-        bell.wait(Some(before + Duration::from_secs(1)));
+        notify.wait(Some(before + Duration::from_secs(1)));
         assert!(world::elapsed().saturating_sub(before) >= Duration::from_secs(1));
     });
 }

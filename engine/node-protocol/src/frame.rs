@@ -206,9 +206,9 @@ mod tests {
     }
 
     /// Gives as many bytes at a time as it is told, over and over.
-    struct Dribble<'a>(&'a [u8], std::iter::Cycle<std::vec::IntoIter<usize>>);
+    struct ShortReads<'a>(&'a [u8], std::iter::Cycle<std::vec::IntoIter<usize>>);
 
-    impl Read for Dribble<'_> {
+    impl Read for ShortReads<'_> {
         fn read(&mut self, to: &mut [u8]) -> io::Result<usize> {
             let most = self.1.next().unwrap_or(1).min(to.len());
             self.0.read(&mut to[..most])
@@ -225,7 +225,7 @@ mod tests {
             for sizes in &sizes {
                 sender.send(&report(sizes)).unwrap();
             }
-            let bytes = Dribble(&sender.sender.to, pieces.into_iter().cycle());
+            let bytes = ShortReads(&sender.sender.to, pieces.into_iter().cycle());
             let mut receiver = Channel::new(bytes, Vec::new());
             for sizes in &sizes {
                 prop_assert_eq!(receiver.receive::<Report>().unwrap(), report(sizes));

@@ -4,9 +4,9 @@ use node_protocol::{Entry, Output, Value};
 
 /// The log as the judge was last told it: only what differs is told again.
 #[derive(Default)]
-pub(crate) struct Known(Vec<Entry>);
+pub(crate) struct ReportedLog(Vec<Entry>);
 
-impl Known {
+impl ReportedLog {
     /// Leaves out of `output` the part that the judge knows.
     pub(crate) fn shorten(&mut self, output: &mut Output) {
         let Output::Returned { value: Value::State { kept, state }, .. } = output else { return };

@@ -16,7 +16,7 @@ use rand::{Rng, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
 
 use crate::answer;
-use crate::known::Known;
+use crate::known::ReportedLog;
 use crate::template::leave;
 use crate::verdict;
 
@@ -27,8 +27,8 @@ const HEARD_AT_ONCE: u64 = 8;
 /// The mail of one life.
 pub(crate) struct Mail {
     came: Mutex<VecDeque<Event>>,
-    told: Told,
-    known: Mutex<Known>,
+    told: Delivery,
+    known: Mutex<ReportedLog>,
     /// Calls to peers that wait for a reply, by number.
     waiting: Mutex<BTreeMap<u32, Slot<labrpc::Answer>>>,
     /// Questions to weather stations that wait for an answer, by number.
@@ -39,7 +39,7 @@ pub(crate) struct Mail {
 }
 
 /// How the judge is told something.
-enum Told {
+enum Delivery {
     /// When the turn ends.
     InTurns {
         outputs: Mutex<Vec<Output>>,
@@ -58,15 +58,15 @@ impl Mail {
     /// For a life on the simulated clock.
     pub(crate) fn in_turns(seed: u64) -> Self {
         let draws = Mutex::new(Xoshiro256PlusPlus::seed_from_u64(seed));
-        Self::new(Told::InTurns { outputs: Mutex::default(), draws })
+        Self::new(Delivery::InTurns { outputs: Mutex::default(), draws })
     }
 
     /// For a life on the real clock.
     pub(crate) fn at_once(to: Sender<File>) -> Self {
-        Self::new(Told::AtOnce { to: Mutex::new(to), comes: Condvar::new() })
+        Self::new(Delivery::AtOnce { to: Mutex::new(to), comes: Condvar::new() })
     }
 
-    fn new(told: Told) -> Self {
+    fn new(told: Delivery) -> Self {
         Self {
             came: Mutex::default(),
             told,
@@ -81,7 +81,7 @@ impl Mail {
     /// The judge has sent these.
     pub(crate) fn deliver(&self, events: Vec<Event>) {
         lock(&self.came).extend(events);
-        if let Told::AtOnce { comes, .. } = &self.told {
+        if let Delivery::AtOnce { comes, .. } = &self.told {
             comes.notify_one();
         }
     }
@@ -94,10 +94,10 @@ impl Mail {
                 return event;
             }
             came = match &self.told {
-                Told::AtOnce { comes, .. } => {
+                Delivery::AtOnce { comes, .. } => {
                     comes.wait(came).unwrap_or_else(PoisonError::into_inner)
                 }
-                Told::InTurns { .. } => {
+                Delivery::InTurns { .. } => {
                     drop(came);
                     guest::hear();
                     lock(&self.came)
@@ -113,8 +113,8 @@ impl Mail {
         let mut known = lock(&self.known);
         known.shorten(&mut output);
         let (outputs, draws) = match &self.told {
-            Told::InTurns { outputs, draws } => (outputs, draws),
-            Told::AtOnce { to, .. } => {
+            Delivery::InTurns { outputs, draws } => (outputs, draws),
+            Delivery::AtOnce { to, .. } => {
                 let report = Report { events: vec![output], ..Report::default() };
                 let mut to = lock(to);
                 let sent = match to.send(&report) {
@@ -141,8 +141,8 @@ impl Mail {
     /// Takes the outputs that are to be told at the end of a turn.
     pub(crate) fn collect(&self) -> Vec<Output> {
         match &self.told {
-            Told::InTurns { outputs, .. } => std::mem::take(&mut lock(outputs)),
-            Told::AtOnce { .. } => Vec::new(),
+            Delivery::InTurns { outputs, .. } => std::mem::take(&mut lock(outputs)),
+            Delivery::AtOnce { .. } => Vec::new(),
         }
     }
 

@@ -55,8 +55,8 @@ impl AggregatorHost for Local {
         let _ = thread.spawn(move || aggregator(k, period, get_weather_data, out, quitting)).join();
     }
 
-    fn report(&self, patience: Duration) -> Option<WeatherReport> {
-        self.reports.recv_timeout(patience).ok()
+    fn report(&self, timeout: Duration) -> Option<WeatherReport> {
+        self.reports.recv_timeout(timeout).ok()
     }
 
     fn quit(&self) {
@@ -131,9 +131,9 @@ fn take(mail: &Arc<Mail>, local: &Arc<Local>, id: u32, call: Call) {
                 Value::Done
             });
         }
-        Call::NextReport(patience) => {
+        Call::NextReport(timeout) => {
             return wait(mail, local, id, move |local| {
-                Value::Report(local.report(Duration::from_nanos(patience)))
+                Value::Report(local.report(Duration::from_nanos(timeout)))
             });
         }
         Call::Quit => {

@@ -14,7 +14,7 @@ use crate::rules::{self, Places};
 use crate::scratch::Scratch;
 use crate::trace::Trace;
 use crate::usage::Meter;
-use crate::watch::{self, Remains};
+use crate::watch::{self, Finished};
 use crate::{Allowance, CancelToken, Log, Program, judge};
 
 /// How a run ended.
@@ -133,7 +133,7 @@ fn attempt(
     request: &Request,
     allowance: &Allowance,
     cancel: &CancelToken,
-) -> io::Result<(Remains, Option<PathBuf>)> {
+) -> io::Result<(Finished, Option<PathBuf>)> {
     // These go in the opposite order, when all processes of the run have gone.
     let job = program.job()?;
     let temp = program.sandbox.as_ref().map_or_else(std::env::temp_dir, temp);

@@ -77,8 +77,8 @@ struct Ledger {
     free: usize,
     holders: BTreeMap<u64, Account>,
     /// In order of arrival.
-    waiting: VecDeque<Wish>,
-    /// Number of the next holder, and of the next wish.
+    waiting: VecDeque<ShareRequest>,
+    /// Number of the next holder, and of the next request.
     next: u64,
 }
 
@@ -94,7 +94,7 @@ struct Account {
 
 /// Shares that somebody waits for.
 #[derive(Clone, Copy, Debug)]
-struct Wish {
+struct ShareRequest {
     number: u64,
     holder: u64,
     shares: usize,
@@ -164,12 +164,12 @@ impl Holder<'_> {
     /// takes little.
     pub fn take(&self, shares: usize) -> Taken<'_> {
         let mut ledger = self.of.ledger();
-        let wish = Wish { number: ledger.number(), holder: self.number, shares };
-        ledger.waiting.push_back(wish);
-        while ledger.turn(self.of.count).is_none_or(|next| next.number != wish.number) {
+        let request = ShareRequest { number: ledger.number(), holder: self.number, shares };
+        ledger.waiting.push_back(request);
+        while ledger.turn(self.of.count).is_none_or(|next| next.number != request.number) {
             ledger = self.of.changed.wait(ledger).unwrap_or_else(PoisonError::into_inner);
         }
-        ledger.grant(wish);
+        ledger.grant(request);
         drop(ledger);
         // There may be room for the next one, too.
         self.of.changed.notify_all();
@@ -196,22 +196,22 @@ impl Ledger {
     /// A holder may have what does not exceed its part of all `count` shares. One that has nothing
     /// may begin with more, for some runs take all there is; it waits for that until all of its own
     /// are given back, and nothing of its own overtakes it.
-    fn turn(&self, count: usize) -> Option<Wish> {
+    fn turn(&self, count: usize) -> Option<ShareRequest> {
         let part = count / self.holders.len().max(1);
         let mut seen = BTreeSet::new();
-        let mut firsts = self.waiting.iter().filter(|wish| seen.insert(wish.holder));
-        let may = |wish: &&Wish| {
-            let held = self.holders[&wish.holder].held;
-            held == 0 || held + wish.shares <= part
+        let mut firsts = self.waiting.iter().filter(|request| seen.insert(request.holder));
+        let may = |request: &&ShareRequest| {
+            let held = self.holders[&request.holder].held;
+            held == 0 || held + request.shares <= part
         };
-        firsts.find(may).filter(|wish| wish.shares <= self.free).copied()
+        firsts.find(may).filter(|request| request.shares <= self.free).copied()
     }
 
-    fn grant(&mut self, wish: Wish) {
-        self.waiting.retain(|other| other.number != wish.number);
-        self.free -= wish.shares;
-        let account = self.holders.entry(wish.holder).or_default();
-        account.held += wish.shares;
+    fn grant(&mut self, request: ShareRequest) {
+        self.waiting.retain(|other| other.number != request.number);
+        self.free -= request.shares;
+        let account = self.holders.entry(request.holder).or_default();
+        account.held += request.shares;
         account.since.get_or_insert_with(Instant::now);
     }
 

@@ -43,7 +43,7 @@ pub(crate) enum Cause {
 
 /// Remains of a process.
 #[derive(Debug)]
-pub(crate) struct Remains {
+pub(crate) struct Finished {
     /// Why the watching ended.
     pub(crate) cause: Cause,
     /// How the process ended, of itself or because it was killed.
@@ -90,7 +90,7 @@ pub(crate) fn watch(
     allowance: &Allowance,
     meter: &Meter<'_>,
     cancel: &CancelToken,
-) -> io::Result<Remains> {
+) -> io::Result<Finished> {
     let pid = pid(&child);
     let end = end_of(pid);
     let mut log = Log::new(allowance.log_bytes);
@@ -147,7 +147,7 @@ pub(crate) fn watch(
     stdout.read(MAX_LAST_PIECES, &mut keep_output);
     stderr.read(MAX_LAST_PIECES, &mut keep_log);
     keep_text(said.end());
-    Ok(Remains { cause, status, output, log })
+    Ok(Finished { cause, status, output, log })
 }
 
 /// A descriptor that becomes readable when the process ends, where there is such a thing.

@@ -22,30 +22,30 @@ pub enum Action {
     /// Servers are asked to agree on fresh commands.
     Submit {
         /// The servers that are asked. With several servers, each gets a command of its own.
-        to: Whom,
+        to: Victim,
         /// How often, one right after the other; at least 1.
         count: u32,
     },
     /// Servers lose power. What they had saved stays.
-    Crash(Whom),
+    Crash(Victim),
     /// Servers lose power, and start again at once.
-    Restart(Whom),
+    Restart(Victim),
     /// Servers start again.
     Start(Back),
     /// Servers are cut off from all others.
-    Disconnect(Whom),
+    Disconnect(Victim),
     /// Servers are connected again.
     Connect(Back),
     /// From now on servers reach only those of their own group. Servers in no group are one more
     /// group; a server in two groups is in the first of them.
-    Partition(Vec<Vec<Whom>>),
+    Partition(Vec<Vec<Victim>>),
     /// Calls from one server do not reach another. The other direction stays as it is: a call of
     /// the second to the first arrives, and so does its reply.
     Cut {
         /// The one whose calls get lost.
-        from: Whom,
+        from: Victim,
         /// The one whom they do not reach.
-        to: Whom,
+        to: Victim,
     },
     /// Ends all partitions and cuts, and connects every server that runs.
     Heal,
@@ -53,7 +53,7 @@ pub enum Action {
 
 /// Servers to which something is done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Whom {
+pub enum Victim {
     /// The leader at that moment: of the servers that run and claim to lead, the one of the highest
     /// term.
     Leader,
@@ -63,15 +63,15 @@ pub enum Whom {
     Others,
     /// Every server that runs.
     All,
-    /// The next server to do this. The scenario waits for it, for at most [`PATIENCE`], and goes on
+    /// The next server to do this. The scenario waits for it, for at most [`TRIGGER_TIMEOUT`], and goes on
     /// at that very moment: all later events come as much later.
     Next(Trigger),
 }
 
 /// The longest time for which a scenario waits for a [trigger](Trigger): an election or two.
-pub const PATIENCE: Millis = Millis(1_000);
+pub const TRIGGER_TIMEOUT: Millis = Millis(1_000);
 /// The longest time for which it waits in all. After that, an event that would wait finds nobody.
-pub const PATIENCE_IN_ALL: Millis = Millis(10_000);
+pub const TRIGGER_TIMEOUT_IN_ALL: Millis = Millis(10_000);
 
 /// Something that a server does, and that an event waits for. A fault right after it shows what the
 /// server has not saved.
@@ -120,8 +120,8 @@ pub enum Back {
 impl Action {
     /// The servers that it names by their numbers.
     pub fn servers(&self) -> Vec<usize> {
-        let named = |whom: &Whom| match whom {
-            Whom::Server(server) => Some(*server),
+        let named = |whom: &Victim| match whom {
+            Victim::Server(server) => Some(*server),
             _ => None,
         };
         match self {

@@ -39,7 +39,9 @@ pub mod text;
 use std::collections::BTreeSet;
 
 pub use draw::Options;
-pub use event::{Action, Back, Event, Millis, PATIENCE, PATIENCE_IN_ALL, Trigger, Whom};
+pub use event::{
+    Action, Back, Event, Millis, TRIGGER_TIMEOUT, TRIGGER_TIMEOUT_IN_ALL, Trigger, Victim,
+};
 pub use network::Network;
 pub use text::ParseError;
 

@@ -6,7 +6,7 @@
 //! events and shorter pauses. Each candidate is smaller by [`size`], so asking again comes to an
 //! end.
 
-use crate::event::{Action, Event, Millis, Whom};
+use crate::event::{Action, Event, Millis, Victim};
 use crate::{Network, Scenario};
 
 /// A measure that every candidate lowers: events, servers, commands, conditions, named members of
@@ -14,10 +14,10 @@ use crate::{Network, Scenario};
 pub fn size(scenario: &Scenario) -> (usize, usize, u64, usize, usize, u32, u64) {
     let members = |event: &Event| match &event.action {
         Action::Partition(groups) => groups.iter().map(Vec::len).sum(),
-        Action::Submit { to: Whom::All | Whom::Others, .. }
-        | Action::Crash(Whom::All | Whom::Others)
-        | Action::Restart(Whom::All | Whom::Others)
-        | Action::Disconnect(Whom::All | Whom::Others) => 1,
+        Action::Submit { to: Victim::All | Victim::Others, .. }
+        | Action::Crash(Victim::All | Victim::Others)
+        | Action::Restart(Victim::All | Victim::Others)
+        | Action::Disconnect(Victim::All | Victim::Others) => 1,
         _ => 0,
     };
     (
@@ -82,11 +82,11 @@ fn with_fewer_servers(scenario: &Scenario) -> impl Iterator<Item = Scenario> + '
 /// The action as far as it is about servers below `servers`.
 fn among(action: &Action, servers: usize) -> Option<Action> {
     if let Action::Partition(groups) = action {
-        let there = |whom: &Whom| !matches!(whom, Whom::Server(server) if *server >= servers);
-        let groups: Vec<Vec<Whom>> = groups
+        let there = |whom: &Victim| !matches!(whom, Victim::Server(server) if *server >= servers);
+        let groups: Vec<Vec<Victim>> = groups
             .iter()
             .map(|group| group.iter().copied().filter(there).collect())
-            .filter(|group: &Vec<Whom>| !group.is_empty())
+            .filter(|group: &Vec<Victim>| !group.is_empty())
             .collect();
         return (!groups.is_empty()).then_some(Action::Partition(groups));
     }
@@ -126,7 +126,7 @@ fn with_simpler_events(scenario: &Scenario) -> impl Iterator<Item = Scenario> + 
 }
 
 fn simpler(action: &Action) -> Vec<Action> {
-    let wide = |whom: &Whom| matches!(whom, Whom::All | Whom::Others);
+    let wide = |whom: &Victim| matches!(whom, Victim::All | Victim::Others);
     match action {
         Action::Submit { to, count } => {
             let fewer = [1, count / 2].into_iter().filter(|fewer| fewer < count && *fewer > 0);
@@ -134,20 +134,20 @@ fn simpler(action: &Action) -> Vec<Action> {
                 fewer.map(|count| Action::Submit { to: *to, count }).collect();
             simpler.dedup();
             if wide(to) {
-                simpler.push(Action::Submit { to: Whom::Leader, count: *count });
+                simpler.push(Action::Submit { to: Victim::Leader, count: *count });
             }
             simpler
         }
-        Action::Crash(whom) if wide(whom) => vec![Action::Crash(Whom::Leader)],
-        Action::Restart(whom) if wide(whom) => vec![Action::Restart(Whom::Leader)],
-        Action::Disconnect(whom) if wide(whom) => vec![Action::Disconnect(Whom::Leader)],
+        Action::Crash(whom) if wide(whom) => vec![Action::Crash(Victim::Leader)],
+        Action::Restart(whom) if wide(whom) => vec![Action::Restart(Victim::Leader)],
+        Action::Disconnect(whom) if wide(whom) => vec![Action::Disconnect(Victim::Leader)],
         Action::Partition(groups) => smaller_groups(groups),
         _ => Vec::new(),
     }
 }
 
 /// Without one of the groups, or without one member.
-fn smaller_groups(groups: &[Vec<Whom>]) -> Vec<Action> {
+fn smaller_groups(groups: &[Vec<Victim>]) -> Vec<Action> {
     let mut simpler = Vec::new();
     for (place, group) in groups.iter().enumerate() {
         let mut without = groups.to_vec();

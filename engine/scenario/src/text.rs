@@ -17,7 +17,7 @@ use std::str::FromStr;
 
 use thiserror::Error;
 
-use crate::event::{Action, Back, Event, Millis, Trigger, Whom};
+use crate::event::{Action, Back, Event, Millis, Trigger, Victim};
 use crate::network::{MAX_MS, Network};
 use crate::{MAX_EVENTS, MAX_SERVERS, MAX_UNTIL, Scenario};
 
@@ -83,7 +83,7 @@ impl fmt::Display for Millis {
     }
 }
 
-impl fmt::Display for Whom {
+impl fmt::Display for Victim {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Leader => f.write_str("leader"),
@@ -111,7 +111,7 @@ impl fmt::Display for Action {
         match self {
             Self::Submit { to, count } => {
                 f.write_str("submit")?;
-                if *to != Whom::Leader {
+                if *to != Victim::Leader {
                     write!(f, " {to}")?;
                 }
                 if *count != 1 {
@@ -333,7 +333,7 @@ impl<'a> Words<'a> {
         let is_count = |word: &&str| word.starts_with('x');
         let to = match self.words.next_if(|word| !is_count(word)) {
             Some(word) => whom(word).ok_or_else(|| self.wrong(word, WHOM))?,
-            None => Whom::Leader,
+            None => Victim::Leader,
         };
         let count = match self.words.next_if(is_count) {
             Some(word) => {
@@ -345,15 +345,15 @@ impl<'a> Words<'a> {
         Ok(Action::Submit { to, count })
     }
 
-    fn whom(&mut self) -> Result<Whom, ParseError> {
+    fn whom(&mut self) -> Result<Victim, ParseError> {
         let word = self.next(WHOM)?;
         whom(word).ok_or_else(|| self.wrong(word, WHOM))
     }
 
     /// A server of its own: a number or the leader.
-    fn one(&mut self) -> Result<Whom, ParseError> {
+    fn one(&mut self) -> Result<Victim, ParseError> {
         let word = self.next(ONE)?;
-        let one = whom(word).filter(|whom| matches!(whom, Whom::Leader | Whom::Server(_)));
+        let one = whom(word).filter(|whom| matches!(whom, Victim::Leader | Victim::Server(_)));
         one.ok_or_else(|| self.wrong(word, ONE))
     }
 
@@ -367,7 +367,7 @@ impl<'a> Words<'a> {
         }
     }
 
-    fn groups(&mut self) -> Result<Vec<Vec<Whom>>, ParseError> {
+    fn groups(&mut self) -> Result<Vec<Vec<Victim>>, ParseError> {
         let mut groups = vec![vec![self.one()?]];
         while self.words.peek().is_some() {
             if self.words.next_if_eq(&"|").is_some() {
@@ -389,15 +389,15 @@ impl<'a> Words<'a> {
     }
 }
 
-fn whom(word: &str) -> Option<Whom> {
+fn whom(word: &str) -> Option<Victim> {
     match word {
-        "leader" => Some(Whom::Leader),
-        "others" => Some(Whom::Others),
-        "all" => Some(Whom::All),
+        "leader" => Some(Victim::Leader),
+        "others" => Some(Victim::Others),
+        "all" => Some(Victim::All),
         _ => {
             let trigger =
-                Trigger::ALL.into_iter().find(|trigger| trigger.who() == word).map(Whom::Next);
-            trigger.or_else(|| word.parse().ok().map(Whom::Server))
+                Trigger::ALL.into_iter().find(|trigger| trigger.who() == word).map(Victim::Next);
+            trigger.or_else(|| word.parse().ok().map(Victim::Server))
         }
     }
 }

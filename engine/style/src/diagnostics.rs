@@ -3,7 +3,7 @@
 use serde::Deserialize;
 
 use crate::lints::UNUSED;
-use crate::{Complaint, Finding, Rule};
+use crate::{Finding, Rule, ToolError};
 
 /// A line of rustc's `--error-format=json`.
 #[derive(Debug, Deserialize)]
@@ -40,15 +40,15 @@ struct Expansion {
 /// # Errors
 /// When it did not look at everything: the submission does not compile, or what it said is no
 /// diagnostic.
-pub(crate) fn findings(said: &str) -> Result<Vec<Finding>, Complaint> {
+pub(crate) fn findings(said: &str) -> Result<Vec<Finding>, ToolError> {
     let mut findings = Vec::new();
     for line in said.lines().filter(|line| !line.trim().is_empty()) {
         let diagnostic: Diagnostic = serde_json::from_str(line).map_err(|_| {
             let start: String = line.chars().take(200).collect();
-            Complaint(format!("clippy printed something that is not a diagnostic: {start}"))
+            ToolError(format!("clippy printed something that is not a diagnostic: {start}"))
         })?;
         if diagnostic.level.starts_with("error") {
-            return Err(Complaint(format!("clippy gave up: {}", place(&diagnostic))));
+            return Err(ToolError(format!("clippy gave up: {}", place(&diagnostic))));
         }
         findings.extend(diagnostic.finding());
     }
@@ -170,7 +170,7 @@ mod tests {
             "clippy gave up: src/a.rs:3: cannot find value `x`"
         );
         let panicked = "thread 'rustc' panicked at compiler/x.rs:1:\n";
-        let Complaint(why) = findings(panicked).unwrap_err();
+        let ToolError(why) = findings(panicked).unwrap_err();
         assert!(
             why.starts_with("clippy printed something that is not a diagnostic: thread"),
             "{why}"

@@ -2,7 +2,7 @@
 
 use similar::{DiffOp, TextDiff};
 
-use crate::{Complaint, Finding, Rule};
+use crate::{Finding, Rule, ToolError};
 
 /// Most characters of a line that are quoted.
 const QUOTED: usize = 60;
@@ -12,7 +12,7 @@ const QUOTED: usize = 60;
 pub(crate) fn findings(
     file: &str,
     text: &str,
-    formatted: Result<&str, &Complaint>,
+    formatted: Result<&str, &ToolError>,
 ) -> Vec<Finding> {
     let finding = |line, message| Finding {
         rule: Rule::Formatting,
@@ -23,7 +23,7 @@ pub(crate) fn findings(
     };
     let formatted = match formatted {
         Ok(formatted) => formatted,
-        Err(Complaint(why)) => {
+        Err(ToolError(why)) => {
             let why = why.lines().find(|line| !line.trim().is_empty()).unwrap_or("no reason given");
             return vec![finding(1, format!("rustfmt cannot read this file: {}", why.trim()))];
         }
@@ -167,7 +167,7 @@ mod tests {
 
     #[test]
     fn a_file_that_rustfmt_cannot_read_is_a_finding() {
-        let why = Complaint("\nerror: expected `;`, found `}`\n --> <stdin>:3:1\n".to_owned());
+        let why = ToolError("\nerror: expected `;`, found `}`\n --> <stdin>:3:1\n".to_owned());
         let findings = findings("src/lib.rs", "fn a( {}", Err(&why));
         let expected = "rustfmt cannot read this file: error: expected `;`, found `}`";
         assert_eq!((findings.len(), &*findings[0].message), (1, expected));

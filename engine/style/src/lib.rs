@@ -1,7 +1,7 @@
 //! The suite `style`: what a submission's sources look like.
 //!
 //! It reads; it runs neither the submission nor a tool. Whoever grades gives it the [`Sources`] and
-//! what rustfmt and clippy [`Said`] of them, and gets [`Findings`], with file and line, for each
+//! what rustfmt and clippy [`ToolOutput`] of them, and gets [`Findings`], with file and line, for each
 //! [`Rule`], or the reason why a rule could not be judged.
 //!
 //! | module | what |
@@ -42,17 +42,17 @@ pub type Sources = BTreeMap<String, String>;
 
 /// Output of the tools for the sources.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Said {
+pub struct ToolOutput {
     /// For each file, what [`rustfmt`](tools::rustfmt) made of it, or its complaint.
-    pub formatted: BTreeMap<String, Result<String, Complaint>>,
+    pub formatted: BTreeMap<String, Result<String, ToolError>>,
     /// The lines that [`clippy`](tools::clippy) wrote to standard error, or why it could not be
     /// run.
-    pub diagnostics: Result<String, Complaint>,
+    pub diagnostics: Result<String, ToolError>,
 }
 
 /// Why a tool has not done its work, in its own words or in the caller's.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Complaint(pub String);
+pub struct ToolError(pub String);
 
 /// Bytes of stack to look for code in comments with: a parser goes deep.
 const STACK_BYTES: usize = 64 << 20;
@@ -66,7 +66,7 @@ fn with_room<T: Send>(work: impl FnOnce() -> T + Send) -> T {
 }
 
 /// Judges `sources` by all rules.
-pub fn check(sources: &Sources, said: &Said) -> Findings {
+pub fn check(sources: &Sources, said: &ToolOutput) -> Findings {
     let mut outcome = Findings::default();
     for (file, text) in sources {
         match said.formatted.get(file) {
@@ -80,9 +80,9 @@ pub fn check(sources: &Sources, said: &Said) -> Findings {
         outcome.add(with_room(|| disabled::findings(file, &comments)));
         outcome.add(silenced::findings(file, text));
     }
-    match said.diagnostics.as_deref().map_err(Complaint::clone).and_then(diagnostics::findings) {
+    match said.diagnostics.as_deref().map_err(ToolError::clone).and_then(diagnostics::findings) {
         Ok(findings) => outcome.add(findings),
-        Err(Complaint(why)) => {
+        Err(ToolError(why)) => {
             for rule in [Rule::Lints, Rule::Unused, Rule::MissingDocs] {
                 outcome.unknown(rule, &why);
             }

@@ -7,7 +7,7 @@
 
 /// A lint, or a group of the compiler's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Looked {
+pub struct Lint {
     /// Name of the lint: `clippy::needless_return`.
     pub lint: &'static str,
     /// Reason why it is looked for.
@@ -16,18 +16,18 @@ pub struct Looked {
     pub even_if_allowed: bool,
 }
 
-const fn look(lint: &'static str, why: &'static str) -> Looked {
-    Looked { lint, why, even_if_allowed: false }
+const fn look(lint: &'static str, why: &'static str) -> Lint {
+    Lint { lint, why, even_if_allowed: false }
 }
 
 /// All of them, in the order in which the compiler is told.
-pub const LOOKED_FOR: &[Looked] = &[
+pub const LOOKED_FOR: &[Lint] = &[
     // The compiler's own, apart from what it warns about anyway.
     look("missing_docs", "what others may call is described"),
     look("unused", "what is not used is noise, and a result that is ignored hides an error"),
     look("nonstandard_style", "names tell types, constants and values apart"),
     // Silence.
-    Looked {
+    Lint {
         lint: "clippy::allow_attributes_without_reason",
         why: "an exception says why it is one",
         even_if_allowed: true,
@@ -198,7 +198,7 @@ mod tests {
 
     #[test]
     fn each_lint_is_named_once_and_has_its_reason() {
-        for (at, Looked { lint, why, .. }) in LOOKED_FOR.iter().enumerate() {
+        for (at, Lint { lint, why, .. }) in LOOKED_FOR.iter().enumerate() {
             assert!(LOOKED_FOR[..at].iter().all(|other| other.lint != *lint), "{lint} twice");
             assert!(!why.is_empty(), "{lint}");
         }

@@ -23,7 +23,7 @@ pub(crate) fn findings(file: &str, text: &str) -> Vec<Finding> {
         column: None,
         message: format!("`{lint}` is switched off for a whole module: do so only where needed"),
     };
-    let findings = wide(text).into_iter().flat_map(|Wide { line, text }| {
+    let findings = wide(text).into_iter().flat_map(|InnerAttribute { line, text }| {
         let lints = lints(text).into_iter();
         lints.flat_map(move |lint| rules(&lint).iter().map(move |&rule| (rule, line, lint.clone())))
     });
@@ -33,7 +33,7 @@ pub(crate) fn findings(file: &str, text: &str) -> Vec<Finding> {
 }
 
 /// An attribute of a file or a module.
-struct Wide<'a> {
+struct InnerAttribute<'a> {
     line: usize,
     /// Text in the brackets of the attribute.
     text: &'a str,
@@ -41,7 +41,7 @@ struct Wide<'a> {
 
 /// The attributes of files and modules. The text is not parsed for it: its nesting is the
 /// submission's, and a parser's stack is ours.
-fn wide(text: &str) -> Vec<Wide<'_>> {
+fn wide(text: &str) -> Vec<InnerAttribute<'_>> {
     let mut wide = Vec::new();
     let mut pending = Vec::new();
     let mut tokens = code(text).peekable();
@@ -49,7 +49,8 @@ fn wide(text: &str) -> Vec<Wide<'_>> {
         match token.kind {
             Pound => {
                 let inner = tokens.next_if(|next| next.kind == Bang).is_some();
-                let attribute = Wide { line: token.line, text: bracketed(text, &mut tokens) };
+                let attribute =
+                    InnerAttribute { line: token.line, text: bracketed(text, &mut tokens) };
                 if inner { &mut wide } else { &mut pending }.push(attribute);
             }
             // `pub(crate) mod log;`

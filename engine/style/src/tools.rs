@@ -3,7 +3,7 @@
 //! The grader calls them, in the submission's folder and as confined as the submission itself: a
 //! macro that they expand is the submission's code. What is said here is what the rules rely on.
 
-use crate::lints::{self, Looked};
+use crate::lints::{self, Lint};
 
 /// Arguments of `rustfmt` for one file. Its text goes to standard input and comes back formatted on
 /// standard output; with a status other than 0, standard error says what rustfmt has against it.
@@ -30,7 +30,7 @@ pub fn rustfmt(edition: &str, config: Option<&str>) -> Vec<String> {
 pub fn clippy() -> Vec<String> {
     let mut args = ["--error-format=json", "--cap-lints=warn"].map(str::to_owned).to_vec();
     args.extend(["-A", "clippy::all"].map(str::to_owned));
-    for Looked { lint, even_if_allowed, .. } in lints::LOOKED_FOR {
+    for Lint { lint, even_if_allowed, .. } in lints::LOOKED_FOR {
         let flag = if *even_if_allowed { "--force-warn" } else { "-W" };
         args.extend([flag.to_owned(), (*lint).to_owned()]);
     }

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process::{Command, Output, Stdio};
 
 use insta::assert_snapshot;
-use style::{Complaint, Findings, Rule, Said, Sources, check, suite, tools};
+use style::{Findings, Rule, Sources, ToolError, ToolOutput, check, suite, tools};
 
 /// The files as those of a package whose root is the first.
 fn package(files: &[(&str, &str)]) -> (tempfile::TempDir, Sources) {
@@ -26,17 +26,17 @@ fn package(files: &[(&str, &str)]) -> (tempfile::TempDir, Sources) {
 }
 
 /// Returns the output of both tools.
-fn said(folder: &Path, sources: &Sources) -> Said {
+fn said(folder: &Path, sources: &Sources) -> ToolOutput {
     let formatted = |text: &str| {
         let output = rustfmt(folder, text);
         let said = String::from_utf8(output.stderr).unwrap();
         if output.status.success() {
             Ok(String::from_utf8(output.stdout).unwrap())
         } else {
-            Err(Complaint(said))
+            Err(ToolError(said))
         }
     };
-    Said {
+    ToolOutput {
         formatted: sources.iter().map(|(path, text)| (path.clone(), formatted(text))).collect(),
         diagnostics: Ok(clippy(folder)),
     }

@@ -5,7 +5,7 @@
 use std::fs;
 use std::path::Path;
 
-use style::{Complaint, Rule, Said, Sources, check, lints};
+use style::{Rule, Sources, ToolError, ToolOutput, check, lints};
 
 /// Adds the Rust files below `folder`, apart from the samples, which are messy on purpose.
 fn collect(folder: &Path, root: &Path, sources: &mut Sources) {
@@ -36,9 +36,9 @@ fn nothing_is_left_to_do_here_and_no_code_is_commented_out() {
     let mut sources = Sources::new();
     collect(root, root, &mut sources);
     assert!(sources.len() > 400, "only {} files were found", sources.len());
-    let said = Said {
+    let said = ToolOutput {
         formatted: std::collections::BTreeMap::new(),
-        diagnostics: Err(Complaint("not asked".to_owned())),
+        diagnostics: Err(ToolError("not asked".to_owned())),
     };
     let outcome = check(&sources, &said);
     let found = [Rule::TodoComments, Rule::CommentedOutCode]

@@ -86,7 +86,7 @@ impl State {
     }
 }
 
-/// The surroundings of one run of one test. Clones share the same tally.
+/// The context of one run of one test. Clones share the same tally.
 #[derive(Clone)]
 pub struct Context {
     submission: Submission,

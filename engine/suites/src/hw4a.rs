@@ -2,7 +2,7 @@
 
 use protocol::Contract;
 
-use crate::raft::elections::{self, Tenure};
+use crate::raft::elections::{self, LeaderStability};
 use crate::raft::{Setup, on_cluster};
 use crate::{Suite, Test, Together};
 
@@ -30,7 +30,7 @@ pub const SUITE: Suite = Suite {
             ],
             run: |ctx| {
                 on_cluster(ctx, Setup::cs350(3), |cluster| {
-                    elections::without_failure(cluster, Tenure::Any)
+                    elections::without_failure(cluster, LeaderStability::Any)
                 })
             },
             ..Test::USUAL
@@ -55,7 +55,7 @@ pub const SUITE: Suite = Suite {
             ],
             run: |ctx| {
                 on_cluster(ctx, Setup::cs350(3), |cluster| {
-                    elections::with_failure(cluster, Tenure::Any)
+                    elections::with_failure(cluster, LeaderStability::Any)
                 })
             },
             ..Test::USUAL

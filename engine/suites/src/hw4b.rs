@@ -7,7 +7,7 @@ use crate::raft::concurrent::{CONCURRENT_STARTS_STEPS, Prelude, concurrent_start
 use crate::raft::efficiency::{RPC_BYTES_STEPS, RPC_EFFICIENCY_STEPS, rpc_bytes, rpc_efficiency};
 use crate::raft::figure8::{FIGURE8_STEPS, Figure8};
 use crate::raft::persistence::{self, RestartAll};
-use crate::raft::replication::{self, LookAgain};
+use crate::raft::replication::{self, Recheck};
 use crate::raft::unreliable::{CONCURRENT_AGREEMENTS_STEPS, Heal, concurrent_agreements};
 use crate::raft::{Setup, on_cluster};
 use crate::suite::test;
@@ -30,7 +30,7 @@ pub const SUITE: Suite = Suite {
             replication::WITHOUT_FAILURE_STEPS.split_at(2).0,
             |ctx| {
                 on_cluster(ctx, Setup::cs350(3), |cluster| {
-                    replication::without_failure(cluster, LookAgain::No)
+                    replication::without_failure(cluster, Recheck::No)
                 })
             },
         ),

@@ -2,7 +2,7 @@
 
 use protocol::Contract;
 
-use crate::raft::elections::{self, Tenure};
+use crate::raft::elections::{self, LeaderStability};
 use crate::raft::{Setup, on_cluster};
 use crate::{Suite, Test, Together};
 
@@ -29,7 +29,7 @@ pub const SUITE: Suite = Suite {
             ],
             run: |ctx| {
                 on_cluster(ctx, Setup::comp385(3), |cluster| {
-                    elections::without_failure(cluster, Tenure::Lasting)
+                    elections::without_failure(cluster, LeaderStability::Lasting)
                 })
             },
             ..Test::USUAL
@@ -54,7 +54,7 @@ pub const SUITE: Suite = Suite {
             ],
             run: |ctx| {
                 on_cluster(ctx, Setup::comp385(3), |cluster| {
-                    elections::with_failure(cluster, Tenure::Lasting)
+                    elections::with_failure(cluster, LeaderStability::Lasting)
                 })
             },
             ..Test::USUAL

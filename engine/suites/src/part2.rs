@@ -4,7 +4,7 @@ use protocol::Contract;
 
 use crate::raft::concurrent::{CONCURRENT_STARTS_STEPS, Prelude, concurrent_starts};
 use crate::raft::efficiency::{RPC_EFFICIENCY_STEPS, rpc_efficiency};
-use crate::raft::replication::{self, LookAgain};
+use crate::raft::replication::{self, Recheck};
 use crate::raft::{Setup, on_cluster};
 use crate::{Suite, Test, Together};
 
@@ -25,7 +25,7 @@ pub const SUITE: Suite = Suite {
             steps: replication::WITHOUT_FAILURE_STEPS,
             run: |ctx| {
                 on_cluster(ctx, Setup::comp385(5), |cluster| {
-                    replication::without_failure(cluster, LookAgain::Yes)
+                    replication::without_failure(cluster, Recheck::Yes)
                 })
             },
             ..Test::USUAL

@@ -99,7 +99,7 @@ impl Built {
 
 /// Output of cargo for one build.
 #[derive(Default)]
-struct Heard {
+struct CargoOutput {
     built: Built,
     /// Errors of the compiler.
     diagnosis: Diagnosis,
@@ -152,7 +152,7 @@ impl Order<'_> {
         let is_first = terminal::is_watched() && !self.target.join("release").exists();
         let time = if is_first { " (only once; it takes some two minutes)" } else { "" };
         let mut activity = Activity::new(format!("building {}{time}", self.what));
-        let mut heard = Heard::default();
+        let mut heard = CargoOutput::default();
         let end = process::run(&mut self.command(), interrupt, None, |line| match line {
             Line::Out(line) => heard.message(&line),
             Line::Err(line) => {
@@ -196,7 +196,7 @@ pub(crate) fn program() -> OsString {
     std::env::var_os("CARGO").unwrap_or_else(|| OsString::from("cargo"))
 }
 
-impl Heard {
+impl CargoOutput {
     fn message(&mut self, line: &str) {
         match serde_json::from_str(line) {
             Ok(Message::Artifact {
@@ -286,7 +286,7 @@ mod tests {
         let (script, program) =
             (artifact("a.rlib", "0", ""), artifact("b.rlib", "3", r#""with-bytes""#));
         for order in [[&script, &program], [&program, &script]] {
-            let mut heard = Heard::default();
+            let mut heard = CargoOutput::default();
             for line in order {
                 heard.message(line);
             }

@@ -19,7 +19,7 @@ use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
 
 /// Wall time for an answer. The submission's `submission()` runs on the way, and it may hang.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Limits for the program that is asked: much more than it needs.
 const LIMITS: Limits = Limits {
@@ -27,7 +27,7 @@ const LIMITS: Limits = Limits {
     processes: Some(64),
     file_bytes: Some(0),
     open_files: Some(256),
-    cpu_s: Some(PATIENCE.as_secs()),
+    cpu_s: Some(TIMEOUT.as_secs()),
 };
 
 /// Most bytes of an answer; a longer one is not accepted.
@@ -37,7 +37,7 @@ const MAX_ANSWER_BYTES: usize = 16 << 20;
 pub(super) fn ask(program: &Path, sandbox: &Sandbox, interrupt: &Interrupt) -> Result<Catalogue> {
     let told = alone(program, sandbox, interrupt)?;
     let implemented: Catalogue =
-        answer(Asked::Harness, program, &["list", "--json"], sandbox, interrupt)?;
+        answer(Lister::Harness, program, &["list", "--json"], sandbox, interrupt)?;
     let implements = |id: &str| {
         let mut suites = implemented.suites.iter();
         suites.find(|suite| suite.id == id).is_some_and(|suite| suite.implemented)
@@ -56,7 +56,7 @@ pub(super) fn ask_both(
     interrupt: &Interrupt,
 ) -> Result<Catalogue> {
     let told = alone(judge, sandbox, interrupt)?;
-    let offer: Offer = answer(Asked::Submission, program, &["list"], sandbox, interrupt)?;
+    let offer: Offer = answer(Lister::Submission, program, &["list"], sandbox, interrupt)?;
     let implemented =
         |suite: &SuiteInfo| suite.needs.is_none_or(|needed| offer.contracts.contains(&needed));
     let suites = told.suites.into_iter();
@@ -66,19 +66,19 @@ pub(super) fn ask_both(
 
 /// The catalogue of a harness, of which no submission implements anything.
 pub(super) fn alone(judge: &Path, sandbox: &Sandbox, interrupt: &Interrupt) -> Result<Catalogue> {
-    answer(Asked::Harness, judge, &["list", "--json", "--suites-only"], sandbox, interrupt)
+    answer(Lister::Harness, judge, &["list", "--json", "--suites-only"], sandbox, interrupt)
 }
 
 /// The program that is asked.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Asked {
+enum Lister {
     /// A harness, or the judge: which suites there are.
     Harness,
     /// The program of a submission: what it implements.
     Submission,
 }
 
-impl Asked {
+impl Lister {
     /// The end of a command because `program` gave no answer.
     fn failed(self, program: &Path, why: &str) -> Stop {
         let message = match self {
@@ -99,7 +99,7 @@ struct Version {
 
 /// Runs `program` with the arguments `words` and returns its answer.
 fn answer<T: DeserializeOwned>(
-    asked: Asked,
+    asked: Lister,
     program: &Path,
     words: &[&str],
     sandbox: &Sandbox,
@@ -109,7 +109,7 @@ fn answer<T: DeserializeOwned>(
     let job = sandbox.job().map_err(|error| machine::fault("cannot confine the harness", error))?;
     let mut command = job.command(program, &Rules { limits: LIMITS, ..Rules::of_system() });
     let (mut answer, mut first_words, mut last_words) = (String::new(), None, None);
-    let end = process::run(command.args(words), interrupt, Some(PATIENCE), |line| match line {
+    let end = process::run(command.args(words), interrupt, Some(TIMEOUT), |line| match line {
         Line::Out(line) if answer.len() < MAX_ANSWER_BYTES => answer.push_str(&line),
         Line::Out(_) => {}
         Line::Err(line) => {
@@ -124,13 +124,13 @@ fn answer<T: DeserializeOwned>(
     match end.map_err(|error| machine::fault("cannot start the harness", error))? {
         End::Interrupted => return Err(interrupt.stop()),
         End::TimedOut | End::Stopped => {
-            return Err(failed(format!("no answer within {} s", PATIENCE.as_secs())));
+            return Err(failed(format!("no answer within {} s", TIMEOUT.as_secs())));
         }
         End::Exited(status) if !status.success() => {
             let words = last_words.as_deref().map(|words| words.trim_start_matches("error: "));
             return Err(failed(match (asked, words) {
                 // It says itself what became of it.
-                (Asked::Submission, Some(words)) => words.to_owned(),
+                (Lister::Submission, Some(words)) => words.to_owned(),
                 (_, None) => format!("it ended with {status}"),
                 (_, Some(words)) => format!("it ended with {status}: {words}"),
             }));

@@ -107,7 +107,7 @@ struct Caller {
 
 /// A lock, and the place in the submission that takes it.
 #[derive(Clone, Debug)]
-struct Taken {
+struct LockUse {
     lock: &'static str,
     place: Option<String>,
 }
@@ -119,10 +119,10 @@ pub(super) fn taken(code: &Code) -> Locks {
 
 /// The functions from which the code comes to such a lock, by their symbols, each with the nearest.
 fn taken_of(kind: Kind, code: &Code) -> BTreeMap<String, String> {
-    let mut ways = Ways::of(code, kind);
+    let mut ways = CallGraph::of(code, kind);
     ways.go_back();
     let own = code.items.iter().enumerate().filter_map(|(number, item)| {
-        let Taken { lock, place } = ways.taken[node(number, true)].as_ref()?;
+        let LockUse { lock, place } = ways.taken[node(number, true)].as_ref()?;
         let place = place.as_ref().map_or_else(String::new, |place| format!("{place}: "));
         Some((item.name.clone(), format!("{place}{lock}")))
     });
@@ -136,14 +136,14 @@ fn node(number: usize, is_submission: bool) -> usize {
 }
 
 /// Calls from function to function, up to a lock.
-struct Ways {
+struct CallGraph {
     /// Of each node, those that refer to it, and from where in the submission.
     callers: Vec<Vec<(usize, Option<String>)>>,
     /// Of each node, the lock that it takes.
-    taken: Vec<Option<Taken>>,
+    taken: Vec<Option<LockUse>>,
 }
 
-impl Ways {
+impl CallGraph {
     /// Those of one step.
     fn of(code: &Code, kind: Kind) -> Self {
         let names = code.items.iter().enumerate();
@@ -161,7 +161,7 @@ impl Ways {
                 for is_submission in [false, true] {
                     let to = match follow(&frames, is_submission, kind) {
                         Ok(Caller { is_submission: true, place }) if locks_stream => {
-                            Err(Taken { lock: "a lock of std::io", place })
+                            Err(LockUse { lock: "a lock of std::io", place })
                         }
                         to => to,
                     };
@@ -173,7 +173,7 @@ impl Ways {
     }
 
     /// Adds an instruction of the node `from` that refers to the items `named`.
-    fn add(&mut self, from: usize, to: Result<Caller, Taken>, named: &[usize]) {
+    fn add(&mut self, from: usize, to: Result<Caller, LockUse>, named: &[usize]) {
         match to {
             Err(taken) => {
                 self.taken[from].get_or_insert(taken);
@@ -195,7 +195,7 @@ impl Ways {
             for (caller, place) in std::mem::take(&mut self.callers[node]) {
                 if self.taken[caller].is_none() {
                     let place = taken.place.clone().or(place);
-                    self.taken[caller] = Some(Taken { place, ..taken });
+                    self.taken[caller] = Some(LockUse { place, ..taken });
                     open.push_back(caller);
                 }
             }
@@ -204,7 +204,7 @@ impl Ways {
 }
 
 /// In whose name an instruction runs that stands in `frames`; or the lock that it is part of.
-fn follow(frames: &[Frame<'_>], is_submission: bool, kind: Kind) -> Result<Caller, Taken> {
+fn follow(frames: &[Frame<'_>], is_submission: bool, kind: Kind) -> Result<Caller, LockUse> {
     let mut caller = Caller { is_submission, place: None };
     for (number, frame) in frames.iter().enumerate() {
         // Only what the submission itself asks of an atomic counts: everybody is made of them.
@@ -214,7 +214,7 @@ fn follow(frames: &[Frame<'_>], is_submission: bool, kind: Kind) -> Result<Calle
             && is_asked()
             && let Some(lock) = claim(frame)
         {
-            return Err(Taken { lock, place: caller.place });
+            return Err(LockUse { lock, place: caller.place });
         }
         match Author::of(frame.file) {
             Author::Submission(file) => {
@@ -225,7 +225,7 @@ fn follow(frames: &[Frame<'_>], is_submission: bool, kind: Kind) -> Result<Calle
             Author::Lock(lock)
                 if kind == Kind::Foreign && caller.is_submission && !drops(frame) =>
             {
-                return Err(Taken { lock, place: caller.place });
+                return Err(LockUse { lock, place: caller.place });
             }
             Author::Trusted => caller = Caller { is_submission: false, place: None },
             Author::Lock(_) | Author::Anybody => {}

@@ -57,7 +57,7 @@ use crate::plan::submission::Source;
 use crate::plan::{Base, embedded};
 use crate::signals::Interrupt;
 use go::GoBuilder;
-use prebuilt::{Prebuilt, Whose};
+use prebuilt::{BuildFor, Prebuilt};
 use rust::RustBuilder;
 use servers::Ready;
 use sources::Sources;
@@ -238,7 +238,7 @@ pub(crate) fn harness(source: &Source, base: &Base, interrupt: &Interrupt) -> Re
     match source {
         Source::Harness(program) => Harness::of(program, &base.sandbox, interrupt),
         Source::Command(servers) => {
-            with_builder(Whose::Submissions(&[]), base, interrupt, |builder| {
+            with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
                 builder.judge_of(servers)
             })
         }
@@ -246,12 +246,12 @@ pub(crate) fn harness(source: &Source, base: &Base, interrupt: &Interrupt) -> Re
             GoBuilder::new(base, package.race, interrupt, true)?.harness(package)
         }
         Source::Package(package) if is_reference(package, base)? => {
-            with_builder(Whose::Reference, base, interrupt, |builder| {
+            with_builder(BuildFor::Reference, base, interrupt, |builder| {
                 Harness::built(&builder.reference()?, builder)
             })
         }
         Source::Package(package) => {
-            with_builder(Whose::Submissions(&[]), base, interrupt, |builder| {
+            with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
                 builder.harness(package)
             })
         }
@@ -269,12 +269,12 @@ pub(crate) fn look(
     base: &Base,
     interrupt: &Interrupt,
 ) -> Result<style::Findings> {
-    with_builder(Whose::Submissions(&[]), base, interrupt, |builder| builder.look(package))
+    with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| builder.look(package))
 }
 
 /// Does something for which the suites must be built.
 fn with_builder<T>(
-    whose: Whose<'_>,
+    whose: BuildFor<'_>,
     base: &Base,
     interrupt: &Interrupt,
     work: impl FnOnce(&RustBuilder<'_>) -> Result<T>,

@@ -60,7 +60,7 @@ pub(crate) struct Prebuilt {
 
 /// The owner of the programs that are to be built.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Whose<'a> {
+pub(crate) enum BuildFor<'a> {
     /// Those of submissions, which may depend on many libraries. Those of an audit may also depend
     /// on these packages of the toolkit.
     Submissions(&'a [String]),
@@ -103,17 +103,17 @@ pub(crate) struct Library {
 impl Prebuilt {
     /// Builds what is not built yet.
     pub(crate) fn build(
-        whose: Whose<'_>,
+        whose: BuildFor<'_>,
         toolkit: &Toolkit,
         settings: &BuildSettings,
         interrupt: &Interrupt,
     ) -> Result<Self> {
         let compiler = compiler(toolkit)?;
         let (first, own): (_, &[String]) = match whose {
-            Whose::Submissions(own) => (SUBMISSION_DEPS, own),
-            Whose::Reference => (REFERENCE, &[]),
+            BuildFor::Submissions(own) => (SUBMISSION_DEPS, own),
+            BuildFor::Reference => (REFERENCE, &[]),
         };
-        let more = if whose == Whose::Reference || settings.dependencies.is_empty() {
+        let more = if whose == BuildFor::Reference || settings.dependencies.is_empty() {
             None
         } else {
             Some(extra_libraries::write(toolkit, settings, own)?)

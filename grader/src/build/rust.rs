@@ -26,7 +26,7 @@ use super::locks;
 use super::manifest::{Manifest, Refusal};
 use super::prebuilt::Prebuilt;
 use super::rustc::{
-    self, Call, NotBuilt, Trouble, as_if_in, in_folder, library_file, link_to, option,
+    self, Call, CompileError, NotBuilt, as_if_in, in_folder, library_file, link_to, option,
 };
 use super::sources::Sources;
 use crate::exit::{BUILD_FAILED, Result, SETUP, Stop};
@@ -130,16 +130,16 @@ impl RustBuilder<'_> {
         let sources = Sources { manifest, files, rustfmt: None };
         let uses = self
             .uses(&sources)
-            .map_err(|refusals| broken(Trouble::Other(refusals[0].to_string())))?;
+            .map_err(|refusals| broken(CompileError::Other(refusals[0].to_string())))?;
         Ok(Parts { name: "nothing".into(), sources: Some(sources), uses, library: None })
     }
 
     /// Checks whether it is the machine's fault that a submission does not build: then nothing else
     /// does, either. A source may imitate what the compiler says of the machine, so that is no more
     /// than a reason to look.
-    fn check_machine(&self, trouble: &Trouble) -> Result<()> {
+    fn check_machine(&self, trouble: &CompileError) -> Result<()> {
         let (why, details) = trouble.told();
-        let is_suspect = matches!(trouble, Trouble::Other(_))
+        let is_suspect = matches!(trouble, CompileError::Other(_))
             || [&why, &details].into_iter().any(|said| machine::advice(said).is_some());
         if !is_suspect {
             return Ok(());
@@ -166,7 +166,7 @@ impl RustBuilder<'_> {
             uses: Vec::new(),
             library: Some(library),
         };
-        let broken = |trouble: Trouble| {
+        let broken = |trouble: CompileError| {
             let (why, details) = trouble.told();
             machine::fault("the toolkit's reference does not link", why).with_details(details)
         };
@@ -332,7 +332,7 @@ impl Stage<'_> {
         let file = self.here.join(CODE);
         if file.metadata().map_err(failed)?.len() > MOST_CODE {
             let why = format!("its compiled code is longer than {} MiB", MOST_CODE >> 20);
-            return Err(Trouble::Other(why).into());
+            return Err(CompileError::Other(why).into());
         }
         let text = BufReader::new(File::open(&file).map_err(failed)?);
         let code = Code::read(text).map_err(failed)?;
@@ -466,24 +466,25 @@ pub(super) fn refused(package: &Package, refusals: &[Refusal]) -> Stop {
 }
 
 /// The end of a command that cannot even build a submission of ours.
-fn broken(trouble: Trouble) -> Stop {
+fn broken(trouble: CompileError) -> Stop {
     let (why, details) = trouble.told();
     machine::fault("the toolkit's suites do not link", why).with_details(details)
 }
 
 /// The end of a command whose submission does not compile.
-fn does_not_build(package: &Package, trouble: &Trouble) -> Stop {
+fn does_not_build(package: &Package, trouble: &CompileError) -> Stop {
     let Package { name, path } = package;
     let (mut why, mut details) = trouble.told();
-    let is = |code: &&str| matches!(trouble, Trouble::Errors(diagnosis) if diagnosis.has(code));
+    let is =
+        |code: &&str| matches!(trouble, CompileError::Errors(diagnosis) if diagnosis.has(code));
     if UNSAFE.iter().any(is) {
         why += "; this course does not accept unsafe code";
     } else if NOT_FOUND.iter().any(is) && why.contains("submission") {
         why += "; its lib.rs needs `pub fn submission() -> contracts::Submission`";
     }
     let mut mistakes = match trouble {
-        Trouble::Errors(diagnosis) => diagnosis.mistakes_in(path),
-        Trouble::Other(_) => Vec::new(),
+        CompileError::Errors(diagnosis) => diagnosis.mistakes_in(path),
+        CompileError::Other(_) => Vec::new(),
     };
     // The compiler shows a file of ours, and how to change that.
     if mistakes.iter().any(|mistake| mistake.file == path.join(MAIN)) {

@@ -20,7 +20,7 @@ use crate::terminal;
 
 /// Wall time for one call; the reference Raft takes three seconds. Some programs keep a compiler
 /// busy for ever.
-const PATIENCE: Duration = Duration::from_mins(2);
+const TIMEOUT: Duration = Duration::from_mins(2);
 
 /// One call of a tool.
 pub(super) struct Call<'a> {
@@ -46,14 +46,14 @@ pub(super) struct Call<'a> {
 }
 
 /// The reason why a source does not build.
-pub(super) enum Trouble {
+pub(super) enum CompileError {
     /// The compiler's errors in the source.
     Errors(Diagnosis),
     /// Another reason, such as how the compiler ended and what it said last.
     Other(String),
 }
 
-impl Trouble {
+impl CompileError {
     /// The first error in short, and all of them as the compiler shows them.
     pub(super) fn told(&self) -> (String, String) {
         match self {
@@ -76,14 +76,14 @@ impl Trouble {
 /// Why there is no program.
 pub(super) enum NotBuilt {
     /// The source does not compile, or not to what it must.
-    Source(Trouble),
+    Source(CompileError),
     /// Something that says nothing of the source.
     Stop(Stop),
 }
 
 impl NotBuilt {
     /// The end of a command for this reason; `of_source` says what trouble with the source means.
-    pub(super) fn stop(self, of_source: impl FnOnce(Trouble) -> Stop) -> Stop {
+    pub(super) fn stop(self, of_source: impl FnOnce(CompileError) -> Stop) -> Stop {
         match self {
             Self::Source(trouble) => of_source(trouble),
             Self::Stop(stop) => stop,
@@ -97,8 +97,8 @@ impl From<Stop> for NotBuilt {
     }
 }
 
-impl From<Trouble> for NotBuilt {
-    fn from(trouble: Trouble) -> Self {
+impl From<CompileError> for NotBuilt {
+    fn from(trouble: CompileError) -> Self {
         Self::Source(trouble)
     }
 }
@@ -132,19 +132,19 @@ impl Call<'_> {
         let trouble = match ended {
             Ended::Exited(status) if status.success() => return Ok(()),
             Ended::Exited(_) | Ended::Stopped if !diagnosis.is_empty() => {
-                Trouble::Errors(diagnosis)
+                CompileError::Errors(diagnosis)
             }
-            Ended::Exited(_) if is_out_of_stack => Trouble::Other(
+            Ended::Exited(_) if is_out_of_stack => CompileError::Other(
                 "the compiler ran out of stack; something in it is nested too deeply".to_owned(),
             ),
             Ended::Exited(status) => {
                 let colon = if last_words.is_empty() { "" } else { ": " };
-                Trouble::Other(format!("the compiler ended with {status}{colon}{last_words}"))
+                CompileError::Other(format!("the compiler ended with {status}{colon}{last_words}"))
             }
-            Ended::Stopped => Trouble::Other("the compiler printed too much".to_owned()),
-            Ended::TimedOut => Trouble::Other(format!(
+            Ended::Stopped => CompileError::Other("the compiler printed too much".to_owned()),
+            Ended::TimedOut => CompileError::Other(format!(
                 "the compiler did not finish within {} s",
-                PATIENCE.as_secs()
+                TIMEOUT.as_secs()
             )),
         };
         Err(trouble.into())
@@ -161,7 +161,7 @@ impl Call<'_> {
         let job = self.job().map_err(|error| failed(error.to_string()))?;
         let mut first_word = None;
         let end =
-            process::run_with(&mut self.command(&job), stdin, interrupt, Some(PATIENCE), |line| {
+            process::run_with(&mut self.command(&job), stdin, interrupt, Some(TIMEOUT), |line| {
                 if let Line::Err(line) = &line {
                     first_word.get_or_insert_with(|| line.clone());
                 }

@@ -25,7 +25,7 @@ use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
 
 /// Wall time for a build.
-const PATIENCE: Duration = Duration::from_mins(5);
+const TIMEOUT: Duration = Duration::from_mins(5);
 
 /// Lines of a build's output, and of a server's, that are shown.
 const MOST_LINES: usize = 1000;
@@ -189,7 +189,7 @@ impl Build<'_> {
         let mut program = job.command(&self.command.program, &self.rules());
         let mut lines = Vec::new();
         let program = program.args(&self.command.arguments);
-        let end = process::run(program, interrupt, Some(PATIENCE), |line| {
+        let end = process::run(program, interrupt, Some(TIMEOUT), |line| {
             let (Line::Out(line) | Line::Err(line)) = line;
             if lines.len() < MOST_LINES {
                 lines.push(line);
@@ -200,7 +200,7 @@ impl Build<'_> {
             End::Interrupted => return Err(interrupt.stop()),
             End::Exited(status) if status.success() => return Ok(()),
             End::Exited(status) => format!("it ended with {status}"),
-            End::TimedOut | End::Stopped => format!("it took over {} s", PATIENCE.as_secs()),
+            End::TimedOut | End::Stopped => format!("it took over {} s", TIMEOUT.as_secs()),
         };
         if let Some(why) = lines.first().and_then(|line| job.refusal(line)) {
             return Err(machine::fault("cannot start a build", why));

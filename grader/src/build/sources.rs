@@ -52,11 +52,11 @@ impl Sources {
         let Some(manifest) = manifest else { return Err(refusals) };
 
         let (files, left) = (Vec::new(), Vec::new());
-        let mut taker = Taker { folder, files, refusals, left, bytes: 0, entries: 0 };
+        let mut taker = SourceCollector { folder, files, refusals, left, bytes: 0, entries: 0 };
         let root =
             manifest.library.components().next().map_or("src".as_ref(), |first| first.as_os_str());
         taker.take(Path::new(root), 0);
-        let Taker { mut files, mut refusals, left, .. } = taker;
+        let SourceCollector { mut files, mut refusals, left, .. } = taker;
         refusals.extend(left.into_iter().filter(|Refusal { file, .. }| {
             *file == manifest.library || files.iter().any(|(_, text)| names(text, file))
         }));
@@ -112,7 +112,7 @@ fn names(text: &str, file: &Path) -> bool {
     text.contains(&format!("mod {module}")) || text.contains(&name(file.file_name()))
 }
 
-struct Taker<'a> {
+struct SourceCollector<'a> {
     folder: &'a Path,
     files: Vec<(PathBuf, String)>,
     refusals: Vec<Refusal>,
@@ -123,7 +123,7 @@ struct Taker<'a> {
     entries: usize,
 }
 
-impl Taker<'_> {
+impl SourceCollector<'_> {
     fn refuse(&mut self, file: &Path, why: impl Into<String>) {
         self.refusals.push(Refusal { file: file.to_owned(), line: None, why: why.into() });
     }

@@ -11,7 +11,7 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use style::{Complaint, Said, tools};
+use style::{ToolError, ToolOutput, tools};
 
 use super::rust::{RustBuilder, library_arguments, refused, variables};
 use super::rustc::{Call, Ended, option};
@@ -43,7 +43,7 @@ impl RustBuilder<'_> {
         let all = self.toolkit.target().join("grader/programs");
         fs::create_dir_all(&all).map_err(failed)?;
         let place = tempfile::Builder::new().prefix("looking-").tempdir_in(&all).map_err(failed)?;
-        let look = Look { builder: self, sources: &sources, place: place.path() };
+        let look = StyleCheck { builder: self, sources: &sources, place: place.path() };
         look.write().map_err(failed)?;
 
         let mut activity = if self.shows {
@@ -58,19 +58,19 @@ impl RustBuilder<'_> {
             formatted.insert(file.clone(), look.format(file)?);
         }
         activity.at("lints");
-        let said = Said { formatted, diagnostics: look.lint(&uses)? };
+        let said = ToolOutput { formatted, diagnostics: look.lint(&uses)? };
         Ok(style::check(&texts, &said))
     }
 }
 
-struct Look<'a> {
+struct StyleCheck<'a> {
     builder: &'a RustBuilder<'a>,
     sources: &'a Sources,
     /// The folder of this look.
     place: &'a Path,
 }
 
-impl Look<'_> {
+impl StyleCheck<'_> {
     fn write(&self) -> io::Result<()> {
         let source = self.place.join(SOURCE);
         fs::create_dir(&source)?;
@@ -92,7 +92,7 @@ impl Look<'_> {
     }
 
     /// Returns the file as rustfmt formats it, or why it does not.
-    fn format(&self, file: &str) -> Result<Result<String, Complaint>> {
+    fn format(&self, file: &str) -> Result<Result<String, ToolError>> {
         let path = self.place.join(SOURCE).join(file);
         let text = File::open(&path).map_err(|error| {
             machine::fault(format_args!("cannot read {}", path.display()), error)
@@ -111,14 +111,14 @@ impl Look<'_> {
         })?;
         Ok(match ended {
             Ended::Exited(status) if status.success() => Ok(out),
-            Ended::Exited(_) => Err(Complaint(err)),
-            Ended::Stopped => Err(Complaint("rustfmt printed too much".to_owned())),
-            Ended::TimedOut => Err(Complaint("rustfmt did not finish in time".to_owned())),
+            Ended::Exited(_) => Err(ToolError(err)),
+            Ended::Stopped => Err(ToolError("rustfmt printed too much".to_owned())),
+            Ended::TimedOut => Err(ToolError("rustfmt did not finish in time".to_owned())),
         })
     }
 
     /// The lines that clippy has to say, or why it says nothing.
-    fn lint(&self, uses: &[(String, PathBuf)]) -> Result<Result<String, Complaint>> {
+    fn lint(&self, uses: &[(String, PathBuf)]) -> Result<Result<String, ToolError>> {
         let sysroot = self.builder.prebuilt.compiler.sysroot.clone();
         let mut arguments = library_arguments(self.sources, uses, self.builder);
         arguments.extend(option("--sysroot", sysroot));
@@ -140,8 +140,8 @@ impl Look<'_> {
         })?;
         Ok(match ended {
             Ended::Exited(_) => Ok(said),
-            Ended::Stopped => Err(Complaint("clippy printed too much".to_owned())),
-            Ended::TimedOut => Err(Complaint("clippy did not finish in time".to_owned())),
+            Ended::Stopped => Err(ToolError("clippy printed too much".to_owned())),
+            Ended::TimedOut => Err(ToolError("clippy did not finish in time".to_owned())),
         })
     }
 

@@ -10,19 +10,19 @@ use super::folders::ReportFolders;
 use super::journal::{Done, Journal, Terms, graded};
 use super::plan::ClassPlan;
 use super::roster::Entry;
-use super::standing::{self, Standing, is_grade};
+use super::standing::{self, GradingState, is_grade};
 use super::writer::{JSON, ReportWriter};
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::terminal;
 
 /// The results of one other machine.
-pub(crate) struct Others {
+pub(crate) struct OtherResults {
     /// The folder of its reports.
     folder: PathBuf,
     done: Vec<Done>,
 }
 
-impl Others {
+impl OtherResults {
     /// Reads what was graded into `folder`. Unless a seed was given, `terms` get the one from
     /// there.
     ///
@@ -74,7 +74,7 @@ impl Others {
         for done in &self.done {
             let id = &done.row.id;
             let entry = entries.get(&**id).filter(|entry| entry.digest == done.digest);
-            let Some(entry) = entry.filter(|one| Standing::of(one, journal, false).is_open())
+            let Some(entry) = entry.filter(|one| GradingState::of(one, journal, false).is_open())
             else {
                 continue;
             };

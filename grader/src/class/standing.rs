@@ -13,7 +13,7 @@ use crate::build::manifest::Manifest;
 use crate::exit::{Result, Stop};
 
 /// State of a submission, according to the journal.
-pub(crate) enum Standing<'a> {
+pub(crate) enum GradingState<'a> {
     /// It is graded as it is now.
     Graded(&'a Done),
     /// It was graded, and now there is no submission.
@@ -24,7 +24,7 @@ pub(crate) enum Standing<'a> {
     Waiting,
 }
 
-impl<'a> Standing<'a> {
+impl<'a> GradingState<'a> {
     /// The state of `entry`. Where missing submissions are accepted, one that is not there is
     /// graded as such.
     pub(crate) fn of(entry: &Entry, journal: &'a Journal, accept_missing: bool) -> Self {
@@ -46,8 +46,9 @@ impl<'a> Standing<'a> {
 
 /// The ids of those that were graded, and have handed in something else since.
 pub(crate) fn outdated(entries: &[Entry], journal: &Journal) -> BTreeSet<String> {
-    let is_outdated =
-        |entry: &&Entry| matches!(Standing::of(entry, journal, true), Standing::Outdated(_));
+    let is_outdated = |entry: &&Entry| {
+        matches!(GradingState::of(entry, journal, true), GradingState::Outdated(_))
+    };
     entries.iter().filter(is_outdated).map(|entry| entry.id.clone()).collect()
 }
 

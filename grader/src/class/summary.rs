@@ -11,7 +11,7 @@ use super::journal::{Done, Journal};
 use super::names;
 use super::plan::ClassPlan;
 use super::roster::Entry;
-use super::standing::{Standing, is_grade};
+use super::standing::{GradingState, is_grade};
 use super::writer::JSON;
 use crate::exit::Result;
 use crate::session::about;
@@ -25,7 +25,7 @@ pub(crate) fn of(plan: &ClassPlan, entries: &[Entry], journal: &Journal) -> Clas
     let mut waiting = 0;
     let mut submissions = Vec::new();
     for entry in entries {
-        let standing = Standing::of(entry, journal, plan.accept_missing);
+        let standing = GradingState::of(entry, journal, plan.accept_missing);
         waiting += u64::from(standing.is_open());
         submissions.extend(row(entry, &standing));
     }
@@ -46,20 +46,20 @@ pub(crate) fn of(plan: &ClassPlan, entries: &[Entry], journal: &Journal) -> Clas
 }
 
 /// The row of `entry`, if it was ever graded.
-fn row(entry: &Entry, standing: &Standing<'_>) -> Option<Row> {
+fn row(entry: &Entry, standing: &GradingState<'_>) -> Option<Row> {
     let row = match standing {
-        Standing::Graded(done) => done.row.clone(),
-        Standing::Missing(done) => {
+        GradingState::Graded(done) => done.row.clone(),
+        GradingState::Missing(done) => {
             kept(done, entry.package.as_ref().err().map_or("", |why| &why.0))
         }
-        Standing::Outdated(done) => {
+        GradingState::Outdated(done) => {
             let why = match done.digest.as_str() {
                 "" => "to be graded again",
                 _ => HANDED_IN_AGAIN,
             };
             with_reason(done.row.clone(), why)
         }
-        Standing::Waiting => return None,
+        GradingState::Waiting => return None,
     };
     // As the list has it now.
     Some(Row { name: entry.name.clone(), columns: entry.columns.clone(), ..row })

@@ -14,7 +14,7 @@ use reports::units::plural;
 use runner::shares::Shares;
 
 use crate::build::go::GoBuilder;
-use crate::build::prebuilt::{Prebuilt, Whose};
+use crate::build::prebuilt::{BuildFor, Prebuilt};
 use crate::build::rust::RustBuilder;
 use crate::build::servers;
 use crate::class::adjustment;
@@ -22,12 +22,12 @@ use crate::class::choice::Choice;
 use crate::class::folders::ReportFolders;
 use crate::class::grade::SubmissionGrader;
 use crate::class::journal::{Journal, Terms};
-use crate::class::merge::Others;
+use crate::class::merge::OtherResults;
 use crate::class::plan::ClassPlan;
 use crate::class::progress;
 use crate::class::rescore;
 use crate::class::roster::{self, Entry, Lab};
-use crate::class::standing::{self, Standing};
+use crate::class::standing::{self, GradingState};
 use crate::class::summary;
 use crate::class::writer::ReportWriter;
 use crate::cli::ClassArgs;
@@ -106,7 +106,7 @@ fn builder<'a>(
         return Ok(Builder::Go(GoBuilder::new(base, false, interrupt, false)?, course));
     }
     let settings = &base.settings.build;
-    let built = Prebuilt::build(Whose::Submissions(&[]), toolkit, settings, interrupt)?;
+    let built = Prebuilt::build(BuildFor::Submissions(&[]), toolkit, settings, interrupt)?;
     let prebuilt = prebuilt.insert(built);
     Ok(Builder::Rust(RustBuilder::quiet(toolkit, prebuilt, base, settings, interrupt)))
 }
@@ -119,7 +119,7 @@ fn take_up<'a>(
     of: f64,
     entries: &mut [Entry],
     journal: &mut Journal,
-    others: Vec<Others>,
+    others: Vec<OtherResults>,
 ) -> Result<(ReportWriter<'a>, u64)> {
     for others in &others {
         others.keep_gone(entries, plan, folders, journal)?;
@@ -151,11 +151,11 @@ fn journals(
     builder: &Builder<'_>,
     entries: &[Entry],
     folders: &ReportFolders,
-) -> Result<(Journal, Vec<Others>)> {
+) -> Result<(Journal, Vec<OtherResults>)> {
     let mut terms = Terms::new(plan.tests.seed, plan.terms(builder)?);
     let mut others = Vec::new();
     for folder in &plan.merge {
-        others.push(Others::read(folder, &mut terms, plan.seed_given)?);
+        others.push(OtherResults::read(folder, &mut terms, plan.seed_given)?);
         plan.seed_given = true;
     }
     let journal = Journal::open(folders.folder(), &mut terms, plan.seed_given)?;
@@ -196,7 +196,7 @@ fn members(plan: &ClassPlan) -> Result<Vec<Entry>> {
 
 /// The submissions that are still to be graded.
 fn not_done<'a>(plan: &ClassPlan, entries: &'a [Entry], journal: &Journal) -> Vec<&'a Entry> {
-    let is_open = |entry: &&Entry| Standing::of(entry, journal, plan.accept_missing).is_open();
+    let is_open = |entry: &&Entry| GradingState::of(entry, journal, plan.accept_missing).is_open();
     entries.iter().filter(is_open).collect()
 }
 

@@ -18,7 +18,7 @@ use crate::explore::drawn::ExploreWorkers;
 use crate::explore::exploration::explore_runs;
 use crate::explore::plan::{ExplorePlan, Search};
 use crate::explore::progress::Progress;
-use crate::explore::shards::{self, Others};
+use crate::explore::shards::{self, OtherShards};
 use crate::explore::shrink::shrink;
 use crate::plan::Base;
 use crate::session::about;
@@ -29,7 +29,7 @@ use crate::terminal::{self, Screen};
 /// Builds, explores, joins that with what others found, shrinks, reports.
 pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
     let mut plan = ExplorePlan::new(args, base)?;
-    let others = Others::read(&mut plan)?;
+    let others = OtherShards::read(&mut plan)?;
     let json = plan.json.as_deref().map(Writer::open).transpose().map_err(exit::write_failed)?;
     let screen = Screen::beside(json.as_ref());
     let interrupt = Interrupt::listen()?;

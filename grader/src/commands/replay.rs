@@ -15,7 +15,7 @@ use crate::exit::{self, NO_TESTS, Result, SETUP, Stop};
 use crate::plan::Base;
 use crate::plan::submission::Source;
 use crate::plan::world::World;
-use crate::session::replay_line::{Origin, ReplayLine, What};
+use crate::session::replay_line::{Origin, ReplayLine, ReplayTarget};
 use crate::session::{PlannedTest, about};
 use crate::settings::Settings;
 use crate::signals::Interrupt;
@@ -86,7 +86,8 @@ fn changed(source: &Source) -> &'static str {
 
 /// The command that repeats this run.
 fn line(origin: &Origin, planned: &PlannedTest, args: &ReplayArgs, world: &World) -> String {
-    let what = args.scenario.as_ref().map_or(What::Test(&planned.id), What::Scenario);
+    let what =
+        args.scenario.as_ref().map_or(ReplayTarget::Test(&planned.id), ReplayTarget::Scenario);
     ReplayLine {
         origin,
         what,

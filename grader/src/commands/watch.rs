@@ -81,7 +81,7 @@ pub(crate) fn watch(args: &RunArgs, base: &Base) -> Result<u8> {
 fn change(before: &State, look: impl Fn() -> State, interrupt: &Interrupt) -> Option<State> {
     let mut last = before.clone();
     loop {
-        let _ = interrupt.rung().recv_timeout(EVERY);
+        let _ = interrupt.receiver().recv_timeout(EVERY);
         if interrupt.signal().is_some() {
             return None;
         }

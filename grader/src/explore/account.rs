@@ -16,7 +16,7 @@ use super::drawn::DrawnRun;
 use super::findings::{self, Ended, Findings};
 use super::plan::Search;
 use super::shrink::Shrunk;
-use crate::session::replay_line::{Origin, ReplayLine, What};
+use crate::session::replay_line::{Origin, ReplayLine, ReplayTarget};
 use crate::session::{EXPLORE, about};
 
 /// Facts about an exploration besides its runs and its findings.
@@ -119,7 +119,7 @@ fn case(origin: &Origin, ended: &Ended) -> FailedRun {
 pub(crate) fn replay(origin: &Origin, ended: &Ended) -> String {
     ReplayLine {
         origin,
-        what: What::Scenario(&ended.drawn.scenario),
+        what: ReplayTarget::Scenario(&ended.drawn.scenario),
         seed: ended.drawn.seed,
         clock: Clock::Sim,
         policy: ended.drawn.policy,

@@ -23,9 +23,9 @@ use crate::terminal;
 
 /// What other machines found, by shard, each with its file.
 #[derive(Debug, Default)]
-pub(crate) struct Others(BTreeMap<Shard, (PathBuf, Exploration)>);
+pub(crate) struct OtherShards(BTreeMap<Shard, (PathBuf, Exploration)>);
 
-impl Others {
+impl OtherShards {
     /// Reads the files that `plan` names. Unless a seed was given, the plan gets the one from
     /// there.
     ///

@@ -30,7 +30,7 @@ use serde::{Deserialize, Serialize};
 use crate::exit::{Result, SETUP, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
 pub(crate) use name::Name;
-pub(crate) use prune::Keep;
+pub(crate) use prune::Retention;
 
 /// The file with the few words; a folder that has it is a session.
 const ENTRY: &str = "entry.json";
@@ -43,7 +43,7 @@ const UNFINISHED: &str = ".new-";
 #[derive(Clone, Debug)]
 pub(crate) struct Store {
     folder: PathBuf,
-    keep: Keep,
+    keep: Retention,
 }
 
 /// A session, in a few words.
@@ -68,7 +68,7 @@ impl Store {
     ///
     /// # Errors
     /// When no folder is named and there is no home.
-    pub(crate) fn new(folder: Option<PathBuf>, keep: Keep) -> Result<Self> {
+    pub(crate) fn new(folder: Option<PathBuf>, keep: Retention) -> Result<Self> {
         let folder = folder.map_or_else(default_folder, Ok)?;
         Ok(Self { folder, keep })
     }

@@ -10,14 +10,14 @@ use super::{Entry, Store, UNFINISHED};
 
 /// How many sessions stay, and how long.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Keep {
+pub(crate) struct Retention {
     /// Days since a session began.
     pub(crate) days: u32,
     /// Sessions of all submissions.
     pub(crate) sessions: usize,
 }
 
-impl Default for Keep {
+impl Default for Retention {
     fn default() -> Self {
         Self { days: 90, sessions: 200 }
     }

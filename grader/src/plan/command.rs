@@ -38,7 +38,7 @@ pub(crate) struct Servers {
 /// The content of a [`SERVERS`].
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Own {
+struct NodeManifest {
     command: String,
     build: Option<String>,
 }
@@ -70,7 +70,7 @@ impl Servers {
         let shown = file.display();
         let text = files::text(file, SETTINGS_CAP, Links::Refused)
             .map_err(|why| anyhow!("{shown} {why}"))?;
-        let Own { command, build } =
+        let NodeManifest { command, build } =
             settings::parse(&text).map_err(|wrong| anyhow!("{shown}{wrong:#}"))?;
         let folder = folder.canonicalize().with_context(|| shown.to_string())?;
         Ok(Self { command, build, folder, is_own: true })

@@ -12,7 +12,7 @@ use super::interim::Interim;
 use super::logs::Logs;
 use super::part::PartFile;
 use super::queue::Job;
-use super::replay_line::{Origin, ReplayLine, What};
+use super::replay_line::{Origin, ReplayLine, ReplayTarget};
 
 /// The runs so far.
 pub(crate) struct Collector<'a> {
@@ -130,7 +130,7 @@ impl<'a> Collector<'a> {
         let test = &session.tests[job.test];
         ReplayLine {
             origin: &self.origin,
-            what: What::Test(&test.id),
+            what: ReplayTarget::Test(&test.id),
             seed: session.seed_of(job),
             clock,
             policy: session.policy,
@@ -147,7 +147,7 @@ impl<'a> Collector<'a> {
         job: Job,
     ) -> Option<(TestVerdict, u64, u64)> {
         let progress = &mut self.tests[job.test];
-        let last = progress.ended == progress.begun && session.patience.gave_up(job.test);
+        let last = progress.ended == progress.begun && session.hang_tracker.gave_up(job.test);
         if progress.is_decided || (progress.ended < session.planned(job.test) && !last) {
             return None;
         }
@@ -165,7 +165,7 @@ impl<'a> Collector<'a> {
     /// Whether runs of the first `made` iterations are missing that were not given up.
     pub(crate) fn ended_early(&self, session: &Session, made: u64) -> bool {
         let missing = |test: usize| {
-            self.ended(test) < session.shard.runs(test, made) && !session.patience.gave_up(test)
+            self.ended(test) < session.shard.runs(test, made) && !session.hang_tracker.gave_up(test)
         };
         (0..self.tests.len()).any(missing)
     }

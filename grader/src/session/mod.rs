@@ -10,10 +10,10 @@ pub(crate) mod collect;
 pub(crate) mod deadline;
 pub(crate) mod early_stop;
 pub(crate) mod event;
+pub(crate) mod hang_tracker;
 pub(crate) mod interim;
 pub(crate) mod logs;
 pub(crate) mod part;
-pub(crate) mod patience;
 pub(crate) mod pool;
 pub(crate) mod progress;
 pub(crate) mod queue;
@@ -37,7 +37,7 @@ use crate::plan::seeds;
 use crate::plan::world::World;
 use collect::Collector;
 use event::{Event, Reporter};
-use patience::Patience;
+use hang_tracker::HangTracker;
 use pool::{Message, NextClock};
 use queue::{Job, Order, Queue};
 
@@ -68,7 +68,7 @@ pub(crate) struct Session {
     /// Verbosity of the logs.
     pub(crate) vlevel: u8,
     /// Decides which tests are given up.
-    pub(crate) patience: Patience,
+    pub(crate) hang_tracker: HangTracker,
 }
 
 /// One of the tests.
@@ -240,7 +240,7 @@ impl pool::Work for Runs<'_> {
 
     fn take(&self) -> Option<Job> {
         loop {
-            let job = self.queue.take(|test| self.session.patience.turn(test))?;
+            let job = self.queue.take(|test| self.session.hang_tracker.turn(test))?;
             if self.session.shard.has(job.test, job.iteration) {
                 return Some(job);
             }
@@ -267,13 +267,13 @@ impl pool::Work for Runs<'_> {
         let session = self.session;
         let is_open = result.failure().is_some_and(|why| why.kind == FailureKind::NeedsRealClock);
         let test = session.on_real_clock.get(job.test).filter(|_| is_open)?;
-        session.patience.notice(job.test, result);
+        session.hang_tracker.notice(job.test, result);
         let share = session.jobs.share(test.load);
         Some(NextClock { clock: test.clock, share, allowance: &test.allowance })
     }
 
     fn ended(&self, job: &Job, result: &RunResult, cancel: &CancelToken) {
-        self.session.patience.notice(job.test, result);
+        self.session.hang_tracker.notice(job.test, result);
         if self.session.fail_fast && !result.passed() {
             cancel.cancel();
         }

@@ -97,7 +97,7 @@ pub(crate) struct ReplayLine<'a> {
     /// Program and settings that all runs of its session were made with.
     pub(crate) origin: &'a Origin,
     /// The test or the scenario that it runs.
-    pub(crate) what: What<'a>,
+    pub(crate) what: ReplayTarget<'a>,
     /// Seed of the run.
     pub(crate) seed: u64,
     /// Clock of the run.
@@ -110,7 +110,7 @@ pub(crate) struct ReplayLine<'a> {
 
 /// The test or the scenario that a run executes.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum What<'a> {
+pub(crate) enum ReplayTarget<'a> {
     /// The test with this full id.
     Test(&'a str),
     /// A scenario of an exploration.
@@ -122,8 +122,8 @@ impl ReplayLine<'_> {
         let mut words = self.origin.words("replay");
         let mut option = |name: &str, value: String| words.extend([name.into(), value.into()]);
         match self.what {
-            What::Test(id) => option("--test", id.to_owned()),
-            What::Scenario(scenario) => option("--scenario", scenario.to_string()),
+            ReplayTarget::Test(id) => option("--test", id.to_owned()),
+            ReplayTarget::Scenario(scenario) => option("--scenario", scenario.to_string()),
         }
         option("--seed", self.seed.to_string());
         option("--clock", self.clock.to_string());
@@ -176,7 +176,7 @@ mod tests {
         Origin { source, toolkit: None, config: None, unconfined: false }
     }
 
-    fn line<'a>(origin: &'a Origin, what: What<'a>) -> ReplayLine<'a> {
+    fn line<'a>(origin: &'a Origin, what: ReplayTarget<'a>) -> ReplayLine<'a> {
         ReplayLine {
             origin,
             what,
@@ -206,7 +206,7 @@ mod tests {
         };
         let limits = Limits { time_s: Some(0.1), rpcs: Some(7), bytes: Some(8), busy: Some(0) };
         let policy = Policy::Pct { depth: 2, length: 9 };
-        let line = ReplayLine { policy, limits, ..line(&origin, What::Test("part2/x")) };
+        let line = ReplayLine { policy, limits, ..line(&origin, ReplayTarget::Test("part2/x")) };
         let (global, args) = read(&line.to_string());
         assert_eq!(global.sandbox, Some(SandboxMode::Off));
         assert_eq!((global.toolkit, global.config), (origin.toolkit, origin.config));
@@ -233,7 +233,7 @@ mod tests {
         let origin = origin(Source::Harness("/it".into()));
         let scenario: Scenario =
             "servers 5; until 3s; 1 partition 0 | 1; 2 heal".parse().expect("a scenario");
-        let (_, args) = read(&line(&origin, What::Scenario(&scenario)).to_string());
+        let (_, args) = read(&line(&origin, ReplayTarget::Scenario(&scenario)).to_string());
         assert_eq!(args.scenario, Some(scenario));
         assert_eq!(args.submission.harness.as_deref(), Some(Path::new("/it")));
     }

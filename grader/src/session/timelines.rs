@@ -15,8 +15,8 @@ use reports::{Report, Timeline};
 use runner::{Allowance, CancelToken, RunResult, run_once};
 
 use super::Session;
+use super::hang_tracker::hangs;
 use super::logs::stem;
-use super::patience::hangs;
 use super::queue::Job;
 use crate::trace::TraceFile;
 

@@ -29,7 +29,7 @@ impl Unfinished<'_> {
     pub(crate) fn mark_given_up(&self, report: &mut Report) {
         let is_given_up = |test: &usize| {
             let missing = self.collector.ended(*test) < self.session.planned(*test);
-            missing && self.session.patience.gave_up(*test)
+            missing && self.session.hang_tracker.gave_up(*test)
         };
         let given_up: Vec<usize> = self.tests().filter(is_given_up).collect();
         let given_up = self.names(&given_up);
@@ -43,7 +43,7 @@ impl Unfinished<'_> {
         let is_open = |test: &usize| {
             let is_planned = self.session.planned(*test) > 0;
             let ended = self.collector.ended(*test);
-            is_planned && ended == 0 && !self.session.patience.gave_up(*test)
+            is_planned && ended == 0 && !self.session.hang_tracker.gave_up(*test)
         };
         let not_run: Vec<usize> = self.tests().filter(is_open).collect();
         let not_run = listed(&self.names(&not_run)).map(|tests| format!("not run: {tests}"));

@@ -11,7 +11,7 @@ use serde::Deserialize;
 use super::reading::{test_flags, text, word};
 use crate::cli::GoArgs;
 use crate::cli::values::{Extent, Moment, Seconds, Span};
-use crate::history::Keep;
+use crate::history::Retention;
 
 /// Code and crates that a submission may be built from.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
@@ -169,9 +169,9 @@ pub(crate) struct HistorySettings {
 
 impl HistorySettings {
     /// How many sessions stay, and how long.
-    pub(crate) fn keep(&self) -> Keep {
-        let default = Keep::default();
-        Keep {
+    pub(crate) fn keep(&self) -> Retention {
+        let default = Retention::default();
+        Retention {
             days: self.keep_days.unwrap_or(default.days),
             sessions: self.keep_sessions.map_or(default.sessions, |sessions| sessions as usize),
         }

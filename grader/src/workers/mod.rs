@@ -116,7 +116,7 @@ impl WorkerPool<'_> {
             }
             select! {
                 recv(ended) -> _ => return,
-                recv(self.interrupt.rung()) -> _ => return turn.cancel.cancel(),
+                recv(self.interrupt.receiver()) -> _ => return turn.cancel.cancel(),
                 // Its own time goes by no faster than the clock, and stands still while it waits
                 // for its turn.
                 recv(crossbeam_channel::after(left)) -> _ => {}

@@ -26,7 +26,7 @@ use crate::sort::groups::Groups;
 use crate::tasks::Task;
 
 /// How long a worker waits for a coordinator to come: people start both at the same time.
-const PATIENCE: Duration = Duration::from_secs(1);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// Bytes of an error's text that a worker reports.
 const LONGEST_REASON: usize = 8 * 1024;
 
@@ -122,7 +122,7 @@ pub fn work(
 
 /// Connects to the coordinator; `None` when there is none.
 fn connect(socket: &Path) -> Result<Option<UnixStream>> {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + CONNECT_TIMEOUT;
     loop {
         match address::connect(socket) {
             Ok(connection) => return Ok(Some(connection)),

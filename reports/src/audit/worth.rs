@@ -6,7 +6,7 @@ use super::bug::Bug;
 
 /// A test, and the bugs that it catches with 99 % in as many iterations as there were.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Worth {
+pub struct TestCatches {
     /// Full id of the test.
     pub test: String,
     /// Bugs that it catches.
@@ -17,11 +17,11 @@ pub struct Worth {
 
 /// The worth of each test, that is, which of `bugs` it catches, in the order in which the tests
 /// were run. `count` gives the number of iterations that there were for the bugs of a lab.
-pub fn worths(bugs: &[Bug], count: impl Fn(&str) -> u64) -> Vec<Worth> {
-    let mut worths: Vec<Worth> = Vec::new();
+pub fn worths(bugs: &[Bug], count: impl Fn(&str) -> u64) -> Vec<TestCatches> {
+    let mut worths: Vec<TestCatches> = Vec::new();
     for test in bugs.iter().flat_map(|bug| &bug.by_test) {
         if !worths.iter().any(|known| known.test == test.test) {
-            worths.push(Worth { test: test.test.clone(), caught: 0, alone: Vec::new() });
+            worths.push(TestCatches { test: test.test.clone(), caught: 0, alone: Vec::new() });
         }
     }
     for bug in bugs {

@@ -11,7 +11,7 @@ use crate::model::{Report, Seed, Tool};
 use crate::remarks::listed;
 use crate::score::Score;
 use crate::table::{Align, Cell, Table};
-use crate::terminal::text::{Ink, plain};
+use crate::terminal::text::{TextStyle, plain};
 use crate::terminal::{Options, Page};
 use crate::units::{count, percent, plural};
 
@@ -52,16 +52,16 @@ pub struct Compared {
     /// Owner of the submission.
     pub name: Option<String>,
     /// Before; none where it is new.
-    pub before: Option<Standing>,
+    pub before: Option<Grade>,
     /// After; none where it is gone.
-    pub after: Option<Standing>,
+    pub after: Option<Grade>,
     /// Tests that are not as they were.
     pub tests: Vec<ChangedTest>,
 }
 
 /// How a submission stood.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Standing {
+pub struct Grade {
     /// How far its grading came.
     pub status: Status,
     /// Points of the submission.
@@ -99,8 +99,8 @@ impl Classes {
             Compared {
                 id: row.id.clone(),
                 name: row.name.clone(),
-                before: was.map(Standing::from),
-                after: is.map(Standing::from),
+                before: was.map(Grade::from),
+                after: is.map(Grade::from),
                 tests: reports.map_or_else(Vec::new, |(was, is)| changed(&was, &is, alpha_of_one)),
             }
         });
@@ -133,7 +133,7 @@ impl Classes {
             let Session { tool, seed, count } = session;
             let runs = plural(*count, "run");
             let words = format!("{runs} of each test, seed {seed}, {} {}", tool.name, tool.version);
-            page.labelled(0, 8, (label, Ink::Dim), &words);
+            page.labelled(0, 8, (label, TextStyle::Dim), &words);
         }
         let changed: Vec<&Compared> =
             self.submissions.iter().filter(|one| !one.is_same()).collect();
@@ -146,7 +146,7 @@ impl Classes {
         let alpha = percent(self.alpha);
         let words =
             format!("If nothing has changed, at most {alpha} of comparisons report a change.");
-        page.inked(Ink::Dim, &words);
+        page.inked(TextStyle::Dim, &words);
         page.into_text()
     }
 
@@ -167,7 +167,7 @@ impl Classes {
 impl Compared {
     /// Whether it had points and is not even run now.
     fn is_lost(&self) -> bool {
-        let not_run = |is: Standing| !is.status.has_report();
+        let not_run = |is: Grade| !is.status.has_report();
         self.after.is_some_and(not_run) && self.gain().is_some_and(|gain| gain < 0.0)
     }
 
@@ -187,7 +187,7 @@ impl From<&Class> for Session {
     }
 }
 
-impl From<&Row> for Standing {
+impl From<&Row> for Grade {
     fn from(row: &Row) -> Self {
         Self { status: row.status, score: row.score }
     }
@@ -222,8 +222,12 @@ fn table(changed: &[&Compared]) -> Table {
     let mut table = Table::new(columns);
     for one in changed {
         let change = match one.gain() {
-            Some(gain) if gain > 0.0 => Cell::new(format!("+{}", hundredths(gain)), Ink::Good),
-            Some(gain) if gain < 0.0 => Cell::new(format!("−{}", hundredths(-gain)), Ink::Bad),
+            Some(gain) if gain > 0.0 => {
+                Cell::new(format!("+{}", hundredths(gain)), TextStyle::Good)
+            }
+            Some(gain) if gain < 0.0 => {
+                Cell::new(format!("−{}", hundredths(-gain)), TextStyle::Bad)
+            }
             Some(_) => "0".into(),
             None => "–".into(),
         };
@@ -233,7 +237,7 @@ fn table(changed: &[&Compared]) -> Table {
             let tests = one.tests.iter().filter(|test| test.change == change);
             let tests: Vec<&str> = tests.map(|test| test.test.as_str()).collect();
             if let Some(tests) = listed(&tests) {
-                table.span(Cell::new(plain(&format!("  {words}: {tests}")), Ink::Dim));
+                table.span(Cell::new(plain(&format!("  {words}: {tests}")), TextStyle::Dim));
             }
         }
     }
@@ -241,8 +245,8 @@ fn table(changed: &[&Compared]) -> Table {
 }
 
 /// `24 of 33`
-fn points(standing: Option<Standing>) -> Cell {
-    let Some(Standing { status, score }) = standing else { return "–".into() };
+fn points(standing: Option<Grade>) -> Cell {
+    let Some(Grade { status, score }) = standing else { return "–".into() };
     let points = format!("{} of {}", score.points, score.of);
     if status == Status::Graded { points.into() } else { format!("{status}, {points}").into() }
 }

@@ -7,7 +7,7 @@ use unicode_width::UnicodeWidthStr;
 use super::{Class, Row, Status};
 use crate::table::{Align, Cell, Table};
 use crate::terminal::Options;
-use crate::terminal::text::{Ink, Pen, plain, wrap};
+use crate::terminal::text::{Painter, TextStyle, plain, wrap};
 use crate::units::plural;
 
 /// Lines of a reason that are shown; a submission's report has all of it.
@@ -18,7 +18,7 @@ const NAME_WIDTH: usize = 40;
 
 /// The summary as text, ending in a newline.
 pub fn render(class: &Class, options: Options) -> String {
-    let pen = Pen { color: options.color };
+    let painter = Painter { color: options.color };
     let mut table = Table::new([
         ("submission", Align::Left),
         ("score", Align::Right),
@@ -39,12 +39,12 @@ pub fn render(class: &Class, options: Options) -> String {
             let cut = if lines.len() > REASON_LINES { " …" } else { "" };
             for (at, line) in lines.iter().take(REASON_LINES).enumerate() {
                 let end = if at + 1 == REASON_LINES { cut } else { "" };
-                table.span(Cell::new(format!("  {line}{end}"), Ink::Dim));
+                table.span(Cell::new(format!("  {line}{end}"), TextStyle::Dim));
             }
         }
     }
     let mut text = String::new();
-    for line in table.lines(pen) {
+    for line in table.lines(painter) {
         // Writing to a string cannot fail.
         let _ = writeln!(text, "  {line}");
     }
@@ -69,21 +69,21 @@ pub(super) fn name(table: &mut Table, id: &str, whose: Option<&str>) -> Cell {
 /// The others.
 fn cells(row: &Row) -> Vec<Cell> {
     let tests = row.tests;
-    let count = |count: u64, ink| match count {
-        0 => Cell::new("0", Ink::Dim),
-        many => Cell::new(many.to_string(), ink),
+    let count = |count: u64, style| match count {
+        0 => Cell::new("0", TextStyle::Dim),
+        many => Cell::new(many.to_string(), style),
     };
     let status = match row.status {
         Status::Graded => Cell::from(""),
-        other => Cell::new(other.to_string(), Ink::Bad),
+        other => Cell::new(other.to_string(), TextStyle::Bad),
     };
     vec![
         row.score.points.to_string().into(),
         row.score.of.to_string().into(),
-        count(tests.pass, Ink::Good),
-        count(tests.flaky, Ink::Doubtful),
-        count(tests.fail, Ink::Bad),
-        count(tests.not_implemented + tests.undetermined, Ink::Plain),
+        count(tests.pass, TextStyle::Good),
+        count(tests.flaky, TextStyle::Doubtful),
+        count(tests.fail, TextStyle::Bad),
+        count(tests.not_implemented + tests.undetermined, TextStyle::Plain),
         status,
     ]
 }

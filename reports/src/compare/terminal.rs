@@ -2,7 +2,7 @@
 //! it all.
 
 use super::{Change, Compared, Comparison, CostChange, Counts, Figure};
-use crate::terminal::text::{Ink, plain};
+use crate::terminal::text::{TextStyle, plain};
 use crate::terminal::{Options, Page};
 use crate::units::{bytes, count, duration, percent, plural};
 use crate::verdict::TestVerdict;
@@ -12,16 +12,16 @@ const FAILURES_TOLD: usize = 3;
 /// Most tests that are named which only one of the reports can say something about.
 const NAMED: usize = 5;
 
-/// The sections, in order: the kind of change, and the ink and the words of the heading.
-const SECTIONS: [(Change, Ink, &str); 8] = [
-    (Change::Worse, Ink::Bad, "worse"),
-    (Change::Flakier, Ink::Bad, "flakier"),
-    (Change::Better, Ink::Good, "better"),
-    (Change::Steadier, Ink::Good, "steadier"),
-    (Change::Undecided, Ink::Doubtful, "undecided, more runs would tell"),
-    (Change::New, Ink::Plain, "new"),
-    (Change::Gone, Ink::Doubtful, "gone"),
-    (Change::Unknown, Ink::Doubtful, "unknown, as one of the reports has no run that counts"),
+/// The sections, in order: the kind of change, and the style and the words of the heading.
+const SECTIONS: [(Change, TextStyle, &str); 8] = [
+    (Change::Worse, TextStyle::Bad, "worse"),
+    (Change::Flakier, TextStyle::Bad, "flakier"),
+    (Change::Better, TextStyle::Good, "better"),
+    (Change::Steadier, TextStyle::Good, "steadier"),
+    (Change::Undecided, TextStyle::Doubtful, "undecided, more runs would tell"),
+    (Change::New, TextStyle::Plain, "new"),
+    (Change::Gone, TextStyle::Doubtful, "gone"),
+    (Change::Unknown, TextStyle::Doubtful, "unknown, as one of the reports has no run that counts"),
 ];
 
 /// The comparison as text, ending in a newline.
@@ -30,7 +30,7 @@ pub fn render(comparison: &Comparison, options: Options) -> String {
     let Comparison { before, after, .. } = comparison;
     for (label, side) in [("before", before), ("after", after)] {
         let words = format!("{}, {}, seed {}", side.submission, side.started, side.seed);
-        page.labelled(0, 8, (label, Ink::Dim), &words);
+        page.labelled(0, 8, (label, TextStyle::Dim), &words);
     }
     for note in &comparison.notes {
         page.wrapped(0, &format!("note: {note}"));
@@ -45,7 +45,7 @@ pub fn render(comparison: &Comparison, options: Options) -> String {
 
 /// The changes, section by section; `about` heads each.
 fn sections(page: &mut Page, compared: &[Compared], about: &str) {
-    for (change, ink, words) in SECTIONS {
+    for (change, style, words) in SECTIONS {
         let of: Vec<&Compared> =
             compared.iter().filter(|one| one.change == change && !is_absent(one)).collect();
         if of.is_empty() {
@@ -54,10 +54,10 @@ fn sections(page: &mut Page, compared: &[Compared], about: &str) {
         page.blank();
         let has_two_sides = !matches!(change, Change::New | Change::Gone | Change::Unknown);
         if of.len() > NAMED && !has_two_sides {
-            page.inked(ink, &format!("{about}{words}: {}", plural(of.len() as u64, "test")));
+            page.inked(style, &format!("{about}{words}: {}", plural(of.len() as u64, "test")));
             continue;
         }
-        page.inked(ink, &format!("{about}{words}:"));
+        page.inked(style, &format!("{about}{words}:"));
         for one in of {
             page.wrapped(2, &plain(&one.test));
             page.wrapped(4, &rates(one));
@@ -114,14 +114,16 @@ fn costs(page: &mut Page, comparison: &Comparison) {
         let tests = comparison.tests.iter();
         tests.flat_map(|test| test.costs.iter().map(move |cost| (test, cost)))
     };
-    for (more, ink, words) in [(true, Ink::Bad, "costs more:"), (false, Ink::Good, "costs less:")] {
+    for (more, style, words) in
+        [(true, TextStyle::Bad, "costs more:"), (false, TextStyle::Good, "costs less:")]
+    {
         let of: Vec<(&Compared, &CostChange)> =
             costs().filter(|(_, cost)| cost.is_more() == more).collect();
         if of.is_empty() {
             continue;
         }
         page.blank();
-        page.inked(ink, words);
+        page.inked(style, words);
         for (test, cost) in of {
             let CostChange { figure, before, after, .. } = cost;
             let (what, show): (_, fn(f64) -> String) = match figure {
@@ -152,22 +154,22 @@ fn closing(page: &mut Page, comparison: &Comparison) {
         worse.push(plural(limits, "time limit"));
     }
     let open = comparison.tests.iter().filter(|test| may_be_worse(test)).count() as u64;
-    let (ink, words) = match worse.as_slice() {
+    let (style, words) = match worse.as_slice() {
         [] if open > 0 => {
             let words = format!("{} of {all} may be worse: run them more often", count(open));
-            (Ink::Doubtful, words)
+            (TextStyle::Doubtful, words)
         }
-        [] => (Ink::Good, "nothing got worse beyond noise".to_owned()),
-        worse => (Ink::Bad, format!("worse: {}", worse.join(" and "))),
+        [] => (TextStyle::Good, "nothing got worse beyond noise".to_owned()),
+        worse => (TextStyle::Bad, format!("worse: {}", worse.join(" and "))),
     };
-    page.inked(ink, &format!("{words}; {} of {all} unchanged", count(same)));
+    page.inked(style, &format!("{words}; {} of {all} unchanged", count(same)));
     let alpha = percent(comparison.alpha);
     let words = format!(
         "p is how often two tests that fail equally often differ this much by chance. If nothing \
          has changed, at most {alpha} of comparisons report a change of failures, and at most \
          {alpha} a change of costs."
     );
-    page.inked(Ink::Dim, &words);
+    page.inked(TextStyle::Dim, &words);
 }
 
 /// Whether it failed more often than before, which may be noise.

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use super::text::{Ink, plain};
+use super::text::{TextStyle, plain};
 use super::{Options, Page};
 use crate::audit::{
-    Audit, Bug, BugStatus, Detection, SuiteDetection, Variant, VariantStatus, Worth,
+    Audit, Bug, BugStatus, Detection, SuiteDetection, TestCatches, Variant, VariantStatus,
     few_iterations, suites_of,
 };
 use crate::table::{Align, Cell, Table};
@@ -27,7 +27,7 @@ pub fn render(audit: &Audit, options: Options) -> String {
                       · means none, and a blank means that the suite did not run. \"of\" is the \
                       number of iterations, \"runs\" how many are needed to find the bug with a \
                       probability of 99 %, and \"found in\" the average time until it is found.";
-        page.inked(Ink::Dim, legend);
+        page.inked(TextStyle::Dim, legend);
     }
     lapses(&mut page, audit);
     explored(&mut page, audit);
@@ -49,7 +49,7 @@ fn matrix(page: &mut Page, bugs: &[Bug], audit: &Audit) {
     let suites = suites_of(bugs.iter());
     let lab = bugs.first().map_or("", |bug| &bug.about.lab);
     page.blank();
-    page.inked(Ink::Bold, &format!("{lab}: {}", plural(bugs.len() as u64, "bug")));
+    page.inked(TextStyle::Bold, &format!("{lab}: {}", plural(bugs.len() as u64, "bug")));
     page.blank();
     let mut headings = vec![(String::new(), Align::Left)];
     headings.extend(suites.iter().map(|suite| (plain(suite), Align::Right)));
@@ -57,12 +57,12 @@ fn matrix(page: &mut Page, bugs: &[Bug], audit: &Audit) {
     let mut table = Table::new(headings);
     for bug in bugs {
         let name = format!("{}: {}", plain(&bug.about.name), bug.status);
-        table.span(Cell::new(name, ink(bug.status)));
+        table.span(Cell::new(name, style(bug.status)));
         if bug.status != BugStatus::Broken {
             table.row(row(bug, &suites));
         }
     }
-    for line in table.lines(page.pen) {
+    for line in table.lines(page.painter) {
         page.line(&format!("  {line}"));
     }
     if let Some(few) = few_iterations(bugs.iter(), audit.count) {
@@ -80,9 +80,9 @@ fn row(bug: &Bug, suites: &[&str]) -> Vec<Cell> {
         };
         let own = bug.about.suites.iter().any(|id| id == *suite);
         match (share(detection), own) {
-            (None, true) => Cell::new("·", Ink::Bad),
-            (None, false) => Cell::new("·", Ink::Dim),
-            (Some(share), true) => Cell::new(share, Ink::Good),
+            (None, true) => Cell::new("·", TextStyle::Bad),
+            (None, false) => Cell::new("·", TextStyle::Dim),
+            (Some(share), true) => Cell::new(share, TextStyle::Good),
             (Some(share), false) => Cell::from(share),
         }
     };
@@ -101,11 +101,11 @@ fn share(detection: Detection) -> Option<String> {
     (detection.caught > 0).then(|| crate::units::percent_number(detection.rate.point))
 }
 
-fn ink(status: BugStatus) -> Ink {
+fn style(status: BugStatus) -> TextStyle {
     match status {
-        BugStatus::Caught => Ink::Plain,
-        BugStatus::Explored | BugStatus::NotExplored => Ink::Doubtful,
-        _ => Ink::Bad,
+        BugStatus::Caught => TextStyle::Plain,
+        BugStatus::Explored | BugStatus::NotExplored => TextStyle::Doubtful,
+        _ => TextStyle::Bad,
     }
 }
 
@@ -114,7 +114,7 @@ fn lapses(page: &mut Page, audit: &Audit) {
     for bug in audit.lapses() {
         page.blank();
         let about = &bug.about;
-        page.inked(Ink::Bad, &format!("{}/{}: {}", about.lab, about.name, bug.status));
+        page.inked(TextStyle::Bad, &format!("{}/{}: {}", about.lab, about.name, bug.status));
         page.wrapped(2, &about.title);
         page.wrapped(2, &format!("It breaks: {}", about.breaks));
         if let Some(reason) = &bug.reason {
@@ -174,7 +174,7 @@ fn explored(page: &mut Page, audit: &Audit) {
         let Some(explored) = &bug.explored else { continue };
         page.blank();
         let name = format!("{}/{}", bug.about.lab, bug.about.name);
-        page.inked(Ink::Doubtful, &format!("{name}: only exploring finds it"));
+        page.inked(TextStyle::Doubtful, &format!("{name}: only exploring finds it"));
         let run = explored.found.map_or_else(String::new, |run| count(run + 1));
         let message = explored.message.as_deref().unwrap_or_default();
         page.wrapped(2, &format!("in run {run}, after {}: {message}", duration(explored.wall_s)));
@@ -185,16 +185,16 @@ fn explored(page: &mut Page, audit: &Audit) {
     if !left.is_empty() {
         page.blank();
         let words = format!("not explored yet; add --explore 60s to try: {}", left.join(", "));
-        page.inked(Ink::Doubtful, &words);
+        page.inked(TextStyle::Doubtful, &words);
     }
 }
 
 /// The worth of each test, in as few words as possible.
-fn worths(page: &mut Page, tests: &[Worth]) {
-    let alone: Vec<&Worth> = tests.iter().filter(|worth| !worth.alone.is_empty()).collect();
+fn worths(page: &mut Page, tests: &[TestCatches]) {
+    let alone: Vec<&TestCatches> = tests.iter().filter(|worth| !worth.alone.is_empty()).collect();
     if !alone.is_empty() {
         page.blank();
-        page.inked(Ink::Bold, "Caught by one test only:");
+        page.inked(TextStyle::Bold, "Caught by one test only:");
         for worth in alone {
             page.wrapped(2, &format!("{}: {}", worth.test, worth.alone.join(", ")));
         }
@@ -208,7 +208,7 @@ fn worths(page: &mut Page, tests: &[Worth]) {
     if !by_suite.is_empty() {
         page.blank();
         let title = "Tests that catch no bug that other tests miss, and how many bugs they catch:";
-        page.inked(Ink::Bold, title);
+        page.inked(TextStyle::Bold, title);
         for (suite, tests) in by_suite {
             page.wrapped(2, &format!("{suite}: {}", tests.join(", ")));
         }
@@ -220,7 +220,7 @@ fn left_alone(page: &mut Page, variants: &[Variant]) {
     let lab = variants.first().map_or("", |variant| &variant.about.lab);
     page.blank();
     let many = plural(variants.len() as u64, "correct variant");
-    page.inked(Ink::Bold, &format!("{lab}: {many}"));
+    page.inked(TextStyle::Bold, &format!("{lab}: {many}"));
     for variant in variants {
         let name = plain(&variant.about.name);
         let runs = plural(variant.runs, "run");
@@ -229,9 +229,9 @@ fn left_alone(page: &mut Page, variants: &[Variant]) {
                 page.wrapped(2, &format!("{name}: no false alarm in {runs}"));
             }
             VariantStatus::FalseAlarm => {
-                page.inked(Ink::Bad, &format!("  {name}: false alarm ({runs})"));
+                page.inked(TextStyle::Bad, &format!("  {name}: false alarm ({runs})"));
             }
-            VariantStatus::Broken => page.inked(Ink::Bad, &format!("  {name}: broken")),
+            VariantStatus::Broken => page.inked(TextStyle::Bad, &format!("  {name}: broken")),
         }
         if let Some(reason) = &variant.reason {
             page.wrapped(4, reason);
@@ -265,19 +265,19 @@ fn closing(page: &mut Page, audit: &Audit) {
     if !audit.bugs.is_empty() {
         let good = if good.is_empty() { "none caught" } else { &good };
         let bugs = plural(audit.bugs.len() as u64, "bug");
-        page.inked(Ink::Plain, &format!("{bugs}: {good}"));
+        page.inked(TextStyle::Plain, &format!("{bugs}: {good}"));
     }
     if !bad.is_empty() {
-        page.inked(Ink::Bad, &format!("needs attention: {bad}"));
+        page.inked(TextStyle::Bad, &format!("needs attention: {bad}"));
     }
     if !audit.variants.is_empty() {
         let variants = plural(audit.variants.len() as u64, "correct variant");
         let blamed = audit.false_alarms().count();
-        let (ink, words) = match blamed {
-            0 => (Ink::Good, "all passed".to_owned()),
-            many => (Ink::Bad, format!("{many} did not pass")),
+        let (style, words) = match blamed {
+            0 => (TextStyle::Good, "all passed".to_owned()),
+            many => (TextStyle::Bad, format!("{many} did not pass")),
         };
-        let words = page.pen.paint(ink, &words);
+        let words = page.painter.paint(style, &words);
         page.line(&format!("{variants}: {words}"));
     }
     let interrupted = if audit.interrupted { "stopped early; " } else { "" };

@@ -2,13 +2,13 @@
 //! leads there, then what was watched, then one line that says it all.
 
 use super::findings::LABEL;
-use super::properties::ink;
-use super::text::{Ink, plain};
+use super::properties::style;
+use super::text::{TextStyle, plain};
 use super::{Options, Page};
 use crate::exploration::{Conclusion, Exploration, Undetermined, Violation};
 use crate::model::{PropertyReport, Warning};
 use crate::units::{count, duration, plural};
-use crate::verdict::Standing;
+use crate::verdict::PropertyVerdict;
 
 /// Most lines of what led to a violation, and of a history, that are shown: the last, for that is
 /// where it goes wrong. The JSON report has them all.
@@ -31,7 +31,7 @@ pub fn render(exploration: &Exploration, options: Options) -> String {
 fn violation(page: &mut Page, number: usize, found: &Violation, exploration: &Exploration) {
     const INDENT: usize = 3;
     let case = found.told();
-    let headline = page.pen.paint(Ink::Bad, &case.headline());
+    let headline = page.painter.paint(TextStyle::Bad, &case.headline());
     let often = match found.runs {
         1 => format!("run {}", count(found.run + 1)),
         runs => format!(
@@ -44,7 +44,7 @@ fn violation(page: &mut Page, number: usize, found: &Violation, exploration: &Ex
     page.line(&format!("{number}. {headline} ({often})"));
     page.wrapped(INDENT, &case.failure.message);
     if let Some(place) = &case.failure.location {
-        page.labelled(INDENT, LABEL, ("at", Ink::Dim), place);
+        page.labelled(INDENT, LABEL, ("at", TextStyle::Dim), place);
     }
     if !case.failure.details.is_empty() {
         page.blank();
@@ -55,7 +55,7 @@ fn violation(page: &mut Page, number: usize, found: &Violation, exploration: &Ex
     page.wrapped(INDENT, &found.shrinking());
     lines(page, INDENT + 2, &case.history);
     page.blank();
-    page.verbatim(INDENT, "replay", Ink::Command, Some(&case.replay));
+    page.verbatim(INDENT, "replay", TextStyle::Command, Some(&case.replay));
 }
 
 fn lines(page: &mut Page, indent: usize, lines: &[String]) {
@@ -74,26 +74,26 @@ fn properties(page: &mut Page, properties: &[PropertyReport]) {
         return;
     }
     page.blank();
-    page.inked(Ink::Bold, "Properties checked throughout:");
+    page.inked(TextStyle::Bold, "Properties checked throughout:");
     let width = properties.iter().map(|known| known.property.chars().count()).max().unwrap_or(0);
     for known in properties {
         let PropertyReport { property, standing, held, violated, checks, reasons, .. } = known;
         let said = match standing {
-            Standing::NotObserved => {
+            PropertyVerdict::NotObserved => {
                 let why = reasons.first().map(|reason| format!(": {}", plain(&reason.reason)));
                 format!("cannot tell{}", why.unwrap_or_default())
             }
-            Standing::Violated => plural(*violated, "run"),
-            Standing::Held | Standing::HeldInPart => {
+            PropertyVerdict::Violated => plural(*violated, "run"),
+            PropertyVerdict::Held | PropertyVerdict::HeldInPart => {
                 format!("{} in {}", plural(*checks, "check"), plural(*held, "run"))
             }
         };
         let word = match standing {
-            Standing::Held | Standing::HeldInPart => "not violated",
-            Standing::NotObserved => "not observed",
-            Standing::Violated => "violated",
+            PropertyVerdict::Held | PropertyVerdict::HeldInPart => "not violated",
+            PropertyVerdict::NotObserved => "not observed",
+            PropertyVerdict::Violated => "violated",
         };
-        let word = page.pen.paint(ink(*standing), &format!("{word:12}"));
+        let word = page.painter.paint(style(*standing), &format!("{word:12}"));
         page.line(&format!("  {:width$}  {word}  {said}", plain(property)));
     }
 }
@@ -103,7 +103,7 @@ fn warnings(page: &mut Page, warnings: &[Warning]) {
         return;
     }
     page.blank();
-    page.inked(Ink::Doubtful, "Warnings:");
+    page.inked(TextStyle::Doubtful, "Warnings:");
     for Warning { message, runs } in warnings {
         page.wrapped(2, &format!("{message} (in {})", plural(*runs, "run")));
     }
@@ -115,11 +115,11 @@ fn undetermined(page: &mut Page, undetermined: &Undetermined) {
     }
     page.blank();
     let runs = plural(undetermined.runs, "run");
-    page.inked(Ink::Doubtful, &format!("{runs} undetermined:"));
+    page.inked(TextStyle::Doubtful, &format!("{runs} undetermined:"));
     for message in &undetermined.messages {
         page.wrapped(2, message);
     }
-    page.verbatim(2, "replay", Ink::Command, undetermined.replay.as_deref());
+    page.verbatim(2, "replay", TextStyle::Command, undetermined.replay.as_deref());
 }
 
 fn closing(page: &mut Page, exploration: &Exploration) {
@@ -141,21 +141,25 @@ fn closing(page: &mut Page, exploration: &Exploration) {
     if let Some(sandbox) = &exploration.sandbox {
         super::confinement(page, sandbox);
     }
-    let (ink, words) = match exploration.outcome {
+    let (style, words) = match exploration.outcome {
         Conclusion::Violation => {
             let many = plural(exploration.violations.len() as u64, "distinct violation");
-            (Ink::Bad, many)
+            (TextStyle::Bad, many)
         }
-        Conclusion::Undetermined => (Ink::Doubtful, "undetermined: nothing was found".to_owned()),
-        Conclusion::NothingFound => (Ink::Good, "nothing found, but that is no proof".to_owned()),
+        Conclusion::Undetermined => {
+            (TextStyle::Doubtful, "undetermined: nothing was found".to_owned())
+        }
+        Conclusion::NothingFound => {
+            (TextStyle::Good, "nothing found, but that is no proof".to_owned())
+        }
     };
     let unseen = exploration.properties.iter();
-    let unseen = unseen.filter(|property| property.standing == Standing::NotObserved);
+    let unseen = unseen.filter(|property| property.standing == PropertyVerdict::NotObserved);
     let but = match unseen.count() {
         0 => String::new(),
         1 => "; 1 property was not observed".to_owned(),
         many => format!("; {many} properties were not observed"),
     };
     let interrupted = if exploration.interrupted { " (interrupted)" } else { "" };
-    page.inked(ink, &format!("{words}{but}{interrupted}, seed {}", exploration.seed));
+    page.inked(style, &format!("{words}{but}{interrupted}, seed {}", exploration.seed));
 }

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use protocol::FailureKind;
 
 use super::Page;
-use super::tables::ink;
-use super::text::{Ink, plain, wrap};
+use super::tables::style;
+use super::text::{TextStyle, plain, wrap};
 use super::unwritten::is_unwritten;
 use crate::account;
 use crate::model::{FailureGroup, Report, TestReport, Warning};
@@ -73,8 +73,8 @@ fn others(page: &mut Page, test: &TestReport, shown: usize) {
 
 /// `part2/reconcile-long-logs: flaky`; `in_full` also how often it failed and what it tests.
 fn heading(page: &mut Page, test: &TestReport, in_full: bool) {
-    let name = page.pen.paint(Ink::Bold, &plain(&test.id));
-    let verdict = page.pen.paint(ink(test.verdict), &test.verdict.to_string());
+    let name = page.painter.paint(TextStyle::Bold, &plain(&test.id));
+    let verdict = page.painter.paint(style(test.verdict), &test.verdict.to_string());
     page.line(&format!("{name}: {verdict}"));
     if !in_full {
         return;
@@ -119,20 +119,20 @@ fn describe(
     };
     let number = format!("  {number}. ");
     let indent = number.len();
-    let title = page.pen.paint(Ink::Bad, &plain(&failure.title()));
+    let title = page.painter.paint(TextStyle::Bad, &plain(&failure.title()));
     page.line(&format!("{number}{title}{often}"));
     page.wrapped(indent, &failure.message);
     if in_full {
         circumstances(page, indent, failure);
     }
-    page.verbatim(indent, "replay", Ink::Command, Some(&failure.replay));
+    page.verbatim(indent, "replay", TextStyle::Command, Some(&failure.replay));
 }
 
 /// Where it happened, what led there, what the submission printed, and where its log is.
 fn circumstances(page: &mut Page, indent: usize, failure: &FailureGroup) {
     for (label, text) in [("step", &failure.step), ("at", &failure.location)] {
         if let Some(text) = text {
-            page.labelled(indent, LABEL, (label, Ink::Dim), text);
+            page.labelled(indent, LABEL, (label, TextStyle::Dim), text);
         }
     }
     details(page, indent, failure);
@@ -143,7 +143,7 @@ fn circumstances(page: &mut Page, indent: usize, failure: &FailureGroup) {
             page.line(&format!("{:indent$}{mark}{piece}", ""));
         }
     }
-    page.verbatim(indent, "log", Ink::Plain, failure.log.as_deref());
+    page.verbatim(indent, "log", TextStyle::Plain, failure.log.as_deref());
 }
 
 /// The details, as far as there is room: the end of a history, the beginning of all else.
@@ -164,7 +164,7 @@ fn details(page: &mut Page, indent: usize, failure: &FailureGroup) {
         lines.truncate(shown);
         lines.push(format!("… {}", plural(hidden as u64, "more line")));
     }
-    let bar = page.pen.paint(Ink::Dim, "│");
+    let bar = page.painter.paint(TextStyle::Dim, "│");
     for line in lines {
         page.line(&format!("{:indent$}{bar} {line}", ""));
     }
@@ -172,10 +172,16 @@ fn details(page: &mut Page, indent: usize, failure: &FailureGroup) {
 
 impl Page {
     /// As [`Page::labelled`], but never wrapped, for what is copied; nothing without a text.
-    pub(super) fn verbatim(&mut self, indent: usize, label: &str, ink: Ink, text: Option<&str>) {
+    pub(super) fn verbatim(
+        &mut self,
+        indent: usize,
+        label: &str,
+        style: TextStyle,
+        text: Option<&str>,
+    ) {
         let Some(text) = text else { return };
-        let label = self.pen.paint(Ink::Dim, &format!("{label:LABEL$}"));
-        let text = self.pen.paint(ink, &plain(text));
+        let label = self.painter.paint(TextStyle::Dim, &format!("{label:LABEL$}"));
+        let text = self.painter.paint(style, &plain(text));
         self.line(&format!("{:indent$}{label}{text}", ""));
     }
 }
@@ -198,7 +204,7 @@ pub(super) fn warnings(page: &mut Page, report: &Report) {
         return;
     }
     page.blank();
-    page.inked(Ink::Doubtful, "warnings:");
+    page.inked(TextStyle::Doubtful, "warnings:");
     for (message, runs, tests) in all {
         let runs = plural(runs, "run");
         page.wrapped(2, &format!("{message} (in {runs} of {})", names_of(&tests)));

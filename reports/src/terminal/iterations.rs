@@ -3,7 +3,7 @@
 use protocol::Clock;
 
 use super::Page;
-use super::text::{Ink, plain};
+use super::text::{TextStyle, plain};
 use crate::model::{IterationReport, Report};
 use crate::units::{Scaled, count, duration, plural};
 
@@ -48,8 +48,8 @@ pub(super) fn over_limit(page: &mut Page, report: &Report) {
 }
 
 fn over(page: &mut Page, all: &IterationReport) {
-    let name = page.pen.paint(Ink::Bold, &plain(&all.name));
-    let verdict = page.pen.paint(Ink::Bad, "over its time limit");
+    let name = page.painter.paint(TextStyle::Bold, &plain(&all.name));
+    let verdict = page.painter.paint(TextStyle::Bad, "over its time limit");
     page.line(&format!("{name}: {verdict}"));
     let (over, limit) = (count(all.over), duration(all.limit_s));
     let iterations = plural(all.ended.max(all.over), "iteration");

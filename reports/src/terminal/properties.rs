@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 
 use super::Page;
-use super::text::Ink;
+use super::text::TextStyle;
 use crate::groups::shape;
 use crate::model::SuiteReport;
 use crate::units::{count, plural};
-use crate::verdict::Standing;
+use crate::verdict::PropertyVerdict;
 
 /// Columns of the labels "held", "held in part", "not observed", "violated".
 const LABEL: usize = 14;
@@ -19,7 +19,7 @@ const REASONS_NAMED: usize = 3;
 
 /// A property in all tests of a suite that watch it.
 #[derive(Debug, Default)]
-struct Across<'a> {
+struct SuiteProperty<'a> {
     /// Tests that watch it.
     tests: usize,
     held: u64,
@@ -28,12 +28,12 @@ struct Across<'a> {
     /// Tests in which it was violated.
     violators: Vec<&'a str>,
     /// By the shape of the reason.
-    reasons: BTreeMap<String, Where<'a>>,
+    reasons: BTreeMap<String, ReasonSource<'a>>,
 }
 
 /// Where a reason was given.
 #[derive(Debug)]
-struct Where<'a> {
+struct ReasonSource<'a> {
     reason: &'a str,
     runs: u64,
     tests: Vec<&'a str>,
@@ -49,9 +49,12 @@ pub(super) fn section(page: &mut Page, suite: &SuiteReport) {
         return;
     }
     page.blank();
-    for standing in
-        [Standing::Violated, Standing::Held, Standing::HeldInPart, Standing::NotObserved]
-    {
+    for standing in [
+        PropertyVerdict::Violated,
+        PropertyVerdict::Held,
+        PropertyVerdict::HeldInPart,
+        PropertyVerdict::NotObserved,
+    ] {
         let mut lines: Vec<(Words, Vec<&str>)> = Vec::new();
         for (name, across) in properties.iter().filter(|(_, across)| across.standing() == standing)
         {
@@ -64,30 +67,30 @@ pub(super) fn section(page: &mut Page, suite: &SuiteReport) {
         for (i, ((before, after), names)) in lines.iter().enumerate() {
             let label = if i == 0 { standing.to_string() } else { String::new() };
             let text = format!("{before}{}{after}", names.join(", "));
-            page.labelled(2, LABEL, (&label, ink(standing)), &text);
+            page.labelled(2, LABEL, (&label, style(standing)), &text);
         }
     }
 }
 
-/// The ink of a standing.
-pub(super) fn ink(standing: Standing) -> Ink {
+/// The style of a standing.
+pub(super) fn style(standing: PropertyVerdict) -> TextStyle {
     match standing {
-        Standing::Held => Ink::Good,
-        Standing::HeldInPart => Ink::Plain,
-        Standing::NotObserved => Ink::Doubtful,
-        Standing::Violated => Ink::Bad,
+        PropertyVerdict::Held => TextStyle::Good,
+        PropertyVerdict::HeldInPart => TextStyle::Plain,
+        PropertyVerdict::NotObserved => TextStyle::Doubtful,
+        PropertyVerdict::Violated => TextStyle::Bad,
     }
 }
 
 /// The properties of all tests, in the order in which tests list them.
-fn across(suite: &SuiteReport) -> Vec<(&str, Across<'_>)> {
-    let mut all: Vec<(&str, Across<'_>)> = Vec::new();
+fn across(suite: &SuiteReport) -> Vec<(&str, SuiteProperty<'_>)> {
+    let mut all: Vec<(&str, SuiteProperty<'_>)> = Vec::new();
     for test in &suite.tests {
         for property in &test.properties {
             let known = all.iter().position(|(name, _)| *name == property.property);
             let at = known.unwrap_or(all.len());
             if known.is_none() {
-                all.push((&property.property, Across::default()));
+                all.push((&property.property, SuiteProperty::default()));
             }
             let across = &mut all[at].1;
             across.tests += 1;
@@ -98,10 +101,8 @@ fn across(suite: &SuiteReport) -> Vec<(&str, Across<'_>)> {
                 across.violators.push(test.short_id());
             }
             for reason in &property.reasons {
-                let place = across.reasons.entry(shape(&reason.reason)).or_insert_with(|| Where {
-                    reason: &reason.reason,
-                    runs: 0,
-                    tests: Vec::new(),
+                let place = across.reasons.entry(shape(&reason.reason)).or_insert_with(|| {
+                    ReasonSource { reason: &reason.reason, runs: 0, tests: Vec::new() }
                 });
                 place.runs += reason.runs;
                 place.tests.push(test.short_id());
@@ -111,9 +112,9 @@ fn across(suite: &SuiteReport) -> Vec<(&str, Across<'_>)> {
     all
 }
 
-impl Across<'_> {
-    fn standing(&self) -> Standing {
-        Standing::of(self.held, self.not_observed, self.violated)
+impl SuiteProperty<'_> {
+    fn standing(&self) -> PropertyVerdict {
+        PropertyVerdict::of(self.held, self.not_observed, self.violated)
     }
 
     fn runs(&self) -> u64 {
@@ -131,22 +132,22 @@ impl Across<'_> {
 
     fn words(&self) -> Words {
         match self.standing() {
-            Standing::Violated => {
+            PropertyVerdict::Violated => {
                 (self.in_runs(self.violated), format!(" ({})", named(&self.violators)))
             }
-            Standing::Held => (self.in_runs(self.held), String::new()),
-            Standing::HeldInPart => {
+            PropertyVerdict::Held => (self.in_runs(self.held), String::new()),
+            PropertyVerdict::HeldInPart => {
                 (self.in_runs(self.held), format!("; not observed in the others: {}", self.why()))
             }
-            Standing::NotObserved => (String::new(), format!(": {}", self.why())),
+            PropertyVerdict::NotObserved => (String::new(), format!(": {}", self.why())),
         }
     }
 
     /// The reasons, the most frequent first, and where, unless it is in all tests.
     fn why(&self) -> String {
-        let mut reasons: Vec<&Where<'_>> = self.reasons.values().collect();
+        let mut reasons: Vec<&ReasonSource<'_>> = self.reasons.values().collect();
         reasons.sort_by_key(|reason| std::cmp::Reverse(reason.runs));
-        let words = |reason: &&Where<'_>| {
+        let words = |reason: &&ReasonSource<'_>| {
             if reason.tests.len() == self.tests {
                 reason.reason.to_owned()
             } else {

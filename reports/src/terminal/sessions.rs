@@ -1,10 +1,10 @@
 //! A list of sessions as text.
 
-use super::text::{Pen, plain};
+use super::text::{Painter, plain};
 use super::{Options, Page};
 use crate::model::Totals;
 use crate::table::{Align, Table};
-use crate::terminal::tables::ink;
+use crate::terminal::tables::style;
 use crate::units::{count, duration};
 
 /// A session in a list.
@@ -41,7 +41,7 @@ pub fn render(rows: &[Row], options: Options) -> String {
         table.row(vec![row.id.as_str().into(), row.when.as_str().into(), runs.into(), took.into()]);
     }
     let room = options.width.saturating_sub(table.width() + GAP);
-    let mut lines = table.lines(page.pen()).into_iter();
+    let mut lines = table.lines(page.painter()).into_iter();
     page.line(&format!("{}{:GAP$}tests", lines.next().unwrap_or_default(), ""));
     // What was graded is often the same for all, and long.
     let mut last = None;
@@ -53,7 +53,7 @@ pub fn render(rows: &[Row], options: Options) -> String {
         }
         let tests = tests(&row.totals);
         if tests.len() <= room {
-            page.line(&format!("{line}{:GAP$}{}", "", painted(&row.totals, page.pen())));
+            page.line(&format!("{line}{:GAP$}{}", "", painted(&row.totals, page.painter())));
         } else {
             page.line(&line);
             page.wrapped(4, &tests);
@@ -67,14 +67,14 @@ const GAP: usize = 2;
 
 /// `5 pass, 1 flaky`
 fn tests(totals: &Totals) -> String {
-    painted(totals, Pen { color: false })
+    painted(totals, Painter { color: false })
 }
 
-fn painted(totals: &Totals, pen: Pen) -> String {
+fn painted(totals: &Totals, painter: Painter) -> String {
     let verdicts = totals.verdicts();
     let words: Vec<String> = verdicts
         .map(|(tests, verdict, words)| {
-            pen.paint(ink(verdict), &format!("{} {words}", count(tests)))
+            painter.paint(style(verdict), &format!("{} {words}", count(tests)))
         })
         .collect();
     if words.is_empty() { "none".to_owned() } else { words.join(", ") }

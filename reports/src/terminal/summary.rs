@@ -1,7 +1,7 @@
 //! The report in short: what did not pass, and one line for what did. It fits a window where
 //! nothing failed.
 
-use super::text::Ink;
+use super::text::TextStyle;
 use super::{Options, Page, absent, closing, findings, iterations, run_tests, tables, unwritten};
 use super::{slowness, verdicts};
 use crate::model::{Report, TestReport};
@@ -35,7 +35,7 @@ pub fn quiet(report: &Report, options: Options, in_full: usize) -> String {
     let mut page = Page::new(options);
     findings::failures(&mut page, report, in_full);
     page.blank();
-    let verdicts = verdicts(page.pen(), report);
+    let verdicts = verdicts(page.painter(), report);
     page.line(&verdicts);
     page.into_text()
 }
@@ -75,6 +75,6 @@ fn passed(page: &mut Page, report: &Report) {
             let most = percent(rate.high);
             format!("each may still fail in up to {most} of its runs (95 % confidence)")
         };
-        page.inked(Ink::Dim, &sure);
+        page.inked(TextStyle::Dim, &sure);
     }
 }

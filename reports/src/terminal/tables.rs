@@ -6,7 +6,7 @@
 
 use protocol::Clock;
 
-use super::text::{Ink, plain};
+use super::text::{TextStyle, plain};
 use crate::interval::Rate;
 use crate::model::{SuiteReport, TestReport};
 use crate::table::{Align, Cell, NOTHING, Table};
@@ -96,14 +96,14 @@ fn tall_costs(tests: &[&TestReport], headings: [Heading; 6]) -> Table {
         };
         table.span(format!("{}{servers}", plain(test.short_id())));
         let costs = costs(test);
-        let row = |label: &str, ink, figure: fn(&Scaled) -> String| {
+        let row = |label: &str, style, figure: fn(&Scaled) -> String| {
             let figures = costs.iter().map(|cost| cost.as_ref().map_or(NOTHING.to_owned(), figure));
-            let label = Cell::new(format!("  {label}"), Ink::Dim);
-            std::iter::once(label).chain(figures.map(|figure| Cell::new(figure, ink))).collect()
+            let label = Cell::new(format!("  {label}"), TextStyle::Dim);
+            std::iter::once(label).chain(figures.map(|figure| Cell::new(figure, style))).collect()
         };
-        table.row(row("median", Ink::Plain, Scaled::middle));
+        table.row(row("median", TextStyle::Plain, Scaled::middle));
         if costs.iter().flatten().any(|cost| !cost.is_constant()) {
-            table.row(row("min–max", Ink::Dim, Scaled::range));
+            table.row(row("min–max", TextStyle::Dim, Scaled::range));
         }
     }
     table.without_empty_columns()
@@ -145,12 +145,12 @@ fn verdict_cells(test: &TestReport) -> Vec<Cell> {
     } else {
         count(test.runs)
     };
-    let failed_ink = if test.failed > 0 { Ink::Bad } else { Ink::Plain };
+    let failed_ink = if test.failed > 0 { TextStyle::Bad } else { TextStyle::Plain };
     vec![
         runs.into(),
         count(test.passed()).into(),
         Cell::new(count(test.failed), failed_ink),
-        Cell::new(test.words(), ink(test.verdict)),
+        Cell::new(test.words(), style(test.verdict)),
         test.failure_rate.map_or_else(|| NOTHING.to_owned(), Rate::brief).into(),
     ]
 }
@@ -167,7 +167,11 @@ fn check_cells(test: &TestReport) -> Vec<Cell> {
         (TestVerdict::Pass, _) => "nothing".to_owned(),
         _ => NOTHING.to_owned(),
     };
-    vec![count(test.points.into()).into(), Cell::new(test.words(), ink(test.verdict)), found.into()]
+    vec![
+        count(test.points.into()).into(),
+        Cell::new(test.words(), style(test.verdict)),
+        found.into(),
+    ]
 }
 
 /// Headings of [`costs`]. Only simulated time is called virtual.
@@ -196,12 +200,12 @@ fn costs(test: &TestReport) -> [Option<Scaled>; 6] {
     ]
 }
 
-/// The ink of a verdict.
-pub(crate) fn ink(verdict: TestVerdict) -> Ink {
+/// The style of a verdict.
+pub(crate) fn style(verdict: TestVerdict) -> TextStyle {
     match verdict {
-        TestVerdict::Pass => Ink::Good,
-        TestVerdict::Flaky | TestVerdict::Undetermined => Ink::Doubtful,
-        TestVerdict::Fail => Ink::Bad,
-        TestVerdict::NotImplemented => Ink::Dim,
+        TestVerdict::Pass => TextStyle::Good,
+        TestVerdict::Flaky | TestVerdict::Undetermined => TextStyle::Doubtful,
+        TestVerdict::Fail => TextStyle::Bad,
+        TestVerdict::NotImplemented => TextStyle::Dim,
     }
 }

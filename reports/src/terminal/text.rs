@@ -1,4 +1,4 @@
-//! Text for a terminal: ink, wrapping, and nothing that the terminal would obey.
+//! Text for a terminal: style, wrapping, and nothing that the terminal would obey.
 
 use anstyle::{AnsiColor, Style};
 pub(crate) use protocol::harmless::line as plain;
@@ -6,7 +6,7 @@ use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 /// Style of a piece of text, by its meaning. The words say it, too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Ink {
+pub(crate) enum TextStyle {
     /// Nothing special.
     Plain,
     /// A heading.
@@ -25,24 +25,24 @@ pub(crate) enum Ink {
 
 /// Writes with or without colour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Pen {
+pub(crate) struct Painter {
     /// Whether to colour.
     pub(crate) color: bool,
 }
 
-impl Pen {
-    /// `text` in `ink`.
-    pub(crate) fn paint(self, ink: Ink, text: &str) -> String {
-        let style = match ink {
-            Ink::Plain => Style::new(),
-            Ink::Bold => Style::new().bold(),
-            Ink::Dim => Style::new().dimmed(),
-            Ink::Good => AnsiColor::Green.on_default(),
-            Ink::Doubtful => AnsiColor::Yellow.on_default().bold(),
-            Ink::Bad => AnsiColor::Red.on_default().bold(),
-            Ink::Command => AnsiColor::Cyan.on_default(),
+impl Painter {
+    /// `text` in `style`.
+    pub(crate) fn paint(self, style: TextStyle, text: &str) -> String {
+        let ansi = match style {
+            TextStyle::Plain => Style::new(),
+            TextStyle::Bold => Style::new().bold(),
+            TextStyle::Dim => Style::new().dimmed(),
+            TextStyle::Good => AnsiColor::Green.on_default(),
+            TextStyle::Doubtful => AnsiColor::Yellow.on_default().bold(),
+            TextStyle::Bad => AnsiColor::Red.on_default().bold(),
+            TextStyle::Command => AnsiColor::Cyan.on_default(),
         };
-        if self.color { format!("{style}{text}{style:#}") } else { text.to_owned() }
+        if self.color { format!("{ansi}{text}{ansi:#}") } else { text.to_owned() }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Code that is not written yet: each place once, with the tests that wait for it.
 
 use super::Page;
-use super::text::{Ink, plain};
+use super::text::{TextStyle, plain};
 use crate::model::{FailureGroup, Report, TestReport};
 use crate::units::plural;
 use crate::verdict::TestVerdict;
@@ -32,7 +32,7 @@ pub(super) fn section(page: &mut Page, report: &Report) {
         return;
     }
     page.blank();
-    page.inked(Ink::Bold, "not implemented yet, and the tests that reach it:");
+    page.inked(TextStyle::Bold, "not implemented yet, and the tests that reach it:");
     for place in places.iter().take(PLACES_SHOWN) {
         page.blank();
         describe(page, place);

@@ -7,7 +7,7 @@ use thiserror::Error;
 
 use super::micros;
 use crate::account::words;
-use crate::trace::model::{Answer, Arrival, Event, Level, Message, Reply, Request, What};
+use crate::trace::model::{Answer, Arrival, Event, EventKind, Level, Message, Reply, Request};
 use crate::trace::{model, words as spoken};
 
 /// The events in order. Each column but `texts` has one number an event.
@@ -196,13 +196,13 @@ impl TryFrom<u8> for Fate {
 }
 
 /// A message's way.
-struct Way {
+struct Transit {
     peer: i32,
     takes_us: u64,
     fate: Fate,
 }
 
-impl Way {
+impl Transit {
     const NONE: Self = Self { peer: -1, takes_us: 0, fate: Fate::None };
 }
 
@@ -287,21 +287,23 @@ fn number(server: Option<model::Server>) -> i32 {
 /// When each call was answered, in nanoseconds, by the number of the call.
 fn answered(events: &[Event]) -> BTreeMap<u32, u64> {
     let answers = events.iter().filter_map(|event| match &event.what {
-        What::Answer(answer) => Some((answer.call, event.at_ns)),
+        EventKind::Answer(answer) => Some((answer.call, event.at_ns)),
         _ => None,
     });
     answers.collect()
 }
 
-fn way(event: &Event, answered: &BTreeMap<u32, u64>) -> Way {
+fn way(event: &Event, answered: &BTreeMap<u32, u64>) -> Transit {
     match &event.what {
-        What::Request(request) => way_there(event, request, answered.get(&request.call).copied()),
-        What::Answer(answer) => way_back(answer),
-        _ => Way::NONE,
+        EventKind::Request(request) => {
+            way_there(event, request, answered.get(&request.call).copied())
+        }
+        EventKind::Answer(answer) => way_back(answer),
+        _ => Transit::NONE,
     }
 }
 
-fn way_there(event: &Event, request: &Request, answered_ns: Option<u64>) -> Way {
+fn way_there(event: &Event, request: &Request, answered_ns: Option<u64>) -> Transit {
     let takes_us = answered_ns.map_or(0, |ns| micros(ns).saturating_sub(micros(event.at_ns)));
     let fate = match request.fate {
         // It was cut off only later: it had been handled by then.
@@ -311,51 +313,51 @@ fn way_there(event: &Event, request: &Request, answered_ns: Option<u64>) -> Way 
         model::Fate::Unreachable => Fate::Unreachable,
         model::Fate::CutOff => Fate::CutOff,
     };
-    Way { peer: number(Some(request.to)), takes_us, fate }
+    Transit { peer: number(Some(request.to)), takes_us, fate }
 }
 
-fn way_back(answer: &Answer) -> Way {
+fn way_back(answer: &Answer) -> Transit {
     let (takes_us, fate) = match answer.arrival {
         Arrival::After(ns) => (micros(ns), Fate::Arrives),
         Arrival::Open => (0, Fate::Open),
         Arrival::Lost => (0, Fate::Lost),
         Arrival::Discarded => (0, Fate::TooLate),
     };
-    Way { peer: number(answer.from), takes_us, fate }
+    Transit { peer: number(answer.from), takes_us, fate }
 }
 
-fn kind(what: &What) -> Kind {
+fn kind(what: &EventKind) -> Kind {
     match what {
-        What::Step(_) => Kind::Step,
-        What::Driven(_) => Kind::Driven,
-        What::Role(_) => Kind::Role,
-        What::Request(request) if request.is_idle => Kind::Idle,
-        What::Request(request) => match &request.message {
+        EventKind::Step(_) => Kind::Step,
+        EventKind::Driven(_) => Kind::Driven,
+        EventKind::Role(_) => Kind::Role,
+        EventKind::Request(request) if request.is_idle => Kind::Idle,
+        EventKind::Request(request) => match &request.message {
             Message::Vote { .. } => Kind::AskVote,
             Message::Append { entries: 0, .. } => Kind::Heartbeat,
             Message::Append { .. } => Kind::Append,
             Message::Other { .. } => Kind::Ask,
         },
-        What::Answer(answer) if answer.is_idle => Kind::IdleAnswer,
-        What::Answer(answer) => match answer.reply {
+        EventKind::Answer(answer) if answer.is_idle => Kind::IdleAnswer,
+        EventKind::Answer(answer) => match answer.reply {
             Reply::Vote { granted: true, .. } => Kind::Vote,
             Reply::Vote { .. } => Kind::NoVote,
             Reply::Append { success: true, .. } => Kind::Accept,
             Reply::Append { .. } => Kind::Refuse,
             Reply::Other => Kind::Answer,
         },
-        What::CallEnd(_) => Kind::CallEnd,
-        What::Accepted { .. } => Kind::Command,
-        What::Applied { .. } => Kind::Apply,
-        What::Agreed(_) => Kind::Agreed,
-        What::Log { level, .. } => match level {
+        EventKind::CallEnd(_) => Kind::CallEnd,
+        EventKind::Accepted { .. } => Kind::Command,
+        EventKind::Applied { .. } => Kind::Apply,
+        EventKind::Agreed(_) => Kind::Agreed,
+        EventKind::Log { level, .. } => match level {
             Level::Error => Kind::LogError,
             Level::Warn => Kind::LogWarn,
             Level::Info => Kind::LogInfo,
             Level::Debug => Kind::LogDebug,
             Level::Trace => Kind::LogTrace,
         },
-        What::Other { .. } => Kind::Other,
+        EventKind::Other { .. } => Kind::Other,
     }
 }
 

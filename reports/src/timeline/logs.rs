@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::micros;
 use crate::trace::Trace;
 use crate::trace::model::{
-    Answer, Driven, Event, LogIndex, Message, Position, Reply, Request, Server, Term, What,
+    Answer, Driven, Event, EventKind, LogIndex, Message, Position, Reply, Request, Server, Term,
 };
 
 /// Entries that are looked at, over a whole run. A submission could otherwise claim a log that fits
@@ -188,22 +188,22 @@ struct Reader {
 impl Reader {
     /// Takes in an event. The server whose log it may have changed; none where it is about no log.
     fn take(&mut self, event: &Event) -> Option<Server> {
-        if let What::Driven(Driven::Start(server)) = event.what {
+        if let EventKind::Driven(Driven::Start(server)) = event.what {
             self.logs.entry(server).or_default().now = Progress::default();
             return Some(server);
         }
         let server = event.server?;
         match &event.what {
-            What::Accepted { index, term, .. } => {
+            EventKind::Accepted { index, term, .. } => {
                 self.log(server, *index)?.has(Position { index: *index, term: *term });
             }
-            What::Applied { index, .. } => {
+            EventKind::Applied { index, .. } => {
                 let log = self.log(server, 0)?;
                 log.now.applied = log.now.applied.max(*index);
                 log.commit(*index);
             }
-            What::Request(request) => self.asks(server, request)?,
-            What::Answer(answer) => self.answers(server, answer)?,
+            EventKind::Request(request) => self.asks(server, request)?,
+            EventKind::Answer(answer) => self.answers(server, answer)?,
             _ => return None,
         }
         Some(server)

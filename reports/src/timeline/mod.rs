@@ -103,13 +103,13 @@ pub struct Absence {
     /// When it is back, or the run ends.
     pub to_us: u64,
     /// In which way.
-    pub why: Why,
+    pub why: AbsenceCause,
 }
 
 /// Why a server is not there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Why {
+pub enum AbsenceCause {
     /// It does not run.
     Crashed,
     /// It runs, and nobody reaches it.

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Absence, NetworkSpan, RoleName, RoleSpan, Why, micros};
+use super::{Absence, AbsenceCause, NetworkSpan, RoleName, RoleSpan, micros};
 use crate::account::words;
 use crate::trace::Trace;
 use crate::trace::cluster::Cluster;
-use crate::trace::model::{Driven, RELIABLE, Role, What};
+use crate::trace::model::{Driven, EventKind, RELIABLE, Role};
 use crate::trace::words::list;
 
 /// All of them.
@@ -18,14 +18,14 @@ pub(super) struct Spans {
 }
 
 /// A state that lasts until further notice.
-struct Lasting<T> {
+struct OpenSpan<T> {
     since_us: u64,
     state: T,
 }
 
 /// States by what they are about.
 struct States<K, T> {
-    open: BTreeMap<K, Lasting<T>>,
+    open: BTreeMap<K, OpenSpan<T>>,
     closed: Vec<Span<K, T>>,
 }
 
@@ -40,18 +40,18 @@ impl<K: Ord + Clone, T: PartialEq> States<K, T> {
         if is_same {
             return;
         }
-        if let Some(Lasting { since_us, state }) = self.open.remove(&key) {
+        if let Some(OpenSpan { since_us, state }) = self.open.remove(&key) {
             self.closed.push((key.clone(), since_us, at_us, state));
         }
         if let Some(state) = state {
-            self.open.insert(key, Lasting { since_us: at_us, state });
+            self.open.insert(key, OpenSpan { since_us: at_us, state });
         }
     }
 
     /// The states that lasted for some time between `start_us` and `end_us`, and those that began
     /// at the very end, since a run may fail because of them; sorted by key and time.
     fn end(mut self, start_us: u64, end_us: u64) -> Vec<Span<K, T>> {
-        for (key, Lasting { since_us, state }) in std::mem::take(&mut self.open) {
+        for (key, OpenSpan { since_us, state }) in std::mem::take(&mut self.open) {
             self.closed.push((key, since_us, end_us, state));
         }
         self.closed.retain_mut(|(_, from_us, to_us, _)| {
@@ -74,8 +74,10 @@ impl Spans {
         for event in &trace.events {
             let at_us = micros(event.at_ns);
             match (&event.what, event.server) {
-                (What::Role(role), Some(server)) => roles.set(server, at_us, Some(named(*role))),
-                (What::Driven(driven), _) => {
+                (EventKind::Role(role), Some(server)) => {
+                    roles.set(server, at_us, Some(named(*role)))
+                }
+                (EventKind::Driven(driven), _) => {
                     cluster.drive(driven);
                     match driven {
                         Driven::Start(server) => {
@@ -119,7 +121,7 @@ fn role_span((server, from_us, to_us, (role, term)): Span<usize, (RoleName, u64)
 }
 
 /// The server that the test has acted on, if it was one, and why it is away now, if it is.
-fn absence(cluster: &Cluster, driven: &Driven) -> Option<(usize, Option<Why>)> {
+fn absence(cluster: &Cluster, driven: &Driven) -> Option<(usize, Option<AbsenceCause>)> {
     let (Driven::Start(server)
     | Driven::Crash(server)
     | Driven::Stop(server)
@@ -129,15 +131,15 @@ fn absence(cluster: &Cluster, driven: &Driven) -> Option<(usize, Option<Why>)> {
         return None;
     };
     let why = match driven {
-        Driven::Stop(_) => Some(Why::Stopped),
-        _ if !cluster.runs(server) => Some(Why::Crashed),
-        _ if !cluster.is_connected(server) => Some(Why::Disconnected),
+        Driven::Stop(_) => Some(AbsenceCause::Stopped),
+        _ if !cluster.runs(server) => Some(AbsenceCause::Crashed),
+        _ if !cluster.is_connected(server) => Some(AbsenceCause::Disconnected),
         _ => None,
     };
     Some((server, why))
 }
 
-fn absence_span((server, from_us, to_us, why): Span<usize, Why>) -> Absence {
+fn absence_span((server, from_us, to_us, why): Span<usize, AbsenceCause>) -> Absence {
     Absence { server, from_us, to_us, why }
 }
 

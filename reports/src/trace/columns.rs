@@ -9,12 +9,12 @@ use unicode_width::UnicodeWidthStr;
 
 use super::cluster::Cluster;
 use super::digest;
-use super::model::{Driven, End, Event, Role, Server, Trace, What};
+use super::model::{Driven, End, Event, EventKind, Role, Server, Trace};
 use super::rows::{self, Place, Row};
 use super::select::Selection;
 use super::words::{self, list};
 use crate::terminal::Options;
-use crate::terminal::text::{Ink, Pen, plain, wrap};
+use crate::terminal::text::{Painter, TextStyle, plain, wrap};
 
 /// Narrower columns would hold no word.
 const LEAST_TEXT: usize = 8;
@@ -61,36 +61,36 @@ struct Now {
 }
 
 impl Now {
-    fn lifeline(self) -> (Ink, &'static str) {
+    fn lifeline(self) -> (TextStyle, &'static str) {
         match self.role {
-            _ if !self.runs => (Ink::Dim, "·"),
+            _ if !self.runs => (TextStyle::Dim, "·"),
             Some(role @ Role::Leader { .. }) => {
                 (words::ink_of(role), if self.connected { "┃" } else { "┇" })
             }
             Some(role @ Role::Candidate { .. }) => (words::ink_of(role), "?"),
-            _ => (Ink::Dim, if self.connected { "│" } else { "┊" }),
+            _ => (TextStyle::Dim, if self.connected { "│" } else { "┊" }),
         }
     }
 
     /// `server 0: leader, t3, cut off`.
-    fn words(self, server: Server) -> (Ink, String) {
-        let (ink, role) = match self.role {
-            _ if !self.runs => (Ink::Dim, ": down".to_owned()),
-            None => (Ink::Bold, String::new()),
+    fn words(self, server: Server) -> (TextStyle, String) {
+        let (style, role) = match self.role {
+            _ if !self.runs => (TextStyle::Dim, ": down".to_owned()),
+            None => (TextStyle::Bold, String::new()),
             Some(role) => {
                 let (word, term) = (words::word(role), role.term());
                 (words::ink_of(role), format!(": {word}, t{term}"))
             }
         };
         let cut_off = if self.runs && !self.connected { ", cut off" } else { "" };
-        (ink, format!("server {server}{role}{cut_off}"))
+        (style, format!("server {server}{role}{cut_off}"))
     }
 }
 
 struct Page<'a> {
     events: &'a [Event],
     columns: Vec<Server>,
-    pen: Pen,
+    painter: Painter,
     width: usize,
     /// Columns of the window for the time.
     time: usize,
@@ -133,7 +133,7 @@ impl<'a> Page<'a> {
         let gap = usize::from(column >= ROOM_FOR_GAP);
         Self {
             events: &trace.events,
-            pen: Pen { color: options.color },
+            painter: Painter { color: options.color },
             width: options.width,
             time: digits + 1 + decimals,
             decimals,
@@ -157,7 +157,7 @@ impl<'a> Page<'a> {
                       sends; t3: term 3; 4 (t2): index 4, of term 2; [I] the submission's log, \
                       level info";
         for line in wrap(legend, self.width.max(LEAST_ACROSS)) {
-            let line = self.pen.paint(Ink::Dim, &line);
+            let line = self.painter.paint(TextStyle::Dim, &line);
             writeln!(self.out, "{line}")?;
         }
         Ok(())
@@ -166,24 +166,24 @@ impl<'a> Page<'a> {
     /// The role of each server.
     fn heading(&mut self) -> io::Result<()> {
         self.lines = 0;
-        let cells: Vec<(Ink, Vec<String>)> = self
+        let cells: Vec<(TextStyle, Vec<String>)> = self
             .columns
             .iter()
             .map(|server| {
-                let (ink, text) = match self.seen {
-                    0 => (Ink::Bold, format!("server {server}")),
+                let (style, text) = match self.seen {
+                    0 => (TextStyle::Bold, format!("server {server}")),
                     _ => self.now(*server).words(*server),
                 };
-                (ink, wrap(&text, self.text))
+                (style, wrap(&text, self.text))
             })
             .collect();
         let height = cells.iter().map(|(_, lines)| lines.len()).max().unwrap_or(0);
         for i in 0..height {
-            let mut line = Line::new(self.pen);
+            let mut line = Line::new(self.painter);
             line.skip(self.time + 1);
-            for (ink, lines) in &cells {
+            for (style, lines) in &cells {
                 line.skip(BEFORE_TEXT);
-                line.cell(*ink, lines.get(i).map_or("", String::as_str), self.text + self.gap);
+                line.cell(*style, lines.get(i).map_or("", String::as_str), self.text + self.gap);
             }
             writeln!(self.out, "{}", line.text)?;
         }
@@ -192,21 +192,21 @@ impl<'a> Page<'a> {
 
     fn row(&mut self, row: &Row) -> io::Result<()> {
         self.catch_up(row.seen);
-        let Row { at_ns, place, ink, text, .. } = row;
+        let Row { at_ns, place, style, text, .. } = row;
         match place {
             Place::Columns(servers) => {
                 let (shown, hidden): (Vec<Server>, Vec<Server>) =
                     servers.iter().partition(|server| self.columns.contains(server));
                 for server in hidden {
-                    self.across(*at_ns, *ink, &format!("server {server}: {text}"))?;
+                    self.across(*at_ns, *style, &format!("server {server}: {text}"))?;
                 }
-                if shown.is_empty() { Ok(()) } else { self.cells(*at_ns, &shown, *ink, text) }
+                if shown.is_empty() { Ok(()) } else { self.cells(*at_ns, &shown, *style, text) }
             }
-            Place::Driven => self.across(*at_ns, *ink, &format!("{text}{}", self.who_is_there())),
-            Place::Across => self.across(*at_ns, *ink, text),
+            Place::Driven => self.across(*at_ns, *style, &format!("{text}{}", self.who_is_there())),
+            Place::Across => self.across(*at_ns, *style, text),
             Place::Quiet => self.aside(text),
             Place::Step => {
-                self.across(*at_ns, *ink, text)?;
+                self.across(*at_ns, *style, text)?;
                 if self.lines >= HEADING_EVERY { self.heading() } else { Ok(()) }
             }
         }
@@ -217,12 +217,12 @@ impl<'a> Page<'a> {
         let news = self.seen.min(seen)..seen;
         for event in &self.events[news] {
             let (server, role) = match (&event.what, event.server) {
-                (What::Driven(driven), _) => {
+                (EventKind::Driven(driven), _) => {
                     self.cluster.drive(driven);
                     let Driven::Start(server) = driven else { continue };
                     (*server, None)
                 }
-                (What::Role(role), Some(server)) => (server, Some(*role)),
+                (EventKind::Role(role), Some(server)) => (server, Some(*role)),
                 _ => continue,
             };
             if let Some(place) = self.roles.get_mut(server) {
@@ -275,16 +275,22 @@ impl<'a> Page<'a> {
     }
 
     /// The same words in the columns of `servers`, beside the lifelines of the others.
-    fn cells(&mut self, at_ns: u64, servers: &[Server], ink: Ink, text: &str) -> io::Result<()> {
+    fn cells(
+        &mut self,
+        at_ns: u64,
+        servers: &[Server],
+        style: TextStyle,
+        text: &str,
+    ) -> io::Result<()> {
         for (i, words) in wrap(&clipped(text), self.text).iter().enumerate() {
-            let mut line = Line::new(self.pen);
+            let mut line = Line::new(self.painter);
             let time = if i == 0 { self.time_unless_told(at_ns) } else { String::new() };
-            line.cell(Ink::Dim, &time, self.time + 1);
+            line.cell(TextStyle::Dim, &time, self.time + 1);
             for column in &self.columns {
                 let (life, glyph) = self.now(*column).lifeline();
                 line.cell(life, glyph, BEFORE_TEXT);
                 let words = if servers.contains(column) { words.as_str() } else { "" };
-                line.cell(ink, words, self.text + self.gap);
+                line.cell(style, words, self.text + self.gap);
             }
             self.put(&line)?;
         }
@@ -292,16 +298,16 @@ impl<'a> Page<'a> {
     }
 
     /// Words across all columns.
-    fn across(&mut self, at_ns: u64, ink: Ink, text: &str) -> io::Result<()> {
+    fn across(&mut self, at_ns: u64, style: TextStyle, text: &str) -> io::Result<()> {
         const RULE: &str = "──";
         self.told.clear();
         let width = self.width.saturating_sub(self.time + RULE.width() + 2).max(LEAST_ACROSS);
         for (i, words) in wrap(&clipped(text), width).iter().enumerate() {
-            let mut line = Line::new(self.pen);
+            let mut line = Line::new(self.painter);
             let (time, rule) = if i == 0 { (self.time(at_ns), RULE) } else { (String::new(), "") };
-            line.cell(Ink::Dim, &time, self.time + 1);
-            line.cell(Ink::Dim, rule, RULE.width() + 1);
-            line.cell(ink, words, 0);
+            line.cell(TextStyle::Dim, &time, self.time + 1);
+            line.cell(TextStyle::Dim, rule, RULE.width() + 1);
+            line.cell(style, words, 0);
             self.put(&line)?;
         }
         Ok(())
@@ -312,9 +318,9 @@ impl<'a> Page<'a> {
         self.told.clear();
         let width = self.width.saturating_sub(self.time + 1).max(LEAST_ACROSS);
         for words in wrap(&clipped(text), width) {
-            let mut line = Line::new(self.pen);
+            let mut line = Line::new(self.painter);
             line.skip(self.time + 1);
-            line.cell(Ink::Dim, &words, 0);
+            line.cell(TextStyle::Dim, &words, 0);
             self.put(&line)?;
         }
         Ok(())
@@ -328,12 +334,12 @@ impl<'a> Page<'a> {
         }
         let Some(End { at_ns, failure }) = &trace.end else { return Ok(()) };
         match failure.as_deref() {
-            None => self.across(*at_ns, Ink::Good, "PASSED"),
+            None => self.across(*at_ns, TextStyle::Good, "PASSED"),
             Some([first, details @ ..]) => {
-                self.across(*at_ns, Ink::Bad, &format!("FAILED: {first}"))?;
+                self.across(*at_ns, TextStyle::Bad, &format!("FAILED: {first}"))?;
                 details.iter().try_for_each(|detail| self.aside(detail))
             }
-            Some([]) => self.across(*at_ns, Ink::Bad, "FAILED"),
+            Some([]) => self.across(*at_ns, TextStyle::Bad, "FAILED"),
         }
     }
 
@@ -373,15 +379,15 @@ fn clipped(text: &str) -> String {
 
 /// A line being filled; no spaces at the end.
 struct Line {
-    pen: Pen,
+    painter: Painter,
     text: String,
     /// Spaces to come before the next word.
     pending: usize,
 }
 
 impl Line {
-    fn new(pen: Pen) -> Self {
-        Self { pen, text: String::new(), pending: 0 }
+    fn new(painter: Painter) -> Self {
+        Self { painter, text: String::new(), pending: 0 }
     }
 
     fn skip(&mut self, columns: usize) {
@@ -389,10 +395,10 @@ impl Line {
     }
 
     /// `text`, and spaces until it takes `columns`.
-    fn cell(&mut self, ink: Ink, text: &str, columns: usize) {
+    fn cell(&mut self, style: TextStyle, text: &str, columns: usize) {
         if !text.is_empty() {
             self.text.extend(std::iter::repeat_n(' ', std::mem::take(&mut self.pending)));
-            self.text.push_str(&self.pen.paint(ink, text));
+            self.text.push_str(&self.painter.paint(style, text));
         }
         self.pending += columns.saturating_sub(text.width());
     }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::model::{Driven, Event, Fate, LogIndex, Message, Server, Trace, What};
+use super::model::{Driven, Event, EventKind, Fate, LogIndex, Message, Server, Trace};
 use super::select::Selection;
 
 /// Events that are shown as one.
@@ -15,12 +15,12 @@ pub(super) struct Entry<'a> {
     /// test does up to the last one.
     pub(super) seen: usize,
     /// The events.
-    pub(super) what: Told<'a>,
+    pub(super) what: DigestEntry<'a>,
 }
 
 /// See the module.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Told<'a> {
+pub(super) enum DigestEntry<'a> {
     /// An event by itself.
     One(&'a Event),
     /// A server sends the same to some.
@@ -106,8 +106,8 @@ impl<'a> Digest<'a> {
     fn take(&mut self, place: usize) {
         let event = &self.events[place];
         match &event.what {
-            What::Step(_) => self.step = Some(place),
-            What::Request(request) if self.selection.only_counts(event) => {
+            EventKind::Step(_) => self.step = Some(place),
+            EventKind::Request(request) if self.selection.only_counts(event) => {
                 let idle = self.idle.entry(event.server.unwrap_or_default()).or_default();
                 if matches!(request.message, Message::Append { entries: 0, .. }) {
                     idle.heartbeats += 1;
@@ -118,10 +118,10 @@ impl<'a> Digest<'a> {
             }
             _ => {
                 if let Some(step) = self.step.take() {
-                    self.push(step, step + 1, Told::One(&self.events[step]));
+                    self.push(step, step + 1, DigestEntry::One(&self.events[step]));
                 }
                 let (told, last) = self.told(place);
-                let seen = if matches!(told, Told::Driven(_)) { last } else { place } + 1;
+                let seen = if matches!(told, DigestEntry::Driven(_)) { last } else { place } + 1;
                 self.push(place, seen, told);
             }
         }
@@ -129,7 +129,7 @@ impl<'a> Digest<'a> {
 
     fn finish(mut self, trace: &Trace) -> Vec<Entry<'a>> {
         if let Some(step) = self.step.take() {
-            self.push(step, step + 1, Told::One(&self.events[step]));
+            self.push(step, step + 1, DigestEntry::One(&self.events[step]));
         }
         if let Some(end) = &trace.end {
             self.pause(end.at_ns, self.events.len());
@@ -137,7 +137,7 @@ impl<'a> Digest<'a> {
         self.entries
     }
 
-    fn push(&mut self, place: usize, seen: usize, what: Told<'a>) {
+    fn push(&mut self, place: usize, seen: usize, what: DigestEntry<'a>) {
         let at_ns = self.events[place].at_ns;
         self.pause(at_ns, place);
         self.last_ns = Some(at_ns);
@@ -150,61 +150,61 @@ impl<'a> Digest<'a> {
         let ns = now_ns.saturating_sub(last_ns);
         if ns >= LONG_PAUSE_NS || ns >= PAUSE_NS && !self.idle.is_empty() {
             let idle = std::mem::take(&mut self.idle);
-            let what = Told::Quiet { ns, idle };
+            let what = DigestEntry::Quiet { ns, idle };
             self.entries.push(Entry { at_ns: last_ns, seen, what });
         }
     }
 
     /// The event with those that belong to it, and where the last of them stands.
-    fn told(&mut self, place: usize) -> (Told<'a>, usize) {
+    fn told(&mut self, place: usize) -> (DigestEntry<'a>, usize) {
         let event = &self.events[place];
         let mut last = place;
         let told = match (&event.what, event.server) {
-            (What::Driven(driven), _) => {
+            (EventKind::Driven(driven), _) => {
                 let mut all = vec![driven];
                 last = self.gather(place, |_, what| match what {
-                    What::Driven(driven) => {
+                    EventKind::Driven(driven) => {
                         all.push(driven);
                         Gather::Take
                     }
-                    What::Log { .. } => Gather::Pass,
+                    EventKind::Log { .. } => Gather::Pass,
                     _ => Gather::Stop,
                 });
-                Told::Driven(all)
+                DigestEntry::Driven(all)
             }
-            (What::Request(request), Some(from)) => {
+            (EventKind::Request(request), Some(from)) => {
                 let mut to = vec![(request.to, request.fate)];
                 last = self.gather(place, |server, what| match what {
                     _ if server != Some(from) => Gather::Pass,
-                    What::Request(more)
+                    EventKind::Request(more)
                         if more.message == request.message
                             && to.iter().all(|(known, _)| *known != more.to) =>
                     {
                         to.push((more.to, more.fate));
                         Gather::Take
                     }
-                    What::Log { .. } => Gather::Pass,
+                    EventKind::Log { .. } => Gather::Pass,
                     _ => Gather::Stop,
                 });
                 to.sort_by_key(|(server, _)| *server);
-                Told::Request { from, message: &request.message, to }
+                DigestEntry::Request { from, message: &request.message, to }
             }
-            (What::Applied { index, command }, Some(applier)) => {
+            (EventKind::Applied { index, command }, Some(applier)) => {
                 let mut commands = vec![command.as_str()];
                 last = self.gather(place, |server, what| match what {
                     _ if server != Some(applier) => Gather::Pass,
-                    What::Applied { index: more, command }
+                    EventKind::Applied { index: more, command }
                         if *more == index.saturating_add(commands.len() as u64) =>
                     {
                         commands.push(command);
                         Gather::Take
                     }
-                    What::Log { .. } => Gather::Pass,
+                    EventKind::Log { .. } => Gather::Pass,
                     _ => Gather::Stop,
                 });
-                Told::Applies { server: applier, first: *index, commands }
+                DigestEntry::Applies { server: applier, first: *index, commands }
             }
-            _ => Told::One(event),
+            _ => DigestEntry::One(event),
         };
         (told, last)
     }
@@ -214,7 +214,7 @@ impl<'a> Digest<'a> {
     fn gather(
         &mut self,
         place: usize,
-        mut which: impl FnMut(Option<Server>, &'a What) -> Gather,
+        mut which: impl FnMut(Option<Server>, &'a EventKind) -> Gather,
     ) -> usize {
         let mut last = place;
         let until_ns = self.events[place].at_ns.saturating_add(TOGETHER_NS);

@@ -40,12 +40,12 @@ pub struct Event {
     /// The server in whose column it stands; none for what concerns all.
     pub server: Option<Server>,
     /// The event itself.
-    pub what: What,
+    pub what: EventKind,
 }
 
 /// An event, by its kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum What {
+pub enum EventKind {
     /// The test has reached a step.
     Step(String),
     /// The test has changed something about the cluster or the network.
@@ -92,7 +92,7 @@ pub enum What {
     },
 }
 
-impl What {
+impl EventKind {
     /// The target, as `tracing` calls it, of a line of the submission's log; else `None`.
     pub fn target(&self) -> Option<&str> {
         match self {

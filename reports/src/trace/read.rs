@@ -14,8 +14,8 @@ use trace_events::{Accepted, Applied, TraceEvent};
 use super::cluster::Cluster;
 use super::line::Line;
 use super::model::{
-    Answer, Arrival, CallEnd, Driven, Event, Failed, Fate, Level, Message, Reply, Request, Role,
-    Server, Trace, What,
+    Answer, Arrival, CallEnd, Driven, Event, EventKind, Failed, Fate, Level, Message, Reply,
+    Request, Role, Server, Trace,
 };
 use super::roles::Roles;
 
@@ -130,7 +130,7 @@ impl Reader {
     fn take(&mut self, line: &Line<'_>) {
         if self.tell(line).is_none() {
             let (kind, text) = (line.kind.to_string(), line.text.to_string());
-            self.push(line.ns, of_label(&line.label), What::Other { kind, text });
+            self.push(line.ns, of_label(&line.label), EventKind::Other { kind, text });
         }
     }
 
@@ -141,19 +141,19 @@ impl Reader {
         match event {
             TraceEvent::Step => {
                 let step = text.strip_prefix("step ").unwrap_or(text).to_owned();
-                self.push(line.ns, None, What::Step(step));
+                self.push(line.ns, None, EventKind::Step(step));
             }
             TraceEvent::Apply => {
                 let Applied { index, command } = Applied::read(text)?;
                 let command = command.to_owned();
-                self.push(line.ns, server(line), What::Applied { index, command });
+                self.push(line.ns, server(line), EventKind::Applied { index, command });
             }
             TraceEvent::Accept => {
                 let Accepted { index, term, command } = Accepted::read(text)?;
                 let command = command.to_owned();
-                self.push(line.ns, server(line), What::Accepted { index, term, command });
+                self.push(line.ns, server(line), EventKind::Accepted { index, term, command });
             }
-            TraceEvent::Agree => self.push(line.ns, None, What::Agreed(text.to_owned())),
+            TraceEvent::Agree => self.push(line.ns, None, EventKind::Agreed(text.to_owned())),
             TraceEvent::Leader => {
                 let leader = server(line)?;
                 let role = self.roles.leads(leader, line.number()?);
@@ -163,7 +163,7 @@ impl Reader {
             TraceEvent::Answer => self.tell_answer(line)?,
             TraceEvent::Log => {
                 let (level, text) = (level(line.object)?, text.to_owned());
-                self.push(line.ns, of_label(&line.label), What::Log { level, text });
+                self.push(line.ns, of_label(&line.label), EventKind::Log { level, text });
             }
             TraceEvent::Start
             | TraceEvent::Crash
@@ -181,7 +181,7 @@ impl Reader {
         Some(())
     }
 
-    fn push(&mut self, at_ns: u64, server: Option<Server>, what: What) {
+    fn push(&mut self, at_ns: u64, server: Option<Server>, what: EventKind) {
         self.trace.events.push(Event { at_ns, server, what });
     }
 
@@ -203,7 +203,7 @@ impl Reader {
             self.roles.forget(server);
         }
         self.cluster.drive(&driven);
-        self.push(line.ns, None, What::Driven(driven));
+        self.push(line.ns, None, EventKind::Driven(driven));
         Some(())
     }
 
@@ -212,7 +212,7 @@ impl Reader {
         if matches!(role, Role::Leader { .. }) {
             self.asked.retain(|(leader, _), _| *leader != server);
         }
-        self.push(at_ns, Some(server), What::Role(role));
+        self.push(at_ns, Some(server), EventKind::Role(role));
     }
 
     fn tell_request(&mut self, line: &Line<'_>) -> Option<()> {
@@ -228,7 +228,7 @@ impl Reader {
         let request = Request { call, to, message, fate, is_idle };
         let place = self.trace.events.len();
         self.calls.insert(call, Call { sent_ns: line.ns, request: place, answer: None });
-        self.push(line.ns, Some(from), What::Request(request));
+        self.push(line.ns, Some(from), EventKind::Request(request));
         Some(())
     }
 
@@ -257,7 +257,7 @@ impl Reader {
         }
         let (from, message) = asked.unzip();
         let answer = Answer { call, from, message, reply, arrival, is_idle };
-        self.push(line.ns, Some(at), What::Answer(answer));
+        self.push(line.ns, Some(at), EventKind::Answer(answer));
         Some(())
     }
 
@@ -291,7 +291,7 @@ impl Reader {
             Some(Failed::CutOff) => self.set_fate(line.object, Fate::CutOff),
         }
         let outcome = CallEnd { call: line.object, to, failed, took_ns };
-        self.push(line.ns, Some(from), What::CallEnd(outcome));
+        self.push(line.ns, Some(from), EventKind::CallEnd(outcome));
         Some(())
     }
 
@@ -299,14 +299,14 @@ impl Reader {
     fn asked(&self, call: u32) -> Option<(Server, &Request)> {
         let event = &self.trace.events[self.calls.get(&call)?.request];
         match &event.what {
-            What::Request(request) => Some((event.server?, request)),
+            EventKind::Request(request) => Some((event.server?, request)),
             _ => None,
         }
     }
 
     fn request_mut(&mut self, call: u32) -> Option<&mut Request> {
         match &mut self.trace.events[self.calls.get(&call)?.request].what {
-            What::Request(request) => Some(request),
+            EventKind::Request(request) => Some(request),
             _ => None,
         }
     }
@@ -320,7 +320,7 @@ impl Reader {
     fn set_arrival(&mut self, call: u32, arrival: Arrival) {
         let answer = self.calls.get(&call).and_then(|call| call.answer);
         if let Some(answer) = answer
-            && let What::Answer(answer) = &mut self.trace.events[answer].what
+            && let EventKind::Answer(answer) = &mut self.trace.events[answer].what
         {
             answer.arrival = arrival;
         }

@@ -1,9 +1,9 @@
 //! Entries as rows of text. What several servers do alike at about the same moment is one row.
 
-use super::digest::{Entry, Told};
-use super::model::{Event, Server, What};
-use super::words::{self, Saying};
-use crate::terminal::text::Ink;
+use super::digest::{DigestEntry, Entry};
+use super::model::{Event, EventKind, Server};
+use super::words::{self, Label};
+use crate::terminal::text::TextStyle;
 
 /// A row.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,7 +15,7 @@ pub(super) struct Row {
     /// Where its text stands.
     pub(super) place: Place,
     /// Style of the text.
-    pub(super) ink: Ink,
+    pub(super) style: TextStyle,
     /// The words.
     pub(super) text: String,
 }
@@ -40,15 +40,16 @@ const TOGETHER_NS: u64 = 1_000_000;
 
 /// The rows of `entries`.
 pub(super) fn rows(entries: &[Entry<'_>]) -> Vec<Row> {
-    let sayings: Vec<Saying> = entries.iter().map(words::of).collect();
+    let sayings: Vec<Label> = entries.iter().map(words::of).collect();
     let mut taken = vec![false; entries.len()];
     let mut rows = Vec::new();
     for (i, entry) in entries.iter().enumerate() {
         if taken[i] {
             continue;
         }
-        let Saying { server, ink, text } = sayings[i].clone();
-        let mut row = Row { at_ns: entry.at_ns, seen: entry.seen, place: place(entry), ink, text };
+        let Label { server, style, text } = sayings[i].clone();
+        let mut row =
+            Row { at_ns: entry.at_ns, seen: entry.seen, place: place(entry), style, text };
         if let Some(server) = server {
             let alike = alike(entries, &sayings, &taken, i);
             row.seen = alike.last().map_or(row.seen, |last| entries[*last].seen);
@@ -65,16 +66,16 @@ pub(super) fn rows(entries: &[Entry<'_>]) -> Vec<Row> {
 
 fn place(entry: &Entry<'_>) -> Place {
     match entry.what {
-        Told::One(Event { what: What::Step(_), .. }) => Place::Step,
-        Told::Driven(_) => Place::Driven,
-        Told::Quiet { .. } => Place::Quiet,
+        DigestEntry::One(Event { what: EventKind::Step(_), .. }) => Place::Step,
+        DigestEntry::Driven(_) => Place::Driven,
+        DigestEntry::Quiet { .. } => Place::Quiet,
         _ => Place::Across,
     }
 }
 
 /// The entries after entry `i` in which other servers do the same. None is moved before anything
 /// else that its server does, nor before a change of role or what concerns all.
-fn alike(entries: &[Entry<'_>], sayings: &[Saying], taken: &[bool], i: usize) -> Vec<usize> {
+fn alike(entries: &[Entry<'_>], sayings: &[Label], taken: &[bool], i: usize) -> Vec<usize> {
     let until_ns = entries[i].at_ns.saturating_add(TOGETHER_NS);
     let mut alike = Vec::new();
     let mut busy = vec![sayings[i].server];
@@ -93,7 +94,7 @@ fn alike(entries: &[Entry<'_>], sayings: &[Saying], taken: &[bool], i: usize) ->
 }
 
 fn is_role(entry: &Entry<'_>) -> bool {
-    matches!(entry.what, Told::One(Event { what: What::Role(_), .. }))
+    matches!(entry.what, DigestEntry::One(Event { what: EventKind::Role(_), .. }))
 }
 
 #[cfg(test)]
@@ -101,19 +102,23 @@ mod tests {
     use super::super::model::Role;
     use super::*;
 
-    fn event(at_ns: u64, server: Server, what: What) -> Event {
+    fn event(at_ns: u64, server: Server, what: EventKind) -> Event {
         Event { at_ns, server: Some(server), what }
     }
 
-    fn applied(command: &str) -> What {
-        What::Applied { index: 1, command: command.to_owned() }
+    fn applied(command: &str) -> EventKind {
+        EventKind::Applied { index: 1, command: command.to_owned() }
     }
 
     fn columns(events: &[Event]) -> Vec<Vec<Server>> {
         let entries: Vec<Entry<'_>> = events
             .iter()
             .enumerate()
-            .map(|(i, event)| Entry { at_ns: event.at_ns, seen: i + 1, what: Told::One(event) })
+            .map(|(i, event)| Entry {
+                at_ns: event.at_ns,
+                seen: i + 1,
+                what: DigestEntry::One(event),
+            })
             .collect();
         let columns = |row: Row| match row.place {
             Place::Columns(columns) => columns,
@@ -136,7 +141,7 @@ mod tests {
         let events =
             [event(0, 0, applied("a")), event(1, 1, applied("b")), event(2, 1, applied("a"))];
         assert_eq!(columns(&events), [[0], [1], [1]]);
-        let leads = What::Role(Role::Leader { term: 1 });
+        let leads = EventKind::Role(Role::Leader { term: 1 });
         let events = [event(0, 0, applied("a")), event(1, 1, leads), event(2, 2, applied("a"))];
         assert_eq!(columns(&events), [[0], [1], [2]]);
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::model::{Arrival, Event, Level, Message, Server, What};
+use super::model::{Arrival, Event, EventKind, Level, Message, Server};
 
 /// Choice of the events that a person wants to see. The steps of the test and its end are always
 /// shown.
@@ -69,16 +69,16 @@ impl Selection {
 
     fn is_worth_it(&self, event: &Event) -> bool {
         match &event.what {
-            What::Log { level, .. } => *level <= self.level && self.has_target(&event.what),
-            What::Answer(answer) => self.all || !answer.is_idle,
-            What::CallEnd(outcome) => {
+            EventKind::Log { level, .. } => *level <= self.level && self.has_target(&event.what),
+            EventKind::Answer(answer) => self.all || !answer.is_idle,
+            EventKind::CallEnd(outcome) => {
                 self.all || (outcome.failed.is_none() && outcome.took_ns >= LATE_NS)
             }
             _ => true,
         }
     }
 
-    fn has_target(&self, what: &What) -> bool {
+    fn has_target(&self, what: &EventKind) -> bool {
         let is_below = |of: &str, target: &String| {
             of.strip_prefix(target.as_str())
                 .is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
@@ -91,30 +91,32 @@ impl Selection {
         let Some(topics) = &self.topics else { return true };
         let about = |topic| topics.contains(&topic);
         match &event.what {
-            What::Step(_) => true,
-            What::Driven(_) => about(Topic::Faults),
-            What::Role(_) => about(Topic::Elections),
-            What::Request(request) => {
+            EventKind::Step(_) => true,
+            EventKind::Driven(_) => about(Topic::Faults),
+            EventKind::Role(_) => about(Topic::Elections),
+            EventKind::Request(request) => {
                 let failed = request.fate.has_failed() && !request.is_idle;
                 about(Topic::Rpcs)
                     || about(Topic::Elections) && is_vote(&request.message)
                     || about(Topic::Faults) && failed
             }
-            What::Answer(answer) => {
+            EventKind::Answer(answer) => {
                 let vote = answer.message.as_ref().is_some_and(is_vote);
                 about(Topic::Rpcs)
                     || about(Topic::Elections) && vote
                     || about(Topic::Faults) && is_impaired(answer.arrival)
             }
-            What::CallEnd(_) => about(Topic::Rpcs) || about(Topic::Faults),
-            What::Accepted { .. } | What::Applied { .. } | What::Agreed(_) => about(Topic::Applies),
-            What::Log { .. } | What::Other { .. } => about(Topic::Log),
+            EventKind::CallEnd(_) => about(Topic::Rpcs) || about(Topic::Faults),
+            EventKind::Accepted { .. } | EventKind::Applied { .. } | EventKind::Agreed(_) => {
+                about(Topic::Applies)
+            }
+            EventKind::Log { .. } | EventKind::Other { .. } => about(Topic::Log),
         }
     }
 
     /// Whether the event is one of the requests that are counted, not shown.
     pub(super) fn only_counts(&self, event: &Event) -> bool {
-        !self.all && matches!(&event.what, What::Request(request) if request.is_idle)
+        !self.all && matches!(&event.what, EventKind::Request(request) if request.is_idle)
     }
 }
 

@@ -3,46 +3,49 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use super::digest::{Entry, Idle, Told};
+use super::digest::{DigestEntry, Entry, Idle};
 use super::model::{
-    Answer, Arrival, CallEnd, Driven, Event, Failed, Fate, Level, LogIndex, Message, Position,
-    RELIABLE, Reply, Role, Server, What,
+    Answer, Arrival, CallEnd, Driven, Event, EventKind, Failed, Fate, Level, LogIndex, Message,
+    Position, RELIABLE, Reply, Role, Server,
 };
 use super::select::LATE_NS;
-use crate::terminal::text::Ink;
+use crate::terminal::text::TextStyle;
 use crate::units::{duration, plural};
 
 /// The words for an entry, and where they stand.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Saying {
+pub(super) struct Label {
     /// In this server's column; none for across all.
     pub(super) server: Option<Server>,
     /// Style of the text.
-    pub(super) ink: Ink,
+    pub(super) style: TextStyle,
     /// The words.
     pub(super) text: String,
 }
 
 /// The words of `entry`.
-pub(super) fn of(entry: &Entry<'_>) -> Saying {
+pub(super) fn of(entry: &Entry<'_>) -> Label {
     match &entry.what {
-        Told::One(event) => one(event),
-        Told::Request { from, message, to } => {
-            let ink =
-                if to.iter().all(|(_, fate)| fate.has_failed()) { Ink::Dim } else { Ink::Plain };
-            Saying { server: Some(*from), ink, text: request(message, to) }
+        DigestEntry::One(event) => one(event),
+        DigestEntry::Request { from, message, to } => {
+            let style = if to.iter().all(|(_, fate)| fate.has_failed()) {
+                TextStyle::Dim
+            } else {
+                TextStyle::Plain
+            };
+            Label { server: Some(*from), style, text: request(message, to) }
         }
-        Told::Applies { server, first, commands } => {
+        DigestEntry::Applies { server, first, commands } => {
             let text = applies(*first, commands);
-            Saying { server: Some(*server), ink: Ink::Command, text }
+            Label { server: Some(*server), style: TextStyle::Command, text }
         }
-        Told::Driven(driven) => across(Ink::Doubtful, actions(driven)),
-        Told::Quiet { ns, idle } => across(Ink::Dim, pause(*ns, idle)),
+        DigestEntry::Driven(driven) => across(TextStyle::Doubtful, actions(driven)),
+        DigestEntry::Quiet { ns, idle } => across(TextStyle::Dim, pause(*ns, idle)),
     }
 }
 
-fn across(ink: Ink, text: String) -> Saying {
-    Saying { server: None, ink, text }
+fn across(style: TextStyle, text: String) -> Label {
+    Label { server: None, style, text }
 }
 
 /// The words of a single event.
@@ -50,31 +53,33 @@ pub(crate) fn of_one(event: &Event) -> String {
     one(event).text
 }
 
-fn one(event: &Event) -> Saying {
-    let (ink, text) = match &event.what {
-        What::Step(step) => (Ink::Bold, step.clone()),
-        What::Driven(driven) => (Ink::Doubtful, actions(&[driven])),
-        What::Role(role) => (ink_of(*role), self::role(*role)),
-        What::Request(asked) => (Ink::Plain, request(&asked.message, &[(asked.to, asked.fate)])),
-        What::Answer(answered) => answer(answered),
-        What::CallEnd(ended) => (Ink::Dim, outcome(ended)),
-        What::Accepted { index, term, command } => {
-            (Ink::Command, format!("accepts {index} (t{term}): {command}"))
+fn one(event: &Event) -> Label {
+    let (style, text) = match &event.what {
+        EventKind::Step(step) => (TextStyle::Bold, step.clone()),
+        EventKind::Driven(driven) => (TextStyle::Doubtful, actions(&[driven])),
+        EventKind::Role(role) => (ink_of(*role), self::role(*role)),
+        EventKind::Request(asked) => {
+            (TextStyle::Plain, request(&asked.message, &[(asked.to, asked.fate)]))
         }
-        What::Applied { index, command } => (Ink::Command, applies(*index, &[command])),
-        What::Agreed(text) => (Ink::Good, text.clone()),
-        What::Log { level, text } => log(*level, text),
-        What::Other { kind, text } => (Ink::Plain, format!("{kind}: {text}")),
+        EventKind::Answer(answered) => answer(answered),
+        EventKind::CallEnd(ended) => (TextStyle::Dim, outcome(ended)),
+        EventKind::Accepted { index, term, command } => {
+            (TextStyle::Command, format!("accepts {index} (t{term}): {command}"))
+        }
+        EventKind::Applied { index, command } => (TextStyle::Command, applies(*index, &[command])),
+        EventKind::Agreed(text) => (TextStyle::Good, text.clone()),
+        EventKind::Log { level, text } => log(*level, text),
+        EventKind::Other { kind, text } => (TextStyle::Plain, format!("{kind}: {text}")),
     };
-    Saying { server: event.server, ink, text }
+    Label { server: event.server, style, text }
 }
 
-/// The ink of a role; its words say it, too.
-pub(super) fn ink_of(role: Role) -> Ink {
+/// The style of a role; its words say it, too.
+pub(super) fn ink_of(role: Role) -> TextStyle {
     match role {
-        Role::Leader { .. } => Ink::Good,
-        Role::Candidate { .. } => Ink::Doubtful,
-        Role::Follower { .. } => Ink::Bold,
+        Role::Leader { .. } => TextStyle::Good,
+        Role::Candidate { .. } => TextStyle::Doubtful,
+        Role::Follower { .. } => TextStyle::Bold,
     }
 }
 
@@ -160,33 +165,34 @@ fn ends(last: Position) -> String {
     if last.index == 0 { "log empty".to_owned() } else { format!("log ends {}", place(last)) }
 }
 
-fn answer(answer: &Answer) -> (Ink, String) {
+fn answer(answer: &Answer) -> (TextStyle, String) {
     let from = answer.from.map_or_else(|| "?".to_owned(), |from| from.to_string());
-    let (ink, mut text) = match (&answer.reply, &answer.message) {
+    let (style, mut text) = match (&answer.reply, &answer.message) {
         (Reply::Vote { term, granted: true }, _) => {
-            (Ink::Plain, format!("votes for {from} in t{term}"))
+            (TextStyle::Plain, format!("votes for {from} in t{term}"))
         }
         (Reply::Vote { term, .. }, Some(Message::Vote { term: asked, .. })) if term > asked => {
-            (Ink::Dim, format!("no vote for {from}: t{asked} is over, now t{term}"))
+            (TextStyle::Dim, format!("no vote for {from}: t{asked} is over, now t{term}"))
         }
-        (Reply::Vote { .. }, _) => (Ink::Dim, format!("no vote for {from}")),
+        (Reply::Vote { .. }, _) => (TextStyle::Dim, format!("no vote for {from}")),
         (Reply::Append { success: true, .. }, Some(Message::Append { entries: 0, .. })) => {
-            (Ink::Plain, format!("heartbeat from {from} ok"))
+            (TextStyle::Plain, format!("heartbeat from {from} ok"))
         }
         (Reply::Append { success: true, .. }, Some(Message::Append { last, .. })) => {
-            (Ink::Plain, format!("has {from}'s log to {}", last.index))
+            (TextStyle::Plain, format!("has {from}'s log to {}", last.index))
         }
         (Reply::Append { success: true, .. }, _) => {
-            (Ink::Plain, format!("accepts {from}'s message"))
+            (TextStyle::Plain, format!("accepts {from}'s message"))
         }
         (Reply::Append { term, .. }, Some(Message::Append { term: asked, .. })) if term > asked => {
-            (Ink::Doubtful, format!("refuses {from}: t{asked} is over, now t{term}"))
+            (TextStyle::Doubtful, format!("refuses {from}: t{asked} is over, now t{term}"))
         }
-        (Reply::Append { next, .. }, Some(Message::Append { prev, .. })) => {
-            (Ink::Doubtful, format!("refuses {from}: has no {}, send from {next}", place(*prev)))
-        }
-        (Reply::Append { .. }, _) => (Ink::Doubtful, format!("refuses {from}")),
-        (Reply::Other, _) => (Ink::Plain, format!("answers {from}")),
+        (Reply::Append { next, .. }, Some(Message::Append { prev, .. })) => (
+            TextStyle::Doubtful,
+            format!("refuses {from}: has no {}, send from {next}", place(*prev)),
+        ),
+        (Reply::Append { .. }, _) => (TextStyle::Doubtful, format!("refuses {from}")),
+        (Reply::Other, _) => (TextStyle::Plain, format!("answers {from}")),
     };
     match answer.arrival {
         Arrival::Lost => text.push_str(" (answer lost)"),
@@ -196,7 +202,7 @@ fn answer(answer: &Answer) -> (Ink, String) {
         }
         Arrival::After(_) | Arrival::Open => {}
     }
-    (ink, text)
+    (style, text)
 }
 
 fn outcome(outcome: &CallEnd) -> String {
@@ -289,16 +295,16 @@ fn pause(ns: u64, idle: &BTreeMap<Server, Idle>) -> String {
 }
 
 /// A line of a log: its level and what it says. Its target would take half a column.
-fn log(level: Level, text: &str) -> (Ink, String) {
+fn log(level: Level, text: &str) -> (TextStyle, String) {
     let message = text.split_once(": ").map_or(text, |(_, message)| message);
-    let (ink, letter) = match level {
-        Level::Error => (Ink::Bad, 'E'),
-        Level::Warn => (Ink::Doubtful, 'W'),
-        Level::Info => (Ink::Plain, 'I'),
-        Level::Debug => (Ink::Dim, 'D'),
-        Level::Trace => (Ink::Dim, 'T'),
+    let (style, letter) = match level {
+        Level::Error => (TextStyle::Bad, 'E'),
+        Level::Warn => (TextStyle::Doubtful, 'W'),
+        Level::Info => (TextStyle::Plain, 'I'),
+        Level::Debug => (TextStyle::Dim, 'D'),
+        Level::Trace => (TextStyle::Dim, 'T'),
     };
-    (ink, format!("[{letter}] {message}"))
+    (style, format!("[{letter}] {message}"))
 }
 
 /// `0 2 3`.

@@ -8,8 +8,8 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::driver::Driver;
-use crate::kit::Kit;
 use crate::session::Session;
+use crate::tools::BrowserTools;
 
 /// The browser, with its driver and its profile. It ends with this value.
 #[derive(Debug)]
@@ -37,16 +37,16 @@ impl Idle {
 
 impl Chromium {
     /// Starts a browser.
-    pub(crate) fn start(kit: &Kit) -> Self {
+    pub(crate) fn start(tools: &BrowserTools) -> Self {
         let profile = tempfile::tempdir().expect("a folder for the browser");
-        let driver = Driver::start(kit);
-        let session = Session::new(&driver.address(), &capabilities(kit, profile.path()));
+        let driver = Driver::start(tools);
+        let session = Session::new(&driver.address(), &capabilities(tools, profile.path()));
         Self { session: session.expect("a browser"), _driver: driver, _profile: profile }
     }
 }
 
 /// A headless browser that talks to nobody and keeps a log of what its page does.
-fn capabilities(kit: &Kit, profile: &Path) -> Value {
+fn capabilities(tools: &BrowserTools, profile: &Path) -> Value {
     let profile = format!("--user-data-dir={}", profile.display());
     let switches = [
         "--headless=new",
@@ -61,7 +61,7 @@ fn capabilities(kit: &Kit, profile: &Path) -> Value {
     json!({
         "browserName": "chrome",
         "pageLoadStrategy": "normal",
-        "goog:chromeOptions": {"binary": kit.chromium, "args": switches},
+        "goog:chromeOptions": {"binary": tools.chromium, "args": switches},
         "goog:loggingPrefs": {"browser": "ALL", "performance": "ALL"},
     })
 }

@@ -7,7 +7,7 @@ use std::process::{Child, Command, Stdio};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 
-use crate::kit::Kit;
+use crate::tools::BrowserTools;
 
 /// Text that the driver prints when it listens, before the number of the port.
 const LISTENS: &str = "started successfully on port ";
@@ -24,15 +24,15 @@ pub(crate) struct Driver {
 
 impl Driver {
     /// Starts the driver and waits until it listens.
-    pub(crate) fn start(kit: &Kit) -> Self {
+    pub(crate) fn start(tools: &BrowserTools) -> Self {
         // It picks a free port and takes the same one on IPv6, too. If somebody has that, it ends.
         (0..MOST_STARTS)
-            .find_map(|_| Self::try_start(kit))
+            .find_map(|_| Self::try_start(tools))
             .expect("chromedriver says where it listens")
     }
 
-    fn try_start(kit: &Kit) -> Option<Self> {
-        let mut process = Command::new(&kit.chromedriver)
+    fn try_start(tools: &BrowserTools) -> Option<Self> {
+        let mut process = Command::new(&tools.chromedriver)
             .arg("--port=0")
             .process_group(0)
             .stdin(Stdio::null())

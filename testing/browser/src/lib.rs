@@ -2,7 +2,7 @@
 //!
 //! | module | what |
 //! | --- | --- |
-//! | [`kit`] | programs and scripts that must be installed, and how to get them |
+//! | [`tools`] | programs and scripts that must be installed, and how to get them |
 //! | [`trial`] | a test that needs a browser, and what becomes of it without one |
 //! | `chromium` | a running browser, for one page after the other |
 //! | `driver` | the driver's process |
@@ -22,10 +22,10 @@
 mod axe;
 mod chromium;
 mod driver;
-pub mod kit;
 pub mod page;
 mod session;
+pub mod tools;
 pub mod trial;
 
-pub use page::{Look, Page};
+pub use page::{Appearance, Page};
 pub use trial::{run, trials};

@@ -14,16 +14,16 @@ use serde_json::{Value, json};
 
 use crate::axe;
 use crate::chromium::{Chromium, Idle};
-use crate::kit::Kit;
 use crate::session::{Element, Error, Session};
+use crate::tools::BrowserTools;
 
 /// How long [`Page::until`] waits. Busy machines are slow.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// Window and colours in which a page is shown.
 #[derive(Clone, Copy, Debug)]
-pub struct Look {
+pub struct Appearance {
     /// Width of the window, in CSS pixels.
     pub width: u32,
     /// Height of the window, in CSS pixels.
@@ -32,7 +32,7 @@ pub struct Look {
     pub dark: bool,
 }
 
-impl Look {
+impl Appearance {
     /// A laptop, light colours.
     pub const LAPTOP: Self = Self { width: 1280, height: 900, dark: false };
     /// A small phone, light colours.
@@ -67,13 +67,13 @@ impl Drop for Page {
 
 impl Page {
     /// Opens a file.
-    pub fn open(kit: &Kit, file: &Path, look: Look) -> Self {
+    pub fn open(tools: &BrowserTools, file: &Path, look: Appearance) -> Self {
         let file = fs::canonicalize(file).expect("the page's file");
         let own = format!("file://{}", file.display());
-        let axe = fs::read_to_string(&kit.axe).expect("axe-core");
-        let (browser, idle) = (kit.idle.take(), kit.idle.clone());
+        let axe = fs::read_to_string(&tools.axe).expect("axe-core");
+        let (browser, idle) = (tools.idle.take(), tools.idle.clone());
         let is_used = browser.is_some();
-        let browser = Some(browser.unwrap_or_else(|| Chromium::start(kit)));
+        let browser = Some(browser.unwrap_or_else(|| Chromium::start(tools)));
         let page = Self { browser, idle, axe, own };
         if is_used {
             page.forget_the_last();
@@ -98,8 +98,8 @@ impl Page {
     }
 
     /// Sets the size of the window and the colours.
-    pub fn dress(&self, look: Look) {
-        let Look { width, height, dark } = look;
+    pub fn dress(&self, look: Appearance) {
+        let Appearance { width, height, dark } = look;
         let metrics =
             json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false});
         self.devtools("Emulation.setDeviceMetricsOverride", metrics);
@@ -207,7 +207,7 @@ impl Page {
     pub fn until(&self, what: &str, condition: impl Fn(&Self) -> bool) {
         let start = Instant::now();
         while !condition(self) {
-            assert!(start.elapsed() < PATIENCE, "{}: not within {PATIENCE:?}: {what}", self.own);
+            assert!(start.elapsed() < TIMEOUT, "{}: not within {TIMEOUT:?}: {what}", self.own);
             thread::sleep(PAUSE);
         }
     }

@@ -11,7 +11,7 @@ use ureq::Agent;
 const ELEMENT: &str = "element-6066-11e4-a52e-4f735466cecf";
 
 /// A browser that takes longer for a command hangs.
-const PATIENCE: Duration = Duration::from_mins(2);
+const TIMEOUT: Duration = Duration::from_mins(2);
 
 /// An open session. It ends with its driver.
 #[derive(Debug)]
@@ -49,7 +49,7 @@ impl Session {
     pub(crate) fn new(driver: &str, capabilities: &Value) -> Result<Self, Error> {
         let config = Agent::config_builder().http_status_as_error(false);
         // The driver is on this machine, whatever proxy the environment names.
-        let config = config.timeout_global(Some(PATIENCE)).proxy(None);
+        let config = config.timeout_global(Some(TIMEOUT)).proxy(None);
         let agent = config.build().new_agent();
         let mut session = Self { agent, url: format!("{driver}/session") };
         let wanted = json!({"capabilities": {"alwaysMatch": capabilities}});

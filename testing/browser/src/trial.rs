@@ -5,10 +5,10 @@ use std::thread::available_parallelism;
 
 use libtest_mimic::{Arguments, Trial};
 
-use crate::kit::{Kit, VARIABLE};
+use crate::tools::{BrowserTools, VARIABLE};
 
 /// A test: its name, and what it does with the programs that were found.
-pub type Test = (&'static str, fn(&Kit));
+pub type Test = (&'static str, fn(&BrowserTools));
 
 /// The `main` of a program with nothing but these tests. There is one more at a time than there are
 /// cores, since each also waits for its browser.
@@ -22,19 +22,19 @@ pub fn run(tests: &[Test]) -> ExitCode {
 /// The tests as trials. Without a browser they count as ignored and one line on standard error says
 /// so and how to get one; where it is required, they fail with that line.
 pub fn trials(tests: &[Test]) -> Vec<Trial> {
-    let kit = Kit::find();
-    let is_required = Kit::is_required();
-    if let (Err(missing), false) = (&kit, is_required) {
+    let tools = BrowserTools::find();
+    let is_required = BrowserTools::is_required();
+    if let (Err(missing), false) = (&tools, is_required) {
         let many = tests.len();
         eprintln!(
             "skipped: {many} tests in a browser: {missing}; {VARIABLE}=require makes it an error"
         );
     }
     let trial = |&(name, check): &Test| {
-        let kit = kit.clone();
-        let is_skipped = kit.is_err() && !is_required;
+        let tools = tools.clone();
+        let is_skipped = tools.is_err() && !is_required;
         let trial = Trial::test(name, move || {
-            check(&kit?);
+            check(&tools?);
             Ok(())
         });
         trial.with_ignored_flag(is_skipped)

@@ -6,8 +6,8 @@
 use std::fs;
 use std::process::ExitCode;
 
-use browser::kit::Kit;
-use browser::{Look, Page};
+use browser::tools::BrowserTools;
+use browser::{Appearance, Page};
 use tempfile::TempDir;
 
 fn main() -> ExitCode {
@@ -19,7 +19,7 @@ fn main() -> ExitCode {
     ])
 }
 
-fn open(kit: &Kit, body: &str, look: Look) -> (Page, TempDir) {
+fn open(tools: &BrowserTools, body: &str, look: Appearance) -> (Page, TempDir) {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("page.html");
     let html = format!(
@@ -28,12 +28,12 @@ fn open(kit: &Kit, body: &str, look: Look) -> (Page, TempDir) {
          href='data:,'><main><h1>A page</h1>{body}</main>"
     );
     fs::write(&file, html).expect("a page");
-    (Page::open(kit, &file, look), folder)
+    (Page::open(tools, &file, look), folder)
 }
 
-fn a_good_page_is_left_alone(kit: &Kit) {
+fn a_good_page_is_left_alone(tools: &BrowserTools) {
     let (page, _folder) =
-        open(kit, "<p>Words.</p><script>console.info('fine')</script>", Look::LAPTOP);
+        open(tools, "<p>Words.</p><script>console.info('fine')</script>", Appearance::LAPTOP);
     assert_eq!(page.title(), "A page");
     assert_eq!(page.complaints(), [""; 0]);
     assert_eq!(page.requests(), [""; 0]);
@@ -41,10 +41,10 @@ fn a_good_page_is_left_alone(kit: &Kit) {
     assert!(!page.is_too_wide());
 }
 
-fn a_bad_page_is_noticed(kit: &Kit) {
+fn a_bad_page_is_noticed(tools: &BrowserTools) {
     let body = "<p style='color:#eee;background:#fff;width:3000px'>Hard to read.</p><script \
                 src='http://127.0.0.1:9/x.js'></script><script>throw new Error('broken')</script>";
-    let (page, _folder) = open(kit, body, Look::PHONE);
+    let (page, _folder) = open(tools, body, Appearance::PHONE);
     let complaints = page.complaints();
     assert!(complaints.iter().any(|line| line.contains("broken")), "{complaints:?}");
     assert_eq!(page.requests(), ["http://127.0.0.1:9/x.js"]);
@@ -53,20 +53,20 @@ fn a_bad_page_is_noticed(kit: &Kit) {
     assert!(page.is_too_wide());
 }
 
-fn it_is_seen_as_a_person_sees_it(kit: &Kit) {
+fn it_is_seen_as_a_person_sees_it(tools: &BrowserTools) {
     let body = "<style>@media (prefers-color-scheme: dark) { .light { display: none } }</style>\
                 <p id=one>Seen<span hidden> or not</span></p><p class=light>Light.</p>";
-    let (page, _folder) = open(kit, body, Look::LAPTOP);
+    let (page, _folder) = open(tools, body, Appearance::LAPTOP);
     assert_eq!(page.text("#one"), "Seen");
     assert_eq!(page.count("p"), 2);
-    page.dress(Look::LAPTOP.dark());
+    page.dress(Appearance::LAPTOP.dark());
     assert_eq!(page.count("p"), 1);
 }
 
-fn it_is_used_as_a_person_uses_it(kit: &Kit) {
+fn it_is_used_as_a_person_uses_it(tools: &BrowserTools) {
     let body = "<button onclick='navigator.clipboard.writeText(\"copied\")'>Copy</button>\
                 <input aria-label=Name oninput='document.title = this.value'>";
-    let (page, _folder) = open(kit, body, Look::LAPTOP);
+    let (page, _folder) = open(tools, body, Appearance::LAPTOP);
     page.allow_clipboard();
     page.click("button");
     page.until("the clipboard is full", |page| page.clipboard() == "copied");

@@ -285,7 +285,7 @@ const ABSENT: &[c_long] = &[libc::SYS_clone3];
 
 /// Fate of a call, whatever its arguments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Fate {
+pub(super) enum Treatment {
     /// It is made, unless its arguments are refused.
     Made,
     /// It is answered with EPERM.
@@ -301,7 +301,7 @@ pub(super) enum Fate {
 /// Returns the fate of each call of `caller`, whatever its arguments: that of the first number, and
 /// each number from which on the fate is another. Unknown numbers are absent, among them those of
 /// x86-64's x32 calls, which are very high.
-pub(super) fn fates(caller: &Caller) -> Vec<(u32, Fate)> {
+pub(super) fn fates(caller: &Caller) -> Vec<(u32, Treatment)> {
     let fate = |number: u32| {
         let is_in = |tables: &[&[c_long]]| {
             tables.iter().any(|table| table.contains(&c_long::from(number.cast_signed())))
@@ -316,11 +316,11 @@ pub(super) fn fates(caller: &Caller) -> Vec<(u32, Fate)> {
         match refused {
             // Where glibc asks how a thread's stack lies, it asks for this, too, by the thread's
             // number. It does without if there is no such call, and fails if that is refused.
-            _ if caller.alone && is_in(&[&[libc::SYS_sched_getaffinity]]) => Fate::Own,
-            _ if number > LAST_KNOWN || is_in(&[ABSENT]) => Fate::Absent,
-            true => Fate::Refused,
-            false if !caller.modes && is_in(&[OF_OPEN_FILES]) => Fate::Ignored,
-            false => Fate::Made,
+            _ if caller.alone && is_in(&[&[libc::SYS_sched_getaffinity]]) => Treatment::Own,
+            _ if number > LAST_KNOWN || is_in(&[ABSENT]) => Treatment::Absent,
+            true => Treatment::Refused,
+            false if !caller.modes && is_in(&[OF_OPEN_FILES]) => Treatment::Ignored,
+            false => Treatment::Made,
         }
     };
     let mut fates = vec![(0, fate(0))];

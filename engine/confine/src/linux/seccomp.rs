@@ -12,7 +12,7 @@ use seccompiler::{
     sock_filter,
 };
 
-use super::calls::{self, Fate};
+use super::calls::{self, Treatment};
 use crate::Error;
 use crate::order::Order;
 
@@ -108,7 +108,7 @@ fn filters(caller: &Caller) -> Result<[BpfProgram; 2], seccompiler::BackendError
 ///
 /// The kernel tries a filter with every number when it is installed, so a list of comparisons one
 /// after the other would cost more than the rest of a launch.
-fn by_number(fates: &[(u32, Fate)]) -> BpfProgram {
+fn by_number(fates: &[(u32, Treatment)]) -> BpfProgram {
     // The number is the first word of what the kernel shows to a filter.
     let mut program = vec![statement(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, 0, 0)];
     program.extend(search(fates));
@@ -116,16 +116,16 @@ fn by_number(fates: &[(u32, Fate)]) -> BpfProgram {
 }
 
 /// Finds the fate of the number by halving.
-fn search(fates: &[(u32, Fate)]) -> BpfProgram {
+fn search(fates: &[(u32, Treatment)]) -> BpfProgram {
     if let [(_, fate)] = fates {
         let answer = |with| statement(libc::BPF_RET | libc::BPF_K, 0, with);
         let error = |error: i32| answer(libc::SECCOMP_RET_ERRNO | error.cast_unsigned());
         return match fate {
-            Fate::Made => vec![answer(libc::SECCOMP_RET_ALLOW)],
-            Fate::Refused => vec![error(libc::EPERM)],
-            Fate::Absent => vec![error(libc::ENOSYS)],
-            Fate::Ignored => vec![error(0)],
-            Fate::Own => vec![
+            Treatment::Made => vec![answer(libc::SECCOMP_RET_ALLOW)],
+            Treatment::Refused => vec![error(libc::EPERM)],
+            Treatment::Absent => vec![error(libc::ENOSYS)],
+            Treatment::Ignored => vec![error(0)],
+            Treatment::Own => vec![
                 statement(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, 0, FIRST_ARGUMENT),
                 statement(libc::BPF_JMP | libc::BPF_JEQ | libc::BPF_K, 1, 0),
                 error(libc::ENOSYS),

@@ -53,7 +53,7 @@ fn daemons_are_ended() {
     // Their parent has ended, but that may take the kernel a while to tell.
     let start = Instant::now();
     while pids.iter().any(|&pid| test_kill_process(pid).is_ok()) {
-        assert!(start.elapsed() < PATIENCE, "still there: {pids:?}");
+        assert!(start.elapsed() < TIMEOUT, "still there: {pids:?}");
         children::end_orphans();
     }
     assert!(there_before.try_wait().expect("a child").is_none(), "it is no orphan");
@@ -93,7 +93,7 @@ fn ends_with_its_parent() {
     parent.wait().expect("ours");
     let start = Instant::now();
     while alive(program) {
-        assert!(start.elapsed() < PATIENCE, "{program:?} is still there");
+        assert!(start.elapsed() < TIMEOUT, "{program:?} is still there");
         std::thread::sleep(Duration::from_millis(5));
     }
 }
@@ -115,7 +115,7 @@ fn alive(pid: Pid) -> bool {
 
 /// Longest time to wait for something that must happen. It happens at once; only a kernel under
 /// load takes a while.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 fn shell(script: &str) -> Command {
     let mut shell = Command::new("/bin/sh");

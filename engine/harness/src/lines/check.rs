@@ -13,7 +13,7 @@ use protocol::{CONVERSATION, Failure, FailureKind, GREETING, NodeCommand};
 use serde_json::{Value, json};
 
 use super::lives::{Lives, shown};
-use super::message::{self, Action, Event, Half, Leads, Saved, What};
+use super::message::{self, Action, Direction, Event, EventKind, Saved, StateReply};
 use super::program::Program;
 
 /// How much of the conversation is played.
@@ -55,7 +55,7 @@ pub(crate) fn check(
     trace: Option<&Path>,
 ) -> (Option<Failure>, Vec<String>) {
     let lives = Arc::new(Lives::default());
-    let (played, remarks) = match Talk::begin(command, &lives) {
+    let (played, remarks) = match Conversation::begin(command, &lives) {
         Ok(mut talk) => (talk.play(extent), talk.remarks(extent)),
         Err(failure) => return (Some(*failure), Vec::new()),
     };
@@ -71,7 +71,7 @@ pub(crate) fn check(
 }
 
 /// The conversation, as far as it has come.
-struct Talk<'a> {
+struct Conversation<'a> {
     command: &'a NodeCommand,
     lives: &'a Arc<Lives>,
     program: Program,
@@ -80,7 +80,7 @@ struct Talk<'a> {
     /// Number of the next event that is to be answered.
     next: u64,
     /// Events that wait for their answer.
-    waiting: BTreeMap<u64, Asked>,
+    waiting: BTreeMap<u64, PendingEvent>,
     /// Calls of the server that wait for theirs.
     calls: VecDeque<Call>,
     timers: BTreeMap<String, f64>,
@@ -93,7 +93,7 @@ struct Talk<'a> {
 }
 
 /// An event that is to be answered.
-struct Asked {
+struct PendingEvent {
     event: String,
     what: Answer,
 }
@@ -102,7 +102,7 @@ struct Asked {
 enum Answer {
     Result(String),
     Started,
-    Leads,
+    State,
 }
 
 /// A call of the server.
@@ -113,7 +113,7 @@ struct Call {
     args: Value,
 }
 
-impl<'a> Talk<'a> {
+impl<'a> Conversation<'a> {
     fn begin(command: &'a NodeCommand, lives: &'a Arc<Lives>) -> Result<Self, Box<Failure>> {
         Ok(Self {
             command,
@@ -148,7 +148,12 @@ impl<'a> Talk<'a> {
     }
 
     fn init(&mut self) -> Result<(), Box<Failure>> {
-        self.tell(What::Init { me: 0, servers: SERVERS, seed: SEED, saved: self.saved.clone() })
+        self.tell(EventKind::Init {
+            me: 0,
+            servers: SERVERS,
+            seed: SEED,
+            saved: self.saved.clone(),
+        })
     }
 
     /// Lets timers run out until the server calls another, and answers its calls.
@@ -159,7 +164,7 @@ impl<'a> Talk<'a> {
             self.timers.remove(&name);
             // Whole milliseconds are easier to read.
             self.now = at.ceil().max(self.now);
-            self.tell(What::Timer { name })?;
+            self.tell(EventKind::Timer { name })?;
             if !self.calls.is_empty() {
                 break;
             }
@@ -174,7 +179,7 @@ impl<'a> Talk<'a> {
             let Some(Call { id, to, method, args }) = self.calls.pop_front() else { break };
             let result = if to == PEER { self.agree(&method, &args) } else { None };
             self.now += LATENCY;
-            self.tell(What::Reply { id, result })?;
+            self.tell(EventKind::Reply { id, result })?;
         }
         self.calls.clear();
         Ok(())
@@ -231,32 +236,36 @@ impl<'a> Talk<'a> {
     }
 
     fn start(&mut self, command: Value) -> Result<(), Box<Failure>> {
-        self.ask(Answer::Started, |id| What::Start { id, command })
+        self.ask(Answer::Started, |id| EventKind::Start { id, command })
     }
 
     fn state(&mut self) -> Result<(), Box<Failure>> {
-        self.ask(Answer::Leads, |id| What::State { id })
+        self.ask(Answer::State, |id| EventKind::State { id })
     }
 
     fn call(&mut self, method: &str, args: Value) -> Result<(), Box<Failure>> {
         let method = method.to_owned();
         let answer = Answer::Result(method.clone());
-        self.ask(answer, |id| What::Message { id, method, args })
+        self.ask(answer, |id| EventKind::Message { id, method, args })
     }
 
     /// Tells the server of an event that it is to answer.
-    fn ask(&mut self, what: Answer, event: impl FnOnce(u64) -> What) -> Result<(), Box<Failure>> {
+    fn ask(
+        &mut self,
+        what: Answer,
+        event: impl FnOnce(u64) -> EventKind,
+    ) -> Result<(), Box<Failure>> {
         let id = self.next;
         self.next += 1;
         self.now += LATENCY;
         let event = event(id);
         let text = shown(&serde_json::to_vec(&event).unwrap_or_default());
-        self.waiting.insert(id, Asked { event: text, what });
+        self.waiting.insert(id, PendingEvent { event: text, what });
         self.tell(event)
     }
 
     fn expect_answers(&self) -> Result<(), Box<Failure>> {
-        let Some((id, Asked { event, what })) = self.waiting.first_key_value() else {
+        let Some((id, PendingEvent { event, what })) = self.waiting.first_key_value() else {
             return Ok(());
         };
         let why = format!("it has not answered event {id}, and no later one made it do so");
@@ -264,8 +273,8 @@ impl<'a> Talk<'a> {
     }
 
     /// Tells the server of an event, and looks at each action of its answer.
-    fn tell(&mut self, what: What) -> Result<(), Box<Failure>> {
-        let is_init = matches!(what, What::Init { .. });
+    fn tell(&mut self, what: EventKind) -> Result<(), Box<Failure>> {
+        let is_init = matches!(what, EventKind::Init { .. });
         let event = Event { now: self.now, what };
         let text = shown(&serde_json::to_vec(&event).unwrap_or_default());
         let any = "actions, each as JSON on a line of its own, the last one {\"type\":\"done\"}";
@@ -282,7 +291,7 @@ impl<'a> Talk<'a> {
     fn take(&mut self, action: Action, is_init: bool) -> Result<(), (String, String)> {
         match action {
             Action::Reply { id, result } => {
-                let Some(Asked { what, .. }) = self.waiting.remove(&id) else {
+                let Some(PendingEvent { what, .. }) = self.waiting.remove(&id) else {
                     let open = self.waiting.keys().map(u64::to_string).collect::<Vec<_>>();
                     let expected = match &*open {
                         [] => "no `reply`, since no event waits for one".to_owned(),
@@ -302,9 +311,9 @@ impl<'a> Talk<'a> {
                     let why = format!("two of its messages have the `id` {id}");
                     return Err((why, "a new `id` for each `send`".to_owned()));
                 }
-                message::encoded(&method, Half::Arguments, args.clone()).map_err(|why| {
+                message::encoded(&method, Direction::Arguments, args.clone()).map_err(|why| {
                     let why = format!("its arguments of {method} are wrong: {why}");
-                    (why, expected_of(&method, Half::Arguments))
+                    (why, expected_of(&method, Direction::Arguments))
                 })?;
                 self.has_called = true;
                 self.calls.push_back(Call { id, to, method, args });
@@ -367,41 +376,41 @@ impl Answer {
     /// Says what is wrong with `result`.
     fn check(&self, result: Value) -> Result<(), serde_json::Error> {
         match self {
-            Self::Result(method) => message::encoded(method, Half::Result, result).map(drop),
+            Self::Result(method) => message::encoded(method, Direction::Result, result).map(drop),
             Self::Started => serde_json::from_value::<Option<Started>>(result).map(drop),
-            Self::Leads => serde_json::from_value::<Leads>(result).map(drop),
+            Self::State => serde_json::from_value::<StateReply>(result).map(drop),
         }
     }
 
     fn expected(&self) -> String {
         match self {
-            Self::Result(method) => expected_of(method, Half::Result),
+            Self::Result(method) => expected_of(method, Direction::Result),
             Self::Started => {
                 "a `reply` whose `result` is {\"index\":…,\"term\":…}, or null if the \
                               server does not lead"
                     .to_owned()
             }
-            Self::Leads => "a `reply` whose `result` is {\"term\":…,\"leader\":…}".to_owned(),
+            Self::State => "a `reply` whose `result` is {\"term\":…,\"leader\":…}".to_owned(),
         }
     }
 }
 
 /// The fields of a message's body.
-fn expected_of(method: &str, half: Half) -> String {
+fn expected_of(method: &str, half: Direction) -> String {
     let fields = match (method, half) {
-        (REQUEST_VOTE | PRE_VOTE, Half::Arguments) => {
+        (REQUEST_VOTE | PRE_VOTE, Direction::Arguments) => {
             "`term`, `candidate_id`, `last_log_index`, `last_log_term`"
         }
-        (REQUEST_VOTE | PRE_VOTE, Half::Result) => "`term`, `vote_granted`",
-        (APPEND_ENTRIES, Half::Arguments) => {
+        (REQUEST_VOTE | PRE_VOTE, Direction::Result) => "`term`, `vote_granted`",
+        (APPEND_ENTRIES, Direction::Arguments) => {
             "`term`, `leader_id`, `prev_log_index`, `prev_log_term`, `entries`, `leader_commit`"
         }
-        (APPEND_ENTRIES, Half::Result) => "`term`, `success`, `next_index`",
+        (APPEND_ENTRIES, Direction::Result) => "`term`, `success`, `next_index`",
         _ => return "any JSON".to_owned(),
     };
     match half {
-        Half::Arguments => format!("`args` with {fields}"),
-        Half::Result => format!("a `reply` whose `result` has {fields}"),
+        Direction::Arguments => format!("`args` with {fields}"),
+        Direction::Result => format!("a `reply` whose `result` has {fields}"),
     }
 }
 

@@ -21,14 +21,14 @@ use crate::nodes::template::Template;
 /// Bytes that are kept of what is said in a run.
 const MOST_BYTES: usize = 256 << 20;
 /// Wall time for telling everything again where the run has failed anyway.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The processes of a run, in the order of their start.
 #[derive(Default)]
-pub(crate) struct Lives(Mutex<Said>);
+pub(crate) struct Lives(Mutex<Transcript>);
 
 #[derive(Default)]
-struct Said {
+struct Transcript {
     /// From which the processes are split off; none where none has begun yet.
     template: Option<Arc<Template>>,
     lives: Vec<Life>,
@@ -51,7 +51,7 @@ struct Exchange {
 pub(super) struct LifeId(usize);
 
 impl Lives {
-    fn said(&self) -> MutexGuard<'_, Said> {
+    fn said(&self) -> MutexGuard<'_, Transcript> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -108,14 +108,14 @@ impl Lives {
     /// depends on it; else it ends after a while.
     pub(crate) fn retell(&self, command: &NodeCommand, is_asked: bool) -> Option<Failure> {
         self.stop();
-        let Said { lives, bytes, .. } = std::mem::take(&mut *self.said());
+        let Transcript { lives, bytes, .. } = std::mem::take(&mut *self.said());
         if is_asked && bytes > MOST_BYTES {
             let most = MOST_BYTES >> 20;
             let why = format!("its servers have said over {most} MiB, too much to be checked");
             return Some(Failure::new(FailureKind::Check, why));
         }
         let start = Instant::now();
-        let is_late = || !is_asked && start.elapsed() > PATIENCE;
+        let is_late = || !is_asked && start.elapsed() > TIMEOUT;
         let again = Arc::new(Self::default());
         let differs = lives.iter().find_map(|life| {
             let differs = life.retell(command, &again, &is_late);

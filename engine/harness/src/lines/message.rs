@@ -16,13 +16,13 @@ pub(super) struct Event {
     /// Virtual milliseconds since the run began.
     pub(super) now: f64,
     #[serde(flatten)]
-    pub(super) what: What,
+    pub(super) what: EventKind,
 }
 
 /// What has happened.
 #[derive(Debug, Serialize)]
 #[serde(tag = "type", rename_all = "lowercase")]
-pub(super) enum What {
+pub(super) enum EventKind {
     /// The server begins: the first event of each process.
     Init { me: ServerId, servers: usize, seed: u64, saved: Saved },
     /// Another server calls a method.
@@ -62,30 +62,30 @@ pub(super) enum Action {
 /// The values that a server has stored, by their keys.
 pub(super) type Saved = BTreeMap<String, Value>;
 
-/// The answer to [`What::State`].
+/// The answer to [`EventKind::State`].
 #[derive(Debug, Deserialize)]
-pub(super) struct Leads {
+pub(super) struct StateReply {
     pub(super) term: Term,
     pub(super) leader: bool,
 }
 
 /// Which half of an exchange a body belongs to.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Half {
+pub(super) enum Direction {
     Arguments,
     Result,
 }
 
 /// The encoded `body` as JSON. The bodies of Figure 2 have the fields of Figure 2; those of other
 /// methods are JSON as they are.
-pub(super) fn shown(method: &str, half: Half, body: &[u8]) -> Option<Value> {
+pub(super) fn shown(method: &str, half: Direction, body: &[u8]) -> Option<Value> {
     fn of<T: DeserializeOwned + Serialize>(body: &[u8]) -> Option<Value> {
         serde_json::to_value(labrpc::tap::decode::<T>(body)?).ok()
     }
     match (method, half) {
-        (REQUEST_VOTE | PRE_VOTE, Half::Arguments) => of::<RequestVoteArgs>(body),
-        (REQUEST_VOTE | PRE_VOTE, Half::Result) => of::<RequestVoteReply>(body),
-        (APPEND_ENTRIES, Half::Arguments) => {
+        (REQUEST_VOTE | PRE_VOTE, Direction::Arguments) => of::<RequestVoteArgs>(body),
+        (REQUEST_VOTE | PRE_VOTE, Direction::Result) => of::<RequestVoteReply>(body),
+        (APPEND_ENTRIES, Direction::Arguments) => {
             let mut args = of::<AppendEntriesArgs>(body)?;
             for entry in args["entries"].as_array_mut()? {
                 let command = serde_json::from_value(entry["command"].take()).ok()?;
@@ -93,7 +93,7 @@ pub(super) fn shown(method: &str, half: Half, body: &[u8]) -> Option<Value> {
             }
             Some(args)
         }
-        (APPEND_ENTRIES, Half::Result) => of::<AppendEntriesReply>(body),
+        (APPEND_ENTRIES, Direction::Result) => of::<AppendEntriesReply>(body),
         _ => serde_json::from_slice(body).ok(),
     }
 }
@@ -104,7 +104,7 @@ pub(super) fn shown(method: &str, half: Half, body: &[u8]) -> Option<Value> {
 /// When fields are missing or wrong.
 pub(super) fn encoded(
     method: &str,
-    half: Half,
+    half: Direction,
     mut value: Value,
 ) -> Result<Vec<u8>, serde_json::Error> {
     fn of<T: DeserializeOwned + Serialize>(value: Value) -> Result<Vec<u8>, serde_json::Error> {
@@ -112,9 +112,9 @@ pub(super) fn encoded(
         postcard::to_extend(&body, Vec::new()).map_err(serde_json::Error::custom)
     }
     match (method, half) {
-        (REQUEST_VOTE | PRE_VOTE, Half::Arguments) => of::<RequestVoteArgs>(value),
-        (REQUEST_VOTE | PRE_VOTE, Half::Result) => of::<RequestVoteReply>(value),
-        (APPEND_ENTRIES, Half::Arguments) => {
+        (REQUEST_VOTE | PRE_VOTE, Direction::Arguments) => of::<RequestVoteArgs>(value),
+        (REQUEST_VOTE | PRE_VOTE, Direction::Result) => of::<RequestVoteReply>(value),
+        (APPEND_ENTRIES, Direction::Arguments) => {
             if let Some(entries @ Value::Null) = value.get_mut("entries") {
                 // An empty list, as Go writes one that nothing was put into.
                 *entries = json!([]);
@@ -127,7 +127,7 @@ pub(super) fn encoded(
             }
             of::<AppendEntriesArgs>(value)
         }
-        (APPEND_ENTRIES, Half::Result) => of::<AppendEntriesReply>(value),
+        (APPEND_ENTRIES, Direction::Result) => of::<AppendEntriesReply>(value),
         _ => Ok(value.to_string().into_bytes()),
     }
 }
@@ -172,14 +172,14 @@ mod tests {
             leader_commit: 3,
         };
         let body = postcard::to_extend(&args, Vec::new()).expect("encoded");
-        let value = shown(APPEND_ENTRIES, Half::Arguments, &body).expect("shown");
+        let value = shown(APPEND_ENTRIES, Direction::Arguments, &body).expect("shown");
         let expected = json!({
             "term": 2, "leader_id": 1, "prev_log_index": 3, "prev_log_term": 1,
             "entries": [{ "term": 1, "command": 7 }, { "term": 2, "command": "x" }],
             "leader_commit": 3,
         });
         assert_eq!(value, expected);
-        assert_eq!(encoded(APPEND_ENTRIES, Half::Arguments, value).expect("encoded"), body);
+        assert_eq!(encoded(APPEND_ENTRIES, Direction::Arguments, value).expect("encoded"), body);
     }
 
     #[test]
@@ -189,7 +189,7 @@ mod tests {
                 "term": 2, "leader_id": 1, "prev_log_index": 3, "prev_log_term": 1,
                 "entries": entries, "leader_commit": 3,
             });
-            encoded(APPEND_ENTRIES, Half::Arguments, args).expect("encoded")
+            encoded(APPEND_ENTRIES, Direction::Arguments, args).expect("encoded")
         };
         assert_eq!(heartbeat(Value::Null), heartbeat(json!([])));
     }
@@ -197,13 +197,13 @@ mod tests {
     #[test]
     fn other_bodies_are_json_as_they_are() {
         let value = json!({ "anything": [1, null] });
-        let body = encoded("Raft.Mine", Half::Result, value.clone()).expect("encoded");
-        assert_eq!(shown("Raft.Mine", Half::Result, &body), Some(value));
+        let body = encoded("Raft.Mine", Direction::Result, value.clone()).expect("encoded");
+        assert_eq!(shown("Raft.Mine", Direction::Result, &body), Some(value));
     }
 
     #[test]
     fn a_wrong_body_is_told_by_its_field() {
-        let wrong = encoded(REQUEST_VOTE, Half::Result, json!({ "term": 1 }));
+        let wrong = encoded(REQUEST_VOTE, Direction::Result, json!({ "term": 1 }));
         assert_eq!(wrong.expect_err("wrong").to_string(), "missing field `vote_granted`");
         let command = to_command(&json!(1.5));
         let why = "a command is a whole number or a string, not 1.5";

@@ -13,7 +13,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
 use super::lives::{LifeId, Lives, shown};
 use super::message::{Action, Event};
-use crate::nodes::ear::Printed;
+use crate::nodes::output_reader::Printed;
 use crate::nodes::template::{self, Template};
 
 /// The longest line that is read, in bytes.
@@ -21,7 +21,7 @@ const MOST_BYTES: u64 = 64 << 20;
 /// The most actions that answer one event.
 const MOST_ACTIONS: usize = 100_000;
 /// Wall time for the answer to one event.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// The most of it that one look takes, however long that was: if we woke late, the machine stood
 /// still, as a laptop does that is closed, and the program with it.
 const LOOK: Duration = Duration::from_millis(100);
@@ -77,7 +77,7 @@ impl Program {
         if self.to.write_all(event).is_err() {
             return Err(self.ended());
         }
-        let mut left = PATIENCE;
+        let mut left = TIMEOUT;
         let mut actions = Vec::new();
         loop {
             match self.action(&mut left)? {
@@ -148,7 +148,7 @@ impl Program {
                 Err(error) => return Err(error.into()),
             }
         }
-        Err(io::Error::other(format!("it did not say `done` within {} s", PATIENCE.as_secs())))
+        Err(io::Error::other(format!("it did not say `done` within {} s", TIMEOUT.as_secs())))
     }
 
     fn ended(&mut self) -> io::Error {

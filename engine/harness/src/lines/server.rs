@@ -21,7 +21,7 @@ use serde_json::Value;
 
 use super::disk::Disk;
 use super::lives::Lives;
-use super::message::{self, Action, Event, Half, Leads, What};
+use super::message::{self, Action, Direction, Event, EventKind, StateReply};
 use super::program::Program;
 
 /// The shortest time of a timer. One that fires at once, again and again, would stop the clock.
@@ -111,18 +111,18 @@ impl Shared {
         let mut state = self.state.lock();
         let saved = self.disk.lock().clone();
         let (me, servers, seed) = (self.me, self.peers.len(), labrt::rand::rng().random());
-        self.handle(&mut state, What::Init { me, servers, seed, saved });
+        self.handle(&mut state, EventKind::Init { me, servers, seed, saved });
     }
 
     /// Tells the process of an event; its actions. A killed server has none.
-    fn tell(&self, state: &mut State, what: What) -> Vec<Action> {
+    fn tell(&self, state: &mut State, what: EventKind) -> Vec<Action> {
         let Some(program) = &mut state.program else { return Vec::new() };
         let event = Event { now: world::elapsed().as_secs_f64() * 1e3, what };
         host::stand_still(|| program.tell(&event)).unwrap_or_else(|why| self.broke(why))
     }
 
     /// Tells the process of an event and does what it says.
-    fn handle(self: &Arc<Self>, state: &mut State, what: What) {
+    fn handle(self: &Arc<Self>, state: &mut State, what: EventKind) {
         for action in self.tell(state, what) {
             self.carry_out(state, action);
         }
@@ -174,14 +174,14 @@ impl Shared {
             let servers = self.peers.len();
             self.broke(format!("it sends to server {to}, but the number of servers is {servers}"))
         };
-        let args = message::encoded(&method, Half::Arguments, args)
+        let args = message::encoded(&method, Direction::Arguments, args)
             .unwrap_or_else(|why| self.broke(format!("its arguments of {method}: {why}")));
         let server = Arc::clone(self);
         Builder::new().name("call").spawn(move || {
             let result = peer.exchange(&method, args).ok();
-            let result = result.and_then(|body| message::shown(&method, Half::Result, &body));
+            let result = result.and_then(|body| message::shown(&method, Direction::Result, &body));
             server.delay();
-            server.handle(&mut server.state.lock(), What::Reply { id, result });
+            server.handle(&mut server.state.lock(), EventKind::Reply { id, result });
         });
     }
 
@@ -197,7 +197,7 @@ impl Shared {
 
     /// Tells the process of an event that it answers, and waits for that; none when the server was
     /// killed.
-    fn ask(self: &Arc<Self>, what: impl FnOnce(u64) -> What) -> Option<Value> {
+    fn ask(self: &Arc<Self>, what: impl FnOnce(u64) -> EventKind) -> Option<Value> {
         let answer = Slot::new();
         {
             let mut state = self.state.lock();
@@ -212,13 +212,13 @@ impl Shared {
 
     /// Hands it a peer's call, and waits for the answer.
     fn serve(self: &Arc<Self>, method: &str, body: &[u8]) -> labrpc::Answer {
-        let args = message::shown(method, Half::Arguments, body).ok_or_else(|| {
+        let args = message::shown(method, Direction::Arguments, body).ok_or_else(|| {
             RpcError::Codec(format!("the arguments of {method} are of another type"))
         })?;
         let method = method.to_owned();
         self.delay();
-        let answer = self.ask(|id| What::Message { id, method: method.clone(), args });
-        message::encoded(&method, Half::Result, answer.ok_or(RpcError::Failed)?)
+        let answer = self.ask(|id| EventKind::Message { id, method: method.clone(), args });
+        message::encoded(&method, Direction::Result, answer.ok_or(RpcError::Failed)?)
             .or_else(|why| self.broke(format!("its answer to {method}: {why}")))
     }
 
@@ -234,7 +234,7 @@ impl Shared {
             let left = at.duration_since(Instant::now());
             if left.is_zero() {
                 state.timers.remove(&name);
-                self.handle(&mut state, What::Timer { name });
+                self.handle(&mut state, EventKind::Timer { name });
             } else {
                 state = self.changed.wait_timeout(state, left).0;
             }
@@ -262,13 +262,13 @@ impl Raft for Server {
     fn start(&self, command: Command) -> Option<Started> {
         let command = message::from_command(&command);
         self.0.delay();
-        let answer = self.0.ask(|id| What::Start { id, command })?;
+        let answer = self.0.ask(|id| EventKind::Start { id, command })?;
         self.0.read("start", answer)
     }
 
     fn state(&self) -> (Term, bool) {
-        let Some(answer) = self.0.ask(|id| What::State { id }) else { return (0, false) };
-        let Leads { term, leader } = self.0.read("state", answer);
+        let Some(answer) = self.0.ask(|id| EventKind::State { id }) else { return (0, false) };
+        let StateReply { term, leader } = self.0.read("state", answer);
         (term, leader)
     }
 

@@ -7,7 +7,7 @@ use contracts::submission::{BankInstance, BankProcess};
 use node_protocol::{Call, Object, Value};
 
 use super::Nodes;
-use super::node::{Node, Surroundings};
+use super::node::{Connections, Node};
 use super::stand_in::{Ends, comes_to, missing};
 
 /// A bank in a node.
@@ -18,8 +18,8 @@ struct Remote {
 
 /// Makes a bank in a node of its own.
 pub(super) fn make(nodes: &Arc<Nodes>) -> BankInstance {
-    let surroundings = Surroundings { comes_last: true, ..Surroundings::default() };
-    let node = Node::begin(nodes, &"bank".into(), Object::Bank, surroundings);
+    let connections = Connections { comes_last: true, ..Connections::default() };
+    let node = Node::begin(nodes, &"bank".into(), Object::Bank, connections);
     node.ready().unwrap_or_else(|| missing());
     let bank = Arc::new(Remote { _ends: Ends::of(&node), node });
     BankInstance { bank: bank.clone(), process: Some(bank) }

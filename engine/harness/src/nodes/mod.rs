@@ -8,7 +8,7 @@
 //! | --- | --- |
 //! | `template` | the process from which nodes are split off |
 //! | `node` | one node: the events for it, how it gets them, and what it does |
-//! | `ear` | its reports and its output, in the order in which they come |
+//! | `output_reader` | its reports and its output, in the order in which they come |
 //! | `server` | the stand-in for a Raft server |
 //! | `bank` | the stand-in for a bank |
 //! | `weather` | the stand-in for a weather aggregator |
@@ -17,8 +17,8 @@
 
 pub(crate) mod affinity;
 mod bank;
-pub(crate) mod ear;
 mod node;
+pub(crate) mod output_reader;
 mod server;
 mod stand_in;
 pub(crate) mod template;

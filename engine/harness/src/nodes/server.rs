@@ -15,7 +15,7 @@ use labrt::waits::Thread;
 use node_protocol::{Call, Object, Value};
 
 use super::Nodes;
-use super::node::{Node, Ready, Surroundings};
+use super::node::{Connections, Node, Ready};
 use super::stand_in::{Ends, comes_to, missing};
 
 /// Nobody waits longer for a server that does not return from `kill`: by then the driver has said
@@ -30,7 +30,7 @@ struct Remote {
 }
 
 /// A server in a node, from inside.
-struct Inside {
+struct InternalsProxy {
     node: Arc<Node>,
     /// None where somebody else has the server: who only looks keeps no node alive.
     _ends: Option<Ends>,
@@ -42,11 +42,11 @@ pub(super) fn make(nodes: &Arc<Nodes>, config: Config) -> RaftInstance {
     let saved = persister.load().to_vec();
     let object = Object::Server { me, servers: peers.len(), saved };
     let (persister, apply) = (Some(persister), Some(apply));
-    let surroundings = Surroundings { peers, persister, apply, ..Surroundings::default() };
-    let node = Node::begin(nodes, &format!("server {me}").into(), object, surroundings);
+    let connections = Connections { peers, persister, apply, ..Connections::default() };
+    let node = Node::begin(nodes, &format!("server {me}").into(), object, connections);
     let ready = node.ready().unwrap_or_else(|| missing());
     let internals = ready.open.then(|| {
-        let inside = Inside { node: Arc::clone(&node), _ends: None };
+        let inside = InternalsProxy { node: Arc::clone(&node), _ends: None };
         Arc::new(inside) as Arc<dyn RaftInternals>
     });
     let server = Arc::new(Remote { _ends: Ends::of(&node), node, ready });
@@ -56,9 +56,9 @@ pub(super) fn make(nodes: &Arc<Nodes>, config: Config) -> RaftInstance {
 /// Builds a bare server in a node of its own.
 pub(super) fn build(nodes: &Arc<Nodes>, state: State) -> Box<dyn RaftInternals> {
     let name = format!("server {}", state.me).into();
-    let node = Node::begin(nodes, &name, Object::Bare(state), Surroundings::default());
+    let node = Node::begin(nodes, &name, Object::Bare(state), Connections::default());
     node.ready().unwrap_or_else(|| missing());
-    Box::new(Inside { _ends: Some(Ends::of(&node)), node })
+    Box::new(InternalsProxy { _ends: Some(Ends::of(&node)), node })
 }
 
 impl Raft for Remote {
@@ -105,7 +105,7 @@ impl Process for Remote {
     }
 }
 
-impl RaftInternals for Inside {
+impl RaftInternals for InternalsProxy {
     fn build(_state: State) -> Self {
         unreachable!("a node builds it")
     }

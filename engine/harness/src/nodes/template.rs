@@ -20,10 +20,10 @@ use rustix::fs::{OFlags, fcntl_setfl};
 use rustix::net::{SendAncillaryBuffer, SendAncillaryMessage, SendFlags, sendmsg};
 use rustix::pipe::{PipeFlags, pipe_with};
 
-use super::ear::{Ear, Printed};
+use super::output_reader::{OutputReader, Printed};
 
 /// The conversation with one node.
-pub(super) type Pipes = Channel<Ear, File>;
+pub(super) type Pipes = Channel<OutputReader, File>;
 
 /// Begins and ends lives.
 pub(crate) struct Template {
@@ -82,15 +82,15 @@ impl Template {
     }
 
     /// Begins a life that talks in frames.
-    pub(super) fn begin(&self) -> io::Result<Begun> {
+    pub(super) fn begin(&self) -> io::Result<StartedLife> {
         let (life, from, to, printed) = self.begin_with_pipes()?;
         let is_stuck = Arc::new(AtomicBool::new(false));
         let watcher =
             Watcher { control: Arc::clone(&self.control), life, is_stuck: Arc::clone(&is_stuck) };
         // On the real clock it watches itself, and may be silent for as long as it likes.
         let watcher = self.watches.then_some(watcher);
-        let pipes = Channel::new(Ear::new(from, printed.clone(), watcher), to);
-        Ok(Begun { life, pipes, printed, is_stuck })
+        let pipes = Channel::new(OutputReader::new(from, printed.clone(), watcher), to);
+        Ok(StartedLife { life, pipes, printed, is_stuck })
     }
 
     /// Begins a life. It comes with the pipe to read from, the one to write to, and what it prints.
@@ -142,7 +142,7 @@ fn lock(control: &Mutex<Control>) -> MutexGuard<'_, Control> {
 }
 
 /// A life that talks in frames.
-pub(super) struct Begun {
+pub(super) struct StartedLife {
     pub(super) life: Life,
     pub(super) pipes: Pipes,
     pub(super) printed: Printed,

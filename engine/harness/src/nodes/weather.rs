@@ -9,7 +9,7 @@ use labrt::waits::Thread;
 use node_protocol::{Call, Object, Value};
 
 use super::Nodes;
-use super::node::{Node, Surroundings, nanos};
+use super::node::{Connections, Node, nanos};
 use super::stand_in::{Ends, comes_to, missing};
 
 /// An aggregator in a node.
@@ -29,8 +29,8 @@ pub(super) fn host(
     let object = Object::Aggregator { solution, k, period: nanos(period) };
     let stations = Some(get_weather_data);
     // What is ready at one moment has no order, and time that a node gains or loses would show.
-    let surroundings = Surroundings { stations, comes_last: true, ..Surroundings::default() };
-    let node = Node::begin(nodes, &"aggregator".into(), object, surroundings);
+    let connections = Connections { stations, comes_last: true, ..Connections::default() };
+    let node = Node::begin(nodes, &"aggregator".into(), object, connections);
     node.ready().unwrap_or_else(|| missing());
     Arc::new(Remote { _ends: Ends::of(&node), node })
 }
@@ -40,8 +40,8 @@ impl AggregatorHost for Remote {
         comes_to!(self.node, Call::Aggregate, Value::Done => ());
     }
 
-    fn report(&self, patience: Duration) -> Option<WeatherReport> {
-        comes_to!(self.node, Call::NextReport(nanos(patience)), Value::Report(report) => report)
+    fn report(&self, timeout: Duration) -> Option<WeatherReport> {
+        comes_to!(self.node, Call::NextReport(nanos(timeout)), Value::Report(report) => report)
     }
 
     fn quit(&self) {

@@ -92,8 +92,8 @@ impl Watch {
         self.asleep = if used == self.seen { self.asleep + 1 } else { 0 };
         self.seen = used;
         // One that has become another program shows no step, but may take some.
-        let patience = supervisor::LOOP_AFTER * if self.steps == 0 { 4 } else { 1 };
-        if used.saturating_sub(self.since) >= patience {
+        let timeout = supervisor::LOOP_AFTER * if self.steps == 0 { 4 } else { 1 };
+        if used.saturating_sub(self.since) >= timeout {
             self.interrupt(LOOPS);
             return true;
         }

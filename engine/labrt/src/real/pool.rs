@@ -17,7 +17,7 @@ use std::{fmt, io};
 
 use super::{RealWorld, run_body};
 use crate::context;
-use crate::sim::task::{Belongs, Label};
+use crate::sim::task::{Label, ThreadIdentity};
 
 /// A body to run, in a world or in none.
 type Job = Box<dyn FnOnce() + Send>;
@@ -35,13 +35,13 @@ const STACK_BYTES: usize = 512 * 1024;
 /// The name and number of the lab thread that an OS thread runs, and what it belongs to.
 #[derive(Default)]
 struct Names {
-    belongs: Belongs,
+    belongs: ThreadIdentity,
     ordinal: u32,
 }
 
 impl Names {
     fn label(&self) -> Label<'_> {
-        let Belongs { name, server, .. } = &self.belongs;
+        let ThreadIdentity { name, server, .. } = &self.belongs;
         Label { server: server.as_deref(), name: name.as_deref(), ordinal: self.ordinal }
     }
 }
@@ -95,7 +95,7 @@ const FULL: u8 = 2;
 ///
 /// # Panics
 /// When the system refuses even a first thread.
-pub(crate) fn start(world: Option<&'static RealWorld>, mut belongs: Belongs, body: Job) {
+pub(crate) fn start(world: Option<&'static RealWorld>, mut belongs: ThreadIdentity, body: Job) {
     NAMES.with_borrow(|starter| {
         belongs.server = belongs.server.take().or_else(|| starter.belongs.server.clone());
         belongs.group = belongs.group.take().or_else(|| starter.belongs.group.clone());

@@ -58,7 +58,7 @@ use crate::world::{Config, Ending};
 use coroutine::RESERVE_BYTES;
 pub(crate) use state::Core;
 pub(crate) use sync::ObjectKind;
-use task::{Belongs, Job, TaskRef, Waiter};
+use task::{Job, TaskRef, ThreadIdentity, Waiter};
 
 /// Virtual nanoseconds that a step costs.
 pub(crate) const STEP_NS: u64 = 1_000;
@@ -213,7 +213,7 @@ impl Sim {
     /// `belongs` names them; `at` is the place where it was started.
     pub(crate) fn spawn(
         &'static self,
-        mut belongs: Belongs,
+        mut belongs: ThreadIdentity,
         at: &'static Location<'static>,
         job: Job,
     ) -> TaskRef {

@@ -4,23 +4,23 @@ use std::cell::Cell;
 use std::panic::Location;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::state::News;
+use super::state::Incoming;
 use super::task::{WaitFor, Waiter, Woken};
 use super::{STEP_NS, Sim};
 use crate::guest::{Pause, Turn};
 use crate::world::Busy;
 
 /// Sets a flag, and back again when it goes.
-struct While<'a>(&'a AtomicBool);
+struct FlagGuard<'a>(&'a AtomicBool);
 
-impl<'a> While<'a> {
+impl<'a> FlagGuard<'a> {
     fn begins(flag: &'a AtomicBool) -> Self {
         flag.store(true, Ordering::Relaxed);
         Self(flag)
     }
 }
 
-impl Drop for While<'_> {
+impl Drop for FlagGuard<'_> {
     fn drop(&mut self) {
         self.0.store(false, Ordering::Relaxed);
     }
@@ -38,7 +38,7 @@ impl Drop for AsOsThread<'_> {
 impl Sim {
     /// Waits until the host of this guest gives it time.
     pub(super) fn ask_host(&self, pause: Pause, busy: Vec<Busy>) -> Turn {
-        let _waits = While::begins(&self.progress.stands_still);
+        let _waits = FlagGuard::begins(&self.progress.stands_still);
         let mut host = self.host.borrow_mut();
         let host = host.as_mut().expect("only a guest pauses");
         for busy in busy {
@@ -63,18 +63,18 @@ impl Sim {
         let waiter = self.waiter();
         {
             let mut core = self.core.borrow_mut();
-            if matches!(core.news, News::Unheard) {
-                core.news = News::None;
+            if matches!(core.news, Incoming::Unheard) {
+                core.news = Incoming::None;
                 return;
             }
-            core.news = News::Awaited(waiter);
+            core.news = Incoming::Awaited(waiter);
         }
         self.block(WaitFor::Outside, 0, None, at);
     }
 
     /// Does `work` while nothing of the world moves. Its system calls are answered by the system.
     pub(crate) fn stand_still<T>(&self, work: impl FnOnce() -> T) -> T {
-        let _waits = While::begins(&self.progress.stands_still);
+        let _waits = FlagGuard::begins(&self.progress.stands_still);
         self.in_task.set(false);
         let _back = AsOsThread(&self.in_task);
         work()

@@ -4,7 +4,7 @@ use std::panic::Location;
 
 use super::coroutine::{self, Worker};
 use super::state::Next;
-use super::task::{Belongs, Job, Status, TaskRef, WaitFor, Waiter, Woken};
+use super::task::{Job, Status, TaskRef, ThreadIdentity, WaitFor, Waiter, Woken};
 use super::{MAX_THREADS, Sim};
 use crate::os::{self, Frames};
 use crate::panics;
@@ -13,7 +13,7 @@ use crate::verdict::{Verdict, VerdictKind};
 use crate::world::{Busy, Ending};
 
 /// The results that a world leaves behind.
-pub(crate) struct Remains {
+pub(crate) struct WorldResults {
     pub(crate) ending: Ending,
     pub(crate) virtual_ns: u64,
     pub(crate) steps: u64,
@@ -26,7 +26,7 @@ impl Sim {
     /// Adds a thread that is ready to run.
     pub(super) fn add_thread(
         &'static self,
-        belongs: Belongs,
+        belongs: ThreadIdentity,
         at: &'static Location<'static>,
         job: Job,
     ) -> Result<TaskRef, Verdict> {
@@ -72,8 +72,8 @@ impl Sim {
     }
 
     /// Runs `main` and every thread it starts until the world ends.
-    pub(crate) fn run(&'static self, main: Job) -> Remains {
-        let main_thread = Belongs { name: Some("main".into()), ..Belongs::default() };
+    pub(crate) fn run(&'static self, main: Job) -> WorldResults {
+        let main_thread = ThreadIdentity { name: Some("main".into()), ..ThreadIdentity::default() };
         let first = self.add_thread(main_thread, Location::caller(), main);
         if let Err(verdict) = first {
             self.core.borrow_mut().ending = Some(Ending::Verdict(verdict));
@@ -113,12 +113,12 @@ impl Sim {
         self.remains()
     }
 
-    fn remains(&self) -> Remains {
+    fn remains(&self) -> WorldResults {
         let mut core = self.core.borrow_mut();
         core.note_threads_that_wait_long();
         core.idle.drain(..).for_each(Worker::discard);
         core.tasks.take_workers().into_iter().for_each(Worker::discard);
-        Remains {
+        WorldResults {
             ending: core.ending.take().expect("a world that stopped has ended"),
             virtual_ns: core.now,
             steps: core.steps,

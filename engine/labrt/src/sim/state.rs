@@ -32,7 +32,7 @@ pub(crate) struct Core {
     pub(super) alone_until: u64,
     /// How much time it has let pass so since its last pause.
     pub(super) waited: u64,
-    pub(super) news: News,
+    pub(super) news: Incoming,
     /// Threads that go on when no other can before time passes, in this order.
     pub(super) last: VecDeque<Waiter>,
     pub(super) tasks: Tasks,
@@ -78,7 +78,7 @@ impl Core {
             horizon: NEVER,
             alone_until: 0,
             waited: 0,
-            news: News::None,
+            news: Incoming::None,
             last: VecDeque::new(),
             tasks: Tasks::default(),
             slot: 0,
@@ -295,9 +295,9 @@ impl Core {
         }
         self.fire_timers();
         if turn.news {
-            match std::mem::replace(&mut self.news, News::Unheard) {
-                News::Awaited(waiter) if self.tasks.is_waiting(waiter) => {
-                    self.news = News::None;
+            match std::mem::replace(&mut self.news, Incoming::Unheard) {
+                Incoming::Awaited(waiter) if self.tasks.is_waiting(waiter) => {
+                    self.news = Incoming::None;
                     self.make_ready(waiter.slot, Woken::By(0));
                 }
                 _ => {}
@@ -325,7 +325,7 @@ pub(super) enum Next {
 }
 
 /// Whether something has come to a guest from outside.
-pub(super) enum News {
+pub(super) enum Incoming {
     /// Nothing that was not heard.
     None,
     /// Something that nobody has heard of yet.

@@ -99,7 +99,7 @@ pub(crate) enum Status {
 
 /// Name, server and group of a new thread, and whom it works for.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Belongs {
+pub(crate) struct ThreadIdentity {
     pub(crate) name: Option<Arc<str>>,
     pub(crate) server: Option<Arc<str>>,
     pub(crate) group: Option<Group>,
@@ -180,12 +180,12 @@ impl Tasks {
     /// Adds a thread that is ready to run, in a free slot.
     pub(crate) fn add(
         &mut self,
-        belongs: Belongs,
+        belongs: ThreadIdentity,
         at: &'static Location<'static>,
         job: Job,
         worker: Worker,
     ) -> TaskRef {
-        let Belongs { name, server, group, works_for } = belongs;
+        let ThreadIdentity { name, server, group, works_for } = belongs;
         if let Some(group) = &group {
             group.joined();
         }

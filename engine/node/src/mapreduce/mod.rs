@@ -27,7 +27,7 @@ use rustix::process::{Resource, Rlimit, setrlimit};
 use serde::{Deserialize, Serialize};
 
 use hold::{Hold, Holding};
-use look::Look;
+use look::ThreadDump;
 use remote::Remote;
 
 /// How often a coordinator's process asks whether the job is done.
@@ -43,7 +43,7 @@ pub struct Part {
     /// How much of the submission's log is to be seen: 0 nothing, 1 info, 2 debug, 3 trace.
     pub verbosity: u8,
     /// Where the judge asks what its threads wait for.
-    pub look: Look,
+    pub look: ThreadDump,
     /// Role of the process.
     pub role: Role,
 }
@@ -52,14 +52,14 @@ pub struct Part {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Role {
     /// The job's coordinator.
-    Coordinator(Duty),
+    Coordinator(CoordinatorConfig),
     /// One of its workers.
     Worker(Place),
 }
 
 /// Instructions for a coordinator: a [`Job`], and more.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Duty {
+pub struct CoordinatorConfig {
     /// The job's input.
     pub files: Vec<PathBuf>,
     /// How many reduce tasks it has.
@@ -107,9 +107,9 @@ impl Part {
         let of = submission.map_reduce().ok_or("the submission has no MapReduce")?;
         self.look.listen();
         match self.role {
-            Role::Coordinator(duty) => {
-                let ready = duty.ready.clone();
-                let coordinator = (of.coordinator)(duty.job())?;
+            Role::Coordinator(config) => {
+                let ready = config.ready.clone();
+                let coordinator = (of.coordinator)(config.job())?;
                 fs::write(ready, "")?;
                 while !coordinator.done()? {
                     sleep(ASK);
@@ -135,7 +135,7 @@ impl Part {
     }
 }
 
-impl Duty {
+impl CoordinatorConfig {
     fn job(self) -> Job {
         let Self { files, reduces, folder, socket, reissue_after, ready: _ } = self;
         Job { files, reduces, folder, socket, reissue_after }

@@ -2,7 +2,7 @@
 
 use super::Timeline;
 use super::mix::{Fault, Mix};
-use crate::event::{Action, Back, Trigger, Whom};
+use crate::event::{Action, Back, Trigger, Victim};
 
 /// No fault comes earlier, in milliseconds.
 const FIRST_MS: u32 = 100;
@@ -24,19 +24,19 @@ pub(super) fn add(timeline: &mut Timeline, mix: &Mix) {
 
 fn add_one(timeline: &mut Timeline, fault: Fault, at: u32, repair: u32) {
     let server = timeline.server();
-    let whom = Whom::Server(server);
+    let whom = Victim::Server(server);
     match fault {
         Fault::Crash => {
             timeline.at(at, Action::Crash(whom));
             timeline.at(repair, Action::Start(Back::Server(server)));
         }
         Fault::CrashLeader => {
-            timeline.at(at, Action::Crash(Whom::Leader));
+            timeline.at(at, Action::Crash(Victim::Leader));
             timeline.at(repair, Action::Start(Back::Longest));
         }
         Fault::Restart => timeline.at(at, Action::Restart(whom)),
         Fault::PowerCut => {
-            let whom = if timeline.draw.percent(50) { Whom::All } else { Whom::Others };
+            let whom = if timeline.draw.percent(50) { Victim::All } else { Victim::Others };
             timeline.at(at, Action::Restart(whom));
         }
         Fault::Disconnect => {
@@ -44,7 +44,7 @@ fn add_one(timeline: &mut Timeline, fault: Fault, at: u32, repair: u32) {
             timeline.at(repair, Action::Connect(Back::Server(server)));
         }
         Fault::DisconnectLeader => {
-            timeline.at(at, Action::Disconnect(Whom::Leader));
+            timeline.at(at, Action::Disconnect(Victim::Leader));
             timeline.at(repair, Action::Connect(Back::Longest));
         }
         Fault::RestartAfter => {
@@ -68,17 +68,17 @@ fn add_one(timeline: &mut Timeline, fault: Fault, at: u32, repair: u32) {
         }
         Fault::LeaderInMinority => {
             let with = timeline.draw.within(0..timeline.servers.div_ceil(2));
-            let others = (0..with).map(|_| Whom::Server(timeline.server()));
-            let group = std::iter::once(Whom::Leader).chain(others).collect();
+            let others = (0..with).map(|_| Victim::Server(timeline.server()));
+            let group = std::iter::once(Victim::Leader).chain(others).collect();
             timeline.at(at, Action::Partition(vec![group]));
             timeline.at(repair, Action::Heal);
         }
         Fault::Cut => {
             let to = timeline.server();
             let (one, other) = if timeline.draw.percent(50) {
-                (Whom::Leader, Whom::Server(to))
+                (Victim::Leader, Victim::Server(to))
             } else {
-                (whom, Whom::Server(to))
+                (whom, Victim::Server(to))
             };
             let (from, to) = if timeline.draw.percent(50) { (one, other) } else { (other, one) };
             timeline.at(at, Action::Cut { from, to });
@@ -88,9 +88,9 @@ fn add_one(timeline: &mut Timeline, fault: Fault, at: u32, repair: u32) {
 }
 
 /// The next server that does something, to which it gets a reason at this time.
-fn next(timeline: &mut Timeline, at: u32, repair: u32) -> Whom {
+fn next(timeline: &mut Timeline, at: u32, repair: u32) -> Victim {
     let trigger = timeline.draw.one_of(&Trigger::ALL);
-    let submit = Action::Submit { to: Whom::Leader, count: 1 };
+    let submit = Action::Submit { to: Victim::Leader, count: 1 };
     match trigger {
         Trigger::Follows => timeline.at(at, submit),
         // A server that missed a command asks for votes in vain. If it missed an election, too, it
@@ -98,34 +98,34 @@ fn next(timeline: &mut Timeline, at: u32, repair: u32) -> Whom {
         Trigger::Refuses => {
             let server = timeline.server();
             let away = at.saturating_sub(MISSES_MS);
-            timeline.at(away, Action::Disconnect(Whom::Server(server)));
+            timeline.at(away, Action::Disconnect(Victim::Server(server)));
             timeline.at(away, submit);
             if timeline.draw.percent(50) {
-                timeline.at(away + 50, Action::Restart(Whom::Leader));
+                timeline.at(away + 50, Action::Restart(Victim::Leader));
             }
             timeline.at(at, Action::Connect(Back::Server(server)));
         }
         Trigger::Stands | Trigger::Votes | Trigger::Wins => {
-            timeline.at(at, Action::Disconnect(Whom::Leader));
+            timeline.at(at, Action::Disconnect(Victim::Leader));
             timeline.at(repair, Action::Connect(Back::Longest));
         }
     }
-    Whom::Next(trigger)
+    Victim::Next(trigger)
 }
 
 /// One or two groups, and the rest.
-fn groups(timeline: &mut Timeline) -> Vec<Vec<Whom>> {
+fn groups(timeline: &mut Timeline) -> Vec<Vec<Victim>> {
     let parts = timeline.draw.within(2..=3);
     let mut groups = vec![Vec::new(); parts];
     for server in 0..timeline.servers {
         let part = timeline.draw.within(0..parts);
-        groups[part].push(Whom::Server(server));
+        groups[part].push(Victim::Server(server));
     }
     // Those in no group are a group themselves, so the last one need not be named.
     groups.pop();
     groups.retain(|group| !group.is_empty());
     if groups.is_empty() {
-        groups.push(vec![Whom::Server(timeline.server())]);
+        groups.push(vec![Victim::Server(timeline.server())]);
     }
     groups
 }

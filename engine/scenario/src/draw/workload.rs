@@ -2,7 +2,7 @@
 
 use super::Timeline;
 use super::mix::Workload;
-use crate::event::{Action, Back, Trigger, Whom};
+use crate::event::{Action, Back, Trigger, Victim};
 
 /// About when there is a first leader, in milliseconds. What comes before finds nobody.
 const FIRST_LEADER_MS: u32 = 400;
@@ -18,14 +18,14 @@ pub(super) fn add(timeline: &mut Timeline, workload: Workload) {
     }
 }
 
-fn submit(to: Whom, count: u32) -> Action {
+fn submit(to: Victim, count: u32) -> Action {
     Action::Submit { to, count }
 }
 
 fn steady(timeline: &mut Timeline) {
     let gap_ms = timeline.draw.log(60, 400);
     for at in timeline.times(FIRST_LEADER_MS, gap_ms) {
-        let to = if timeline.draw.percent(15) { Whom::All } else { Whom::Leader };
+        let to = if timeline.draw.percent(15) { Victim::All } else { Victim::Leader };
         timeline.at(at, submit(to, 1));
     }
 }
@@ -34,13 +34,13 @@ fn bursts(timeline: &mut Timeline) {
     let most = timeline.draw.log(4, 40);
     for at in timeline.times(FIRST_LEADER_MS, 500) {
         let count = timeline.draw.within(2..=most);
-        timeline.at(at, submit(Whom::Leader, count));
+        timeline.at(at, submit(Victim::Leader, count));
     }
 }
 
 fn idle(timeline: &mut Timeline) {
     for at in timeline.times(FIRST_LEADER_MS, 2500) {
-        timeline.at(at, submit(Whom::Leader, 1));
+        timeline.at(at, submit(Victim::Leader, 1));
     }
 }
 
@@ -51,7 +51,7 @@ fn elections(timeline: &mut Timeline) {
     let gone = if by_crash { Action::Crash } else { Action::Disconnect };
     let back = if by_crash { Action::Start } else { Action::Connect };
     for (number, at) in timeline.times(0, 100).into_iter().enumerate() {
-        timeline.at(at, gone(Whom::Next(Trigger::Wins)));
+        timeline.at(at, gone(Victim::Next(Trigger::Wins)));
         if number > 0 {
             timeline.at(at, back(Back::Longest));
         }
@@ -68,12 +68,12 @@ fn figure8(timeline: &mut Timeline) {
     let longest_ms = timeline.draw.one_of(&[5, 15, 60]);
     let mut away = 0;
     for at in timeline.times(FIRST_LEADER_MS, gap_ms) {
-        timeline.at(at, submit(Whom::All, 1));
+        timeline.at(at, submit(Victim::All, 1));
         let long = timeline.draw.percent(10);
         let fault = at + timeline.draw.within(0..=if long { 500 } else { longest_ms });
         if timeline.draw.percent(fails) {
             let action = if by_crash { Action::Crash } else { Action::Disconnect };
-            timeline.at(fault, action(Whom::Leader));
+            timeline.at(fault, action(Victim::Leader));
             away += 1;
         }
         if timeline.servers - away <= timeline.servers / 2 {
@@ -90,10 +90,10 @@ fn churn(timeline: &mut Timeline) {
     for at in timeline.times(FIRST_LEADER_MS, gap_ms) {
         let server = timeline.server();
         let action = match timeline.draw.within(0..10) {
-            0..5 => submit(Whom::All, 1),
-            5 => Action::Crash(Whom::Server(server)),
-            6 => Action::Disconnect(Whom::Server(server)),
-            7 => Action::Restart(Whom::Server(server)),
+            0..5 => submit(Victim::All, 1),
+            5 => Action::Crash(Victim::Server(server)),
+            6 => Action::Disconnect(Victim::Server(server)),
+            7 => Action::Restart(Victim::Server(server)),
             8 => Action::Start(Back::Longest),
             _ => Action::Connect(Back::Longest),
         };

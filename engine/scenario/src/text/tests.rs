@@ -81,13 +81,13 @@ fn a_scenario_must_make_sense() {
     assert_eq!(wrong(&many), "1001 events are too many: 1000 at most");
 }
 
-fn one(servers: usize) -> impl Strategy<Value = Whom> + Clone {
-    prop_oneof![Just(Whom::Leader), (0..servers).prop_map(Whom::Server)]
+fn one(servers: usize) -> impl Strategy<Value = Victim> + Clone {
+    prop_oneof![Just(Victim::Leader), (0..servers).prop_map(Victim::Server)]
 }
 
-fn any_whom(servers: usize) -> impl Strategy<Value = Whom> + Clone {
-    let next = select(Trigger::ALL.to_vec()).prop_map(Whom::Next);
-    prop_oneof![one(servers), Just(Whom::Others), Just(Whom::All), next]
+fn any_whom(servers: usize) -> impl Strategy<Value = Victim> + Clone {
+    let next = select(Trigger::ALL.to_vec()).prop_map(Victim::Next);
+    prop_oneof![one(servers), Just(Victim::Others), Just(Victim::All), next]
 }
 
 fn any_back(servers: usize) -> impl Strategy<Value = Back> {

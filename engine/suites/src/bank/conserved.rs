@@ -28,9 +28,9 @@ pub(super) fn not_conserved(message: String) -> Failure {
 
 /// Counts how often the property was looked at.
 #[derive(Clone, Default)]
-pub(super) struct Looks(Arc<AtomicU64>);
+pub(super) struct CheckCount(Arc<AtomicU64>);
 
-impl Looks {
+impl CheckCount {
     /// Looks that the run's record tells of; `none` says why when there are none.
     pub(super) fn told_by(ctx: &Context, none: &'static str) -> Self {
         let looks = Self::default();
@@ -68,7 +68,7 @@ const LONG_ENOUGH: Duration = Duration::from_secs(2);
 fn conserved(ctx: &Context) -> Result<(), Failure> {
     let payments = by_clock(20_000, 200);
     let bank = bank_with(ctx, &[(PAYS, payments), (IS_PAID, 0)])?;
-    let looks = Looks::told_by(ctx, "no observer read both accounts between two payments");
+    let looks = CheckCount::told_by(ctx, "no observer read both accounts between two payments");
     ctx.step(1);
     let is_over = Arc::new(AtomicBool::new(false));
     let observe = |_| {
@@ -95,7 +95,7 @@ fn conserved(ctx: &Context) -> Result<(), Failure> {
 /// Reads the account that pays, the other, and the first again. It only ever loses, so if both
 /// reads of it agree no payment was done between them, and what was read is what both held at one
 /// moment.
-fn look(bank: &dyn Bank, total: Amount, looks: &Looks) -> Result<(), Failure> {
+fn look(bank: &dyn Bank, total: Amount, looks: &CheckCount) -> Result<(), Failure> {
     let read = |id| bank.balance(id).map_err(|error| Call::Balance(id).failed(error));
     let (before, other, after) = (read(PAYS)?, read(IS_PAID)?, read(PAYS)?);
     if before != after {

@@ -15,7 +15,7 @@ use labrt::time::Duration;
 use super::USUAL;
 use super::balances::{holds, instance_with};
 use super::call::{Expect, same};
-use super::conserved::{IS_PAID, Looks, PAYS, not_conserved};
+use super::conserved::{CheckCount, IS_PAID, PAYS, not_conserved};
 use super::scale::by_clock;
 use crate::threads::join;
 use crate::{Context, Failure, Test};
@@ -45,7 +45,7 @@ const A_WHILE: Duration = Duration::from_millis(100);
 const MOST_POINTS: u64 = 1000;
 
 fn paused(ctx: &Context) -> Result<(), Failure> {
-    let looks = Looks::told_by(
+    let looks = CheckCount::told_by(
         ctx,
         by_clock(
             "threads can be paused only on the simulated clock",
@@ -120,7 +120,7 @@ impl Transfer {
     /// Looks at both accounts while the transfer is paused at `at`. Who has to wait for it sees
     /// nothing, and that is right; who does not sees the balances from before or those from after.
     /// Those who wait are returned.
-    fn look(&self, at: &str, looks: &Looks) -> Result<Vec<Reader>, Failure> {
+    fn look(&self, at: &str, looks: &CheckCount) -> Result<Vec<Reader>, Failure> {
         let readers = [PAYS, IS_PAID].map(|id| {
             let bank = Arc::clone(&self.instance.bank);
             Builder::new()

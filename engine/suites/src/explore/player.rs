@@ -5,7 +5,9 @@ use std::collections::VecDeque;
 use contracts::raft::{Command, ServerId, Started};
 use labrt::thread;
 use labrt::time::{Duration, Instant};
-use scenario::{Action, Back, Event, Millis, PATIENCE, PATIENCE_IN_ALL, Scenario, Whom};
+use scenario::{
+    Action, Back, Event, Millis, Scenario, TRIGGER_TIMEOUT, TRIGGER_TIMEOUT_IN_ALL, Victim,
+};
 
 use crate::Result;
 use crate::raft::{Cluster, name_servers};
@@ -170,29 +172,29 @@ impl<'a> Player<'a> {
     }
 
     /// The servers that run and are meant.
-    fn find(&mut self, whom: Whom) -> Vec<ServerId> {
+    fn find(&mut self, whom: Victim) -> Vec<ServerId> {
         match whom {
-            Whom::Leader => self.leader().into_iter().collect(),
-            Whom::Server(server) => {
+            Victim::Leader => self.leader().into_iter().collect(),
+            Victim::Server(server) => {
                 Some(server).filter(|server| self.cluster.is_running(*server)).into_iter().collect()
             }
-            Whom::Others => {
+            Victim::Others => {
                 let leader = self.leader();
                 let running = self.cluster.running().into_iter();
                 running.filter(|server| Some(*server) != leader).collect()
             }
-            Whom::All => self.cluster.running(),
-            Whom::Next(trigger) => {
+            Victim::All => self.cluster.running(),
+            Victim::Next(trigger) => {
                 let begins = Instant::now();
-                let left = millis(PATIENCE_IN_ALL).saturating_sub(self.waited);
-                let server = self.cluster.next(trigger, left.min(millis(PATIENCE)));
+                let left = millis(TRIGGER_TIMEOUT_IN_ALL).saturating_sub(self.waited);
+                let server = self.cluster.next(trigger, left.min(millis(TRIGGER_TIMEOUT)));
                 self.waited += begins.elapsed();
                 server.into_iter().collect()
             }
         }
     }
 
-    fn submit(&mut self, to: Whom, count: u32) -> String {
+    fn submit(&mut self, to: Victim, count: u32) -> String {
         let mut answers = Vec::new();
         for server in self.find(to) {
             for _ in 0..count {
@@ -241,31 +243,31 @@ impl<'a> Player<'a> {
         servers
     }
 
-    fn partition(&self, groups: &[Vec<Whom>]) -> String {
-        let leader = groups.iter().flatten().any(|whom| *whom == Whom::Leader);
+    fn partition(&self, groups: &[Vec<Victim>]) -> String {
+        let leader = groups.iter().flatten().any(|whom| *whom == Victim::Leader);
         let leader = leader.then(|| self.leader()).flatten();
-        let one = |whom: &Whom| match whom {
-            Whom::Server(server) => Some(*server),
+        let one = |whom: &Victim| match whom {
+            Victim::Server(server) => Some(*server),
             _ => leader,
         };
         let groups: Vec<Vec<ServerId>> =
             groups.iter().map(|group| group.iter().filter_map(one).collect()).collect();
         self.cluster.partition(&groups);
-        leader.map_or_else(String::new, |leader| named(Whom::Leader, &[leader]))
+        leader.map_or_else(String::new, |leader| named(Victim::Leader, &[leader]))
     }
 
-    fn cut(&self, from: Whom, to: Whom) -> String {
+    fn cut(&self, from: Victim, to: Victim) -> String {
         let one = |whom| match whom {
-            Whom::Server(server) => Some(server),
+            Victim::Server(server) => Some(server),
             _ => self.leader(),
         };
         let (Some(from_server), Some(to_server)) = (one(from), one(to)) else {
-            return named(Whom::Leader, &[]);
+            return named(Victim::Leader, &[]);
         };
         self.cluster.cut(from_server, to_server);
         match (from, to) {
-            (Whom::Server(_), Whom::Server(_)) => String::new(),
-            (Whom::Server(_), _) => named(to, &[to_server]),
+            (Victim::Server(_), Victim::Server(_)) => String::new(),
+            (Victim::Server(_), _) => named(to, &[to_server]),
             _ => named(from, &[from_server]),
         }
     }
@@ -286,13 +288,13 @@ fn of(away: &VecDeque<ServerId>, back: Back) -> Vec<ServerId> {
 
 /// ": server 2", or what it means that there is nobody; nothing for a server that has a number
 /// already and was found.
-fn named(whom: Whom, servers: &[ServerId]) -> String {
+fn named(whom: Victim, servers: &[ServerId]) -> String {
     match (whom, servers) {
-        (Whom::Leader, []) => ": there is no leader".to_owned(),
-        (Whom::Server(_), []) => ": it is not running".to_owned(),
-        (Whom::Next(_), []) => ": there was none in time".to_owned(),
+        (Victim::Leader, []) => ": there is no leader".to_owned(),
+        (Victim::Server(_), []) => ": it is not running".to_owned(),
+        (Victim::Next(_), []) => ": there was none in time".to_owned(),
         (_, []) => ": no server is running".to_owned(),
-        (Whom::Server(_), _) => String::new(),
+        (Victim::Server(_), _) => String::new(),
         _ => format!(": {}", name_servers(servers)),
     }
 }

@@ -8,8 +8,8 @@ use labrt::thread::sleep;
 use labrt::time::Duration;
 
 use super::app::App;
+use super::job::{JOB, REDUCES, TestJob};
 use super::probe::{Phase, begun};
-use super::site::{JOB, REDUCES, Site};
 use super::texts::texts;
 use crate::suite::test;
 use crate::{Failure, Test};
@@ -33,26 +33,26 @@ pub(super) const ATOMIC: Test = test(
     ],
     |ctx| {
         ctx.step(1);
-        let mut site = Site::new(ctx)?;
-        texts(&mut site, 2)?;
-        let mut plan = site.plan();
+        let mut job = TestJob::new(ctx)?;
+        texts(&mut job, 2)?;
+        let mut plan = job.plan();
         plan.app.value_bytes = VALUE_BYTES;
-        plan.in_reduce.push(site.gate(HELD_KEY, false));
+        plan.in_reduce.push(job.gate(HELD_KEY, false));
         let app = App::Probe(plan);
         let mut sizes = Sizes::default();
-        site.start_job(2, &app)?;
+        job.start_job(2, &app)?;
         let held = output_file(bucket(HELD_KEY, REDUCES));
-        site.wait_for("the reduce to begin", JOB, |site| {
-            let entries = site.journal();
-            sizes.look(site)?;
+        job.wait_for("the reduce to begin", JOB, |job| {
+            let entries = job.journal();
+            sizes.look(job)?;
             Ok(begun(&entries, Phase::Reduce).any(|entry| entry.name == HELD_KEY).then_some(()))
         })?;
 
         ctx.step(2);
-        site.watch_for(HELD_UP, |site| {
-            sizes.look(site)?;
-            if site.out().join(&held).exists() {
-                return Err(site.failure(format!(
+        job.watch_for(HELD_UP, |job| {
+            sizes.look(job)?;
+            if job.out().join(&held).exists() {
+                return Err(job.failure(format!(
                     "{held} existed before all reduces of its task had ended: write to a temporary \
                      file, and rename it when it is complete"
                 )));
@@ -61,18 +61,18 @@ pub(super) const ATOMIC: Test = test(
         })?;
 
         ctx.step(3);
-        site.open(HELD_KEY);
-        site.wait_for("the job to end", JOB, |site| {
+        job.open(HELD_KEY);
+        job.wait_for("the job to end", JOB, |job| {
             for _ in 0..20 {
-                sizes.look(site)?;
+                sizes.look(job)?;
                 sleep(LOOK);
             }
-            Ok(site.is_job_over()?.then_some(()))
+            Ok(job.is_job_over()?.then_some(()))
         })?;
 
         ctx.step(4);
-        sizes.look(&mut site)?;
-        site.finish(&app)
+        sizes.look(&mut job)?;
+        job.finish(&app)
     },
 );
 
@@ -86,14 +86,14 @@ struct Sizes(BTreeMap<String, u64>);
 
 impl Sizes {
     /// Looks at the files: none may be longer or shorter than before.
-    fn look(&mut self, site: &mut Site<'_>) -> Result<(), Failure> {
+    fn look(&mut self, job: &mut TestJob<'_>) -> Result<(), Failure> {
         for reduce in 0..REDUCES {
             let file = output_file(reduce);
-            let Ok(metadata) = fs::metadata(site.out().join(&file)) else { continue };
+            let Ok(metadata) = fs::metadata(job.out().join(&file)) else { continue };
             let now = metadata.len();
             let first = *self.0.entry(file.clone()).or_insert(now);
             if first != now {
-                return Err(site.failure(format!(
+                return Err(job.failure(format!(
                     "{file} had {first} bytes at first and {now} later: write to a temporary file, \
                      and rename it when it is complete"
                 )));

@@ -3,8 +3,8 @@
 use labrt::time::{Duration, Instant};
 
 use super::app::App;
-use super::probe::{Act, Entry, Phase, What};
-use super::site::{JOB, REISSUE, SOON, Site};
+use super::job::{JOB, REISSUE, SOON, TestJob};
+use super::probe::{Act, Entry, EventKind, Phase};
 use super::texts::add_texts;
 use crate::suite::test;
 use crate::{Context, Failure, Test};
@@ -47,10 +47,10 @@ fn crashes(
     limit: Duration,
 ) -> Result<(), Failure> {
     ctx.step(1);
-    let mut site = Site::new(ctx)?;
-    site.reissue_after = reissue_after;
+    let mut job = TestJob::new(ctx)?;
+    job.reissue_after = reissue_after;
     for number in 1..=8 {
-        site.input(&format!("text-{number}.txt"), &"may or must fail now\n".repeat(number))?;
+        job.input(&format!("text-{number}.txt"), &"may or must fail now\n".repeat(number))?;
     }
     let act = |certainly: &str| Act::Crash {
         certainly: certainly.into(),
@@ -58,42 +58,42 @@ fn crashes(
         stall_percent: 33,
         stall_ms: stall.as_millis() as u64,
     };
-    let mut plan = site.plan();
+    let mut plan = job.plan();
     plan.in_map.push(act("text-1.txt"));
     plan.in_reduce.push(act("must"));
     let app = App::Probe(plan);
-    site.start_job(3, &app)?;
+    job.start_job(3, &app)?;
 
     ctx.step(2);
     let mut last_worker = Instant::now();
     let (mut events, mut last_event) = (0, Instant::now());
-    let patience = reissue_after + stall + SOON;
-    site.wait_for("the job to end", limit, |site| {
-        if last_worker.elapsed() > BETWEEN_WORKERS && site.replace_worker(&app)? {
+    let timeout = reissue_after + stall + SOON;
+    job.wait_for("the job to end", limit, |job| {
+        if last_worker.elapsed() > BETWEEN_WORKERS && job.replace_worker(&app)? {
             last_worker = Instant::now();
         }
-        let now = site.journal().len();
+        let now = job.journal().len();
         if now > events {
             (events, last_event) = (now, Instant::now());
-        } else if last_event.elapsed() > patience {
-            return Err(site.stuck(patience, reissue_after));
+        } else if last_event.elapsed() > timeout {
+            return Err(job.stuck(timeout, reissue_after));
         }
-        Ok(site.is_job_over()?.then_some(()))
+        Ok(job.is_job_over()?.then_some(()))
     })?;
 
     ctx.step(3);
-    site.expect_output(&app)?;
-    site.wait_for_workers(stall + SOON)?;
-    site.expect_output(&app)
+    job.expect_output(&app)?;
+    job.wait_for_workers(stall + SOON)?;
+    job.expect_output(&app)
 }
 
-impl Site<'_> {
+impl TestJob<'_> {
     /// A job that does not go on, although there are workers and lost tasks are due.
-    fn stuck(&mut self, patience: Duration, reissue_after: Duration) -> Failure {
+    fn stuck(&mut self, timeout: Duration, reissue_after: Duration) -> Failure {
         let message = format!(
             "the job has not ended, and no map or reduce has begun or ended for {} s; a task whose \
              worker does not finish it must be handed out again after {} s",
-            patience.as_secs(),
+            timeout.as_secs(),
             reissue_after.as_secs()
         );
         self.overdue(message)
@@ -113,65 +113,65 @@ pub(super) const REISSUE_LATE: Test = test(
     ],
     |ctx| {
         ctx.step(1);
-        let mut site = Site::new(ctx)?;
-        site.reissue_after = FAST_REISSUE;
-        add_texts(&mut site, &["late.txt", "held.txt", "text-1.txt", "text-2.txt"])?;
-        let mut plan = site.plan();
-        plan.in_map.extend([site.gate("late.txt", true), site.gate("held.txt", false)]);
-        plan.in_reduce.push(site.gate("alpha", true));
+        let mut job = TestJob::new(ctx)?;
+        job.reissue_after = FAST_REISSUE;
+        add_texts(&mut job, &["late.txt", "held.txt", "text-1.txt", "text-2.txt"])?;
+        let mut plan = job.plan();
+        plan.in_map.extend([job.gate("late.txt", true), job.gate("held.txt", false)]);
+        plan.in_reduce.push(job.gate("alpha", true));
         let app = App::Probe(plan);
-        site.start_coordinator()?;
+        job.start_coordinator()?;
         let start = Instant::now();
         // Both unfinished maps may be handed out again in either order, so two workers must be free
         // for them.
         for _ in 0..4 {
-            site.start_worker(&app)?;
+            job.start_worker(&app)?;
         }
-        site.wait_for("the maps of late.txt and held.txt to begin", JOB, |site| {
-            let entries = site.journal();
-            let has = |name| calls(&entries, Phase::Map, What::Begin, name) > 0;
+        job.wait_for("the maps of late.txt and held.txt to begin", JOB, |job| {
+            let entries = job.journal();
+            let has = |name| calls(&entries, Phase::Map, EventKind::Begin, name) > 0;
             Ok((has("late.txt") && has("held.txt")).then_some(()))
         })?;
 
         ctx.step(2);
         let what =
             "the unfinished map of late.txt to go to another worker after 2 s, and to end there";
-        site.wait_for(what, FAST_REISSUE + SOON, |site| {
-            let entries = site.journal();
-            let again = calls(&entries, Phase::Map, What::Begin, "late.txt") > 1;
+        job.wait_for(what, FAST_REISSUE + SOON, |job| {
+            let entries = job.journal();
+            let again = calls(&entries, Phase::Map, EventKind::Begin, "late.txt") > 1;
             if again && start.elapsed() < FAST_REISSUE {
                 let after = start.elapsed().as_secs_f64();
                 let what = format!(
                     "the map of late.txt was handed out again {after:.1} s after the first worker \
                      was started; it is due 2 s after it was handed out"
                 );
-                return Err(site.failure(what));
+                return Err(job.failure(what));
             }
-            Ok((calls(&entries, Phase::Map, What::End, "late.txt") > 0).then_some(()))
+            Ok((calls(&entries, Phase::Map, EventKind::End, "late.txt") > 0).then_some(()))
         })?;
 
         ctx.step(3);
-        site.open("late.txt");
-        site.wait_for("the first map of late.txt to end", SOON, |site| {
-            let ended = calls(&site.journal(), Phase::Map, What::End, "late.txt");
+        job.open("late.txt");
+        job.wait_for("the first map of late.txt to end", SOON, |job| {
+            let ended = calls(&job.journal(), Phase::Map, EventKind::End, "late.txt");
             Ok((ended > 1).then_some(()))
         })?;
-        site.watch_for(Duration::from_secs(1), |site| site.expect_no_reduce("held.txt"))?;
+        job.watch_for(Duration::from_secs(1), |job| job.expect_no_reduce("held.txt"))?;
 
         ctx.step(4);
-        site.open("held.txt");
-        site.wait_for_job(&app)?;
-        site.expect_output(&app)?;
+        job.open("held.txt");
+        job.wait_for_job(&app)?;
+        job.expect_output(&app)?;
 
         ctx.step(5);
-        site.open("alpha");
-        site.wait_for_workers(SOON)?;
-        site.expect_output(&app)
+        job.open("alpha");
+        job.wait_for_workers(SOON)?;
+        job.expect_output(&app)
     },
 );
 
 /// How many calls of `phase` for `name` have done `what`.
-fn calls(entries: &[Entry], phase: Phase, what: What, name: &str) -> usize {
+fn calls(entries: &[Entry], phase: Phase, what: EventKind, name: &str) -> usize {
     let is = |e: &&Entry| e.phase == phase && e.what == what && e.name == name;
     entries.iter().filter(is).count()
 }

@@ -1,9 +1,9 @@
 //! Workers without a coordinator, and coordinators after one another.
 
 use super::app::App;
+use super::job::{JOB, SOON, TestJob};
 use super::probe::{Phase, begun};
 use super::process::Process;
-use super::site::{JOB, SOON, Site};
 use super::texts::texts;
 use crate::suite::test;
 use crate::{Failure, Test};
@@ -21,50 +21,50 @@ pub(super) const COORDINATOR_LOST: Test = test(
     ],
     |ctx| {
         ctx.step(1);
-        let mut site = Site::new(ctx)?;
-        texts(&mut site, 1)?;
-        let mut plan = site.plan();
-        plan.in_map.push(site.gate("text-1.txt", false));
+        let mut job = TestJob::new(ctx)?;
+        texts(&mut job, 1)?;
+        let mut plan = job.plan();
+        plan.in_map.push(job.gate("text-1.txt", false));
         let app = App::Probe(plan);
-        let mut lonely = site.new_worker("worker without a coordinator", &app, None)?;
-        site.wait_for_end(&mut lonely, "a worker that cannot reach a coordinator", SOON)?;
-        site.expect_orderly(&mut lonely)?;
+        let mut lonely = job.new_worker("worker without a coordinator", &app, None)?;
+        job.wait_for_end(&mut lonely, "a worker that cannot reach a coordinator", SOON)?;
+        job.expect_orderly(&mut lonely)?;
 
         ctx.step(2);
-        site.start_job(2, &app)?;
-        let busy = site.wait_for("the map to begin", JOB, |site| {
-            Ok(begun(&site.journal(), Phase::Map).next().map(|entry| entry.pid))
+        job.start_job(2, &app)?;
+        let busy = job.wait_for("the map to begin", JOB, |job| {
+            Ok(begun(&job.journal(), Phase::Map).next().map(|entry| entry.pid))
         })?;
 
         ctx.step(3);
-        if let Some(coordinator) = &mut site.coordinator {
+        if let Some(coordinator) = &mut job.coordinator {
             coordinator.kill();
         }
-        site.coordinator = None;
-        let at_work = site.workers.iter().position(|worker| worker.id() == busy);
+        job.coordinator = None;
+        let at_work = job.workers.iter().position(|worker| worker.id() == busy);
         let at_work =
             at_work.ok_or_else(|| ctx.failure("the map did not begin in any worker's process"))?;
-        let mut at_work = site.workers.remove(at_work);
-        let mut idle = site.workers.remove(0);
+        let mut at_work = job.workers.remove(at_work);
+        let mut idle = job.workers.remove(0);
         let who = "the worker with nothing to do and without a coordinator";
-        site.wait_for_end(&mut idle, who, SOON)?;
-        site.expect_orderly(&mut idle)?;
+        job.wait_for_end(&mut idle, who, SOON)?;
+        job.expect_orderly(&mut idle)?;
 
         ctx.step(4);
-        site.open("text-1.txt");
-        site.wait_for_end(&mut at_work, "the other worker without a coordinator", SOON)?;
-        site.expect_orderly(&mut at_work)?;
-        if begun(&site.journal(), Phase::Reduce).next().is_some() {
-            return Err(site.failure("a reduce began although there was no coordinator"));
+        job.open("text-1.txt");
+        job.wait_for_end(&mut at_work, "the other worker without a coordinator", SOON)?;
+        job.expect_orderly(&mut at_work)?;
+        if begun(&job.journal(), Phase::Reduce).next().is_some() {
+            return Err(job.failure("a reduce began although there was no coordinator"));
         }
 
         ctx.step(5);
-        site.start_job(1, &app)?;
-        site.finish(&app)
+        job.start_job(1, &app)?;
+        job.finish(&app)
     },
 );
 
-impl Site<'_> {
+impl TestJob<'_> {
     /// The process ended with status 0, or with 1 after it has said why.
     fn expect_orderly(&mut self, process: &mut Process) -> Result<(), Failure> {
         match process.end().map(|end| end.status.code()) {

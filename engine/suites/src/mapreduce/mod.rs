@@ -26,7 +26,7 @@
 //! | `writes` | workers that are held up in the middle of writing a file |
 //! | `ends` | workers without a coordinator, coordinators after one another |
 //! | `refusals` | jobs that cannot be done |
-//! | `site` | a job's folder and processes, and how one waits for them |
+//! | `job` | a job's folder and processes, and how one waits for them |
 //! | `process`, `printed` | one process; the lines that it prints |
 //! | `app` | the application of a job |
 //! | `probe` | applications that show what is done with them |
@@ -39,6 +39,7 @@ mod app;
 mod atomic;
 mod crashes;
 mod ends;
+mod job;
 mod output;
 mod parallel;
 mod peer;
@@ -49,7 +50,6 @@ mod process;
 mod refusals;
 mod results;
 mod server;
-mod site;
 mod texts;
 mod writes;
 

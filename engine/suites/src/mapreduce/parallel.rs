@@ -4,8 +4,8 @@ use labrt::thread::sleep;
 use labrt::time::Duration;
 
 use super::app::App;
+use super::job::{JOB, LATE_REISSUE, TestJob};
 use super::probe::{Act, Entry, Phase, in_company, twice, workers};
-use super::site::{JOB, LATE_REISSUE, Site};
 use super::texts::texts;
 use crate::suite::test;
 use crate::{Context, Failure, Test};
@@ -41,21 +41,21 @@ const STEPS: [&str; 3] = [
 /// A job over eight texts in which calls of `phase` wait for each other; what its calls did.
 fn two_workers(ctx: &Context, phase: Phase) -> Result<Vec<Entry>, Failure> {
     ctx.step(1);
-    let mut site = Site::new(ctx)?;
+    let mut job = TestJob::new(ctx)?;
     // Who runs one task at a time must not get out of it by handing a task out again.
-    site.reissue_after = LATE_REISSUE;
-    texts(&mut site, 8)?;
-    let mut plan = site.plan();
+    job.reissue_after = LATE_REISSUE;
+    texts(&mut job, 8)?;
+    let mut plan = job.plan();
     match phase {
         Phase::Map => plan.in_map.push(Act::Meet),
         Phase::Reduce => plan.in_reduce.push(Act::Meet),
     }
     let app = App::Probe(plan);
-    site.start_job(2, &app)?;
+    job.start_job(2, &app)?;
     ctx.step(2);
-    site.finish(&app)?;
+    job.finish(&app)?;
     ctx.step(3);
-    Ok(site.journal())
+    Ok(job.journal())
 }
 
 fn expect_company(
@@ -88,35 +88,35 @@ pub(super) const JOB_COUNT: Test = test(
     ],
     |ctx| {
         ctx.step(1);
-        let mut site = Site::new(ctx)?;
-        texts(&mut site, 8)?;
-        let mut plan = site.plan();
+        let mut job = TestJob::new(ctx)?;
+        texts(&mut job, 8)?;
+        let mut plan = job.plan();
         plan.in_map.push(Act::Pause { least_ms: 2000, most_ms: 5000 });
         let app = App::Probe(plan);
-        site.start_coordinator()?;
+        job.start_coordinator()?;
         for _ in 0..4 {
-            site.start_worker(&app)?;
+            job.start_worker(&app)?;
             sleep(BETWEEN_WORKERS);
         }
 
         ctx.step(2);
-        site.wait_for("the job to end", JOB, |site| {
-            let entries = site.journal();
+        job.wait_for("the job to end", JOB, |job| {
+            let entries = job.journal();
             if let Some(name) = twice(&entries, Phase::Map) {
                 let what = format!(
                     "the map of {name} ran twice; a task may be handed out again only after 10 s"
                 );
-                return Err(site.failure(what));
+                return Err(job.failure(what));
             }
-            Ok(site.is_job_over()?.then_some(()))
+            Ok(job.is_job_over()?.then_some(()))
         })?;
-        if workers(&site.journal(), Phase::Map).len() == 1 {
+        if workers(&job.journal(), Phase::Map).len() == 1 {
             let what = "one worker ran all maps, one after the other, and the others got none";
-            return Err(site.failure(what));
+            return Err(job.failure(what));
         }
 
         ctx.step(3);
-        site.finish(&app)
+        job.finish(&app)
     },
 );
 

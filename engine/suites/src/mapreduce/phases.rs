@@ -7,8 +7,8 @@ use labrt::time::{Duration, Instant};
 use protocol::Schedule;
 
 use super::app::App;
+use super::job::{JOB, LATE_REISSUE, TestJob};
 use super::probe::{Entry, Phase, begun, has_ended};
-use super::site::{JOB, LATE_REISSUE, Site};
 use super::texts::{add_texts, texts};
 use crate::suite::test;
 use crate::{Failure, Test};
@@ -36,18 +36,18 @@ pub(super) const PHASES: Test = test(
     ],
     |ctx| {
         ctx.step(1);
-        let mut site = Site::new(ctx)?;
-        site.reissue_after = LATE_REISSUE;
-        texts(&mut site, 4)?;
-        add_texts(&mut site, &["held.txt"])?;
-        let mut plan = site.plan();
-        plan.in_map.push(site.gate("held.txt", false));
+        let mut job = TestJob::new(ctx)?;
+        job.reissue_after = LATE_REISSUE;
+        texts(&mut job, 4)?;
+        add_texts(&mut job, &["held.txt"])?;
+        let mut plan = job.plan();
+        plan.in_map.push(job.gate("held.txt", false));
         let app = App::Probe(plan);
-        site.start_job(3, &app)?;
+        job.start_job(3, &app)?;
 
         ctx.step(2);
-        site.wait_for("all maps but one to end, and that one to begin", JOB, |site| {
-            let entries = site.journal();
+        job.wait_for("all maps but one to end, and that one to begin", JOB, |job| {
+            let entries = job.journal();
             let others = (1..=4).map(|number| format!("text-{number}.txt"));
             let held = begun(&entries, Phase::Map).any(|entry| entry.name == "held.txt");
             let ended = others.into_iter().all(|name| has_ended(&entries, Phase::Map, &name));
@@ -55,14 +55,14 @@ pub(super) const PHASES: Test = test(
         })?;
 
         ctx.step(3);
-        site.expect_idle(|site| {
-            site.expect_no_reduce("held.txt")?;
-            site.expect_all_there("while a map was still running")
+        job.expect_idle(|job| {
+            job.expect_no_reduce("held.txt")?;
+            job.expect_all_there("while a map was still running")
         })?;
 
         ctx.step(4);
-        site.open("held.txt");
-        site.finish(&app)
+        job.open("held.txt");
+        job.finish(&app)
     },
 );
 
@@ -79,47 +79,47 @@ pub(super) const EARLY_EXIT: Test = test(
     ],
     |ctx| {
         ctx.step(1);
-        let mut site = Site::new(ctx)?;
-        texts(&mut site, 8)?;
-        site.input("sherlock.txt", "sherlock tom sherlock\n")?;
-        let mut plan = site.plan();
-        plan.in_reduce.push(site.gate("sherlock", false));
+        let mut job = TestJob::new(ctx)?;
+        texts(&mut job, 8)?;
+        job.input("sherlock.txt", "sherlock tom sherlock\n")?;
+        let mut plan = job.plan();
+        plan.in_reduce.push(job.gate("sherlock", false));
         let app = App::Probe(plan);
-        site.start_job(3, &app)?;
+        job.start_job(3, &app)?;
 
         ctx.step(2);
-        site.wait_for("the reduce of `sherlock` to begin", JOB, |site| {
-            let entries = site.journal();
+        job.wait_for("the reduce of `sherlock` to begin", JOB, |job| {
+            let entries = job.journal();
             let slow = |entry: &Entry| entry.name == "sherlock";
             Ok(begun(&entries, Phase::Reduce).any(slow).then_some(()))
         })?;
 
         ctx.step(3);
-        site.watch_for(HELD_UP, |site| site.expect_all_there("while a reduce was still running"))?;
+        job.watch_for(HELD_UP, |job| job.expect_all_there("while a reduce was still running"))?;
 
         ctx.step(4);
-        site.open("sherlock");
-        let then = site.wait_for("a process to end", JOB, |site| {
-            if site.processes().all(|process| process.end().is_none()) {
+        job.open("sherlock");
+        let then = job.wait_for("a process to end", JOB, |job| {
+            if job.processes().all(|process| process.end().is_none()) {
                 return Ok(None);
             }
-            site.output().map(Some)
+            job.output().map(Some)
         })?;
 
         ctx.step(5);
-        site.finish(&app)?;
-        match then.difference(&site.output()?) {
+        job.finish(&app)?;
+        match then.difference(&job.output()?) {
             None => Ok(()),
             Some(how) => {
                 let what =
                     format!("the output was not complete when the first process ended: {how}");
-                Err(site.failure(what))
+                Err(job.failure(what))
             }
         }
     },
 );
 
-impl Site<'_> {
+impl TestJob<'_> {
     /// Nobody has ended.
     fn expect_all_there(&mut self, when: &str) -> Result<(), Failure> {
         let gone = self.processes().find_map(|p| p.end().map(|_| p.name.clone()));

@@ -4,13 +4,13 @@
 use std::fs;
 
 use super::app::App;
+use super::job::{JOB, SOON, TestJob};
 use super::probe::{Act, Phase};
 use super::process::Process;
-use super::site::{JOB, SOON, Site};
 use super::texts::texts;
 use crate::suite::test;
 use crate::{Context, Failure, Test};
-use node::mapreduce::Duty;
+use node::mapreduce::CoordinatorConfig;
 
 pub(super) const BAD_INPUT: Test = test(
     "bad-input",
@@ -25,23 +25,23 @@ pub(super) const BAD_INPUT: Test = test(
     ],
     |ctx| {
         ctx.step(1);
-        let mut site = Site::new(ctx)?;
-        texts(&mut site, 2)?;
-        let duty = site.duty_with("missing.txt");
-        expect_refused(&mut site, duty, "missing.txt")?;
+        let mut job = TestJob::new(ctx)?;
+        texts(&mut job, 2)?;
+        let config = job.config_with("missing.txt");
+        expect_refused(&mut job, config, "missing.txt")?;
 
         ctx.step(2);
-        let folder = site.path("in").join("folder.txt");
-        site.own(fs::create_dir(folder))?;
-        let duty = site.duty_with("folder.txt");
-        expect_refused(&mut site, duty, "folder.txt")?;
+        let folder = job.path("in").join("folder.txt");
+        job.own(fs::create_dir(folder))?;
+        let config = job.config_with("folder.txt");
+        expect_refused(&mut job, config, "folder.txt")?;
 
         ctx.step(3);
-        let file = site.path("in").join("latin-1.txt");
-        site.own(fs::write(file, b"one na\xefve word\n"))?;
-        let duty = site.duty_with("latin-1.txt");
-        let app = App::Probe(site.plan());
-        expect_failed(&mut site, duty, &app, "latin-1.txt")?;
+        let file = job.path("in").join("latin-1.txt");
+        job.own(fs::write(file, b"one na\xefve word\n"))?;
+        let config = job.config_with("latin-1.txt");
+        let app = App::Probe(job.plan());
+        expect_failed(&mut job, config, &app, "latin-1.txt")?;
 
         ctx.step(4);
         app_refuses(ctx, Phase::Map, "text-2.txt")?;
@@ -64,22 +64,22 @@ pub(super) const BAD_PLACE: Test = test(
     ],
     |ctx| {
         ctx.step(1);
-        let mut site = Site::new(ctx)?;
-        texts(&mut site, 2)?;
-        let file = site.path("plain-file");
-        site.own(fs::write(&file, ""))?;
-        let duty = Duty { folder: file, ..site.duty() };
-        expect_refused(&mut site, duty, "plain-file")?;
+        let mut job = TestJob::new(ctx)?;
+        texts(&mut job, 2)?;
+        let file = job.path("plain-file");
+        job.own(fs::write(&file, ""))?;
+        let config = CoordinatorConfig { folder: file, ..job.config() };
+        expect_refused(&mut job, config, "plain-file")?;
 
         ctx.step(2);
-        site.start_coordinator()?;
-        let duty = Duty { ready: site.path("second-ready"), ..site.duty() };
-        expect_refused(&mut site, duty, "socket")?;
+        job.start_coordinator()?;
+        let config = CoordinatorConfig { ready: job.path("second-ready"), ..job.config() };
+        expect_refused(&mut job, config, "socket")?;
 
         ctx.step(3);
-        let app = App::Probe(site.plan());
-        site.start_worker(&app)?;
-        site.finish(&app)?;
+        let app = App::Probe(job.plan());
+        job.start_worker(&app)?;
+        job.finish(&app)?;
 
         ctx.step(4);
         full_disk(ctx, 256 << 10, 1 << 20)?;
@@ -92,70 +92,79 @@ pub(super) const BAD_PLACE: Test = test(
 /// A worker on a disk on which no file can get longer than `disk_bytes`, while each reduce gives
 /// `value_bytes`.
 fn full_disk(ctx: &Context, disk_bytes: u64, value_bytes: usize) -> Result<(), Failure> {
-    let mut site = Site::new(ctx)?;
-    texts(&mut site, 2)?;
-    let mut plan = site.plan();
+    let mut job = TestJob::new(ctx)?;
+    texts(&mut job, 2)?;
+    let mut plan = job.plan();
     plan.app.value_bytes = value_bytes;
     let app = App::Probe(plan);
-    site.start_coordinator()?;
-    let mut worker = site.new_worker("worker with a full disk", &app, Some(disk_bytes))?;
-    site.wait_for_end(&mut worker, "a worker with a full disk", JOB)?;
-    site.expect_whole_files(&app)?;
-    let folder = site.out().to_string_lossy().into_owned();
-    site.expect_error(&mut worker, &folder)
+    job.start_coordinator()?;
+    let mut worker = job.new_worker("worker with a full disk", &app, Some(disk_bytes))?;
+    job.wait_for_end(&mut worker, "a worker with a full disk", JOB)?;
+    job.expect_whole_files(&app)?;
+    let folder = job.out().to_string_lossy().into_owned();
+    job.expect_error(&mut worker, &folder)
 }
 
 /// A job over two texts whose application refuses `name`, in a map or in a reduce.
 fn app_refuses(ctx: &Context, phase: Phase, name: &str) -> Result<(), Failure> {
-    let mut site = Site::new(ctx)?;
-    texts(&mut site, 2)?;
-    let mut plan = site.plan();
+    let mut job = TestJob::new(ctx)?;
+    texts(&mut job, 2)?;
+    let mut plan = job.plan();
     let acts = match phase {
         Phase::Map => &mut plan.in_map,
         Phase::Reduce => &mut plan.in_reduce,
     };
     acts.push(Act::Refuse { name: name.into() });
-    let duty = site.duty();
-    expect_failed(&mut site, duty, &App::Probe(plan), name)
+    let config = job.config();
+    expect_failed(&mut job, config, &App::Probe(plan), name)
 }
 
 /// A coordinator that is told this ends with an error that names `culprit`, without any worker.
-fn expect_refused(site: &mut Site<'_>, duty: Duty, culprit: &str) -> Result<(), Failure> {
-    let mut process = site.new_coordinator("refusing coordinator", duty)?;
-    site.wait_for_end(&mut process, &format!("a coordinator that cannot use {culprit}"), SOON)?;
-    site.expect_error(&mut process, culprit)
+fn expect_refused(
+    job: &mut TestJob<'_>,
+    config: CoordinatorConfig,
+    culprit: &str,
+) -> Result<(), Failure> {
+    let mut process = job.new_coordinator("refusing coordinator", config)?;
+    job.wait_for_end(&mut process, &format!("a coordinator that cannot use {culprit}"), SOON)?;
+    job.expect_error(&mut process, culprit)
 }
 
 /// A job of two workers ends with an error of the coordinator's that names `culprit`, all processes
 /// end, and each output file that is there is whole.
-fn expect_failed(site: &mut Site<'_>, duty: Duty, app: &App, culprit: &str) -> Result<(), Failure> {
-    let ready = duty.ready.clone();
-    site.coordinator = Some(site.new_coordinator("coordinator", duty)?);
-    let made = site.poll("`make` to return", SOON, |site| {
-        let at_work = site.is_coordinator_at_work();
+fn expect_failed(
+    job: &mut TestJob<'_>,
+    config: CoordinatorConfig,
+    app: &App,
+    culprit: &str,
+) -> Result<(), Failure> {
+    let ready = config.ready.clone();
+    job.coordinator = Some(job.new_coordinator("coordinator", config)?);
+    let made = job.poll("`make` to return", SOON, |job| {
+        let at_work = job.is_coordinator_at_work();
         Ok((ready.exists() || !at_work).then_some(at_work))
     })?;
     for _ in 0..if made { 2 } else { 0 } {
-        site.start_worker(app)?;
+        job.start_worker(app)?;
     }
     let what = format!("a job that cannot use {culprit} to fail");
-    site.poll(&what, JOB, |site| {
-        site.expect_not_deserted()?;
-        Ok((!site.is_coordinator_at_work()).then_some(()))
+    job.poll(&what, JOB, |job| {
+        job.expect_not_deserted()?;
+        Ok((!job.is_coordinator_at_work()).then_some(()))
     })?;
-    if let Some(mut coordinator) = site.coordinator.take() {
-        site.expect_error(&mut coordinator, culprit)?;
+    if let Some(mut coordinator) = job.coordinator.take() {
+        job.expect_error(&mut coordinator, culprit)?;
     }
-    site.poll("the workers of a failed job to end", SOON, |site| {
-        Ok(site.workers.iter_mut().all(|worker| worker.end().is_some()).then_some(()))
+    job.poll("the workers of a failed job to end", SOON, |job| {
+        Ok(job.workers.iter_mut().all(|worker| worker.end().is_some()).then_some(()))
     })?;
-    site.expect_whole_files(app)
+    job.expect_whole_files(app)
 }
 
 /// Exit status of a program whose main thread has panicked.
 const PANICKED: i32 = 101;
 
-impl Site<'_> {
+impl TestJob<'_> {
     /// The process has ended of its own accord, not with success, and its last line names
     /// `culprit`.
     fn expect_error(&mut self, process: &mut Process, culprit: &str) -> Result<(), Failure> {
@@ -170,11 +179,11 @@ impl Site<'_> {
         )))
     }
 
-    /// The duty of a coordinator whose job has one more file.
-    fn duty_with(&self, file: &str) -> Duty {
-        let mut duty = self.duty();
-        duty.files.push(self.path("in").join(file));
-        duty
+    /// The configuration of a coordinator whose job has one more file.
+    fn config_with(&self, file: &str) -> CoordinatorConfig {
+        let mut config = self.config();
+        config.files.push(self.path("in").join(file));
+        config
     }
 
     /// Each output file that is there is as a job without errors leaves it.

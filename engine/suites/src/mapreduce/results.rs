@@ -4,8 +4,8 @@ use contracts::mapreduce::{Application, Error, Values};
 use rand::{Rng, RngExt};
 
 use super::app::App;
+use super::job::{SOON, TestJob};
 use super::probe::Of;
-use super::site::{SOON, Site};
 use crate::suite::test;
 use crate::{Failure, Test};
 
@@ -15,10 +15,10 @@ pub(super) const WC: Test = test(
     "Three workers count the words of eight books, one with other line ends, one empty",
     &STEPS,
     |ctx| {
-        let mut site = Site::new(ctx)?;
-        books(&mut site)?;
-        let app = App::Probe(site.plan());
-        output(site, 3, &app)
+        let mut job = TestJob::new(ctx)?;
+        books(&mut job)?;
+        let app = App::Probe(job.plan());
+        output(job, 3, &app)
     },
 );
 
@@ -28,11 +28,11 @@ pub(super) const INDEXER: Test = test(
     "Two workers list the books in which each word occurs",
     &STEPS,
     |ctx| {
-        let mut site = Site::new(ctx)?;
-        books(&mut site)?;
-        let mut plan = site.plan();
+        let mut job = TestJob::new(ctx)?;
+        books(&mut job)?;
+        let mut plan = job.plan();
         plan.app.of = Of::Indexer;
-        output(site, 2, &App::Probe(plan))
+        output(job, 2, &App::Probe(plan))
     },
 );
 
@@ -42,9 +42,9 @@ pub(super) const CREDIT: Test = test(
     "The submission's own application counts the scores of 2023 above 400 by agency",
     &STEPS,
     |ctx| {
-        let mut site = Site::new(ctx)?;
-        tables(&mut site)?;
-        output(site, 2, &App::Credit)
+        let mut job = TestJob::new(ctx)?;
+        tables(&mut job)?;
+        output(job, 2, &App::Credit)
     },
 );
 
@@ -54,20 +54,20 @@ const STEPS: [&str; 3] = [
     "3. Compare the output with that of a sequential run, and wait for the workers to end",
 ];
 
-fn output(mut site: Site<'_>, workers: usize, app: &App) -> Result<(), Failure> {
-    let ctx = site.ctx;
+fn output(mut job: TestJob<'_>, workers: usize, app: &App) -> Result<(), Failure> {
+    let ctx = job.ctx;
     ctx.step(1);
-    site.start_job(workers, app)?;
+    job.start_job(workers, app)?;
     ctx.step(2);
-    site.wait_for_job(app)?;
+    job.wait_for_job(app)?;
     ctx.step(3);
-    site.expect_output(app)?;
-    site.wait_for_workers(SOON)
+    job.expect_output(app)?;
+    job.wait_for_workers(SOON)
 }
 
 /// Eight books of one language, of which the sixth has the line ends of another system and the last
 /// is empty.
-fn books(site: &mut Site<'_>) -> Result<(), Failure> {
+fn books(job: &mut TestJob<'_>) -> Result<(), Failure> {
     let text = inputs::book(labrt::rand::rng().next_u64(), BOOKS * BOOK_BYTES);
     let lines: Vec<&str> = text.split_inclusive('\n').collect();
     for (place, lines) in lines.chunks(lines.len().div_ceil(BOOKS)).enumerate() {
@@ -75,9 +75,9 @@ fn books(site: &mut Site<'_>) -> Result<(), Failure> {
         if place == 5 {
             book = book.replace('\n', "\r\n");
         }
-        site.input(&format!("book-{}.txt", place + 1), &book)?;
+        job.input(&format!("book-{}.txt", place + 1), &book)?;
     }
-    site.input("book-8.txt", "")
+    job.input("book-8.txt", "")
 }
 
 /// How many books are not empty, and how long each is.
@@ -85,14 +85,14 @@ const BOOKS: usize = 7;
 const BOOK_BYTES: usize = 40_000;
 
 /// Four tables, of which the last has no line end at its end.
-fn tables(site: &mut Site<'_>) -> Result<(), Failure> {
+fn tables(job: &mut TestJob<'_>) -> Result<(), Failure> {
     let mut rng = labrt::rand::rng();
     for number in 1..=4 {
         let mut text = inputs::credit(rng.next_u64(), rng.random_range(300..800));
         if number == 4 {
             text.truncate(text.trim_end().len());
         }
-        site.input(&format!("credit-{number}.csv"), &text)?;
+        job.input(&format!("credit-{number}.csv"), &text)?;
     }
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! The input of jobs in which it does not matter.
 
-use super::site::Site;
+use super::job::TestJob;
 use crate::Failure;
 
 /// Twenty-six words. Several share a reduce task, and some tasks have none.
@@ -10,20 +10,20 @@ november oscar papa quebec romeo sierra tango uniform victor whiskey xray yankee
 ";
 
 /// Adds the files `text-1.txt` to `text-N.txt`.
-pub(super) fn texts(site: &mut Site<'_>, number: usize) -> Result<(), Failure> {
-    (1..=number).try_for_each(|number| add_texts(site, &[&format!("text-{number}.txt")]))
+pub(super) fn texts(job: &mut TestJob<'_>, number: usize) -> Result<(), Failure> {
+    (1..=number).try_for_each(|number| add_texts(job, &[&format!("text-{number}.txt")]))
 }
 
 /// Adds files of these names.
-pub(super) fn add_texts(site: &mut Site<'_>, names: &[&str]) -> Result<(), Failure> {
-    names.iter().try_for_each(|name| site.input(name, WORDS))
+pub(super) fn add_texts(job: &mut TestJob<'_>, names: &[&str]) -> Result<(), Failure> {
+    names.iter().try_for_each(|name| job.input(name, WORDS))
 }
 
 #[cfg(test)]
 mod tests {
     use contracts::mapreduce::bucket;
 
-    use super::super::site::REDUCES;
+    use super::super::job::REDUCES;
     use super::*;
 
     #[test]

@@ -7,8 +7,8 @@ use labrt::time::{Duration, Instant};
 use node::mapreduce::hold::{Hold, Stop};
 
 use super::app::App;
-use super::probe::{Entry, Phase, What};
-use super::site::{JOB, SOON, Site};
+use super::job::{JOB, SOON, TestJob};
+use super::probe::{Entry, EventKind, Phase};
 use super::texts::add_texts;
 use crate::suite::test;
 use crate::{Context, Failure, Test, Watched};
@@ -16,7 +16,7 @@ use crate::{Context, Failure, Test, Watched};
 /// After so long a task goes to another worker.
 const REISSUE: Duration = Duration::from_secs(1);
 /// How long a worker may take for what it need not do.
-const PATIENCE: Duration = Duration::from_secs(3);
+const TIMEOUT: Duration = Duration::from_secs(3);
 /// The map, and the reduce, after which workers are held up.
 const HELD_FILE: &str = "held.txt";
 const HELD_KEY: &str = "sierra";
@@ -38,25 +38,25 @@ pub(super) const STOPPED_MAP: Test = test(
     ],
     |ctx| {
         ctx.step(1);
-        let (mut site, app, hold) = mapping(ctx, &[&[Stop::Half, Stop::Before]])?;
-        let Some(first) = site.held_up(&hold, 0)? else { return site.unobserved(&app, &hold) };
+        let (mut job, app, hold) = mapping(ctx, &[&[Stop::Half, Stop::Before]])?;
+        let Some(first) = job.held_up(&hold, 0)? else { return job.unobserved(&app, &hold) };
 
         ctx.step(2);
-        site.expect_map_by_another(first)?;
+        job.expect_map_by_another(first)?;
 
         ctx.step(3);
-        site.own(hold.let_go(0, 0))?;
-        site.wait_a_while(|site| hold.held(0, 1).is_some() || goes_on(&site.journal(), first))?;
+        job.own(hold.let_go(0, 0))?;
+        job.wait_a_while(|job| hold.held(0, 1).is_some() || goes_on(&job.journal(), first))?;
 
         ctx.step(4);
-        site.open(LAST_FILE);
-        site.wait_for_job(&app)?;
-        site.expect_output(&app)?;
+        job.open(LAST_FILE);
+        job.wait_for_job(&app)?;
+        job.expect_output(&app)?;
 
         ctx.step(5);
-        site.own(hold.let_go(0, 1))?;
-        site.wait_for_workers(SOON)?;
-        site.expect_output(&app)
+        job.own(hold.let_go(0, 1))?;
+        job.wait_for_workers(SOON)?;
+        job.expect_output(&app)
     },
 );
 
@@ -67,8 +67,8 @@ pub(super) const SHARED_MAP: Test = test(
     &SHARED_STEPS,
     |ctx| {
         ctx.step(1);
-        let (site, app, hold) = mapping(ctx, &[&[Stop::Half], &[Stop::Before]])?;
-        shared(ctx, site, &app, &hold)
+        let (job, app, hold) = mapping(ctx, &[&[Stop::Half], &[Stop::Before]])?;
+        shared(ctx, job, &app, &hold)
     },
 );
 
@@ -90,19 +90,19 @@ pub(super) const STOPPED_REDUCE: Test = test(
     ],
     |ctx| {
         ctx.step(1);
-        let (mut site, app, hold) = reducing(ctx, &[&[Stop::Half]])?;
-        if site.held_up(&hold, 0)?.is_none() {
-            return site.unobserved(&app, &hold);
+        let (mut job, app, hold) = reducing(ctx, &[&[Stop::Half]])?;
+        if job.held_up(&hold, 0)?.is_none() {
+            return job.unobserved(&app, &hold);
         }
 
         ctx.step(2);
-        site.wait_for_job(&app)?;
-        site.expect_output(&app)?;
+        job.wait_for_job(&app)?;
+        job.expect_output(&app)?;
 
         ctx.step(3);
-        site.own(hold.let_go(0, 0))?;
-        site.wait_for_workers(SOON)?;
-        site.expect_output(&app)
+        job.own(hold.let_go(0, 0))?;
+        job.wait_for_workers(SOON)?;
+        job.expect_output(&app)
     },
 );
 
@@ -113,35 +113,35 @@ pub(super) const SHARED_REDUCE: Test = test(
     &SHARED_STEPS,
     |ctx| {
         ctx.step(1);
-        let (site, app, hold) = reducing(ctx, &[&[Stop::Half], &[Stop::Before]])?;
-        shared(ctx, site, &app, &hold)
+        let (job, app, hold) = reducing(ctx, &[&[Stop::Half], &[Stop::Before]])?;
+        shared(ctx, job, &app, &hold)
     },
 );
 
 /// Four workers: one is held up in writing, one in another map, and two are there for the tasks of
 /// both, which are handed out again in either order.
-fn mapping<'a>(ctx: &'a Context, plans: &[&[Stop]]) -> Result<(Site<'a>, App, Hold), Failure> {
-    let mut site = Site::new(ctx)?;
-    site.reissue_after = REISSUE;
-    add_texts(&mut site, &[HELD_FILE, LAST_FILE, "text-1.txt", "text-2.txt"])?;
-    let hold = site.hold_up(HELD_FILE, plans);
-    let mut plan = site.plan();
-    plan.in_map.push(site.gate(LAST_FILE, false));
+fn mapping<'a>(ctx: &'a Context, plans: &[&[Stop]]) -> Result<(TestJob<'a>, App, Hold), Failure> {
+    let mut job = TestJob::new(ctx)?;
+    job.reissue_after = REISSUE;
+    add_texts(&mut job, &[HELD_FILE, LAST_FILE, "text-1.txt", "text-2.txt"])?;
+    let hold = job.hold_up(HELD_FILE, plans);
+    let mut plan = job.plan();
+    plan.in_map.push(job.gate(LAST_FILE, false));
     let app = App::Probe(plan);
-    site.start_job(4, &app)?;
-    Ok((site, app, hold))
+    job.start_job(4, &app)?;
+    Ok((job, app, hold))
 }
 
 /// Two workers, of which one is held up in writing.
-fn reducing<'a>(ctx: &'a Context, plans: &[&[Stop]]) -> Result<(Site<'a>, App, Hold), Failure> {
-    let mut site = Site::new(ctx)?;
-    site.reissue_after = REISSUE;
-    add_texts(&mut site, &["text-1.txt", "text-2.txt"])?;
-    site.input("words.txt", &many_words())?;
-    let hold = site.hold_up(HELD_KEY, plans);
-    let app = App::Probe(site.plan());
-    site.start_job(2, &app)?;
-    Ok((site, app, hold))
+fn reducing<'a>(ctx: &'a Context, plans: &[&[Stop]]) -> Result<(TestJob<'a>, App, Hold), Failure> {
+    let mut job = TestJob::new(ctx)?;
+    job.reissue_after = REISSUE;
+    add_texts(&mut job, &["text-1.txt", "text-2.txt"])?;
+    job.input("words.txt", &many_words())?;
+    let hold = job.hold_up(HELD_KEY, plans);
+    let app = App::Probe(job.plan());
+    job.start_job(2, &app)?;
+    Ok((job, app, hold))
 }
 
 /// So many words that each output file has many lines, and no two orders of them are alike.
@@ -151,36 +151,36 @@ fn many_words() -> String {
 }
 
 /// Two workers have one task, and each is held up in writing.
-fn shared(ctx: &Context, mut site: Site<'_>, app: &App, hold: &Hold) -> Result<(), Failure> {
-    if site.held_up(hold, 0)?.is_none() {
-        return site.unobserved(app, hold);
+fn shared(ctx: &Context, mut job: TestJob<'_>, app: &App, hold: &Hold) -> Result<(), Failure> {
+    if job.held_up(hold, 0)?.is_none() {
+        return job.unobserved(app, hold);
     }
 
     ctx.step(2);
-    if site.held_up(hold, 1)?.is_none() {
-        return site.unobserved(app, hold);
+    if job.held_up(hold, 1)?.is_none() {
+        return job.unobserved(app, hold);
     }
 
     ctx.step(3);
-    site.own(hold.let_go(0, 0))?;
-    site.open(LAST_FILE);
-    site.wait_for_job(app)?;
-    site.expect_output(app)?;
+    job.own(hold.let_go(0, 0))?;
+    job.open(LAST_FILE);
+    job.wait_for_job(app)?;
+    job.expect_output(app)?;
 
     ctx.step(4);
-    site.own(hold.let_go(1, 0))?;
-    site.wait_for_workers(SOON)?;
-    site.expect_output(app)
+    job.own(hold.let_go(1, 0))?;
+    job.wait_for_workers(SOON)?;
+    job.expect_output(app)
 }
 
-impl Site<'_> {
+impl TestJob<'_> {
     /// Waits until a worker is held up at the beginning of a plan; its process. None when what it
     /// writes cannot be held up.
     fn held_up(&mut self, hold: &Hold, plan: usize) -> Result<Option<u32>, Failure> {
         let what = format!("a worker to write the results for {}", hold.after);
-        self.wait_for(&what, JOB, |site| {
+        self.wait_for(&what, JOB, |job| {
             let held = hold.held(plan, 0);
-            let is_missed = held.is_none() && (site.is_job_over()? || site.has_missed());
+            let is_missed = held.is_none() && (job.is_job_over()? || job.has_missed());
             Ok((held.is_some() || is_missed).then_some(held))
         })
     }
@@ -210,33 +210,33 @@ impl Site<'_> {
     /// Expects another worker than `first` to do the map, and waits until it has reported that.
     fn expect_map_by_another(&mut self, first: u32) -> Result<(), Failure> {
         let what = format!("the map of {HELD_FILE} to be done by another worker");
-        let other = self.wait_for(&what, JOB, |site| {
-            let entries = site.journal();
+        let other = self.wait_for(&what, JOB, |job| {
+            let entries = job.journal();
             let other = entries.iter().find(|entry| is_end(entry) && entry.pid != first);
             Ok(other.map(|entry| entry.pid))
         })?;
         // The other map is due again and again, so there is something to do for it.
-        self.wait_a_while(|site| goes_on(&site.journal(), other))
+        self.wait_a_while(|job| goes_on(&job.journal(), other))
     }
 
-    /// Waits until `look` says yes, or for [`PATIENCE`]: nobody must do this.
+    /// Waits until `look` says yes, or for [`TIMEOUT`]: nobody must do this.
     fn wait_a_while(&mut self, look: impl Fn(&Self) -> bool) -> Result<(), Failure> {
         let began = Instant::now();
-        self.wait_for("a moment to pass", JOB, |site| {
-            Ok((look(site) || began.elapsed() > PATIENCE).then_some(()))
+        self.wait_for("a moment to pass", JOB, |job| {
+            Ok((look(job) || began.elapsed() > TIMEOUT).then_some(()))
         })
     }
 }
 
 /// Whether it is the end of the map after which workers are held up.
 fn is_end(entry: &Entry) -> bool {
-    entry.phase == Phase::Map && entry.what == What::End && entry.name == HELD_FILE
+    entry.phase == Phase::Map && entry.what == EventKind::End && entry.name == HELD_FILE
 }
 
 /// Whether this process has begun another map after that one.
 fn goes_on(entries: &[Entry], process: u32) -> bool {
     let mut own = entries.iter().filter(|entry| entry.pid == process);
-    own.any(is_end) && own.any(|entry| entry.phase == Phase::Map && entry.what == What::Begin)
+    own.any(is_end) && own.any(|entry| entry.phase == Phase::Map && entry.what == EventKind::Begin)
 }
 
 #[cfg(test)]
@@ -246,7 +246,7 @@ mod tests {
     use contracts::mapreduce::apps::WordCount;
     use contracts::mapreduce::{Application, bucket};
 
-    use super::super::site::REDUCES;
+    use super::super::job::REDUCES;
     use super::super::texts;
     use super::*;
 
@@ -255,14 +255,14 @@ mod tests {
         let entry =
             |what, pid, name: &str| Entry { phase: Phase::Map, what, pid, name: name.into() };
         let mut entries = vec![
-            entry(What::Begin, 1, HELD_FILE),
-            entry(What::Begin, 2, LAST_FILE),
-            entry(What::End, 1, HELD_FILE),
+            entry(EventKind::Begin, 1, HELD_FILE),
+            entry(EventKind::Begin, 2, LAST_FILE),
+            entry(EventKind::End, 1, HELD_FILE),
         ];
         assert!(!goes_on(&entries, 1) && !goes_on(&entries, 2));
-        entries.push(entry(What::Begin, 2, HELD_FILE));
+        entries.push(entry(EventKind::Begin, 2, HELD_FILE));
         assert!(!goes_on(&entries, 1));
-        entries.push(entry(What::Begin, 1, LAST_FILE));
+        entries.push(entry(EventKind::Begin, 1, LAST_FILE));
         assert!(goes_on(&entries, 1) && !goes_on(&entries, 2));
     }
 

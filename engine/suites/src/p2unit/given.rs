@@ -9,7 +9,7 @@ use contracts::raft::{
     RequestVoteArgs, RequestVoteReply, Role, ServerId, State, Term,
 };
 
-use super::told::Told;
+use super::recorded::RecordedServer;
 use crate::{Context, Failure};
 
 /// The server under test, unless a test says otherwise.
@@ -109,6 +109,7 @@ pub(super) fn vote(term: Term, vote_granted: bool) -> RequestVoteReply {
 pub(super) fn build(ctx: &Context, state: State) -> Result<Box<dyn RaftInternals>, Failure> {
     ctx.at("build the server");
     ctx.set_servers(1);
-    let server = Told::build(ctx, state).map(|told| Box::new(told) as Box<dyn RaftInternals>);
+    let server = RecordedServer::build(ctx, state)
+        .map(|recorded| Box::new(recorded) as Box<dyn RaftInternals>);
     server.ok_or_else(|| Failure::check("the submission does not open its internals"))
 }

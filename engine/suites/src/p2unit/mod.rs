@@ -8,7 +8,7 @@
 //! | module | what |
 //! | --- | --- |
 //! | `given` | servers, logs and messages in short notation |
-//! | `told` | a server that writes down what was given to it and called |
+//! | `recorded` | a server that writes down what was given to it and called |
 //! | `words` | states, messages and replies in words |
 //! | `expect` | checks that say what was expected and what was seen |
 //! | `append` | a follower handles AppendEntries |
@@ -27,9 +27,9 @@ mod drawn;
 mod expect;
 mod figure2;
 mod given;
+mod recorded;
 mod replies;
 mod timer;
-mod told;
 mod vote;
 mod words;
 

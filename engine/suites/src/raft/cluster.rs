@@ -130,7 +130,7 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// The test's surroundings.
+    /// The test's context.
     pub fn ctx(&self) -> &Context {
         &self.0.ctx
     }
@@ -141,10 +141,10 @@ impl Cluster {
         self.0.observers.situations()
     }
 
-    /// Waits for the next server that does this, for at most `patience`; none where nobody looks
+    /// Waits for the next server that does this, for at most `timeout`; none where nobody looks
     /// for situations.
-    pub fn next(&self, trigger: Trigger, patience: Duration) -> Option<ServerId> {
-        self.0.observers.next(trigger)?.wait_timeout(patience)
+    pub fn next(&self, trigger: Trigger, timeout: Duration) -> Option<ServerId> {
+        self.0.observers.next(trigger)?.wait_timeout(timeout)
     }
 
     /// Says at which step the test is, counted from 1.

@@ -9,14 +9,14 @@ use crate::Result;
 
 /// The expectation of a leader and its term while nothing fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tenure {
+pub enum LeaderStability {
     /// Both last (COMP385), unless a leader that was cut off comes back and has stepped down.
     Lasting,
     /// There is a leader, whichever; a term that changed is worth a warning (CS350).
     Any,
 }
 
-impl Tenure {
+impl LeaderStability {
     /// Expects `leader` to lead still, or some server to lead; returns who does.
     fn expect(self, cluster: &Cluster, leader: ServerId) -> Result<ServerId> {
         match self {
@@ -40,7 +40,7 @@ impl Tenure {
 }
 
 /// Three servers elect a leader, and nothing fails.
-pub fn without_failure(cluster: &Cluster, tenure: Tenure) -> Result {
+pub fn without_failure(cluster: &Cluster, stability: LeaderStability) -> Result {
     cluster.step(1);
 
     cluster.step(2);
@@ -64,19 +64,19 @@ pub fn without_failure(cluster: &Cluster, tenure: Tenure) -> Result {
             (2 * ELECTION).as_secs(),
             cluster.why_leader_changed()
         );
-        match tenure {
-            Tenure::Lasting => return Err(cluster.ctx().failure(changed)),
-            Tenure::Any => cluster.ctx().warn(changed),
+        match stability {
+            LeaderStability::Lasting => return Err(cluster.ctx().failure(changed)),
+            LeaderStability::Any => cluster.ctx().warn(changed),
         }
     }
 
     cluster.step(5);
-    tenure.expect(cluster, leader)?;
+    stability.expect(cluster, leader)?;
     Ok(())
 }
 
 /// Three servers: leaders are cut off and come back.
-pub fn with_failure(cluster: &Cluster, tenure: Tenure) -> Result {
+pub fn with_failure(cluster: &Cluster, stability: LeaderStability) -> Result {
     cluster.step(1);
     let first = cluster.one_leader()?;
 
@@ -87,7 +87,7 @@ pub fn with_failure(cluster: &Cluster, tenure: Tenure) -> Result {
     let second = cluster.one_leader()?;
 
     cluster.step(4);
-    let returned = tenure.after_return(cluster, first);
+    let returned = stability.after_return(cluster, first);
 
     cluster.step(5);
     let second = returned.expect(cluster, second)?;
@@ -107,7 +107,7 @@ pub fn with_failure(cluster: &Cluster, tenure: Tenure) -> Result {
     let third = cluster.one_leader()?;
 
     cluster.step(10);
-    let returned = tenure.after_return(cluster, second);
+    let returned = stability.after_return(cluster, second);
 
     cluster.step(11);
     returned.expect(cluster, third)?;

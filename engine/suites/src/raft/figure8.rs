@@ -34,7 +34,7 @@ pub enum Fault {
 
 /// Which server comes back when fewer than a majority are up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Revival {
+pub enum RestartChoice {
     /// One of those that are down (COMP385).
     OneThatIsDown,
     /// Any server is drawn; nothing happens if that one is up (CS350).
@@ -57,7 +57,7 @@ pub struct Figure8 {
     /// Percentage of iterations with a leader in which it fails.
     pub fault_percent: u32,
     /// The server that comes back.
-    pub revival: Revival,
+    pub restart_choice: RestartChoice,
     /// The iteration, counted from 0, from which replies are reordered; none for never.
     pub reorder_from: Option<u32>,
 }
@@ -71,7 +71,7 @@ impl Figure8 {
         long_percent: 10,
         fault: Fault::Crash,
         fault_percent: 100,
-        revival: Revival::OneThatIsDown,
+        restart_choice: RestartChoice::OneThatIsDown,
         reorder_from: None,
     };
 
@@ -80,7 +80,8 @@ impl Figure8 {
         Self { fault_percent: 50, reorder_from: Some(200), ..Self::COMP385 };
 
     /// CS350's values on a reliable network.
-    pub const CS350: Self = Self { short_ms: 12, revival: Revival::IfDrawn, ..Self::COMP385 };
+    pub const CS350: Self =
+        Self { short_ms: 12, restart_choice: RestartChoice::IfDrawn, ..Self::COMP385 };
 
     /// CS350's values on an unreliable network.
     pub const CS350_UNRELIABLE: Self = Self {
@@ -140,9 +141,9 @@ impl Figure8 {
         if cluster.size() - down.len() >= majority {
             return Ok(());
         }
-        let drawn = match self.revival {
-            Revival::OneThatIsDown => down[rng.random_range(0..down.len())],
-            Revival::IfDrawn => cluster.random_server(),
+        let drawn = match self.restart_choice {
+            RestartChoice::OneThatIsDown => down[rng.random_range(0..down.len())],
+            RestartChoice::IfDrawn => cluster.random_server(),
         };
         if down.contains(&drawn) {
             self.bring_back(cluster, drawn)?;

@@ -20,7 +20,7 @@ pub const WITHOUT_FAILURE_STEPS: &[&str] = &[
 
 /// Whether the servers' logs are looked at once more, half a second after an agreement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LookAgain {
+pub enum Recheck {
     /// They are (COMP385).
     Yes,
     /// The agreement is enough (CS350).
@@ -28,7 +28,7 @@ pub enum LookAgain {
 }
 
 /// All servers agree, three times, while nothing fails.
-pub fn without_failure(cluster: &Cluster, look_again: LookAgain) -> Result {
+pub fn without_failure(cluster: &Cluster, look_again: Recheck) -> Result {
     const INDICES: RangeInclusive<u32> = 1..=3;
     for number in INDICES {
         cluster.ctx().round(number, *INDICES.end());
@@ -42,7 +42,7 @@ pub fn without_failure(cluster: &Cluster, look_again: LookAgain) -> Result {
         let at = cluster.agree_at_once(command, cluster.size())?;
         cluster.index_within(command, at, index..=index)?;
 
-        if look_again == LookAgain::Yes {
+        if look_again == Recheck::Yes {
             cluster.step(3);
             thread::sleep(Duration::from_millis(500));
             all_applied(cluster, index, command)?;

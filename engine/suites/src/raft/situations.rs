@@ -16,7 +16,7 @@ use crate::bookkeeping::Lock;
 
 /// An event at a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum What {
+enum EventKind {
     /// It comes back with what it had stored.
     Starts,
     /// It sends messages as the leader of a term in which it did not before.
@@ -34,7 +34,7 @@ enum What {
     Told { term: Ordering, begins: Ordering, entries: bool, accepted: bool },
 }
 
-impl What {
+impl EventKind {
     /// The trigger that it is, if it is one for which a scenario may wait.
     fn trigger(self) -> Option<Trigger> {
         match self {
@@ -50,10 +50,10 @@ impl What {
     }
 }
 
-/// Numbers that [`What::number`] gives.
+/// Numbers that [`EventKind::number`] gives.
 const NUMBERS: u32 = 67;
 
-impl What {
+impl EventKind {
     /// Each has a number of its own, below [`NUMBERS`].
     fn number(self) -> u32 {
         let order = |order: Ordering| (order as i8 + 1) as u32;
@@ -79,7 +79,7 @@ impl What {
 
 /// The known state of a server.
 #[derive(Clone, Debug, Default)]
-struct Known {
+struct ServerState {
     term: Term,
     /// The term that it leads, or has led last.
     leads: Term,
@@ -97,7 +97,7 @@ pub(super) struct Situations(Lock<State>);
 
 #[derive(Debug)]
 struct State {
-    servers: Vec<Known>,
+    servers: Vec<ServerState>,
     seen: BTreeSet<u32>,
     /// The trigger for which a scenario waits, and a place for the server that does it.
     awaited: Option<(Trigger, Slot<ServerId>)>,
@@ -105,7 +105,7 @@ struct State {
 
 impl Situations {
     pub(super) fn new(servers: usize) -> Self {
-        let known = Known { acknowledged: vec![0; servers], ..Known::default() };
+        let known = ServerState { acknowledged: vec![0; servers], ..ServerState::default() };
         let servers = vec![known; servers];
         Self(Lock::new(State { servers, seen: BTreeSet::new(), awaited: None }))
     }
@@ -123,7 +123,7 @@ impl Situations {
     }
 
     pub(super) fn starts(&self, server: ServerId) {
-        self.0.lock().happens(server, What::Starts);
+        self.0.lock().happens(server, EventKind::Starts);
     }
 
     pub(super) fn sent(&self, from: ServerId, request: &Request<'_>) {
@@ -133,7 +133,7 @@ impl Situations {
             Request::Vote(args) if args.term > known.term => {
                 known.term = args.term;
                 known.end = Position { index: args.last_log_index, term: args.last_log_term };
-                state.happens(from, What::Stands);
+                state.happens(from, EventKind::Stands);
             }
             Request::Append(append) => {
                 known.term = known.term.max(append.term);
@@ -141,7 +141,7 @@ impl Situations {
                 if append.term > known.leads {
                     known.leads = append.term;
                     known.acknowledged.fill(0);
-                    state.happens(from, What::Leads);
+                    state.happens(from, EventKind::Leads);
                 }
             }
             _ => {}
@@ -152,7 +152,7 @@ impl Situations {
     pub(super) fn vote_comes(&self, to: ServerId, term: Term) {
         let mut state = self.0.lock();
         let stale = term < state.servers[to].term;
-        state.happens(to, What::Elected { stale });
+        state.happens(to, EventKind::Elected { stale });
     }
 
     /// `follower` answers the leader of `term`: it holds the log up to `last`, or refuses.
@@ -169,7 +169,7 @@ impl Situations {
         let late = last.is_none_or(|last| last < *before) && *before > 0;
         *before = last.unwrap_or_default().max(*before);
         let stale = term < known.term;
-        state.happens(to, What::Answered { stale, accepted: last.is_some(), late });
+        state.happens(to, EventKind::Answered { stale, accepted: last.is_some(), late });
     }
 
     pub(super) fn handled(&self, at: ServerId, request: &Request<'_>, reply: &Reply) {
@@ -178,7 +178,7 @@ impl Situations {
         let what = match (request, reply) {
             (Request::Vote(args), Reply::Vote(reply)) => {
                 let log = (args.last_log_term, args.last_log_index);
-                let what = What::Asked {
+                let what = EventKind::Asked {
                     term: args.term.cmp(&known.term),
                     log: log.cmp(&(known.end.term, known.end.index)),
                     granted: reply.vote_granted,
@@ -187,7 +187,7 @@ impl Situations {
                 what
             }
             (Request::Append(append), Reply::Append(reply)) => {
-                let what = What::Told {
+                let what = EventKind::Told {
                     term: append.term.cmp(&known.term),
                     begins: append.prev.index.cmp(&known.end.index),
                     entries: !append.entries.is_empty(),
@@ -206,7 +206,7 @@ impl Situations {
 }
 
 impl State {
-    fn happens(&mut self, server: ServerId, what: What) {
+    fn happens(&mut self, server: ServerId, what: EventKind) {
         let is_awaited =
             |(trigger, _): &mut (Trigger, Slot<ServerId>)| what.trigger() == Some(*trigger);
         if let Some((_, place)) = self.awaited.take_if(is_awaited) {
@@ -215,7 +215,7 @@ impl State {
         let [before, last] = self.servers[server].last;
         let now = what.number() + 1;
         // Heartbeats and their answers follow each other for ever.
-        if now == last || (now == before && what != What::Starts) {
+        if now == last || (now == before && what != EventKind::Starts) {
             return;
         }
         self.servers[server].last = [last, now];

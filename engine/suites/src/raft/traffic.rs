@@ -150,12 +150,12 @@ pub(super) struct Outgoing {
     from: Life,
     to: ServerId,
     /// The requests of the calls that are under way, by the calls' numbers.
-    asked: Lock<BTreeMap<u32, Asked>>,
+    asked: Lock<BTreeMap<u32, PendingRequest>>,
 }
 
 /// The request of a call, as far as its answer matters.
 #[derive(Clone, Copy, Debug)]
-enum Asked {
+enum PendingRequest {
     /// For a vote in this term.
     Vote(Term),
     /// By the leader of this term, to hold a log that ends there.
@@ -172,8 +172,8 @@ impl SendTap for Outgoing {
     fn sent(&self, call: u32, method: &str, message: &[u8]) {
         let request = Request::read(method, message);
         let asked = match &request {
-            Request::Vote(args) => Some(Asked::Vote(args.term)),
-            Request::Append(append) => Some(Asked::Append(append.term, append.last())),
+            Request::Vote(args) => Some(PendingRequest::Vote(args.term)),
+            Request::Append(append) => Some(PendingRequest::Append(append.term, append.last())),
             Request::PreVote | Request::Other(_) => None,
         };
         if let Some(asked) = asked {
@@ -186,12 +186,12 @@ impl SendTap for Outgoing {
         let asked = self.asked.lock().remove(&call);
         let (Some(asked), Ok(message)) = (asked, answer) else { return };
         match asked {
-            Asked::Vote(term) => {
+            PendingRequest::Vote(term) => {
                 if let Some(RequestVoteReply { vote_granted: true, .. }) = decode(message) {
                     self.observers.vote_comes(self.from, self.to, term);
                 }
             }
-            Asked::Append(term, last) => {
+            PendingRequest::Append(term, last) => {
                 let Some(AppendEntriesReply { success, next_index, term: now }) = decode(message)
                 else {
                     return;

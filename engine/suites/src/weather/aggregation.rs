@@ -12,7 +12,7 @@ use labrt::world;
 use node::weather::Local;
 
 use super::expected::Expected;
-use super::metronome::Metronome;
+use super::latency_probe::LatencyProbe;
 use super::moment::{Moment, TOLERANCE, seconds};
 use super::stations::{Behaviour, Stations};
 use crate::{Context, Failure, Watched};
@@ -64,7 +64,7 @@ pub(super) struct Aggregation<'a> {
     /// The host of the aggregator, in this process or in another.
     pub(super) host: Arc<dyn AggregatorHost>,
     returned: Receiver<Moment>,
-    metronome: Metronome,
+    latency_probe: LatencyProbe,
     started: Moment,
     /// Reports taken so far.
     taken: usize,
@@ -102,7 +102,7 @@ impl<'a> Aggregation<'a> {
             hang_up,
             host,
             returned,
-            metronome: Metronome::start(),
+            latency_probe: LatencyProbe::start(),
             started,
             taken: 0,
             last: started,
@@ -128,7 +128,10 @@ impl<'a> Aggregation<'a> {
             let Some(report) = self.host.report(left) else { return Ok(self.taken) };
             let at = Moment::now();
             self.check_time(at)?;
-            self.check(report, &self.stations.expected(report.batch, at, self.metronome.slack()))?;
+            self.check(
+                report,
+                &self.stations.expected(report.batch, at, self.latency_probe.slack()),
+            )?;
             self.last = at;
         }
     }
@@ -148,7 +151,7 @@ impl<'a> Aggregation<'a> {
         let begin = self.stations.first_asked(report.batch).unwrap_or(self.last);
         let length = self.period + TOLERANCE;
         let end = Moment { at: begin.at + length, idle: begin.idle + length };
-        let mut expected = self.stations.expected(report.batch, end, self.metronome.slack());
+        let mut expected = self.stations.expected(report.batch, end, self.latency_probe.slack());
         if report.batch > 0 {
             expected.may_count.append(&mut expected.counts);
         }
@@ -179,7 +182,7 @@ impl<'a> Aggregation<'a> {
 
     /// Expects a report one period after the one before, and none before its batch is over.
     fn check_time(&self, at: Moment) -> Result<(), Failure> {
-        let (batch, slack) = (self.taken, self.metronome.slack());
+        let (batch, slack) = (self.taken, self.latency_probe.slack());
         let since_start = at.at.saturating_sub(self.started.at);
         let over = self.period * (batch as u32 + 1);
         let since_last = at.at.saturating_sub(self.last.at);
@@ -237,15 +240,15 @@ impl<'a> Aggregation<'a> {
 
     /// Expects the aggregator to return at the moment `asked`, at which it was told to.
     pub(super) fn expect_return(&self, asked: Moment) -> Result<(), Failure> {
-        let patience = (2 * self.period).max(Duration::from_secs(1));
-        let Ok(returned) = self.returned.recv_timeout(patience) else {
+        let timeout = (2 * self.period).max(Duration::from_secs(1));
+        let Ok(returned) = self.returned.recv_timeout(timeout) else {
             return Err(self.ctx.overdue(format!(
                 "expected the aggregator to return at once when it is told to quit; it had not \
                  returned {} later",
-                seconds(patience)
+                seconds(timeout)
             )));
         };
-        if returned.idle_since(asked) > self.metronome.slack() {
+        if returned.idle_since(asked) > self.latency_probe.slack() {
             let later = seconds(returned.at.saturating_sub(asked.at));
             return Err(self.ctx.failure(format!(
                 "expected the aggregator to return at once when it is told to quit; it returned \
@@ -270,7 +273,7 @@ impl<'a> Aggregation<'a> {
     /// reports.
     pub(super) fn expect_no_leak(self) -> Result<(), Failure> {
         drop(self.hang_up);
-        let patience = Instant::now() + self.period + TO_END;
+        let timeout = Instant::now() + self.period + TO_END;
         let living = loop {
             let living = self.host.threads();
             let not_observed = living.is_none().then(|| "its threads are not known".to_owned());
@@ -278,7 +281,7 @@ impl<'a> Aggregation<'a> {
                 self.ctx.looked(Watched { property: NO_LEAK, checks: 1, not_observed });
                 return Ok(());
             }
-            if Instant::now() >= patience {
+            if Instant::now() >= timeout {
                 break living.unwrap_or_default();
             }
             thread::sleep(LOOK_EVERY);

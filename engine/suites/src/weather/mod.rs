@@ -11,7 +11,7 @@
 //! | --- | --- |
 //! | `moment` | a moment of a run, and which of two came first |
 //! | `stations` | the stations, and the books about who was asked what and when |
-//! | `metronome` | how late the machine itself is, on the real clock |
+//! | `latency_probe` | how late the machine itself is, on the real clock |
 //! | `expected` | the values that a report may have |
 //! | `aggregation` | an aggregator at work, and what is demanded of it at all times |
 //! | `cases` | the tests |
@@ -23,7 +23,7 @@ mod aggregation;
 mod cases;
 mod compiled;
 mod expected;
-mod metronome;
+mod latency_probe;
 mod moment;
 mod rules;
 mod source;

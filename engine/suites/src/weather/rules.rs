@@ -9,7 +9,7 @@ use contracts::weather::{AggregatorHost, Solution};
 use labrt::time::Duration;
 
 use super::aggregation::{Aggregation, Setup};
-use super::source::{self, Looked};
+use super::source::{self, SourceScan};
 use super::stations::as_in_the_course;
 use crate::suite::test;
 use crate::{Context, Failure, Test, Watched};
@@ -42,15 +42,15 @@ pub(super) const MUTEX: Test = test(
 fn rule(ctx: &Context, which: Solution) -> Result<(), Failure> {
     ctx.at(READ);
     let setup = Setup { k: 10, period: PERIOD, behaviour: as_in_the_course(PERIOD) };
-    let mut looked = Looked::Clean;
+    let mut looked = SourceScan::Clean;
     let look = |host: &dyn AggregatorHost| looked = source::look(&host.function(), which);
     let mut aggregation = Aggregation::start_with(ctx, which, &setup, look);
     match looked {
-        Looked::Clean => {}
-        Looked::Unknown(why) => ctx.warn(format!(
+        SourceScan::Clean => {}
+        SourceScan::Unknown(why) => ctx.warn(format!(
             "it is not known whether it takes a lock that bypasses the runtime: {why}"
         )),
-        Looked::Found(places) => return Err(goes_around(ctx, &places)),
+        SourceScan::Found(places) => return Err(goes_around(ctx, &places)),
     }
 
     ctx.at(WATCH);

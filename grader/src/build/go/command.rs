@@ -28,7 +28,7 @@ pub(super) struct Go<'a> {
     /// The folder with the sources, and for what is made.
     pub(super) stage: &'a Path,
     /// Wall time for the call. Some sources keep a compiler busy for ever.
-    pub(super) patience: Duration,
+    pub(super) timeout: Duration,
 }
 
 /// The output of a call.
@@ -49,7 +49,7 @@ impl Go<'_> {
         let mut errors = Vec::new();
         let command = command.args(arguments);
         let end =
-            process::run_with(command, Stdio::null(), interrupt, Some(self.patience), |line| {
+            process::run_with(command, Stdio::null(), interrupt, Some(self.timeout), |line| {
                 if let Line::Err(line) = line {
                     errors.push(line);
                 }
@@ -62,7 +62,7 @@ impl Go<'_> {
         let is_ok = match end.map_err(|error| failed(error.to_string()))? {
             End::Interrupted => return Err(interrupt.stop()),
             End::TimedOut => {
-                let seconds = self.patience.as_secs();
+                let seconds = self.timeout.as_secs();
                 errors = vec![format!("the compiler did not finish within {seconds} s")];
                 false
             }

@@ -16,7 +16,7 @@ use super::{GoBuilder, errors};
 use crate::build::cache::{short_name, touch};
 use crate::build::cargo::OTHER_BUILDS;
 use crate::build::rust::{PROGRAM, keep};
-use crate::build::rustc::Trouble;
+use crate::build::rustc::CompileError;
 use crate::exit::{Result, Stop};
 use crate::machine;
 use crate::terminal::Activity;
@@ -30,7 +30,7 @@ const FILES: [(&str, &str); 10] = [
     ("judge.go", include_str!("harness/judge.go")),
     ("one.go", include_str!("harness/one.go")),
     ("output.go", include_str!("harness/output.go")),
-    ("patience.go", include_str!("harness/patience.go")),
+    ("watchdog.go", include_str!("harness/watchdog.go")),
     ("protocol.go", include_str!("harness/protocol.go")),
     ("trace.go", include_str!("harness/trace.go")),
 ];
@@ -41,7 +41,7 @@ const MAIN: &str = "package main\n\nimport (\n\t\"os\"\n\n\t\"graderharness\"\n)
 
 /// Wall time to build it. That also compiles Go's own library, which takes a minute; and once more
 /// on the runtime for submissions.
-const PATIENCE: Duration = Duration::from_mins(10);
+const TIMEOUT: Duration = Duration::from_mins(10);
 
 /// How often to check whether another process has built it.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -98,14 +98,14 @@ impl GoBuilder<'_> {
         if let Some(runtime) = &self.runtime {
             runtime.write(folder).map_err(|error| self.failed(&error))?;
         }
-        let go = Go { builder: self, reads: None, folder, stage: folder, patience: PATIENCE };
+        let go = Go { builder: self, reads: None, folder, stage: folder, timeout: TIMEOUT };
         let build = |options: Vec<OsString>, package: &str| {
             let command = ["build", "-trimpath"].map(OsString::from);
             let answer = go.call(command.into_iter().chain(options).chain([package.into()]))?;
             if answer.is_ok {
                 return Ok(());
             }
-            let why = Trouble::Errors(errors::read(&answer.errors)).told().0;
+            let why = CompileError::Errors(errors::read(&answer.errors)).told().0;
             Err(machine::fault("the judge of labs in Go does not build", why))
         };
         // Go keeps what it compiles.

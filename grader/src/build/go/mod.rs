@@ -51,7 +51,7 @@ use tempfile::TempDir;
 
 use super::cache::{prune, short_name};
 use super::rust::{PROGRAM, keep, refused};
-use super::rustc::Trouble;
+use super::rustc::CompileError;
 use super::{Harness, adopt_orphans, place};
 use crate::exit::{BUILD_FAILED, NO_TESTS, Result, Stop};
 use crate::machine;
@@ -68,7 +68,7 @@ use runtime::Runtime;
 use toolchain::Toolchain;
 
 /// Wall time to compile a submission, once Go's own library is compiled.
-const PATIENCE: Duration = Duration::from_mins(3);
+const TIMEOUT: Duration = Duration::from_mins(3);
 
 /// All that is needed to build Go packages.
 pub(crate) struct GoBuilder<'a> {
@@ -143,7 +143,7 @@ impl<'a> GoBuilder<'a> {
             path: folder.clone(),
         };
         let lab = Lab::read(package)
-            .map_err(|why| does_not_build(folder, Trouble::Other(format!("{why:#}"))))?;
+            .map_err(|why| does_not_build(folder, CompileError::Other(format!("{why:#}"))))?;
         let is_free = package.course.is_none() || self.base.settings.build.allow_unsafe;
         let refusals = if is_free { Vec::new() } else { refusals::of(&lab) };
         if !refusals.is_empty() {
@@ -307,7 +307,7 @@ impl<'a> GoBuilder<'a> {
     fn call_compiler(&self, lab: &Lab, stage: &Path, judge: &Path) -> Result<Answer> {
         stage::write(lab, stage).map_err(|error| self.failed(&error))?;
         let folder = &stage.join(stage::SOURCES).join(&lab.package);
-        let go = Go { builder: self, reads: Some(judge), folder, stage, patience: PATIENCE };
+        let go = Go { builder: self, reads: Some(judge), folder, stage, timeout: TIMEOUT };
         // Without what only debuggers read, it takes a fifth less time.
         let mut arguments: Vec<OsString> =
             ["test", "-c", "-trimpath", "-vet=off", "-ldflags=-w", "-o"].map(OsString::from).into();
@@ -330,7 +330,7 @@ impl<'a> GoBuilder<'a> {
             if diagnosis.mistakes_in(folder).is_empty() {
                 self.build_judge()?;
             }
-            let stop = does_not_build(folder, Trouble::Errors(diagnosis));
+            let stop = does_not_build(folder, CompileError::Errors(diagnosis));
             return Err(with_notes(stop, &lab.notes));
         }
         let mut program = std::fs::read(stage.path().join(PROGRAM)).map_err(failed)?;
@@ -386,11 +386,11 @@ fn with_notes(stop: Stop, notes: &[String]) -> Stop {
 }
 
 /// The end of a command whose submission does not compile.
-fn does_not_build(folder: &Path, trouble: Trouble) -> Stop {
+fn does_not_build(folder: &Path, trouble: CompileError) -> Stop {
     let (why, details) = trouble.told();
     let mistakes = match trouble {
-        Trouble::Errors(diagnosis) => diagnosis.mistakes_in(folder),
-        Trouble::Other(_) => Vec::new(),
+        CompileError::Errors(diagnosis) => diagnosis.mistakes_in(folder),
+        CompileError::Other(_) => Vec::new(),
     };
     let message = format!("the Go package in {} does not build: {why}", folder.display());
     Stop::new(BUILD_FAILED, message).with_details(details).with_mistakes(mistakes)

@@ -13,7 +13,7 @@ use reports::units::plural;
 use tempfile::TempDir;
 
 use super::{Figures, SEED, figures, not_measured};
-use crate::build::prebuilt::{Prebuilt, Whose};
+use crate::build::prebuilt::{BuildFor, Prebuilt};
 use crate::build::rust::RustBuilder;
 use crate::build::sources::Sources;
 use crate::exit::{Result, SETUP, Stop};
@@ -102,7 +102,7 @@ fn write_class(toolkit: &Toolkit, folder: &TempDir) -> Result<()> {
 /// of some.
 fn build_s(toolkit: &Toolkit, folder: &TempDir, base: &Base, interrupt: &Interrupt) -> Result<f64> {
     let settings = &base.settings.build;
-    let prebuilt = Prebuilt::build(Whose::Submissions(&[]), toolkit, settings, interrupt)?;
+    let prebuilt = Prebuilt::build(BuildFor::Submissions(&[]), toolkit, settings, interrupt)?;
     let sandbox = &base.sandbox;
     let builder =
         RustBuilder { toolkit, prebuilt: &prebuilt, sandbox, settings, interrupt, shows: true };

@@ -14,7 +14,7 @@ use crate::terminal::keys::Keys;
 
 /// Answers until it is dropped.
 #[derive(Debug)]
-pub(super) struct Asking {
+pub(super) struct StatusListener {
     signal: Option<SigId>,
     /// Closing it ends the thread.
     open: Option<UnixStream>,
@@ -22,16 +22,16 @@ pub(super) struct Asking {
     has_keys: bool,
 }
 
-impl Asking {
+impl StatusListener {
     /// Begins to call `answer` whenever somebody asks. Where keys cannot be had, only the signal
     /// counts.
     pub(super) fn begin(wants_keys: bool, answer: impl Fn() + Send + 'static) -> io::Result<Self> {
         let (open, closed) = UnixStream::pair()?;
-        let (rung, bell) = UnixStream::pair()?;
-        let signal = pipe::register(SIGUSR1, OwnedFd::from(bell))?;
+        let (signalled, write_end) = UnixStream::pair()?;
+        let signal = pipe::register(SIGUSR1, OwnedFd::from(write_end))?;
         let keys = if wants_keys { Keys::take() } else { None };
         let has_keys = keys.is_some();
-        let thread = thread::spawn(move || listen(keys, rung, closed, answer));
+        let thread = thread::spawn(move || listen(keys, signalled, closed, answer));
         Ok(Self { signal: Some(signal), open: Some(open), thread: Some(thread), has_keys })
     }
 
@@ -41,7 +41,7 @@ impl Asking {
     }
 }
 
-impl Drop for Asking {
+impl Drop for StatusListener {
     fn drop(&mut self) {
         if let Some(signal) = self.signal.take() {
             unregister(signal);
@@ -54,12 +54,12 @@ impl Drop for Asking {
 }
 
 /// Waits for questions until `closed` is.
-fn listen(keys: Option<Keys>, mut rung: UnixStream, closed: UnixStream, answer: impl Fn()) {
+fn listen(keys: Option<Keys>, mut signalled: UnixStream, closed: UnixStream, answer: impl Fn()) {
     let stdin = io::stdin();
     let mut keys = keys;
     loop {
         let mut waits =
-            vec![PollFd::new(&closed, PollFlags::IN), PollFd::new(&rung, PollFlags::IN)];
+            vec![PollFd::new(&closed, PollFlags::IN), PollFd::new(&signalled, PollFlags::IN)];
         if keys.is_some() {
             waits.push(PollFd::from_borrowed_fd(stdin.as_fd(), PollFlags::IN));
         }
@@ -73,7 +73,7 @@ fn listen(keys: Option<Keys>, mut rung: UnixStream, closed: UnixStream, answer: 
             return;
         }
         let mut bytes = [0; 64];
-        if !came[1].is_empty() && !matches!(rung.read(&mut bytes), Ok(1..)) {
+        if !came[1].is_empty() && !matches!(signalled.read(&mut bytes), Ok(1..)) {
             return;
         }
         if let Some(&key) = came.get(2).filter(|came| !came.is_empty()) {

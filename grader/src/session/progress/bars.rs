@@ -7,7 +7,7 @@ use std::time::Duration;
 use console::truncate_str;
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 
-use super::ask::Asking;
+use super::ask::StatusListener;
 use super::status::Status;
 use super::{FAILED, new_failure, new_overrun, styled};
 use crate::session::Session;
@@ -31,7 +31,7 @@ pub(crate) struct Bars {
     ids: Vec<String>,
     status: Status,
     /// Answers who asks, and keeps what is typed out of the bars.
-    asking: Option<Asking>,
+    asking: Option<StatusListener>,
     /// How to ask, where that is possible.
     hint: &'static str,
     /// By test; empty when there are too many.
@@ -84,11 +84,11 @@ impl Bars {
     fn start(&mut self, session: &Session) {
         let (status, screen) = (self.status.clone(), self.screen.clone());
         // Without an answer the bars still tell how far it is.
-        self.asking = Asking::begin(true, move || {
+        self.asking = StatusListener::begin(true, move || {
             let _ = screen.println(status.text().trim_end());
         })
         .ok();
-        if self.asking.as_ref().is_some_and(Asking::has_keys) {
+        if self.asking.as_ref().is_some_and(StatusListener::has_keys) {
             self.hint = "press a key to see all workers; latest: ";
         }
         let ids = || session.tests.iter().map(|test| test.id.as_str());

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use reports::TestVerdict;
 
-use super::ask::Asking;
+use super::ask::StatusListener;
 use super::status::Status;
 use super::{FAILED, PASSED, UNWRITTEN, new_failure, new_overrun, styled};
 use crate::session::event::{Event, Reporter};
@@ -26,7 +26,7 @@ pub(crate) struct Lines {
     last: Option<Instant>,
     status: Status,
     /// Answers the signal; here keys are not ours.
-    asking: Option<Asking>,
+    asking: Option<StatusListener>,
 }
 
 impl Reporter for Lines {
@@ -38,7 +38,7 @@ impl Reporter for Lines {
                 self.planned = session.all_planned();
                 self.last = Some(Instant::now());
                 let status = self.status.clone();
-                self.asking = Asking::begin(false, move || tell(&status.text())).ok();
+                self.asking = StatusListener::begin(false, move || tell(&status.text())).ok();
             }
             Event::RunFinished { outcome, noted, .. } => {
                 self.ended += 1;

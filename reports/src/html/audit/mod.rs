@@ -27,7 +27,7 @@ use crate::units::plural;
 use bug::BugView;
 use matrix::Matrix;
 use variant::VariantView;
-use worth::Worths;
+use worth::CatchesView;
 
 /// Data for the template.
 #[derive(Serialize)]
@@ -35,7 +35,7 @@ struct Page {
     title: String,
     head: Head,
     labs: Vec<Lab>,
-    worths: Worths,
+    worths: CatchesView,
     written: Written,
     bundle: Bundle,
 }
@@ -57,7 +57,7 @@ pub fn render(audit: &Audit) -> String {
         title: head.title(),
         head,
         labs: audit.labs().into_iter().map(|name| lab(name, audit)).collect(),
-        worths: Worths::of(audit),
+        worths: CatchesView::of(audit),
         written: Written::new(&audit.tool, &audit.schema),
         bundle: Bundle::of(&bundle::AUDIT),
     };

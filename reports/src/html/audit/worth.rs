@@ -6,20 +6,20 @@ use serde::Serialize;
 
 use super::bug;
 use crate::account::words;
-use crate::audit::{Audit, Worth};
+use crate::audit::{Audit, TestCatches};
 use crate::units::count;
 
 #[derive(Serialize)]
-pub(super) struct Worths {
+pub(super) struct CatchesView {
     /// Tests that are the only ones to catch some bug.
-    alone: Vec<Alone>,
+    alone: Vec<OnlyCatcher>,
     /// The others, by suite.
     nothing_alone: Vec<Suite>,
 }
 
 /// A test, and the bugs that no other test catches.
 #[derive(Serialize)]
-struct Alone {
+struct OnlyCatcher {
     test: String,
     caught: String,
     bugs: Vec<Link>,
@@ -39,9 +39,9 @@ struct Suite {
     tests: Vec<(String, String)>,
 }
 
-impl Worths {
+impl CatchesView {
     pub(super) fn of(audit: &Audit) -> Self {
-        let (alone, others): (Vec<&Worth>, Vec<&Worth>) =
+        let (alone, others): (Vec<&TestCatches>, Vec<&TestCatches>) =
             audit.tests.iter().partition(|worth| !worth.alone.is_empty());
         let mut suites: BTreeMap<&str, Vec<(String, String)>> = BTreeMap::new();
         for worth in others {
@@ -56,11 +56,11 @@ impl Worths {
     }
 }
 
-fn alone(worth: &Worth, audit: &Audit) -> Alone {
+fn alone(worth: &TestCatches, audit: &Audit) -> OnlyCatcher {
     // Two labs may have bugs of the same name, but no tests in common.
     let ran = |of: &&crate::audit::Bug| of.by_test.iter().any(|test| test.test == worth.test);
     let its = audit.bugs.iter().filter(ran).filter(|bug| worth.alone.contains(&bug.about.name));
-    Alone {
+    OnlyCatcher {
         test: words(&worth.test),
         caught: count(worth.caught),
         bugs: its.map(|bug| Link { id: bug::id(bug), name: words(&bug.about.name) }).collect(),

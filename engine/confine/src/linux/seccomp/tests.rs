@@ -149,11 +149,11 @@ fn every_number_meets_its_fate() {
     for number in 0..2 * calls::LAST_KNOWN {
         let (_, fate) = fates.iter().rfind(|(first, _)| *first <= number).unwrap();
         let expected = match fate {
-            Fate::Made => ALLOW,
-            Fate::Refused => REFUSE,
-            Fate::Absent => ABSENT,
-            Fate::Ignored => IGNORE,
-            Fate::Own => panic!("only of who is alone"),
+            Treatment::Made => ALLOW,
+            Treatment::Refused => REFUSE,
+            Treatment::Absent => ABSENT,
+            Treatment::Ignored => IGNORE,
+            Treatment::Own => panic!("only of who is alone"),
         };
         let data = shown(number.into(), own_architecture(), &[]);
         assert_eq!(run(&by_number(&fates), &data), expected, "{number}");

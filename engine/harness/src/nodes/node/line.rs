@@ -16,14 +16,14 @@ use node_protocol::{Event, Output, Report, Turn};
 use protocol::Failure;
 use rand::RngExt;
 
-use super::super::ear::Ear;
+use super::super::output_reader::OutputReader;
 use super::super::template::Pipes;
 use super::outputs::broken;
-use super::{Node, Surroundings, nanos};
+use super::{Connections, Node, nanos};
 use crate::outcome::{self, Awaited};
 
 /// Waits until a node says what is wrong with it, and returns that as a failure.
-fn verdict(name: &str, mut from: Receiver<Ear>) -> Failure {
+fn verdict(name: &str, mut from: Receiver<OutputReader>) -> Failure {
     loop {
         let report = match from.receive::<Report>() {
             Ok(report) => report,
@@ -52,7 +52,7 @@ pub(super) struct Turns {
     secret: DefaultHasher,
     /// How many there were.
     count: u64,
-    /// See [`Begun`](super::super::template::Begun).
+    /// See [`StartedLife`](super::super::template::StartedLife).
     is_stuck: Arc<AtomicBool>,
 }
 
@@ -90,7 +90,11 @@ impl Node {
     }
 
     /// Takes in what it does until it is over, on the real clock.
-    pub(super) fn listen(self: &Arc<Self>, mut from: Receiver<Ear>, surroundings: &Surroundings) {
+    pub(super) fn listen(
+        self: &Arc<Self>,
+        mut from: Receiver<OutputReader>,
+        connections: &Connections,
+    ) {
         if let Line::Open(to) = &self.line {
             self.hand_over(to);
         }
@@ -105,16 +109,16 @@ impl Node {
                     let name = Arc::clone(&self.name);
                     world::end(Awaited(Box::new(move || verdict(&name, from))));
                 }
-                self.take(output, surroundings);
+                self.take(output, connections);
             }
         }
     }
 
     /// Gives it its turns until it is over, on the simulated clock.
-    pub(super) fn take_turns(self: &Arc<Self>, surroundings: &Surroundings) {
+    pub(super) fn take_turns(self: &Arc<Self>, connections: &Connections) {
         let mut wakes = None;
         loop {
-            self.wait_for_work(wakes, surroundings.comes_last);
+            self.wait_for_work(wakes, connections.comes_last);
             let events = {
                 let mut inbox = self.inbox();
                 if inbox.is_over {
@@ -134,7 +138,7 @@ impl Node {
             // It may say what it likes, and gets no more time than it was given, and a step.
             let took = then.saturating_sub(now).min(until - now + STEP_NS);
             let worked = took.saturating_sub(waited);
-            if now + took > next && !surroundings.comes_last {
+            if now + took > next && !connections.comes_last {
                 // It has a machine to itself: who wants to run meanwhile does not wait for it, and
                 // so learns nothing of it.
                 thread::sleep(Duration::from_nanos(took));
@@ -146,7 +150,7 @@ impl Node {
             }
             wakes = wants.map(|at| Duration::from_nanos(at.max(now + took)));
             for output in events {
-                self.take(output, surroundings);
+                self.take(output, connections);
             }
         }
     }
@@ -158,7 +162,7 @@ impl Node {
             inbox.is_over || !inbox.events.is_empty()
         };
         while !has_work() && wakes.is_none_or(|at| at > world::elapsed()) {
-            self.bell.wait(wakes);
+            self.notify.wait(wakes);
         }
         if comes_last {
             host::go_last();

@@ -16,12 +16,12 @@ use node_protocol::{Event, MAKING, Output, Value};
 use protocol::{Failure, FailureKind};
 use trace_events::TraceEvent;
 
-use super::{Node, Ready, Surroundings, internal};
+use super::{Connections, Node, Ready, internal};
 use crate::outcome;
 
 impl Node {
     /// Handles an output of the node.
-    pub(super) fn take(self: &Arc<Self>, output: Output, surroundings: &Surroundings) {
+    pub(super) fn take(self: &Arc<Self>, output: Output, connections: &Connections) {
         match output {
             Output::Ready { methods, open } => {
                 self.inbox().calls.remove(&MAKING);
@@ -44,8 +44,8 @@ impl Node {
                 }
             }
             Output::Send { id, to, method, body, within } => {
-                let Some(peer) = surroundings.peers.get(to).cloned() else {
-                    let servers = surroundings.peers.len();
+                let Some(peer) = connections.peers.get(to).cloned() else {
+                    let servers = connections.peers.len();
                     self.broke(&format!(
                         "it sends to server {to}, but the number of servers is {servers}"
                     ));
@@ -53,7 +53,7 @@ impl Node {
                 self.send(id, peer, method, body, within);
             }
             Output::Ask { id, station, batch } => {
-                let Some(stations) = surroundings.stations.clone() else {
+                let Some(stations) = connections.stations.clone() else {
                     self.broke("it asks a weather station, but there are none");
                 };
                 let node = Arc::clone(self);
@@ -63,12 +63,12 @@ impl Node {
                 });
             }
             Output::Save(state) => {
-                if let Some(persister) = &surroundings.persister {
+                if let Some(persister) = &connections.persister {
                     persister.save(state);
                 }
             }
             Output::Apply(message) => {
-                if let Some(apply) = &surroundings.apply {
+                if let Some(apply) = &connections.apply {
                     // Who reads them may have lost interest.
                     let _ = apply.send(message);
                 }

@@ -14,7 +14,7 @@ use super::Policy;
 use crate::sim::task::{Slot, Waiter};
 
 /// A thread that runs this many steps in a row drops.
-const PATIENCE: u32 = 10_000;
+const MAX_IN_A_ROW: u32 = 10_000;
 
 /// Random priorities with random changes.
 pub(crate) struct Pct {
@@ -78,7 +78,7 @@ impl Policy for Pct {
             self.changes.pop();
             self.drop_priority(self.running);
         }
-        if self.in_a_row >= PATIENCE {
+        if self.in_a_row >= MAX_IN_A_ROW {
             self.drop_priority(self.running);
         }
         let best = (0..self.ready.len())
@@ -150,7 +150,7 @@ mod tests {
         let mut policy = with_threads(0, 1, 2);
         let first = policy.next().expect("ready");
         policy.ready(first);
-        let other_ran = (0..=2 * PATIENCE).any(|_| {
+        let other_ran = (0..=2 * MAX_IN_A_ROW).any(|_| {
             let slot = policy.next().expect("ready");
             policy.ready(slot);
             slot != first

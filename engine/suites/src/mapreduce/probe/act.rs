@@ -7,7 +7,7 @@ use labrt::thread::sleep;
 use labrt::time::{Duration, Instant};
 use rand::RngExt;
 
-use super::journal::{self, Journal, Phase, What};
+use super::journal::{self, EventKind, Journal, Phase};
 use crate::bookkeeping::Lock;
 use crate::mapreduce::process::Handle;
 
@@ -122,7 +122,7 @@ impl Caller<'_> {
         if self.journal.len() >= MOST_EVENTS {
             return Err(Stop::Breach("called map and reduce endlessly".into()));
         }
-        self.note(What::Begin);
+        self.note(EventKind::Begin);
         Ok(())
     }
 
@@ -131,11 +131,11 @@ impl Caller<'_> {
         if self.process.status().is_some() {
             return Err(Stop::Ended);
         }
-        self.note(What::End);
+        self.note(EventKind::End);
         Ok(())
     }
 
-    fn note(&self, what: What) {
+    fn note(&self, what: EventKind) {
         self.journal.note(self.phase, what, self.process.id(), self.name);
     }
 
@@ -148,11 +148,11 @@ impl Caller<'_> {
     fn meet(&self) {
         let met = self.wait_until(MEET, || {
             let entries = self.journal.read();
-            let alone = |e: &journal::Entry| e.phase == self.phase && e.what == What::Alone;
+            let alone = |e: &journal::Entry| e.phase == self.phase && e.what == EventKind::Alone;
             journal::workers(&entries, self.phase).len() > 1 || entries.iter().any(alone)
         });
         if !met {
-            self.note(What::Alone);
+            self.note(EventKind::Alone);
         }
     }
 

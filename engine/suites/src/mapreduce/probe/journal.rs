@@ -15,7 +15,7 @@ pub(in crate::mapreduce) enum Phase {
 
 /// The kind of an event in a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::mapreduce) enum What {
+pub(in crate::mapreduce) enum EventKind {
     /// The call began.
     Begin,
     /// It has waited in vain for another process to begin a call of its phase.
@@ -28,7 +28,7 @@ pub(in crate::mapreduce) enum What {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::mapreduce) struct Entry {
     pub(in crate::mapreduce) phase: Phase,
-    pub(in crate::mapreduce) what: What,
+    pub(in crate::mapreduce) what: EventKind,
     /// The process.
     pub(in crate::mapreduce) pid: u32,
     /// The input file's name without its folder, or the key.
@@ -41,7 +41,7 @@ pub(in crate::mapreduce) struct Journal(Arc<Lock<Vec<Entry>>>);
 
 impl Journal {
     /// Adds an event of the process `pid`.
-    pub(super) fn note(&self, phase: Phase, what: What, pid: u32, name: &str) {
+    pub(super) fn note(&self, phase: Phase, what: EventKind, pid: u32, name: &str) {
         self.0.lock().push(Entry { phase, what, pid, name: name.to_owned() });
     }
 
@@ -61,7 +61,7 @@ pub(in crate::mapreduce) fn begun(
     entries: &[Entry],
     phase: Phase,
 ) -> impl Iterator<Item = &Entry> + Clone {
-    entries.iter().filter(move |entry| entry.phase == phase && entry.what == What::Begin)
+    entries.iter().filter(move |entry| entry.phase == phase && entry.what == EventKind::Begin)
 }
 
 /// The processes that have begun calls of `phase`.
@@ -77,13 +77,14 @@ pub(in crate::mapreduce) fn twice(entries: &[Entry], phase: Phase) -> Option<&st
 
 /// Whether a call of `phase` for `name` has ended.
 pub(in crate::mapreduce) fn has_ended(entries: &[Entry], phase: Phase, name: &str) -> bool {
-    let is = |entry: &Entry| entry.phase == phase && entry.what == What::End && entry.name == name;
+    let is =
+        |entry: &Entry| entry.phase == phase && entry.what == EventKind::End && entry.name == name;
     entries.iter().any(is)
 }
 
 /// The calls that have begun and not ended, in words: each name once.
 pub(in crate::mapreduce) fn open_calls(entries: &[Entry]) -> impl Iterator<Item = String> {
-    let begun = entries.iter().filter(|entry| entry.what == What::Begin);
+    let begun = entries.iter().filter(|entry| entry.what == EventKind::Begin);
     let mut counts: Vec<(Phase, &str, usize)> = Vec::new();
     for Entry { phase, name, .. } in begun.filter(|e| !has_ended(entries, e.phase, &e.name)) {
         match counts.iter_mut().find(|(p, n, _)| (*p, *n) == (*phase, name)) {
@@ -107,7 +108,7 @@ pub(in crate::mapreduce) fn in_company(entries: &[Entry], phase: Phase) -> usize
     let mut count = 0;
     for entry in entries.iter().filter(|entry| entry.phase == phase) {
         match entry.what {
-            What::Begin => {
+            EventKind::Begin => {
                 open.push(Open { entry, company: false });
                 let company = open.iter().any(|call| call.entry.pid != entry.pid);
                 for call in open.iter_mut().filter(|call| company && !call.company) {
@@ -115,7 +116,7 @@ pub(in crate::mapreduce) fn in_company(entries: &[Entry], phase: Phase) -> usize
                     count += 1;
                 }
             }
-            What::End => {
+            EventKind::End => {
                 let same = |call: &Open<'_>| {
                     (call.entry.pid, &call.entry.name) == (entry.pid, &entry.name)
                 };
@@ -123,7 +124,7 @@ pub(in crate::mapreduce) fn in_company(entries: &[Entry], phase: Phase) -> usize
                     open.remove(place);
                 }
             }
-            What::Alone => {}
+            EventKind::Alone => {}
         }
     }
     count
@@ -144,7 +145,7 @@ mod tests {
     fn entries(story: &[(char, u32, &str)]) -> Vec<Entry> {
         let entry = |&(what, pid, name): &(char, u32, &str)| Entry {
             phase: Phase::Map,
-            what: if what == 'B' { What::Begin } else { What::End },
+            what: if what == 'B' { EventKind::Begin } else { EventKind::End },
             pid,
             name: name.into(),
         };

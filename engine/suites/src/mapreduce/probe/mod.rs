@@ -25,7 +25,7 @@ use act::Caller;
 
 pub(super) use act::{Act, Gates, Stop};
 pub(super) use journal::{
-    Entry, Journal, Phase, What, begun, has_ended, in_company, open_calls, twice, workers,
+    Entry, EventKind, Journal, Phase, begun, has_ended, in_company, open_calls, twice, workers,
 };
 pub(super) use keyed::{Keyed, Of};
 

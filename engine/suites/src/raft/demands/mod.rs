@@ -40,7 +40,7 @@ use at_once::{Calls, Late};
 use heartbeats::Heartbeats;
 use repeats::Repeats;
 use succession::Succession;
-use up::Up;
+use up::Connectivity;
 pub use values::{Demands, Severity};
 use winner::Winner;
 
@@ -58,7 +58,7 @@ pub(super) struct Watcher {
 /// this one does.
 #[derive(Debug)]
 struct State {
-    up: Up,
+    up: Connectivity,
     calls: Calls,
     repeats: Repeats,
     heartbeats: Option<Heartbeats>,
@@ -92,7 +92,7 @@ impl Watcher {
             labrt::Clock::Real => heartbeats::JITTER,
         };
         let state = State {
-            up: Up::new(servers, reliable, now),
+            up: Connectivity::new(servers, reliable, now),
             calls: Calls::default(),
             repeats: Repeats::new(servers),
             heartbeats: demands.requests_per_s.map(|per_s| Heartbeats::new(servers, per_s, jitter)),
@@ -222,7 +222,7 @@ fn caller() -> u32 {
 
 impl State {
     /// The driver changes who can talk.
-    fn changes(&mut self, now: Duration, change: impl FnOnce(&mut Up)) {
+    fn changes(&mut self, now: Duration, change: impl FnOnce(&mut Connectivity)) {
         let changed = self.up.change(now, change);
         if let Some(heartbeats) = &mut self.heartbeats {
             heartbeats.fault(now, self.up.is_reliable());
@@ -371,7 +371,7 @@ mod tests {
 
     impl Bench {
         fn new() -> Self {
-            let mut up = Up::new(3, true, Duration::ZERO);
+            let mut up = Connectivity::new(3, true, Duration::ZERO);
             for server in 0..3 {
                 up.runs(server, true);
                 up.connects(server, true);

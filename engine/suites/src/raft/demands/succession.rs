@@ -9,7 +9,7 @@ use contracts::raft::{ServerId, Term};
 use labrt::time::Duration;
 
 use super::Seconds;
-use super::up::Up;
+use super::up::Connectivity;
 use crate::Watched;
 use crate::raft::name_servers;
 use crate::raft::traffic::{Reply, Request};
@@ -49,7 +49,7 @@ impl Succession {
     }
 
     /// Others are up than before, or the network is another.
-    pub(super) fn changed(&mut self, up: &Up) {
+    pub(super) fn changed(&mut self, up: &Connectivity) {
         self.leaderless = up.can_elect().then(|| up.since());
     }
 
@@ -59,7 +59,7 @@ impl Succession {
         at: ServerId,
         request: &Request<'_>,
         reply: &Reply,
-        up: &Up,
+        up: &Connectivity,
         now: Duration,
     ) {
         match (request, reply) {
@@ -86,7 +86,7 @@ impl Succession {
         }
     }
 
-    fn term_seen(&mut self, term: Term, up: &Up, now: Duration) {
+    fn term_seen(&mut self, term: Term, up: &Connectivity, now: Duration) {
         if term > self.latest {
             self.latest = term;
             if self.leaderless.is_none() && up.can_elect() {
@@ -96,7 +96,7 @@ impl Succession {
     }
 
     /// Says that a leader is overdue.
-    pub(super) fn late(&self, up: &Up, now: Duration) -> Option<String> {
+    pub(super) fn late(&self, up: &Connectivity, now: Duration) -> Option<String> {
         let since = self.leaderless.filter(|since| now > *since + self.within)?;
         if self.other.is_some() && !self.appends {
             return None;
@@ -125,7 +125,7 @@ mod tests {
     const MS: Duration = Duration::from_millis(1);
 
     struct Bench {
-        up: Up,
+        up: Connectivity,
         succession: Succession,
         now: Duration,
     }
@@ -134,7 +134,7 @@ mod tests {
         /// Three servers on a reliable network, up since 0 s.
         fn new() -> Self {
             let mut bench = Self {
-                up: Up::new(3, true, Duration::ZERO),
+                up: Connectivity::new(3, true, Duration::ZERO),
                 succession: Succession::new(Duration::from_secs(5)),
                 now: Duration::ZERO,
             };
@@ -145,7 +145,7 @@ mod tests {
             bench
         }
 
-        fn change(&mut self, change: impl FnOnce(&mut Up)) {
+        fn change(&mut self, change: impl FnOnce(&mut Connectivity)) {
             if self.up.change(self.now, change) {
                 self.succession.changed(&self.up);
             }

@@ -5,7 +5,7 @@ use labrt::time::Duration;
 
 /// The state of servers, links and network, as the driver has set it.
 #[derive(Clone, Debug)]
-pub(super) struct Up {
+pub(super) struct Connectivity {
     running: Vec<bool>,
     connected: Vec<bool>,
     reliable: bool,
@@ -14,7 +14,7 @@ pub(super) struct Up {
     since: Duration,
 }
 
-impl Up {
+impl Connectivity {
     pub(super) fn new(servers: usize, reliable: bool, now: Duration) -> Self {
         Self {
             running: vec![false; servers],

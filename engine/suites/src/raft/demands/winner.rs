@@ -10,7 +10,7 @@ use contracts::raft::{ServerId, Term};
 use labrt::time::Duration;
 
 use super::Seconds;
-use super::up::Up;
+use super::up::Connectivity;
 use crate::raft::traffic::{Reply, Request};
 
 /// Counts votes and waits for the winner's first message.
@@ -60,7 +60,7 @@ impl Winner {
         at: ServerId,
         request: &Request<'_>,
         reply: &Reply,
-        up: &Up,
+        up: &Connectivity,
         now: Duration,
     ) {
         match (request, reply) {
@@ -119,8 +119,8 @@ mod tests {
 
     const MS: Duration = Duration::from_millis(1);
 
-    fn up(reliable: bool) -> Up {
-        let mut up = Up::new(5, reliable, Duration::ZERO);
+    fn up(reliable: bool) -> Connectivity {
+        let mut up = Connectivity::new(5, reliable, Duration::ZERO);
         for server in 0..5 {
             up.runs(server, true);
             up.connects(server, true);
@@ -129,7 +129,7 @@ mod tests {
     }
 
     /// `voter` answers the ballot of server 2 for `term` at 1 s.
-    fn vote(winner: &mut Winner, voter: ServerId, term: Term, granted: bool, up: &Up) {
+    fn vote(winner: &mut Winner, voter: ServerId, term: Term, granted: bool, up: &Connectivity) {
         let args = RequestVoteArgs { term, candidate_id: 2, last_log_index: 0, last_log_term: 0 };
         let reply = RequestVoteReply { term, vote_granted: granted };
         let (request, reply) = (Request::Vote(args), Reply::Vote(reply));
@@ -202,8 +202,8 @@ mod tests {
 
     #[test]
     fn a_later_term_a_fault_or_an_unreliable_network_may_be_why() {
-        let later_term: fn(&mut Winner, &Up) = |winner, up| vote(winner, 3, 8, false, up);
-        let fault: fn(&mut Winner, &Up) = |winner, _| winner.changed();
+        let later_term: fn(&mut Winner, &Connectivity) = |winner, up| vote(winner, 3, 8, false, up);
+        let fault: fn(&mut Winner, &Connectivity) = |winner, _| winner.changed();
         for (reliable, why) in [(true, later_term), (true, fault), (false, |_, _| {})] {
             let (mut winner, up) = (five(), up(reliable));
             vote(&mut winner, 0, 7, true, &up);

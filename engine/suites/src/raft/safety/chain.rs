@@ -14,7 +14,7 @@ use crate::raft::traffic::{EntrySeen, Position};
 
 /// An entry, by its index and term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Known {
+struct SeenEntry {
     term: Term,
     /// Term of the entry before it; 0 for the sentinel.
     before: Term,
@@ -31,9 +31,9 @@ struct Known {
 pub(super) struct Chain {
     /// The entry at position `i` has index `i + 1`: the one of its index that was seen last. Most
     /// indices ever have only one.
-    recent: Vec<Known>,
+    recent: Vec<SeenEntry>,
     /// The other entries of an index.
-    others: BTreeMap<(LogIndex, Term), Known>,
+    others: BTreeMap<(LogIndex, Term), SeenEntry>,
 }
 
 impl Chain {
@@ -64,7 +64,7 @@ impl Chain {
         Ok(())
     }
 
-    fn find(&self, place: Position) -> Option<&Known> {
+    fn find(&self, place: Position) -> Option<&SeenEntry> {
         match self.recent.get(place.index.checked_sub(1)? as usize) {
             Some(recent) if recent.term == place.term => Some(recent),
             _ => self.others.get(&(place.index, place.term)),
@@ -76,10 +76,10 @@ impl Chain {
         let EntrySeen { term, command } = entry;
         let same_term = self.find(prev).filter(|before| before.term == term);
         let since = same_term.map_or(index, |before| before.since);
-        self.insert(index, Known { term, before: prev.term, command, server, since });
+        self.insert(index, SeenEntry { term, before: prev.term, command, server, since });
     }
 
-    fn insert(&mut self, index: LogIndex, known: Known) {
+    fn insert(&mut self, index: LogIndex, known: SeenEntry) {
         let (slot, end) = (index as usize - 1, self.recent.len());
         match self.recent.get_mut(slot) {
             Some(recent) => {
@@ -132,7 +132,7 @@ impl Chain {
 
 /// The entry at `place` is `known`; now `server` shows another one there, of the same term, or one
 /// that follows an entry of the term `before`.
-fn differs(place: Position, known: Known, server: ServerId, before: Term) -> Violation {
+fn differs(place: Position, known: SeenEntry, server: ServerId, before: Term) -> Violation {
     let Position { index, term } = place;
     let first = known.server;
     let message = match (known.before == before, first == server) {

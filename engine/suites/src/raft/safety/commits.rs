@@ -9,7 +9,7 @@ use contracts::raft::{Command, LogIndex, ServerId, Term};
 use protocol::property::Property::{CommitRule, NoGaps, StateMachineSafety};
 
 use super::State;
-use super::history::{Moment, What};
+use super::history::{EventKind, Moment};
 use super::server::{Leader, Shown};
 use super::violation::{Verdict, Violation};
 use crate::hashes;
@@ -18,7 +18,7 @@ use crate::raft::traffic::{Append, Position};
 
 /// An entry that can be committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Possible {
+struct CommittableEntry {
     term: Term,
     command: u64,
 }
@@ -27,7 +27,7 @@ struct Possible {
 #[derive(Debug, Default)]
 pub(super) struct Commits {
     /// Entries that can be committed; the first has index 1.
-    possible: Vec<Possible>,
+    possible: Vec<CommittableEntry>,
     /// The majorities that hold these entries, in order of their ends.
     majorities: Vec<Majority>,
     /// For each entry that is committed, a term in or before which that happened.
@@ -67,7 +67,7 @@ impl Commits {
         self.possible.iter().map(|entry| entry.term).collect()
     }
 
-    fn at(&self, index: LogIndex) -> Option<Possible> {
+    fn at(&self, index: LogIndex) -> Option<CommittableEntry> {
         self.possible.get(index.checked_sub(1)? as usize).copied()
     }
 
@@ -86,7 +86,7 @@ impl Commits {
 
     /// Replaces the entries after index `kept`, which can be committed no more, with `entries`,
     /// which `holders` hold.
-    fn replace(&mut self, kept: LogIndex, entries: Vec<Possible>, holders: Vec<Moment>) {
+    fn replace(&mut self, kept: LogIndex, entries: Vec<CommittableEntry>, holders: Vec<Moment>) {
         self.possible.truncate(kept as usize);
         self.possible.extend(entries.into_iter().rev());
         for majority in &mut self.majorities {
@@ -125,8 +125,8 @@ impl Leader {
     fn holders(&self, term: Term, index: LogIndex) -> Vec<Moment> {
         let moment = |(server, Shown { end: last, at })| {
             let what = match self.server {
-                leader if leader == server => What::Shows { term, last },
-                leader => What::Acknowledges { term, leader, last },
+                leader if leader == server => EventKind::Shows { term, last },
+                leader => EventKind::Acknowledges { term, leader, last },
             };
             Moment { at, server, what }
         };
@@ -178,7 +178,7 @@ impl State {
             else {
                 return;
             };
-            entries.push(Possible { term: place.term, command });
+            entries.push(CommittableEntry { term: place.term, command });
             place = before;
         }
         // What could be committed and was not may be overwritten: its leader may have lost its own
@@ -196,7 +196,7 @@ impl State {
         self.coverage.count(CommitRule);
         let (commit, term) = (append.commit, append.term);
         if commit > self.commits.said_in.len() as LogIndex {
-            self.history.add(server, What::Claims { term, commit });
+            self.history.add(server, EventKind::Claims { term, commit });
         }
         let who = || {
             format!("server {server}, leader of term {term}, says that index {commit} is committed")
@@ -223,7 +223,7 @@ impl State {
     ) -> Verdict {
         self.coverage.count(NoGaps);
         self.coverage.count(StateMachineSafety);
-        self.history.add(server, What::Applies { index });
+        self.history.add(server, EventKind::Applies { index });
         if !self.sees_all() {
             return Ok(());
         }

@@ -5,7 +5,7 @@ use protocol::property::Property::{AcknowledgedEntriesStay, LogMatching, StaleTe
 
 use super::State;
 use super::chain::Chain;
-use super::history::What;
+use super::history::EventKind;
 use super::server::{Handling, Held};
 use super::violation::{Verdict, Violation};
 use crate::raft::traffic::{Append, Position};
@@ -100,7 +100,7 @@ impl State {
         if last.index > end.index {
             let life = seen.life;
             seen.held = Held { end: last, acknowledged_in: term, life, ..seen.held };
-            self.history.add(server, What::Acknowledges { term, leader, last });
+            self.history.add(server, EventKind::Acknowledges { term, leader, last });
         } else {
             seen.held.acknowledged_in = seen.held.acknowledged_in.max(term);
         }
@@ -147,7 +147,7 @@ impl State {
         reply: &AppendEntriesReply,
     ) -> Verdict {
         let Append { term, leader, prev, .. } = *append;
-        self.history.add(server, What::Refuses { term, leader, prev });
+        self.history.add(server, EventKind::Refuses { term, leader, prev });
         let held = handling.held;
         let same_term = reply.term == term && handling.term <= term;
         if !self.sees_all() || !same_term || handling.disturbed || prev.index > held.index {

@@ -17,7 +17,7 @@ const TOLD: usize = 14;
 
 /// An event at a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum What {
+pub(super) enum EventKind {
     Starts {
         life: u32,
     },
@@ -66,7 +66,7 @@ pub(super) enum What {
 pub(super) struct Moment {
     pub(super) at: Duration,
     pub(super) server: ServerId,
-    pub(super) what: What,
+    pub(super) what: EventKind,
 }
 
 /// The latest events.
@@ -79,7 +79,7 @@ pub(super) struct History {
 }
 
 impl History {
-    pub(super) fn add(&mut self, server: ServerId, what: What) {
+    pub(super) fn add(&mut self, server: ServerId, what: EventKind) {
         let moment = Moment { at: labrt::world::elapsed(), server, what };
         let queue = if what.is_of_entries() { &mut self.entries } else { &mut self.elections };
         if queue.len() == KEPT {
@@ -116,24 +116,26 @@ impl Moment {
         let of_servers = violation.servers.is_empty() || violation.servers.contains(&self.server);
         let of_terms = |term| violation.terms.is_empty() || violation.terms.contains(&term);
         match self.what {
-            What::Starts { .. } | What::Crashes => of_servers,
-            What::Leads { term } => of_servers || violation.terms.contains(&term),
-            What::Asks { term, .. } => of_servers && of_terms(term),
-            What::Votes { term, candidate } => {
+            EventKind::Starts { .. } | EventKind::Crashes => of_servers,
+            EventKind::Leads { term } => of_servers || violation.terms.contains(&term),
+            EventKind::Asks { term, .. } => of_servers && of_terms(term),
+            EventKind::Votes { term, candidate } => {
                 let of_candidate = violation.servers.contains(&candidate);
                 let is_of_votes =
                     violation.index.is_none() || violation.property == ElectionRestriction;
                 (of_servers || of_candidate) && of_terms(term) && is_of_votes
             }
-            What::Accepts { index, .. } => violation.index == Some(index),
-            What::Applies { index } => {
+            EventKind::Accepts { index, .. } => violation.index == Some(index),
+            EventKind::Applies { index } => {
                 violation.index == Some(index)
                     || (of_servers && violation.applied_before == Some(index))
             }
-            What::Acknowledges { last, .. } => of_servers && violation.index == Some(last.index),
-            What::Shows { .. } => false,
-            What::Refuses { term, .. } => of_servers && violation.terms.contains(&term),
-            What::Claims { term, commit } => {
+            EventKind::Acknowledges { last, .. } => {
+                of_servers && violation.index == Some(last.index)
+            }
+            EventKind::Shows { .. } => false,
+            EventKind::Refuses { term, .. } => of_servers && violation.terms.contains(&term),
+            EventKind::Claims { term, commit } => {
                 violation.index.is_some_and(|about| about <= commit)
                     && (of_servers || of_terms(term))
             }
@@ -141,7 +143,7 @@ impl Moment {
     }
 }
 
-impl What {
+impl EventKind {
     fn is_of_entries(self) -> bool {
         matches!(
             self,
@@ -160,35 +162,35 @@ impl fmt::Display for Moment {
         let server = self.server;
         write!(f, "{:10.6} s  server {server} ", self.at.as_secs_f64())?;
         match self.what {
-            What::Starts { life: 1 } => write!(f, "starts"),
-            What::Starts { life } => write!(f, "starts again (life {life})"),
-            What::Crashes => write!(f, "crashes"),
-            What::Asks { term, last } => {
+            EventKind::Starts { life: 1 } => write!(f, "starts"),
+            EventKind::Starts { life } => write!(f, "starts again (life {life})"),
+            EventKind::Crashes => write!(f, "crashes"),
+            EventKind::Asks { term, last } => {
                 write!(f, "asks for votes in term {term}, its log {}", last.as_end())
             }
-            What::Votes { term, candidate } if candidate == server => {
+            EventKind::Votes { term, candidate } if candidate == server => {
                 write!(f, "votes for itself in term {term}")
             }
-            What::Votes { term, candidate } => {
+            EventKind::Votes { term, candidate } => {
                 write!(f, "votes for server {candidate} in term {term}")
             }
-            What::Leads { term } => write!(f, "leads term {term}"),
-            What::Accepts { term, index } => {
+            EventKind::Leads { term } => write!(f, "leads term {term}"),
+            EventKind::Accepts { term, index } => {
                 write!(f, "accepts a command at index {index} as leader of term {term}")
             }
-            What::Acknowledges { term, leader, last } => {
+            EventKind::Acknowledges { term, leader, last } => {
                 write!(f, "acknowledges {last} to server {leader}, leader of term {term}")
             }
-            What::Shows { term, last } => {
+            EventKind::Shows { term, last } => {
                 write!(f, "leads term {term} with {last} in its own log, and counts itself")
             }
-            What::Refuses { term, leader, prev } => {
+            EventKind::Refuses { term, leader, prev } => {
                 write!(f, "refuses what server {leader}, leader of term {term}, sends after {prev}")
             }
-            What::Claims { term, commit } => {
+            EventKind::Claims { term, commit } => {
                 write!(f, "says as leader of term {term} that index {commit} is committed")
             }
-            What::Applies { index } => write!(f, "applies index {index}"),
+            EventKind::Applies { index } => write!(f, "applies index {index}"),
         }
     }
 }

@@ -26,7 +26,7 @@ const FEWEST_MESSAGES: usize = 4;
 
 /// The known state of a server when a look began: what is seen inside must be at least as new.
 #[derive(Clone, Debug)]
-pub(super) struct Before {
+pub(super) struct KnownState {
     term: Term,
     voted_for: Option<ServerId>,
     held: Held,
@@ -38,7 +38,7 @@ pub(super) struct Before {
 
 impl State {
     /// The known state of `server`, if it is time to look into it.
-    pub(super) fn look_is_due(&mut self, server: ServerId) -> Option<Before> {
+    pub(super) fn look_is_due(&mut self, server: ServerId) -> Option<KnownState> {
         let seen = &mut self.servers[server];
         let inside = seen.inside.as_mut()?;
         inside.messages += 1;
@@ -50,11 +50,11 @@ impl State {
     }
 
     /// The known state of `server` now.
-    pub(super) fn known(&self, server: ServerId) -> Before {
+    pub(super) fn known(&self, server: ServerId) -> KnownState {
         let seen = &self.servers[server];
         let term = seen.term;
         let led = self.leaders.get(&term).filter(|leader| leader.server == server);
-        Before {
+        KnownState {
             term,
             voted_for: seen.votes.get(&term).map(|vote| vote.candidate),
             held: seen.held,
@@ -64,7 +64,7 @@ impl State {
     }
 
     /// The life's state is `inner`, at some moment since `before`.
-    pub(super) fn looks(&mut self, life: Life, before: Before, inner: &Inner) -> Verdict {
+    pub(super) fn inspected(&mut self, life: Life, before: KnownState, inner: &Inner) -> Verdict {
         let server = life.server;
         if let Some(inside) = &mut self.servers[server].inside {
             inside.entries = inner.log.len();
@@ -79,7 +79,7 @@ impl State {
         self.commits_inside(server, inner)
     }
 
-    fn vote_inside(&mut self, server: ServerId, before: &Before, inner: &Inner) -> Verdict {
+    fn vote_inside(&mut self, server: ServerId, before: &KnownState, inner: &Inner) -> Verdict {
         self.coverage.count(OneVoteATerm);
         let term = inner.current_term;
         let seen = &self.servers[server];
@@ -107,7 +107,7 @@ impl State {
         Err(Violation::new(OneVoteATerm, message).servers([server]).terms([term]))
     }
 
-    fn log_inside(&mut self, server: ServerId, before: &Before, inner: &Inner) -> Verdict {
+    fn log_inside(&mut self, server: ServerId, before: &KnownState, inner: &Inner) -> Verdict {
         if !inner.log.is_empty() {
             self.coverage.count(LogMatching);
         }
@@ -141,7 +141,7 @@ impl State {
             .index(held.index))
     }
 
-    fn leader_inside(&mut self, server: ServerId, before: &Before, inner: &Inner) -> Verdict {
+    fn leader_inside(&mut self, server: ServerId, before: &KnownState, inner: &Inner) -> Verdict {
         let (term, end) = (inner.current_term, end_inside(inner));
         self.leads(server, term)?;
         if let Some(led) = before.led.filter(|led| term == before.term && end.index < led.index) {
@@ -159,7 +159,12 @@ impl State {
     }
 
     /// Checks what a leader believes of its followers' logs.
-    fn followers_inside(&mut self, server: ServerId, before: &Before, inner: &Inner) -> Verdict {
+    fn followers_inside(
+        &mut self,
+        server: ServerId,
+        before: &KnownState,
+        inner: &Inner,
+    ) -> Verdict {
         if !self.sees_all() {
             return Ok(());
         }

@@ -9,7 +9,7 @@ use protocol::property::Property::{
 use trace_events::TraceEvent;
 
 use super::State;
-use super::history::What;
+use super::history::EventKind;
 use super::server::Leader;
 use super::violation::{Verdict, Violation};
 use crate::raft::name_servers;
@@ -34,7 +34,7 @@ impl State {
     }
 
     fn new_leader(&mut self, server: ServerId, term: Term) -> Verdict {
-        self.history.add(server, What::Leads { term });
+        self.history.add(server, EventKind::Leads { term });
         labrt::trace::emit(
             TraceEvent::Leader,
             server as u32,
@@ -170,7 +170,7 @@ impl State {
         let Started { index, term } = started;
         let place = Position { index, term };
         self.leads(server, term)?;
-        self.history.add(server, What::Accepts { term, index });
+        self.history.add(server, EventKind::Accepts { term, index });
         self.coverage.count(LeaderAppendOnly);
         self.servers[server].delivered.add(place);
         self.appends(server, place, command)?;

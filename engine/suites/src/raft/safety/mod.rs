@@ -36,7 +36,7 @@
 //! | `progress` | why a command is not applied |
 //! | `heard` | servers know only what came to them in messages |
 //! | `inside` | the state of open servers |
-//! | `looks` | that no server is killed while somebody looks inside |
+//! | `inspections` | that no server is killed while somebody looks inside |
 //! | `history` | the events that led to a violation |
 //! | `coverage` | how closely a run was watched |
 //! | `violation` | a property that did not hold |
@@ -49,8 +49,8 @@ mod followers;
 mod heard;
 mod history;
 mod inside;
+mod inspections;
 mod leaders;
-mod looks;
 mod progress;
 mod server;
 mod terms;
@@ -75,17 +75,17 @@ use crate::{Context, Failure, FailureKind, Watched, hashes};
 use chain::Chain;
 use commits::Commits;
 use coverage::Coverage;
-use history::{History, What};
-use looks::Looks;
+use history::{EventKind, History};
+use inspections::Inspections;
 pub use protocol::property::Property;
-use server::{Candidate, Inside, Leader, Seen};
+use server::{Candidate, Inspector, Leader, Seen};
 pub(super) use violation::{Verdict, Violation};
 
 /// Watches one cluster for the properties.
 pub struct Safety {
     ctx: Context,
     state: Lock<State>,
-    looks: Looks,
+    inspections: Inspections,
 }
 
 /// Everything seen so far.
@@ -118,7 +118,7 @@ impl Safety {
     /// Watches a cluster of this many servers that has not started yet.
     pub fn new(ctx: &Context, servers: usize) -> Self {
         let state = State::new(servers, ctx.checkers());
-        Self { ctx: ctx.clone(), state: Lock::new(state), looks: Looks::new(servers) }
+        Self { ctx: ctx.clone(), state: Lock::new(state), inspections: Inspections::new(servers) }
     }
 
     /// How closely the run was watched so far.
@@ -189,7 +189,7 @@ impl Safety {
 
     /// `server` has applied `index`, and must not have.
     pub(super) fn applied_wrongly(&self, server: ServerId, index: LogIndex) {
-        self.state.lock().history.add(server, What::Applies { index });
+        self.state.lock().history.add(server, EventKind::Applies { index });
     }
 
     /// The leader, if it has heard of a later term and leads on.
@@ -224,13 +224,13 @@ impl Safety {
             state.crashes(life);
             Ok(())
         });
-        self.looks.wait(life.server);
+        self.inspections.wait(life.server);
     }
 
     /// The life is open to [`look`](Self::look).
     pub(super) fn opens(&self, life: Life) {
         self.with_living(life, |state| {
-            state.servers[life.server].inside = Some(Inside::default());
+            state.servers[life.server].inside = Some(Inspector::default());
             Ok(())
         });
     }
@@ -337,13 +337,13 @@ impl Safety {
         else {
             return;
         };
-        let look = self.looks.begin(life.server);
+        let look = self.inspections.begin(life.server);
         if !self.state.lock().lives(life) {
             return;
         }
         let inside = internals.state();
         drop(look);
-        self.with_living(life, |state| state.looks(life, before, &inside));
+        self.with_living(life, |state| state.inspected(life, before, &inside));
     }
 }
 
@@ -371,12 +371,12 @@ impl State {
         seen.term_at_start = seen.term;
         seen.handling.clear();
         seen.inside = None;
-        self.history.add(life.server, What::Starts { life: life.number });
+        self.history.add(life.server, EventKind::Starts { life: life.number });
     }
 
     fn crashes(&mut self, life: Life) {
         self.servers[life.server].alive = false;
-        self.history.add(life.server, What::Crashes);
+        self.history.add(life.server, EventKind::Crashes);
     }
 
     fn lives(&self, life: Life) -> bool {

@@ -37,7 +37,7 @@ pub(super) struct Seen {
     /// AppendEntries that it is handling now.
     pub(super) handling: Vec<Handling>,
     /// The counts that decide when it is looked into next; none when it is closed.
-    pub(super) inside: Option<Inside>,
+    pub(super) inside: Option<Inspector>,
 }
 
 /// A vote.
@@ -78,7 +78,7 @@ pub(super) struct Handling {
 
 /// How an open server is looked into.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Inside {
+pub(super) struct Inspector {
     /// Messages handled since the last look.
     pub(super) messages: usize,
     /// Entries in its log at the last look.
@@ -214,7 +214,7 @@ impl Candidate {
 
 /// The messages of a leader to one of its followers.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Told {
+pub(super) struct SentToFollower {
     /// When its latest message left; before the first, when the leadership began.
     pub(super) at: Duration,
     /// Where the log ended that this message showed; none before the first.
@@ -223,7 +223,7 @@ pub(super) struct Told {
     pub(super) refused: u32,
 }
 
-impl Told {
+impl SentToFollower {
     /// The follower has answered a message.
     pub(super) fn answered(&mut self, success: bool) {
         self.refused = if success { 0 } else { self.refused + 1 };
@@ -239,7 +239,7 @@ pub(super) struct Leader {
     /// The longest log that it has shown.
     pub(super) log: Shown,
     /// The messages that it has sent to each server.
-    pub(super) told: Vec<Told>,
+    pub(super) told: Vec<SentToFollower>,
     /// The longest log that each server has acknowledged to it.
     pub(super) acknowledged: Vec<Shown>,
     /// The same as far as the answers have come back.
@@ -258,7 +258,10 @@ impl Leader {
             server,
             elected_with,
             log: Shown::now(elected_with.unwrap_or_default()),
-            told: vec![Told { at: world::elapsed(), ..Told::default() }; servers],
+            told: vec![
+                SentToFollower { at: world::elapsed(), ..SentToFollower::default() };
+                servers
+            ],
             acknowledged: vec![Shown::default(); servers],
             heard: vec![0; servers],
             matched: BTreeMap::new(),

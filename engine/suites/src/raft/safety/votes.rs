@@ -7,7 +7,7 @@ use protocol::property::Property::{
 };
 
 use super::State;
-use super::history::What;
+use super::history::EventKind;
 use super::server::{Candidate, Vote};
 use super::violation::{Verdict, Violation};
 use crate::raft::observe::Life;
@@ -30,7 +30,7 @@ impl State {
         if !self.candidates.contains_key(&(term, server)) {
             let unheard = self.time_since_it_heard(server);
             self.candidates.insert((term, server), Candidate::new(last, unheard));
-            self.history.add(server, What::Asks { term, last });
+            self.history.add(server, EventKind::Asks { term, last });
             self.votes(from, term, server)?;
             self.still_holds(server, term, last)?;
             self.came_by(server, last, || {
@@ -83,7 +83,7 @@ impl State {
         let Life { server, number } = voter;
         let votes = &mut self.servers[server].votes;
         let Some(earlier) = votes.insert(term, Vote { candidate, life: number }) else {
-            self.history.add(server, What::Votes { term, candidate });
+            self.history.add(server, EventKind::Votes { term, candidate });
             return Ok(());
         };
         if earlier.candidate == candidate {
@@ -98,7 +98,7 @@ impl State {
         let message = format!(
             "server {server} votes for {now} in term {term}, but had voted for {then}{restarted}"
         );
-        self.history.add(server, What::Votes { term, candidate });
+        self.history.add(server, EventKind::Votes { term, candidate });
         Err(Violation::new(OneVoteATerm, message).servers([server]).terms([term]))
     }
 

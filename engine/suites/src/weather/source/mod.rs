@@ -47,7 +47,7 @@ const LOCKS: &[&str] = &[
 
 /// The result of a look at the source.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Looked {
+pub(super) enum SourceScan {
     /// Nothing that goes around the runtime.
     Clean,
     /// Locks that do: `src/lib.rs:3: std::sync::Mutex`.
@@ -60,8 +60,8 @@ pub(super) enum Looked {
 const STACK_BYTES: usize = 16 << 20;
 
 /// Looks at the code of `function`, or at its source.
-pub(super) fn look(function: &Function, which: Solution) -> Looked {
-    let unknown = |what: &str| Looked::Unknown(format!("its program does not say {what}"));
+pub(super) fn look(function: &Function, which: Solution) -> SourceScan {
+    let unknown = |what: &str| SourceScan::Unknown(format!("its program does not say {what}"));
     match (compiled::told(), &function.symbol, &function.file) {
         (Some(locks), Some(symbol), _) => look_up(symbol, which, &locks),
         (Some(_), None, _) => unknown("what the aggregator is"),
@@ -72,30 +72,30 @@ pub(super) fn look(function: &Function, which: Solution) -> Looked {
 
 /// Looks up the locks that were found in the code of the function `name`. A solution with locks has
 /// to take one that the runtime knows; atomics beside it harm nobody.
-fn look_up(name: &str, which: Solution, locks: &Locks) -> Looked {
+fn look_up(name: &str, which: Solution, locks: &Locks) -> SourceScan {
     let atomic = || locks.atomic.get(name).filter(|_| which == Solution::Channels);
     match locks.foreign.get(name).or_else(atomic) {
-        Some(lock) => Looked::Found(vec![lock.clone()]),
-        None => Looked::Clean,
+        Some(lock) => SourceScan::Found(vec![lock.clone()]),
+        None => SourceScan::Clean,
     }
 }
 
 /// Looks at the source in `file` and at what it uses of its package.
-fn look_from(file: &Path) -> Looked {
+fn look_from(file: &Path) -> SourceScan {
     let is_package = |dir: &&Path| dir.join("Cargo.toml").is_file();
     let Some(folder) = file.ancestors().skip(1).find(is_package) else {
-        return Looked::Unknown(format!("{} is in no package on this machine", file.display()));
+        return SourceScan::Unknown(format!("{} is in no package on this machine", file.display()));
     };
     let package = match Package::read(folder) {
         Ok(package) => package,
-        Err(why) => return Looked::Unknown(why.to_string()),
+        Err(why) => return SourceScan::Unknown(why.to_string()),
     };
     let mentioned = match reach::mentioned_from(&package, file) {
         Ok(Some(mentioned)) => mentioned,
         Ok(None) => {
-            return Looked::Unknown(format!("{} is no module of its package", file.display()));
+            return SourceScan::Unknown(format!("{} is no module of its package", file.display()));
         }
-        Err(why) => return Looked::Unknown(why.to_string()),
+        Err(why) => return SourceScan::Unknown(why.to_string()),
     };
     let mut found: Vec<String> = Vec::new();
     for mention in &mentioned {
@@ -110,13 +110,13 @@ fn look_from(file: &Path) -> Looked {
     }
     let unclear = mentioned.iter().find(|mention| is_unclear(mention, &mentioned));
     match unclear {
-        _ if !found.is_empty() => Looked::Found(found),
-        Some(Mention { file, line, path }) => Looked::Unknown(format!(
+        _ if !found.is_empty() => SourceScan::Found(found),
+        Some(Mention { file, line, path }) => SourceScan::Unknown(format!(
             "a macro decides what `{}` in {}:{line} means; only grading will tell",
             path.join("::"),
             file.strip_prefix(folder).unwrap_or(file).display(),
         )),
-        None => Looked::Clean,
+        None => SourceScan::Clean,
     }
 }
 

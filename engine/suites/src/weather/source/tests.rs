@@ -5,7 +5,7 @@ use std::fs;
 use super::*;
 
 /// Looks from `from` at a package of these files.
-fn look_at(files: &[(&str, &str)], from: &str) -> Looked {
+fn look_at(files: &[(&str, &str)], from: &str) -> SourceScan {
     let folder = tempfile::tempdir().expect("a folder");
     fs::write(folder.path().join("Cargo.toml"), "").expect("written");
     for (name, text) in files {
@@ -16,15 +16,15 @@ fn look_at(files: &[(&str, &str)], from: &str) -> Looked {
     look_from(&folder.path().join(from))
 }
 
-fn found(places: &[&str]) -> Looked {
-    Looked::Found(places.iter().map(ToString::to_string).collect())
+fn found(places: &[&str]) -> SourceScan {
+    SourceScan::Found(places.iter().map(ToString::to_string).collect())
 }
 
 #[test]
 fn locks_of_labrt_and_words_in_texts_are_none_of_its_business() {
     let text = "use labrt::sync::{Mutex, RwLock};\nuse std::sync::Arc;\n// std::sync::Mutex\nfn \
                 f() { let _ = (Mutex::new(1), RwLock::new(2), Arc::new(\"std::sync::Mutex\")); }";
-    assert_eq!(look_at(&[("src/lib.rs", text)], "src/lib.rs"), Looked::Clean);
+    assert_eq!(look_at(&[("src/lib.rs", text)], "src/lib.rs"), SourceScan::Clean);
 }
 
 #[test]
@@ -56,14 +56,14 @@ fn a_lock_is_found_however_it_is_written() {
 fn a_lock_whose_name_a_macro_gets_is_not_called_clean() {
     let text = "macro_rules! of { ($a:ident $b:ident) => { use std::$a::$b as Cell; } }\n\
                 of!(sync Mutex);";
-    let Looked::Unknown(why) = look_at(&[("src/lib.rs", text)], "src/lib.rs") else {
+    let SourceScan::Unknown(why) = look_at(&[("src/lib.rs", text)], "src/lib.rs") else {
         panic!("a macro decides what the name means");
     };
     let expected = "a macro decides what `Mutex` in src/lib.rs:2 means; only grading will tell";
     assert_eq!(why, expected);
     for known in ["use labrt::sync::Mutex;", "use labrt::sync::*;"] {
         let text = format!("{known}\nfn f() {{ of!(Mutex); }}");
-        assert_eq!(look_at(&[("src/lib.rs", &text)], "src/lib.rs"), Looked::Clean, "{known}");
+        assert_eq!(look_at(&[("src/lib.rs", &text)], "src/lib.rs"), SourceScan::Clean, "{known}");
     }
 }
 
@@ -85,7 +85,7 @@ fn modules_count_that_are_reached() {
     ];
     let hidden = found(&["src/tools/hidden.rs:1: std::sync::Mutex"]);
     assert_eq!(look_at(&files, "src/channels.rs"), hidden);
-    assert_eq!(look_at(&files, "src/channels/deep.rs"), Looked::Clean);
+    assert_eq!(look_at(&files, "src/channels/deep.rs"), SourceScan::Clean);
     assert_eq!(look_at(&files, "src/raft.rs"), found(&["src/raft.rs:1: std::sync::Mutex"]));
     assert_eq!(look_at(&files, "src/raft/log.rs"), found(&["src/raft.rs:1: std::sync::Mutex"]));
 }
@@ -94,18 +94,18 @@ fn modules_count_that_are_reached() {
 fn tests_do_not_count() {
     let text = "#[cfg(test)]\nmod tests {\n    use std::sync::Mutex;\n}\n#[test]\nfn t() { \
                 std::sync::Mutex::new(1); }\nmod inner {\n    pub struct A;\n}";
-    assert_eq!(look_at(&[("src/lib.rs", text)], "src/lib.rs"), Looked::Clean);
+    assert_eq!(look_at(&[("src/lib.rs", text)], "src/lib.rs"), SourceScan::Clean);
 }
 
 #[test]
 fn what_cannot_be_read_is_said() {
     let uses = "mod gone;\nfn f() { gone::g() }";
-    let Looked::Unknown(why) = look_at(&[("src/lib.rs", uses)], "src/lib.rs") else {
+    let SourceScan::Unknown(why) = look_at(&[("src/lib.rs", uses)], "src/lib.rs") else {
         panic!("a module is missing that is used");
     };
     assert!(why.contains("gone"), "{why}");
-    assert_eq!(look_at(&[("src/lib.rs", "mod gone;")], "src/lib.rs"), Looked::Clean);
-    let Looked::Unknown(why) = look_at(&[("src/lib.rs", ""), ("a.rs", "")], "a.rs") else {
+    assert_eq!(look_at(&[("src/lib.rs", "mod gone;")], "src/lib.rs"), SourceScan::Clean);
+    let SourceScan::Unknown(why) = look_at(&[("src/lib.rs", ""), ("a.rs", "")], "a.rs") else {
         panic!("the file is no module");
     };
     assert!(why.contains("a.rs is no module of its package"), "{why}");

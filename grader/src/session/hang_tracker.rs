@@ -21,23 +21,23 @@ const ALL_HOPELESS: usize = 8;
 
 /// Results of the runs of a session that decide which tests are given up.
 #[derive(Debug)]
-pub(crate) struct Patience {
-    tests: Vec<Known>,
+pub(crate) struct HangTracker {
+    tests: Vec<HangCounts>,
     /// The contract of each test, as its place in `contracts`.
     contract: Vec<usize>,
-    contracts: Vec<Known>,
+    contracts: Vec<HangCounts>,
 }
 
 /// The results of the runs of a test, or of all tests of a contract.
 #[derive(Debug, Default)]
-struct Known {
+struct HangCounts {
     /// Runs that hung.
     hung: AtomicUsize,
     /// Whether one passed.
     passed: AtomicBool,
 }
 
-impl Known {
+impl HangCounts {
     fn is_hopeless(&self, hung: usize) -> bool {
         self.hung.load(Ordering::Relaxed) >= hung && !self.passed.load(Ordering::Relaxed)
     }
@@ -60,7 +60,7 @@ fn hung(result: &RunResult) -> bool {
     })
 }
 
-impl Patience {
+impl HangTracker {
     /// With these tests, each given by the contract that it is about.
     pub(crate) fn new(tests: impl Iterator<Item = Option<Contract>>) -> Self {
         let mut known = Vec::new();
@@ -71,7 +71,7 @@ impl Patience {
             })
         };
         let contract: Vec<usize> = tests.map(place).collect();
-        let all = |number| std::iter::repeat_with(Known::default).take(number).collect();
+        let all = |number| std::iter::repeat_with(HangCounts::default).take(number).collect();
         Self { tests: all(contract.len()), contracts: all(known.len()), contract }
     }
 
@@ -125,47 +125,50 @@ mod tests {
         result(Ending::Failed(Failure::new(kind, "x")))
     }
 
-    fn hang(patience: &Patience, test: usize, times: usize) {
-        (0..times).for_each(|_| patience.notice(test, &failed(FailureKind::Killed)));
+    fn hang(hang_tracker: &HangTracker, test: usize, times: usize) {
+        (0..times).for_each(|_| hang_tracker.notice(test, &failed(FailureKind::Killed)));
     }
 
     #[test]
     fn a_test_that_hangs_is_given_up_unless_it_passed() {
-        let patience = Patience::new([None; 3].into_iter());
-        hang(&patience, 0, HOPELESS);
-        (0..HOPELESS).for_each(|_| patience.notice(1, &failed(FailureKind::Check)));
-        patience.notice(2, &result(Ending::Passed));
-        hang(&patience, 2, HOPELESS);
-        assert_eq!([0, 1, 2].map(|test| patience.gave_up(test)), [true, false, false]);
-        assert_eq!([0, 1, 2].map(|test| patience.turn(test)), [Turn::Never, Turn::Now, Turn::Now]);
+        let hang_tracker = HangTracker::new([None; 3].into_iter());
+        hang(&hang_tracker, 0, HOPELESS);
+        (0..HOPELESS).for_each(|_| hang_tracker.notice(1, &failed(FailureKind::Check)));
+        hang_tracker.notice(2, &result(Ending::Passed));
+        hang(&hang_tracker, 2, HOPELESS);
+        assert_eq!([0, 1, 2].map(|test| hang_tracker.gave_up(test)), [true, false, false]);
+        assert_eq!(
+            [0, 1, 2].map(|test| hang_tracker.turn(test)),
+            [Turn::Never, Turn::Now, Turn::Now]
+        );
     }
 
     #[test]
     fn who_needs_the_real_clock_hangs_only_where_it_takes_long() {
-        let patience = Patience::new([None; 2].into_iter());
+        let hang_tracker = HangTracker::new([None; 2].into_iter());
         let quick = failed(FailureKind::NeedsRealClock);
         let long = RunResult { wall_s: 16.0, ..quick.clone() };
-        (0..HOPELESS).for_each(|_| patience.notice(0, &quick));
-        (0..HOPELESS).for_each(|_| patience.notice(1, &long));
-        assert_eq!([0, 1].map(|test| patience.gave_up(test)), [false, true]);
+        (0..HOPELESS).for_each(|_| hang_tracker.notice(0, &quick));
+        (0..HOPELESS).for_each(|_| hang_tracker.notice(1, &long));
+        assert_eq!([0, 1].map(|test| hang_tracker.gave_up(test)), [false, true]);
     }
 
     #[test]
     fn a_test_that_hung_once_has_another_chance() {
-        let patience = Patience::new([None].into_iter());
-        hang(&patience, 0, HOPELESS - 1);
-        assert_eq!(patience.turn(0), Turn::Last);
-        patience.notice(0, &result(Ending::Passed));
-        assert_eq!(patience.turn(0), Turn::Now);
+        let hang_tracker = HangTracker::new([None].into_iter());
+        hang(&hang_tracker, 0, HOPELESS - 1);
+        assert_eq!(hang_tracker.turn(0), Turn::Last);
+        hang_tracker.notice(0, &result(Ending::Passed));
+        assert_eq!(hang_tracker.turn(0), Turn::Now);
     }
 
     #[test]
     fn who_only_hangs_in_one_lab_is_tested_in_the_others() {
         let labs = [[Some(Contract::Raft); 9], [Some(Contract::Bank); 9]];
-        let patience = Patience::new(labs.into_iter().flatten());
-        (0..ALL_HOPELESS).for_each(|test| hang(&patience, test, 1));
-        assert_eq!([8, 9].map(|test| patience.gave_up(test)), [true, false]);
-        patience.notice(8, &result(Ending::Passed));
-        assert!(!patience.gave_up(8));
+        let hang_tracker = HangTracker::new(labs.into_iter().flatten());
+        (0..ALL_HOPELESS).for_each(|test| hang(&hang_tracker, test, 1));
+        assert_eq!([8, 9].map(|test| hang_tracker.gave_up(test)), [true, false]);
+        hang_tracker.notice(8, &result(Ending::Passed));
+        assert!(!hang_tracker.gave_up(8));
     }
 }

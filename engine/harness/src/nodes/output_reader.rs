@@ -15,7 +15,7 @@ use super::template::Watcher;
 /// Reads a node's reports. What the node has printed before a report is passed on first, so that
 /// the lines of all nodes stand in the log in the order of their turns.
 #[derive(Debug)]
-pub(super) struct Ear {
+pub(super) struct OutputReader {
     reports: File,
     /// Bytes that were printed since something was reported.
     heard: usize,
@@ -26,7 +26,7 @@ pub(super) struct Ear {
 }
 
 /// How long a node may be silent until it is watched.
-const PATIENCE: Duration = Duration::from_secs(1);
+const CHECK_EVERY: Duration = Duration::from_secs(1);
 
 /// Bytes that a node may print before it reports something. Who prints more has nothing to say.
 const MOST_PRINTED: usize = 1 << 30;
@@ -42,20 +42,20 @@ pub(crate) struct Printed {
     bytes: Arc<AtomicUsize>,
 }
 
-impl Ear {
+impl OutputReader {
     pub(super) fn new(reports: File, printed: Printed, watcher: Option<Watcher>) -> Self {
         Self { reports, heard: 0, printed: Some(printed), watcher }
     }
 }
 
-impl Read for Ear {
+impl Read for OutputReader {
     fn read(&mut self, to: &mut [u8]) -> io::Result<usize> {
         // When it is looked at next; none as long as it is not known to be silent.
         let mut next_look = None;
         while let Some(printed) = &self.printed {
             let pipes = [&self.reports, &printed.pipe];
             let mut pipes = pipes.map(|pipe| PollFd::new(pipe, PollFlags::IN));
-            let left = next_look.map_or(PATIENCE, |at: Instant| at - Instant::now());
+            let left = next_look.map_or(CHECK_EVERY, |at: Instant| at - Instant::now());
             let left = Timespec::try_from(left).map_err(io::Error::other)?;
             poll(&mut pipes, self.watcher.as_ref().map(|_| &left))?;
             let [has_reported, has_printed] = pipes.map(|pipe| !pipe.revents().is_empty());
@@ -77,7 +77,7 @@ impl Read for Ear {
             let Some(watcher) = &self.watcher else { continue };
             // Who prints all the time is looked at, too.
             let now = Instant::now();
-            let first = if has_printed { now + PATIENCE } else { now };
+            let first = if has_printed { now + CHECK_EVERY } else { now };
             if *next_look.get_or_insert(first) <= now {
                 watcher.look()?;
                 next_look = Some(now + Watch::LOOK_EVERY);

@@ -22,7 +22,7 @@ pub struct Missing(String);
 
 /// The programs and scripts, and the browsers that have been started with them.
 #[derive(Clone, Debug)]
-pub struct Kit {
+pub struct BrowserTools {
     pub(crate) chromedriver: PathBuf,
     pub(crate) chromium: PathBuf,
     pub(crate) axe: PathBuf,
@@ -30,7 +30,7 @@ pub struct Kit {
     pub(crate) idle: Idle,
 }
 
-impl Kit {
+impl BrowserTools {
     /// Looks for the programs and scripts.
     ///
     /// # Errors

@@ -13,11 +13,11 @@ use crate::Name;
 use crate::server::Instance;
 use crate::service::Answer;
 
-/// An end, by its place in the switchboard's list.
+/// An end, by its place in the routing table's list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct EndId(pub(crate) u32);
 
-/// A server's name, by its place in the switchboard's list. Known from the first connect or add on,
+/// A server's name, by its place in the routing table's list. Known from the first connect or add on,
 /// and kept when the server is removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ServerId(pub(crate) u32);
@@ -61,7 +61,7 @@ pub(crate) struct Ticket {
     place: usize,
 }
 
-/// The calls that a change of the switchboard cut off: their callers are to be woken.
+/// The calls that a change of the routing table cut off: their callers are to be woken.
 #[derive(Debug)]
 pub(crate) struct CutOff(pub(crate) Vec<Caller>);
 
@@ -76,7 +76,7 @@ pub(crate) struct Replaced {
 
 /// See the module.
 #[derive(Debug, Default)]
-pub(crate) struct Switchboard {
+pub(crate) struct RoutingTable {
     ends: Vec<End>,
     end_ids: BTreeMap<Name, EndId>,
     hosts: Vec<Host>,
@@ -84,7 +84,7 @@ pub(crate) struct Switchboard {
     in_flight: Slab<InFlight>,
 }
 
-impl Switchboard {
+impl RoutingTable {
     /// Adds an end, disabled and leading nowhere; `None` when the name is taken.
     pub(crate) fn make_end(&mut self, name: Name) -> Option<EndId> {
         let id = EndId(self.ends.len() as u32);
@@ -228,9 +228,9 @@ mod tests {
         Arc::new(Instance { name: name.into(), server: Server::new() })
     }
 
-    /// A switchboard with one enabled end that leads to a server that is there.
-    fn connected() -> (Switchboard, EndId, ServerId) {
-        let mut board = Switchboard::default();
+    /// A routing table with one enabled end that leads to a server that is there.
+    fn connected() -> (RoutingTable, EndId, ServerId) {
+        let mut board = RoutingTable::default();
         let end = board.make_end("end".into()).unwrap();
         let server = board.add_server(instance("server")).server;
         assert_eq!(board.connect(end, &"server".into()), server);

@@ -8,11 +8,11 @@ use labrt::sync::{Condvar, Mutex};
 
 /// The looks, by server.
 #[derive(Debug)]
-pub(super) struct Looks(Vec<Looked>);
+pub(super) struct Inspections(Vec<InspectedServer>);
 
 /// A server.
 #[derive(Debug, Default)]
-struct Looked {
+struct InspectedServer {
     /// How many looks into it are under way.
     now: Mutex<usize>,
     over: Condvar,
@@ -20,28 +20,28 @@ struct Looked {
 
 /// A look that is under way until this is dropped.
 #[derive(Debug)]
-pub(super) struct Look<'a>(&'a Looked);
+pub(super) struct Inspection<'a>(&'a InspectedServer);
 
-impl Looks {
+impl Inspections {
     pub(super) fn new(servers: usize) -> Self {
-        Self(std::iter::repeat_with(Looked::default).take(servers).collect())
+        Self(std::iter::repeat_with(InspectedServer::default).take(servers).collect())
     }
 
     /// A look into `server` begins.
-    pub(super) fn begin(&self, server: ServerId) -> Look<'_> {
+    pub(super) fn begin(&self, server: ServerId) -> Inspection<'_> {
         let looked = &self.0[server];
         *looked.now.lock() += 1;
-        Look(looked)
+        Inspection(looked)
     }
 
     /// Waits until no look into `server` is under way.
     pub(super) fn wait(&self, server: ServerId) {
-        let Looked { now, over } = &self.0[server];
+        let InspectedServer { now, over } = &self.0[server];
         drop(over.wait_while(now.lock(), |now| *now > 0));
     }
 }
 
-impl Drop for Look<'_> {
+impl Drop for Inspection<'_> {
     fn drop(&mut self) {
         *self.0.now.lock() -= 1;
         self.0.over.notify_all();

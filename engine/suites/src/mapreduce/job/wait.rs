@@ -3,7 +3,7 @@
 use labrt::thread::sleep;
 use labrt::time::{Duration, Instant};
 
-use super::{JOB, REDUCES, SOON, Site};
+use super::{JOB, REDUCES, SOON, TestJob};
 use crate::mapreduce::app::App;
 use crate::mapreduce::output::Output;
 use crate::mapreduce::probe::open_calls;
@@ -25,7 +25,7 @@ fn not_within(what: &str, within: Duration) -> String {
     format!("expected {what} within {} s", within.as_secs())
 }
 
-impl Site<'_> {
+impl TestJob<'_> {
     /// Waits until `look` has something to say. `what` is what is waited for.
     ///
     /// No process may meanwhile end otherwise than with success or as planned, and the coordinator
@@ -36,9 +36,9 @@ impl Site<'_> {
         within: Duration,
         mut look: impl FnMut(&mut Self) -> Result<Option<T>, Failure>,
     ) -> Result<T, Failure> {
-        self.poll(what, within, |site| match look(site)? {
+        self.poll(what, within, |job| match look(job)? {
             Some(seen) => Ok(Some(seen)),
-            None => site.expect_no_accident().map(|()| None),
+            None => job.expect_no_accident().map(|()| None),
         })
     }
 
@@ -106,17 +106,17 @@ impl Site<'_> {
     pub(crate) fn wait_for_job(&mut self, app: &App) -> Result<(), Failure> {
         let expected = self.expected(app)?;
         let (mut last_look, mut whole_since) = (Instant::now(), None);
-        self.wait_for("the job to end", JOB, |site| {
+        self.wait_for("the job to end", JOB, |job| {
             if last_look.elapsed() > BETWEEN_LOOKS {
                 last_look = Instant::now();
-                let whole = site.output()?.difference(&expected).is_none();
+                let whole = job.output()?.difference(&expected).is_none();
                 whole_since = whole_since.or(whole.then_some(last_look));
             }
             if whole_since.is_some_and(|since| since.elapsed() > SOON) {
                 let message = "the output has been complete for 10 s, but the job has not ended";
-                return Err(site.overdue(message));
+                return Err(job.overdue(message));
             }
-            Ok(site.is_job_over()?.then_some(()))
+            Ok(job.is_job_over()?.then_some(()))
         })
     }
 
@@ -131,9 +131,9 @@ impl Site<'_> {
 
     /// Waits until all workers have ended, which must be with success or as planned.
     pub(crate) fn wait_for_workers(&mut self, within: Duration) -> Result<(), Failure> {
-        self.poll("every worker to end when the job is done", within, |site| {
-            site.expect_no_accident()?;
-            Ok(site.workers.iter_mut().all(|worker| worker.end().is_some()).then_some(()))
+        self.poll("every worker to end when the job is done", within, |job| {
+            job.expect_no_accident()?;
+            Ok(job.workers.iter_mut().all(|worker| worker.end().is_some()).then_some(()))
         })?;
         self.expect_no_accident()
     }

@@ -14,7 +14,7 @@ use crate::Context;
 use crate::bookkeeping::Lock;
 
 /// A server of the submission, and what was done to it.
-pub(super) struct Told {
+pub(super) struct RecordedServer {
     ctx: Context,
     server: Box<dyn RaftInternals>,
     given: String,
@@ -22,7 +22,7 @@ pub(super) struct Told {
     calls: Lock<Vec<(String, u32)>>,
 }
 
-impl Told {
+impl RecordedServer {
     /// A server that is to be built in the state `given`.
     pub(super) fn build(ctx: &Context, given: State) -> Option<Self> {
         let words = given.words();
@@ -51,7 +51,7 @@ fn lines(given: &str, calls: &[(String, u32)]) -> Vec<String> {
     std::iter::once(format!("given  {given}")).chain(calls.iter().map(call)).collect()
 }
 
-impl RaftInternals for Told {
+impl RaftInternals for RecordedServer {
     fn build(_: State) -> Self {
         unreachable!("it is built by its context")
     }

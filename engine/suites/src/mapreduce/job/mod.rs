@@ -24,8 +24,8 @@ use super::process::Process;
 use super::server;
 use crate::{Context, Failure};
 use node::mapreduce::hold::{Hold, Stop};
-use node::mapreduce::look::Look;
-use node::mapreduce::{Duty, Part, Place, Role};
+use node::mapreduce::look::ThreadDump;
+use node::mapreduce::{CoordinatorConfig, Part, Place, Role};
 
 /// The course's number of reduce tasks.
 pub(super) const REDUCES: u32 = 10;
@@ -44,7 +44,7 @@ pub(super) const SOON: Duration = Duration::from_secs(10);
 const MOST_PATH_BYTES: usize = 90;
 
 /// The folder and the processes of one test. All of it is gone when this is dropped.
-pub(super) struct Site<'a> {
+pub(super) struct TestJob<'a> {
     // In this order: nobody is left to write when the folder goes.
     pub(super) coordinator: Option<Process>,
     pub(super) workers: Vec<Process>,
@@ -60,17 +60,17 @@ pub(super) struct Site<'a> {
     /// When workers are held up while they write a file.
     pub(super) hold: Option<Hold>,
     /// Where processes say what their threads wait for.
-    look: Look,
+    look: ThreadDump,
     folder: TempDir,
     /// Since when the coordinator is alone with a job.
     deserted: Option<Instant>,
 }
 
-impl<'a> Site<'a> {
+impl<'a> TestJob<'a> {
     pub(super) fn new(ctx: &'a Context) -> Result<Self, Failure> {
         let folder = short_folder()
             .map_err(|error| ctx.failure(format!("cannot make a temporary folder: {error}")))?;
-        let site = Self {
+        let job = Self {
             coordinator: None,
             workers: Vec::new(),
             ctx,
@@ -81,14 +81,14 @@ impl<'a> Site<'a> {
             keys: RandomState::new(),
             started: 0,
             hold: None,
-            look: Look { folder: folder.path().to_owned() },
+            look: ThreadDump { folder: folder.path().to_owned() },
             folder,
             deserted: None,
         };
         for part in ["in", "out"] {
-            site.own(fs::create_dir(site.path(part)))?;
+            job.own(fs::create_dir(job.path(part)))?;
         }
-        Ok(site)
+        Ok(job)
     }
 
     /// A place in the test's own folder.
@@ -158,9 +158,9 @@ impl<'a> Site<'a> {
         self.hold.insert(hold).clone()
     }
 
-    /// The duty of a coordinator of this job.
-    pub(super) fn duty(&self) -> Duty {
-        Duty {
+    /// The configuration of a coordinator of this job.
+    pub(super) fn config(&self) -> CoordinatorConfig {
+        CoordinatorConfig {
             files: self.files(),
             reduces: REDUCES,
             folder: self.out(),
@@ -171,8 +171,12 @@ impl<'a> Site<'a> {
     }
 
     /// Starts a coordinator's process.
-    pub(super) fn new_coordinator(&self, name: &str, duty: Duty) -> Result<Process, Failure> {
-        self.start(name, Role::Coordinator(duty), Stdio::null())
+    pub(super) fn new_coordinator(
+        &self,
+        name: &str,
+        config: CoordinatorConfig,
+    ) -> Result<Process, Failure> {
+        self.start(name, Role::Coordinator(config), Stdio::null())
     }
 
     /// Starts a worker's process. No file that it writes can become longer than `disk_bytes`, if
@@ -206,7 +210,7 @@ impl<'a> Site<'a> {
         let ready = self.path("ready");
         // Another coordinator may have been here.
         let _ = fs::remove_file(&ready);
-        self.coordinator = Some(self.new_coordinator("coordinator", self.duty())?);
+        self.coordinator = Some(self.new_coordinator("coordinator", self.config())?);
         self.wait_for("`make` to return", SOON, |_| Ok(ready.exists().then_some(())))?;
         let listens = fs::metadata(self.socket()).is_ok_and(|of| of.file_type().is_socket());
         if !listens {

@@ -20,20 +20,20 @@ const TIMES: u32 = 2;
 
 /// Measures until it is dropped.
 #[derive(Debug, Default)]
-pub(super) struct Metronome {
+pub(super) struct LatencyProbe {
     /// The most that it was late, in nanoseconds.
     late_ns: Arc<AtomicU64>,
 }
 
-impl Metronome {
+impl LatencyProbe {
     /// Starts to measure. On the simulated clock nothing is late.
     pub(super) fn start() -> Self {
-        let metronome = Self::default();
+        let latency_probe = Self::default();
         if labrt::world::clock() == Clock::Real {
-            let late_ns = Arc::downgrade(&metronome.late_ns);
+            let late_ns = Arc::downgrade(&latency_probe.late_ns);
             thread::spawn(move || beat(&late_ns));
         }
-        metronome
+        latency_probe
     }
 
     /// By how much moments may differ that should be the same: nothing on the simulated clock, on

@@ -4,7 +4,7 @@ use labrt::thread::sleep;
 use labrt::time::{Duration, Instant};
 use labrt::waits::{Thread, told};
 
-use super::Site;
+use super::TestJob;
 use crate::mapreduce::process::{Process, still_running};
 use crate::{Failure, FailureKind};
 
@@ -15,7 +15,7 @@ const TICK: Duration = Duration::from_millis(5);
 /// The time on a process's own clock, and its threads then.
 type Seen = (Duration, Vec<Thread>);
 
-impl Site<'_> {
+impl TestJob<'_> {
     /// A failure since something expected has not come: it says where coordinator and workers wait.
     pub(crate) fn overdue(&mut self, message: impl Into<String>) -> Failure {
         self.overdue_with(message, None)

@@ -1,4 +1,4 @@
-//! A teller: makes the calls of a test's threads, all of which must be possible, and keeps the
+//! A client: makes the calls of a test's threads, all of which must be possible, and keeps the
 //! ledger.
 
 use std::sync::Arc;
@@ -12,25 +12,25 @@ use crate::{Context, Failure};
 
 /// A bank with accounts `0..n`, and the ledger of what was done with them. Clones share both.
 #[derive(Clone)]
-pub(super) struct Teller {
+pub(super) struct Client {
     bank: Arc<dyn Bank>,
     ledger: Arc<Ledger>,
 }
 
-impl Teller {
+impl Client {
     /// A new bank with so many accounts, each with this balance.
     pub(super) fn new(
         ctx: &Context,
         accounts: AccountId,
         balance: Amount,
     ) -> Result<Self, Failure> {
-        let teller =
+        let client =
             Self { bank: new_bank(ctx)?, ledger: Arc::new(Ledger::new(accounts, balance)) };
         for id in 0..accounts {
-            teller.perform(Call::Create(id))?;
-            teller.perform(Call::Deposit(id, balance))?;
+            client.perform(Call::Create(id))?;
+            client.perform(Call::Deposit(id, balance))?;
         }
-        Ok(teller)
+        Ok(client)
     }
 
     /// The bank.
