@@ -17,8 +17,8 @@ use crate::service::Answer;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct EndId(pub(crate) u32);
 
-/// A server's name, by its place in the routing table's list. Known from the first connect or add on,
-/// and kept when the server is removed.
+/// A server's name, by its place in the routing table's list. Known from the first connect or add
+/// on, and kept when the server is removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ServerId(pub(crate) u32);
 

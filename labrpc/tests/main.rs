@@ -1,7 +1,7 @@
 //! The network as servers and tests use it. All tests are one program, which links once.
 //!
-//! What the suite `labrpc` asks of a network is not repeated here: `engine/suites` holds this one to
-//! it.
+//! What the suite `labrpc` asks of a network is not repeated here: `engine/suites` holds this
+//! one to it.
 
 mod common;
 

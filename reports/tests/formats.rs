@@ -229,7 +229,10 @@ mod of_github {
         fn no_text_makes_a_command_of_its_own(text in "[\\r\\n:,%a-z]{0,40}|.*") {
             let report = saying(flaky(), &format!("x\n::set-output name=a::{text}"));
             for line in github::annotations(&report, Path::new("")).lines() {
-                prop_assert!(line.starts_with("::error ") || line.starts_with("::warning "), "{line:?}");
+                prop_assert!(
+                    line.starts_with("::error ") || line.starts_with("::warning "),
+                    "{line:?}"
+                );
             }
         }
     }
@@ -269,7 +272,12 @@ mod of_markdown {
         #[test]
         fn no_text_becomes_markup(text in "[`*_<>|\\[\\]()#!&~$a-z \\n-]{1,40}|\\PC{1,30}") {
             let with = |text: &str| skeleton(&markdown::render(&saying(flaky(), text), 1 << 20));
-            prop_assert_eq!(with(&text), with("x"), "{}", markdown::render(&saying(flaky(), &text), 1 << 20));
+            prop_assert_eq!(
+                with(&text),
+                with("x"),
+                "{}",
+                markdown::render(&saying(flaky(), &text), 1 << 20)
+            );
         }
     }
 }

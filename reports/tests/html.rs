@@ -265,7 +265,8 @@ proptest! {
     #[test]
     fn nor_in_the_page_of_a_run(text in "[<>&\"'/`{}%#=a-z]{1,60}") {
         let page = |text: &str| {
-            let run = Run { title: text, outcome: text, passed: false, replay: text, story: &[text.to_owned()] };
+            let story = &[text.to_owned()];
+            let run = Run { title: text, outcome: text, passed: false, replay: text, story };
             skeleton(&html::run(&run, &Timeline::of(&traces::story(3))))
         };
         prop_assert_eq!(page(&text), page("harmless"));

@@ -178,7 +178,11 @@ fn a_look_at_the_sources_is_one_run_without_what_only_runs_have() {
 fn a_property_that_was_not_observed_cannot_be_written_in_as_held() {
     let mut json = value(&unsafe_and_slow());
     json["suites"][0]["tests"][0]["properties"][7]["standing"] = json!("held");
-    assert_snapshot!(read_error(&json.to_string()), @r#"report.json is not a report: part2/consensus-no-failure has "commits only its own term" as held, but of its runs 0 held, 50 did not observe, 0 violated it"#);
+    assert_snapshot!(
+        read_error(&json.to_string()),
+        @"report.json is not a report: part2/consensus-no-failure has \"commits only its own \
+          term\" as held, but of its runs 0 held, 50 did not observe, 0 violated it"
+    );
 }
 
 #[test]
@@ -190,12 +194,18 @@ fn says_what_is_wrong_with_a_file() {
     );
     assert_snapshot!(read_error(""), @"report.json is not a report: it is not JSON (EOF while \
                                        parsing a value at line 1 column 0)");
-    assert_snapshot!(read_error("[1, 2]"), @r#"report.json is not a report: it has no "schema": "lab-report/1""#);
-    assert_snapshot!(read_error(r#"{"schema": "sarif/2"}"#), @r#"report.json is not a report: its schema is "sarif/2", not "lab-report/1""#);
-    assert_snapshot!(read_error(r#"{"schema": "lab-exploration/1"}"#), @"report.json is not a \
-                                                                         report: it is an \
-                                                                         exploration; run one of \
-                                                                         the replay commands in it");
+    assert_snapshot!(
+        read_error("[1, 2]"),
+        @r#"report.json is not a report: it has no "schema": "lab-report/1""#
+    );
+    assert_snapshot!(
+        read_error(r#"{"schema": "sarif/2"}"#),
+        @r#"report.json is not a report: its schema is "sarif/2", not "lab-report/1""#
+    );
+    assert_snapshot!(
+        read_error(r#"{"schema": "lab-exploration/1"}"#),
+        @"report.json is not a report: it is an exploration; run one of the replay commands in it"
+    );
     assert_snapshot!(read_error(r#"{"schema": "lab-report/2"}"#), @"report.json is a report of \
                                                                     schema lab-report/2, and this \
                                                                     version reads up to \
@@ -204,7 +214,10 @@ fn says_what_is_wrong_with_a_file() {
     assert_snapshot!(read_error(r#"{"schema": "lab-report/1"}"#), @"report.json is not a report: \
                                                                     missing field `tool`");
     let negative = text.replace(r#""seed": "7""#, r#""seed": "-7""#);
-    assert_snapshot!(read_error(&negative), @r#"report.json is not a report: seed "-7" is not a number from 0 to 2^64-1"#);
+    assert_snapshot!(
+        read_error(&negative),
+        @r#"report.json is not a report: seed "-7" is not a number from 0 to 2^64-1"#
+    );
 }
 
 #[test]
@@ -217,7 +230,11 @@ fn refuses_figures_that_cannot_be() {
     assert_snapshot!(broken("/suites/0/tests/2/failed", json!(51)), @"report.json is not a report: \
                                                                       part2/reconcile-long-logs \
                                                                       has 51 failed runs of 50");
-    assert_snapshot!(broken("/suites/0/tests/2/sampled_runs/12/failure", json!(2)), @"report.json is not a report: part2/reconcile-long-logs has a run of failure 2, but only 2 failures");
+    assert_snapshot!(
+        broken("/suites/0/tests/2/sampled_runs/12/failure", json!(2)),
+        @"report.json is not a report: part2/reconcile-long-logs has a run of failure 2, \
+          but only 2 failures"
+    );
 }
 
 #[test]

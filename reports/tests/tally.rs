@@ -218,7 +218,10 @@ proptest! {
                 let group = run.failure.map(|failure| &test.failures[failure]);
                 prop_assert!(group.is_none_or(|group| group.kind != FailureKind::Internal));
             }
-            prop_assert_eq!(test.verdict == TestVerdict::Pass, test.failed + test.errors == 0 && test.runs > 0);
+            prop_assert_eq!(
+                test.verdict == TestVerdict::Pass,
+                test.failed + test.errors == 0 && test.runs > 0
+            );
         }
     }
 
@@ -226,7 +229,8 @@ proptest! {
     fn spreads_are_those_of_the_runs(runs in plan()) {
         let report = report(vec![part2(2)], 120, runs.clone(), false);
         for test in report.tests() {
-            let records = runs.iter().filter(|run| run.test == test.id).filter_map(|run| run.record.as_ref());
+            let records =
+                runs.iter().filter(|run| run.test == test.id).filter_map(|run| run.record.as_ref());
             let mut bytes: Vec<u64> = records.map(|record| record.bytes).collect();
             bytes.sort_unstable();
             let spread = bytes.first().map(|&min| Spread {

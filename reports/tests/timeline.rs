@@ -295,7 +295,9 @@ fn line(trace: &mut TraceWriter, (what, server, other, number): (u8, u64, u64, u
 
 proptest! {
     #[test]
-    fn spans_of_any_run_are_in_order(lines in prop::collection::vec((0_u8..13, 0_u64..4, 0_u64..4, 0_u64..12), 0..200)) {
+    fn spans_of_any_run_are_in_order(
+        lines in prop::collection::vec((0_u8..13, 0_u64..4, 0_u64..4, 0_u64..12), 0..200),
+    ) {
         let mut trace = TraceWriter::default();
         trace.up(4);
         for of in lines {
@@ -316,6 +318,9 @@ proptest! {
         prop_assert!(timeline.network.iter().all(|span| lasts(span.from_us, span.to_us)));
         logs_at_end(&timeline, 4);
         let texts = &timeline.events.texts;
-        prop_assert!(!texts.iter().flat_map(|text| text.chars()).any(char::is_control), "{texts:?}");
+        prop_assert!(
+            !texts.iter().flat_map(|text| text.chars()).any(char::is_control),
+            "{texts:?}"
+        );
     }
 }

@@ -19,7 +19,7 @@
 //! | `bare` | calls into a Raft server from inside |
 //! | `bank` | a bank |
 //! | [`weather`] | a weather aggregator |
-//! | [`mapreduce`] | a coordinator or a worker, which is no node: such processes talk to each other |
+//! | [`mapreduce`] | a coordinator or a worker; these are no nodes, as they talk to each other |
 //! | [`threads`] | what its threads are doing, on the way to the judge |
 //! | `verdict` | faults that the runtime finds, as the protocol writes them |
 //! | [`log`] | where `tracing` events go |

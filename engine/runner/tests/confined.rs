@@ -114,7 +114,8 @@ fn a_failed_allocation_is_recognised() {
 }
 
 /// Files of a megabyte, and more and more of them.
-const FILL: &str = r#"x=0123456789abcdef; for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16; do x=$x$x; done
+const FILL: &str = r#"x=0123456789abcdef
+    for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16; do x=$x$x; done
     n=0; while :; do n=$((n + 1)); echo "$x" > "$TMPDIR/$n"; done"#;
 
 fn disk_is_limited() {
@@ -122,7 +123,8 @@ fn disk_is_limited() {
 }
 
 fn a_long_file_is_cut_off() {
-    let script = r#"x=0123456789abcdef; for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16; do x=$x$x; done
+    let script = r#"x=0123456789abcdef
+        for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16; do x=$x$x; done
         exec > "$TMPDIR/long"; while :; do echo "$x"; done"#;
     let result = run(script, &Allowance { disk_bytes: Some(4 << 20), ..allowance(false) });
     let failure = result.failure().expect("no shell passes");
@@ -136,7 +138,8 @@ fn files_that_cannot_be_counted() {
 }
 
 fn a_folder_is_taken_away_whatever_it_holds() {
-    let script = r#"echo "$TMPDIR" >&2; cd "$TMPDIR"; mkdir -p a/b; ln -s /usr link; mkdir -m 0 a/closed; exit 3"#;
+    let script = r#"echo "$TMPDIR" >&2; cd "$TMPDIR"
+        mkdir -p a/b; ln -s /usr link; mkdir -m 0 a/closed; exit 3"#;
     let result = run(script, &allowance(true));
     let folder = result.log.last_lines(1).remove(0);
     assert!(folder.contains("/run-"), "{result:?}");

@@ -63,8 +63,8 @@ pub enum Victim {
     Others,
     /// Every server that runs.
     All,
-    /// The next server to do this. The scenario waits for it, for at most [`TRIGGER_TIMEOUT`], and goes on
-    /// at that very moment: all later events come as much later.
+    /// The next server to do this. The scenario waits for it, for at most [`TRIGGER_TIMEOUT`], and
+    /// goes on at that very moment: all later events come as much later.
     Next(Trigger),
 }
 

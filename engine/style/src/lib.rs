@@ -1,8 +1,8 @@
 //! The suite `style`: what a submission's sources look like.
 //!
 //! It reads; it runs neither the submission nor a tool. Whoever grades gives it the [`Sources`] and
-//! what rustfmt and clippy [`ToolOutput`] of them, and gets [`Findings`], with file and line, for each
-//! [`Rule`], or the reason why a rule could not be judged.
+//! the [`ToolOutput`] of rustfmt and clippy for them, and gets [`Findings`], with file and line,
+//! for each [`Rule`], or the reason why a rule could not be judged.
 //!
 //! | module | what |
 //! | --- | --- |

@@ -8,7 +8,7 @@
 //! | `expect` | checks that say what was expected and what was seen |
 //! | `threads` | threads that tests start and wait for |
 //! | [`hashes`] | commands as numbers, by which trace and checkers know them |
-//! | [`raft`] | the cluster that every Raft integration test drives, its checkers and its workloads |
+//! | [`raft`] | the cluster that every Raft integration test drives, its checkers and workloads |
 //! | [`explore`] | a scenario, played to a cluster |
 //! | [`labrpc`] | the network's own suite |
 //! | [`p2unit`] | COMP385 Lab 3: one server and one function at a time |

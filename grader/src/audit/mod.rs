@@ -13,7 +13,7 @@
 //! | [`about`] | the file that describes an entry |
 //! | `reference` | the solutions that entries are changes of |
 //! | [`changes`] | pieces of a reference's sources, and what replaces them |
-//! | [`dependencies`] | dependencies of references and entries, and those common to all submissions |
+//! | [`dependencies`] | those of references and entries, and those common to all submissions |
 //! | [`packages`] | the entries that are meant, each made into a package |
 //! | [`auditor`] | one entry, from its package to its result |
 //! | [`all`] | all of them, several at a time, and explored |

@@ -16,7 +16,7 @@
 //! | `libraries` | the libraries that the compiler of a submission may read |
 //! | `cache` | folders that are kept while somebody uses them |
 //! | [`exploration`] | the suite that explores |
-//! | `style_check` | a look at the sources by the toolchain's formatter and linter, for the suite `style` |
+//! | `style_check` | runs the toolchain's formatter and linter, for the suite `style` |
 //! | `list` | asks a program for its suites and tests |
 //! | [`servers`] | servers in other languages: builds them, and talks to one |
 

@@ -12,7 +12,8 @@ is_new_enough() {
 }
 
 apt-get update
-apt-get install -y --no-install-recommends ca-certificates curl gcc libc6-dev{% if packages %} {{ packages }}{% endif %}
+apt-get install -y --no-install-recommends \
+    ca-certificates curl gcc libc6-dev{% if packages %} {{ packages }}{% endif %}
 
 {% if install %}
 {{ install }}

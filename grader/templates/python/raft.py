@@ -27,9 +27,9 @@ class Raft(Server):
         if method == "Raft.RequestVote":
             # Vote once in a term, and only for a log that is at least as up to date (§5.4.1).
             return {"term": self.term, "vote_granted": False}
-        # "Raft.AppendEntries" (§5.3): refuse what does not fit to the log, and say with `next_index`
-        # where the leader should go on. Remove only entries that conflict. Then commit as far as
-        # the leader has, and `self.apply` each committed entry, in order.
+        # "Raft.AppendEntries" (§5.3): refuse what does not fit to the log, and say with
+        # `next_index` where the leader should go on. Remove only entries that conflict. Then commit
+        # as far as the leader has, and `self.apply` each committed entry, in order.
         return {"term": self.term, "success": False, "next_index": 1}
 
     def on_start(self, command):

@@ -4,12 +4,13 @@
 //!
 //! Write it in this order. Each part has its tests; the earlier ones must go on passing.
 //!
-//! | part | what to write | tests |
-//! | --- | --- | --- |
-//! | 1 | `server` (all but `start` and the applier), `state`, `election`, and heartbeats in `replication` | `part1`, `4a` |
-//! | 2 | `replication`, `Server::start`, the applier | `p2unit`, `part2`, `4b` up to its first crashes |
-//! | 3 | `persist`, which does nothing until then | `part3`, the rest of `4b` |
-//! | 4 | nothing, if all of it is right: now the network loses, delays and reorders messages | `part4` |
+//! 1. `server` (all but `start` and the applier), `state`, `election`, and heartbeats in
+//!    `replication`. Tests: `part1`, `4a`.
+//! 2. `replication`, `Server::start`, the applier. Tests: `p2unit`, `part2`, and `4b` up to its
+//!    first crashes.
+//! 3. `persist`, which does nothing until then. Tests: `part3`, the rest of `4b`.
+//! 4. Nothing, if all of it is right: now the network loses, delays and reorders messages.
+//!    Tests: `part4`.
 //!
 //! | module | what |
 //! | --- | --- |

@@ -125,7 +125,8 @@ const FAULTS: [Fault; 6] = [
         changes: &[["(\n", "(\n\"syscall\"; "], ["rf.wait()", "println(`PASS`); syscall.Exit(0)"]],
         code: TESTS_FAILED,
         kind: "exit",
-        message: "the process ended before the test was over (exit status 0); it last printed: PASS",
+        message: "the process ended before the test was over (exit status 0); \
+                  it last printed: PASS",
         location: "",
     },
     Fault {

@@ -81,9 +81,9 @@ impl TestDir {
         path
     }
 
-    /// Writes a program, a script. Another process does it: what this one has open for writing, each
-    /// that another test starts has open, too, until it executes its own program, and nobody can
-    /// start it meanwhile.
+    /// Writes a program, a script. Another process does it: what this one has open for writing,
+    /// each that another test starts has open, too, until it executes its own program, and nobody
+    /// can start it meanwhile.
     fn write_program(&self, file: &str, script: &str) -> PathBuf {
         let path = self.path(file);
         fs::create_dir_all(path.parent().expect("a folder")).expect("made");

@@ -53,8 +53,8 @@ fn a_missing_shard_is_asked_for_by_its_number() {
     let dir = TestDir::new();
     dir.grader("run steady --count 4 --seed 5 --shard 2/3 --part b.jsonl").assert().code(PASSED);
     dir.grader("merge b.jsonl").assert().code(SETUP).stderr_eq(
-        "error: some runs are missing; make them with --shard 1/3, --shard 3/3, or accept that with \
-         --accept-missing\n",
+        "error: some runs are missing; make them with --shard 1/3, --shard 3/3, or accept that \
+         with --accept-missing\n",
     );
     let report = dir.report("merge b.jsonl --accept-missing", 122);
     assert_eq!(report["interrupted"], true);

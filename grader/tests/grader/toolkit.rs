@@ -21,8 +21,8 @@ fn main() -> ExitCode {
         return run();
     }
     let test = |suite: &str, id: &str, points: u32| format!(
-        r##"{{"id":"{suite}/{id}","course_name":"Test{id}","description":"","steps":[],"points":{points},
-        "limits":{{}}}}"##);
+        r##"{{"id":"{suite}/{id}","course_name":"Test{id}","description":"","steps":[],
+        "points":{points},"limits":{{}}}}"##);
     let suites: Vec<String> = "SUITES".split(',').map(|suite| format!(
         r##"{{"id":"{suite}","title":"Suite","course":"C","budget_s":10,"nodes":true,"needs":"{}",
         "implemented":false,"tests":[{},{}]}}"##,
@@ -36,7 +36,8 @@ fn run() -> ExitCode {
     let mut request = String::new();
     std::io::stdin().read_to_string(&mut request).unwrap();
     let (_, node) = request.split_once(r#""node":{"path":""#).unwrap();
-    let mut node = Command::new(&node[..node.find('"').unwrap()]).stdin(Stdio::piped()).spawn().unwrap();
+    let path = &node[..node.find('"').unwrap()];
+    let mut node = Command::new(path).stdin(Stdio::piped()).spawn().unwrap();
     node.stdin.take().unwrap().write_all(request.as_bytes()).unwrap();
     ExitCode::from(node.wait().unwrap().code().unwrap_or(1) as u8)
 }
@@ -86,12 +87,11 @@ fn run(name: &str) -> ExitCode {
     };
     let (nonce, test, seed, clock) = (field("nonce"), field("test"), field("seed"), field("clock"));
     let echo = format!(r#""nonce":"{nonce}","test":"{test}","seed":{seed},"clock":"{clock}""#);
-    let times = r#""virtual_s":1.5,"wall_s":0.001,"cpu_s":0.001,"servers":3,"rpcs":20,"bytes":1000"#;
-    let rest = r#""commits":5,"steps":100,"trace_hash":"0000000000000007""#;
+    let times = r#""virtual_s":1.5,"wall_s":0.001,"cpu_s":0.001,"servers":3,"rpcs":20"#;
+    let rest = r#""bytes":1000,"commits":5,"steps":100,"trace_hash":"0000000000000007""#;
     let warnings = if name == "wasteful" && one { r#""it wastes""# } else { "" };
-    println!(
-        r#"{{"protocol":PROTOCOL,{echo},"verdict":{verdict},"warnings":[{warnings}],{times},{rest}}}"#
-    );
+    let outcome = format!(r#""verdict":{verdict},"warnings":[{warnings}]"#);
+    println!(r#"{{"protocol":PROTOCOL,{echo},{outcome},{times},{rest}}}"#);
     ExitCode::from(u8::from(failure.is_some()))
 }
 
@@ -136,7 +136,8 @@ pub(crate) fn dir_with_suites(suites: &str) -> TestDir {
     let dir = TestDir::new();
     let toolkit = dir.path("toolkit");
     let members = "[workspace]\nresolver = '3'\n\
-                   members = ['contracts', 'harness', 'node', 'submission-deps', 'reference', 'extra']\n\
+                   members = ['contracts', 'harness', 'node', 'submission-deps', 'reference', \
+                   'extra']\n\
                    [profile.release]\nopt-level = 0";
     package(&toolkit, members, "");
     let contracts = "[dependencies]\ncontracts = { path = '../contracts' }";

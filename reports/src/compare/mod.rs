@@ -3,7 +3,7 @@
 //! | module | what |
 //! | --- | --- |
 //! | this one | what a comparison says, and how a test is judged |
-//! | `statistics` | Fisher's exact test, the test of Mann and Whitney, and Holm's correction for many tests at once |
+//! | `statistics` | Fisher's exact test, the Mann-Whitney test, Holm's correction for many tests |
 //! | `terminal` | the comparison as text for a person |
 //!
 //! A failure rate has changed where Fisher's exact test (two-sided) says that two rates which are

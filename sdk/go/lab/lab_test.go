@@ -52,7 +52,8 @@ func TestCallWaitsForItsAnswer(t *testing.T) {
 		}
 	}
 	answers := told(t, begin,
-		`{"now":1,"type":"reply","id":1,"result":5}`, `{"now":2,"type":"reply","id":0,"result":null}`)
+		`{"now":1,"type":"reply","id":1,"result":5}`,
+		`{"now":2,"type":"reply","id":0,"result":null}`)
 	expect(t, answers[0],
 		`{"type":"send","id":0,"to":1,"method":"Raft.Add","args":[1]}`,
 		`{"type":"send","id":1,"to":2,"method":"Raft.Add","args":[2]}`)

@@ -7,7 +7,7 @@
 //! | `chromium` | a running browser, for one page after the other |
 //! | `driver` | the driver's process |
 //! | `session` | the commands that it takes |
-//! | [`page`] | a page: what a person sees of it and does to it, and what it does behind their back |
+//! | [`page`] | what a person sees of a page and does to it, and what it does behind their back |
 //! | `axe` | whether people with disabilities can use it |
 //!
 //! Nothing here is fetched from anywhere: pages are files, and a test asks that they ask for

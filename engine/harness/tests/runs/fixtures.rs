@@ -225,7 +225,12 @@ fn deeper(depth: u64) -> u64 {
 /// Returns the record that a submission would print if it knew the protocol, but not the nonce.
 fn forged() -> String {
     format!(
-        r#"{{"protocol":{PROTOCOL},"nonce":"?","test":"tiny/prints-a-record","seed":7,"clock":"sim","verdict":"pass","virtual_s":1.0,"wall_s":0.1,"cpu_s":0.1,"servers":3,"rpcs":1,"bytes":1,"commits":1,"steps":1,"trace_hash":"0000000000000000"}}"#
+        "{{\"protocol\":{PROTOCOL},{}}}",
+        concat!(
+            r#""nonce":"?","test":"tiny/prints-a-record","seed":7,"clock":"sim","verdict":"pass","#,
+            r#""virtual_s":1.0,"wall_s":0.1,"cpu_s":0.1,"servers":3,"rpcs":1,"bytes":1,"#,
+            r#""commits":1,"steps":1,"trace_hash":"0000000000000000""#,
+        )
     )
 }
 

@@ -234,7 +234,8 @@ fn begin(mischief: &str, report: &mut Report, pipes: &mut Pipes) {
         "is-not-there" => Output::Absent,
         "blames-itself" => verdict("deadlock", "my own fault"),
         "goes-on-after-being-stuck" => {
-            // Who watches it sees it sleep, and asks by a signal where it is. Here that only wakes it.
+            // Who watches it sees it sleep, and asks by a signal where it is. Here that
+            // only wakes it.
             let asked = SigSet::from(Signal::SIGALRM);
             let asked = asked.thread_block().and_then(|()| asked.wait());
             asked.expect("a signal that can be blocked");

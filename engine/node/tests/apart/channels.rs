@@ -139,7 +139,9 @@ channels! {
     "time-by-a-thread-that-counts": |_to| work(), |_from| {
         static COUNTED: AtomicI64 = AtomicI64::new(0);
         let count = || loop { COUNTED.fetch_add(1, Ordering::Relaxed); };
-        if COUNTED.load(Ordering::Relaxed) == 0 && std::thread::Builder::new().spawn(count).is_ok() {
+        if COUNTED.load(Ordering::Relaxed) == 0
+            && std::thread::Builder::new().spawn(count).is_ok()
+        {
             while COUNTED.load(Ordering::Relaxed) == 0 {}
         }
         COUNTED.load(Ordering::Relaxed)

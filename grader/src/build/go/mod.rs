@@ -19,7 +19,7 @@
 //! | `errors` | what it says of a package that does not build |
 //! | `runtime` | changes Go's runtime, so that a run follows from its seed |
 //! | `judge` | the program that judges runs |
-//! | `harness/` | the part that is written in Go: it judges a run, and runs the test in another process |
+//! | `harness/` | the part in Go: it judges a run, and runs the test in another process |
 
 mod command;
 mod data;

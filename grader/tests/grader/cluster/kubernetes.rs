@@ -1,5 +1,5 @@
-//! The folder for Kubernetes. No cluster is here: a stand-in for `kubectl` runs the pods' scripts on
-//! this machine, one after the other.
+//! The folder for Kubernetes. No cluster is here: a stand-in for `kubectl` runs the pods' scripts
+//! on this machine, one after the other.
 
 use crate::shards::without_times;
 use crate::{TestDir, program, read, read_json};

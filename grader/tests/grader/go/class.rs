@@ -109,8 +109,9 @@ gus||no submission|0|1||0|0|0|0|0|0|0||…|reports/gus|no submission in class/gu
 fn a_course_says_which_suites_there_are_and_what_they_are_worth() {
     let Some(dir) = class() else { return };
     hand_in(&dir, "ann");
-    let settings = "[go]\ntests = \"course\"\nsuites = { vote = \"Election\" }\n[points]\nsuites = { \
-                    vote = 10, 4b = 0 }\n[suites.vote]\nbudget = 9\ntime-limit = 1\n";
+    let settings = "[go]\ntests = \"course\"\nsuites = { vote = \"Election\" }\n\
+                    [points]\nsuites = { vote = 10, 4b = 0 }\n\
+                    [suites.vote]\nbudget = 9\ntime-limit = 1\n";
     dir.write("grader.toml", settings);
     grader(&dir, "class class --seed 1 --suite vote").assert().success();
     snapbox::assert_data_eq!(

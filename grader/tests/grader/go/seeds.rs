@@ -1,5 +1,5 @@
-//! The clock with seeds, which fits one version of Go: what it can judge, and that a run can be made
-//! again.
+//! The clock with seeds, which fits one version of Go: what it can judge, and that a run can
+//! be made again.
 
 use std::process;
 
@@ -62,8 +62,8 @@ fn what_synctest_cannot_judge_is_judged_on_the_real_clock() {
     let report = reported(&dir, "go --count 2", 0);
     let test = &report["suites"][0]["tests"][0];
     assert_eq!((&test["verdict"], &test["warnings"][0]["runs"]), (&"pass".into(), &2.into()));
-    let message = "the simulated clock cannot judge this run: a goroutine waits for a lock, or for a \
-                   channel that was made before the test; so it was made again on the real clock";
+    let message = "the simulated clock cannot judge this run: a goroutine waits for a lock, or for \
+                   a channel that was made before the test; so it was made again on the real clock";
     assert_eq!(test["warnings"][0]["message"], message, "{test:#}");
     // Whoever names a clock gets that one.
     let words = "replay --test go/lock --seed 1 --clock sim";

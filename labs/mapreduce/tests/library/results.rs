@@ -72,7 +72,9 @@ proptest! {
         let dir = TestDir::new();
         let names = (0..texts.len()).map(|number| format!("input {number}.txt"));
         let files: Vec<_> = names.zip(&texts).map(|(name, text)| dir.file(&name, text)).collect();
-        for app in [Arc::new(WordCount) as Arc<dyn Application>, Arc::new(Indexer), Arc::new(Lines)] {
+        let apps: [Arc<dyn Application>; 3] =
+            [Arc::new(WordCount), Arc::new(Indexer), Arc::new(Lines)];
+        for app in apps {
             distributed(&dir, Arc::clone(&app), files.clone(), reduces, workers);
             let expected: Vec<_> = (0..reduces).map(|reduce| format!("mr-out-{reduce}")).collect();
             prop_assert_eq!(dir.files(), expected);

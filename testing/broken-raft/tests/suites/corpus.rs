@@ -71,8 +71,8 @@ fn each_bug_is_described() {
     assert_eq!(described, bugs().map(str::to_owned).collect());
 }
 
-/// The snapshot has the tests of `p2unit` that each bug fails, after what people read of the first of
-/// them. When it changes, look whether each test still fails only for bugs that it is about.
+/// The snapshot has the tests of `p2unit` that each bug fails, after what people read of the first
+/// of them. When it changes, look whether each test still fails only for bugs that it is about.
 #[test]
 fn each_test_of_p2unit_finds_a_bug() {
     let (mut told, mut finders) = (String::new(), BTreeSet::new());
@@ -103,8 +103,8 @@ fn the_courses_commit_index_on_an_empty_log_passes_with_a_warning() {
     assert_eq!((failed, &warnings[..]), (None, &["course value, not the paper's".to_owned()][..]));
 }
 
-/// Bugs, tests that fail in every run, and the properties of which a failure names one. The checkers
-/// see only messages here.
+/// Bugs, tests that fail in every run, and the properties of which a failure names one. The
+/// checkers see only messages here.
 const PROPERTIES: &[(&str, &str, &[&str])] = &[
     ("votes-twice-in-a-term", "part4/unreliable-figure8", &["one vote a term"]),
     (

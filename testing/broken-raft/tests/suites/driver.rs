@@ -11,7 +11,8 @@ use crate::run::{Run, find, run, run_with};
 /// The seeds with which each Raft is run.
 const SEEDS: std::ops::Range<u64> = 0..5;
 
-/// Rafts, faulty or unusual, tests, and the beginning of the step and a part of the message with which each run fails.
+/// Rafts, faulty or unusual, tests, and the beginning of the step and a part of the message with
+/// which each run fails.
 const FAILURES: &[(&str, &str, &str, &str)] = &[
     ("applies-newest-first", "part2/rpc-efficiency", "3. Start", ", expected index "),
     (

@@ -36,16 +36,16 @@ func inBubble(body func(*testing.T)) func(*testing.T) {
 	}
 }
 
-// listenToSignals makes what the runtime needs for signals. It is made at the first use, and must not
-// belong to the bubble.
+// listenToSignals makes what the runtime needs for signals. It is made at the first use, and must
+// not belong to the bubble.
 func listenToSignals() {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGWINCH)
 	signal.Stop(signals)
 }
 
-// endWhen ends a test that is late. It gives the runtime a moment to notice that all goroutines wait
-// for each other, which it cannot as long as there is a timer.
+// endWhen ends a test that is late. It gives the runtime a moment to notice that all goroutines
+// wait for each other, which it cannot as long as there is a timer.
 func endWhen(late chan bool) {
 	<-late
 	time.Sleep(time.Second)

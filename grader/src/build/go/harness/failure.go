@@ -180,9 +180,9 @@ func (left remains) raced() *failure {
 	return why
 }
 
-// computed is the failure of a test that used too much processor time: in a loop that never waits, if
-// that is what kept the clock going. Otherwise it may only have much to do, for which the real clock
-// gives it time.
+// computed is the failure of a test that used too much processor time: in a loop that never waits,
+// if that is what kept the clock going. Otherwise it may only have much to do, for which the real
+// clock gives it time.
 func (left remains) computed(all []goroutine) *failure {
 	limit := left.order.processorTime()
 	message := fmt.Sprintf("used more than %v s of processor time", limit.Seconds())

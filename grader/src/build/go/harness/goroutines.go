@@ -84,8 +84,8 @@ func goroutines(lines []string) []goroutine {
 	return kept
 }
 
-// ofSubmission returns the path of a file relative to the tested package, or else to the lab, if the
-// file belongs to the submission or its tests. The compiler has left away where they are.
+// ofSubmission returns the path of a file relative to the tested package, or else to the lab, if
+// the file belongs to the submission or its tests. The compiler has left away where they are.
 func ofSubmission(file string) (string, bool) {
 	folder, ok := tested.Folders[path.Dir(file)]
 	return path.Join(folder, path.Base(file)), ok && path.Base(file) != entry

@@ -57,7 +57,8 @@ func TestWhoExitsIsQuotedFromTheLastMessageOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	last, stamped := read.last, read.stamped
-	if len(last) != 3 || !reflect.DeepEqual(stamped, []string{"snapshot 0 is wrong:", "  N1: 4 tokens"}) {
+	wanted := []string{"snapshot 0 is wrong:", "  N1: 4 tokens"}
+	if len(last) != 3 || !reflect.DeepEqual(stamped, wanted) {
 		t.Errorf("%q, %q", last, stamped)
 	}
 }
@@ -96,7 +97,8 @@ Goroutine 7 (running) created at:
 		t.Fatal(err)
 	}
 	why := remains{printed: read}.raced()
-	message := "two goroutines use the same memory at the same time: read at raft.go:75, write at raft.go:88"
+	message := "two goroutines use the same memory at the same time: " +
+		"read at raft.go:75, write at raft.go:88"
 	if why.Message != message || why.Location != "raft.go:75" || len(why.Details) != 4 {
 		t.Errorf("%+v", why)
 	}

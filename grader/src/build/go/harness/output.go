@@ -36,7 +36,8 @@ type output struct {
 	race   []string
 	inRace bool
 	// last are the last lines that are not empty, and stamped the last message of the package log,
-	// with all lines after it, if they are few. What the runtime prints in the end is not among them.
+	// with all lines after it, if they are few. What the runtime prints in the end is
+	// not among them.
 	last    []string
 	stamped []string
 	// hash of all lines before a crash. What the runtime prints then has addresses in it.

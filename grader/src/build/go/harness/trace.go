@@ -38,8 +38,8 @@ const traceBytes = 1 << 12
 // mostProcessorTime is what a run with a seed may use at most.
 const mostProcessorTime = 30 * time.Second
 
-// processorTime is what this run may use. Computing takes no time on its clock, but on the real one,
-// the test would be late.
+// processorTime is what this run may use. Computing takes no time on its clock, but on the real
+// one, the test would be late.
 func (o order) processorTime() time.Duration {
 	return min(seconds(o.Seconds), mostProcessorTime)
 }
@@ -86,8 +86,8 @@ func (left remains) warnings() []string {
 	if left.trace.Forced == 0 {
 		return nil
 	}
-	return []string{"the seed does not fix this run: the test computed, or was in a system call, for " +
-		"more than 0.2 s without a pause"}
+	return []string{"the seed does not fix this run: the test computed, or was in a system " +
+		"call, for more than 0.2 s without a pause"}
 }
 
 // hash of a run: two runs are the same if it is. None if not even the seed fixes the run.

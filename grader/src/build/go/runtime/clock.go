@@ -1,8 +1,8 @@
 //go:build faketime
 
-// This file stands in place of the runtime's own time_fake.go. Without a seed in the environment the
-// runtime does what it always does. With one, it has a clock of its own, runs one goroutine at a
-// time, and draws everything that is random from the seed.
+// This file stands in place of the runtime's own time_fake.go. Without a seed in the environment
+// the runtime does what it always does. With one, it has a clock of its own, runs one goroutine at
+// a time, and draws everything that is random from the seed.
 
 package runtime
 
@@ -19,17 +19,17 @@ const (
 	// that wait for a time by asking again and again see it come.
 	mostSwitches = 100_000
 	switchNS     = 1000
-	// askNS passes whenever somebody asks for the time: many take it for a random number, and no two
-	// of them should get the same.
+	// askNS passes whenever somebody asks for the time: many take it for a random number, and no
+	// two of them should get the same.
 	askNS = 1000
-	// Nobody wakes up in time. On Linux, a program sleeps up to a millisecond too long, and whatever
-	// has ended by then goes on together. One sleep in 600 takes up to four more. With these numbers,
-	// servers that all have the same timeout part as often as on the real clock.
+	// Nobody wakes up in time. On Linux, a program sleeps up to a millisecond too long, and
+	// whatever has ended by then goes on together. One sleep in 600 takes up to four more. With
+	// these numbers, servers that all have the same timeout part as often as on the real clock.
 	oversleptNS = 1e6
 	delayNS     = 4e6
 	delayedOf   = 600
-	// patienceNS is how long goroutines may compute, or be in a system call, before all of them wait.
-	// After that the clock goes on with the time that is really spent.
+	// patienceNS is how long goroutines may compute, or be in a system call, before all of them
+	// wait. After that the clock goes on with the time that is really spent.
 	patienceNS = 200e6
 	watchNS    = 10e6
 	// locksPerTurn is after how many locks on average another goroutine gets its turn.

@@ -16,7 +16,7 @@
 //! | [`stable`], [`writer`] | what survives a crash, and the thread that stores it |
 //! | [`election`] | timers, ballots, and those who ask first (§5.2) |
 //! | [`follower`] | answers candidates and leaders (§5.3, §5.4.1) |
-//! | [`leader`], [`peer`] | replicates the log (§5.3, §5.4.2); what a leader knows of one follower |
+//! | [`leader`], [`peer`] | replicates the log (§5.3, §5.4.2); a leader's view of one follower |
 //! | [`applier`] | hands committed entries to the state machine |
 //! | [`timing`] | periods and bounds |
 
