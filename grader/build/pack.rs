@@ -1,5 +1,5 @@
-//! The crates that travel with the command: those of this workspace that a submission, its harness
-//! and the command itself are built from, as a workspace of their own.
+//! The crates that are embedded in the command: those of this workspace that a submission, its
+//! harness and the command itself are built from, as a workspace of their own.
 //!
 //! Neither the reference solutions nor any tests are among them. Packing the unpacked files again
 //! gives the same, because the command is also built from them.

@@ -1,9 +1,12 @@
 //! The labs, and what a package needs for each.
 
+use std::collections::BTreeSet;
 use std::str::FromStr;
+use std::sync::LazyLock;
 
 use anyhow::Context;
 use protocol::{Contract, SuiteInfo, SuiteKind};
+use toml::Table;
 
 use crate::suggest::hint;
 
@@ -20,12 +23,10 @@ pub(crate) struct Lab {
     pub(crate) files: &'static [(&'static str, &'static str)],
     /// The calls by which the package says that it implements the lab.
     pub(crate) calls: &'static [&'static str],
-    /// The crates that it depends on; keys of [`CRATES`].
+    /// The crates that it depends on: those of the toolkit, and keys of [`LIBRARIES`].
     pub(crate) crates: &'static [&'static str],
     /// Contracts that a solution implements.
     contracts: &'static [Contract],
-    /// The courses' suites for it, in the order in which one works on them.
-    pub(crate) suites: &'static [&'static str],
 }
 
 /// The template of this name of this lab.
@@ -52,7 +53,6 @@ const RAFT: Lab = Lab {
     calls: &[".raft::<raft::Server>()", ".raft_internals::<raft::Server>()"],
     crates: &["contracts", "labrpc", "labrt", "postcard", "rand", "serde", "tracing"],
     contracts: &[Contract::Raft, Contract::RaftInternals],
-    suites: &["part1", "p2unit", "part2", "part3", "part4", "4a", "4b"],
 };
 
 const WEATHER: Lab = Lab {
@@ -67,7 +67,6 @@ const WEATHER: Lab = Lab {
     calls: &[".weather(weather::channels::aggregator, weather::mutex::aggregator)"],
     crates: &["contracts", "labrt", "tracing"],
     contracts: &[Contract::Weather],
-    suites: &["weather"],
 };
 
 const BANK: Lab = Lab {
@@ -78,7 +77,6 @@ const BANK: Lab = Lab {
     calls: &[".bank::<bank::Bank>()"],
     crates: &["contracts", "labrt", "tracing"],
     contracts: &[Contract::Bank],
-    suites: &["bank"],
 };
 
 const MAPREDUCE: Lab = Lab {
@@ -98,7 +96,6 @@ const MAPREDUCE: Lab = Lab {
     ],
     crates: &["contracts", "csv", "postcard", "serde", "tempfile", "tracing"],
     contracts: &[Contract::MapReduce],
-    suites: &["mapreduce"],
 };
 
 impl Lab {
@@ -115,11 +112,22 @@ static LABS: [Lab; 4] = [RAFT, WEATHER, BANK, MAPREDUCE];
 /// The word for all labs at once.
 const ALL: &str = "all";
 
-/// A crate that a submission depends on, as its line in `Cargo.toml`.
-pub(crate) const CRATES: [(&str, &str); 9] = [
-    ("contracts", r#"{ path = "toolkit/engine/contracts" }"#),
-    ("labrpc", r#"{ path = "toolkit/labrpc" }"#),
-    ("labrt", r#"{ path = "toolkit/engine/labrt" }"#),
+/// The suites of the courses, each with the contract that it tests, in the order in which one works
+/// on them. A new package names them before any is built, so a test of `docs` writes this file from
+/// the suites, and fails when it is out of date.
+static SUITES: LazyLock<Vec<(&str, Contract)>> = LazyLock::new(|| {
+    serde_json::from_str(include_str!("../templates/suites.json")).expect("a test wrote it")
+});
+
+/// The toolkit's crate `name`, as a dependency in a submission's `Cargo.toml`.
+pub(crate) fn toolkit_crate(name: &str) -> String {
+    let workspace: Table = include_str!("../../Cargo.toml").parse().expect("cargo has read it");
+    let folder = workspace["workspace"]["dependencies"][name]["path"].as_str().expect("a path");
+    format!(r#"{{ path = "toolkit/{folder}" }}"#)
+}
+
+/// Other people's crates that a submission depends on, each as its line in `Cargo.toml`.
+const LIBRARIES: [(&str, &str); 6] = [
     ("csv", r#""1.4""#),
     ("postcard", r#"{ version = "1.1", features = ["use-std"] }"#),
     ("rand", r#"{ version = "0.10.4", default-features = false, features = ["std"] }"#),
@@ -157,14 +165,24 @@ impl Labs {
         }
     }
 
-    /// Their suites.
-    pub(crate) fn suites(self) -> impl Iterator<Item = &'static str> + Clone {
-        self.each().flat_map(|lab| lab.suites).copied()
+    /// Their suites in the courses, each with the contract that it tests.
+    pub(crate) fn suites(self) -> impl Iterator<Item = (&'static str, Contract)> {
+        let of = |lab: &'static Lab| SUITES.iter().filter(|(_, it)| lab.contracts.contains(it));
+        self.each().flat_map(of).copied()
     }
 
     /// The suite to begin with.
     pub(crate) fn first_suite(self) -> &'static str {
-        self.suites().next().unwrap_or_default()
+        self.suites().next().map_or("", |(id, _)| id)
+    }
+
+    /// The lines of a package's `[dependencies]`: the toolkit's crates, then the others.
+    pub(crate) fn dependencies(self) -> Vec<String> {
+        let mut names: BTreeSet<&str> = self.each().flat_map(|lab| lab.crates).copied().collect();
+        let libraries = LIBRARIES.iter().filter(|(name, _)| names.remove(name));
+        let libraries: Vec<_> = libraries.map(|(name, line)| format!("{name} = {line}")).collect();
+        let ours = names.into_iter().map(|name| format!("{name} = {}", toolkit_crate(name)));
+        ours.chain(libraries).collect()
     }
 }
 
@@ -186,37 +204,25 @@ impl FromStr for Labs {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
-    use toml::{Table, Value};
-
     use super::*;
-
-    fn workspace() -> Table {
-        let manifest = Path::new(env!("CARGO_MANIFEST_DIR")).join("../Cargo.toml");
-        std::fs::read_to_string(manifest).expect("a file").parse().expect("a manifest")
-    }
 
     #[test]
     fn a_submission_uses_the_versions_of_the_toolkit() {
-        let workspace = workspace();
-        let ours = &workspace["workspace"]["dependencies"];
-        for (name, line) in CRATES {
+        let workspace: Table = include_str!("../../Cargo.toml").parse().expect("a manifest");
+        for (name, line) in LIBRARIES {
             let written: Table = format!("{name} = {line}").parse().expect("a dependency");
-            let mut expected = ours[name].clone();
-            if let Some(path) = expected.get("path").and_then(Value::as_str) {
-                let path = format!("toolkit/{path}");
-                expected["path"] = path.into();
-            }
-            assert_eq!(written[name], expected, "{name}");
+            assert_eq!(written[name], workspace["workspace"]["dependencies"][name], "{name}");
         }
     }
 
     #[test]
-    fn every_crate_of_a_lab_has_a_line() {
-        for name in LABS.iter().flat_map(|lab| lab.crates) {
-            assert!(CRATES.iter().any(|(known, _)| known == name), "{name}");
-        }
+    fn the_toolkits_crates_come_first() {
+        let expected = [
+            r#"contracts = { path = "toolkit/engine/contracts" }"#,
+            r#"labrt = { path = "toolkit/engine/labrt" }"#,
+            r#"tracing = "0.1.44""#,
+        ];
+        assert_eq!("bank".parse::<Labs>().expect("a lab").dependencies(), expected);
     }
 
     #[test]

@@ -74,7 +74,7 @@ impl Aggregate {
             }
             let explores = suite.kind == SuiteKind::Explores;
             let planned = if explores { 0 } else { planned };
-            let tally = || Tally { iterations, explores, planned, ..Tally::default() };
+            let tally = || Tally { explores, planned, iterations, ..Tally::default() };
             tests.extend(suite.tests.iter().map(|test| (test.id.clone(), tally())));
         }
         Self { suites, tests, checks, iterations }

@@ -6,6 +6,7 @@ use proptest::prelude::*;
 use reports::Timeline;
 use reports::timeline::file::Payload;
 use reports::timeline::{AbsenceCause, EVENT_CAP, Fate, Kind, RoleName};
+use trace_events::TraceEvent;
 
 use crate::traces::{TraceWriter, long, story};
 
@@ -65,9 +66,9 @@ fn what_lasts_is_a_span() {
 fn what_the_end_of_a_test_stops_has_not_crashed() {
     let mut trace = TraceWriter::default();
     trace.up(2);
-    trace.wait(5).driven(202, 0);
-    trace.wait(5).driven(204, 1);
-    trace.driven(213, 1);
+    trace.wait(5).driven(TraceEvent::Crash, 0);
+    trace.wait(5).driven(TraceEvent::Disconnect, 1);
+    trace.driven(TraceEvent::Stop, 1);
     trace.wait(5).step("After the end");
     let timeline = Timeline::of(&trace.read());
     let away: Vec<_> = timeline.absences.iter().map(|of| (of.server, of.from_us, of.why)).collect();
@@ -123,10 +124,10 @@ fn a_follower_gives_up_what_conflicts_and_learns_of_commits() {
     let logs = logs_of(|trace| {
         for index in 1..=3 {
             let text = format!("index={index} term=1 command=x");
-            trace.line("x", (206, "accept"), 1, 0, &text);
+            trace.line("x", TraceEvent::Accept, 1, 0, &text);
         }
-        trace.line("x", (206, "accept"), 0, 0, "index=1 term=1 command=x");
-        trace.line("x", (206, "accept"), 0, 0, "index=2 term=2 command=b");
+        trace.line("x", TraceEvent::Accept, 0, 0, "index=1 term=1 command=x");
+        trace.line("x", TraceEvent::Accept, 0, 0, "index=2 term=2 command=b");
         append(trace, 2, "term=2 prev=0@0 entries=2 last=2@2 commit=9");
     });
     assert_eq!(logs[1], (vec![1, 2], 2, 2, 0), "no more is committed than it has");
@@ -137,9 +138,9 @@ fn a_log_from_before_a_restart_counts_until_its_server_shows_another() {
     let before = |trace: &mut TraceWriter| {
         append(trace, 1, "term=1 prev=0@0 entries=1 last=1@1 commit=0");
         append(trace, 2, "term=1 prev=1@1 entries=1 last=2@1 commit=1");
-        trace.line("x", (205, "apply"), 1, 0, "index=1 command=a");
-        trace.driven(202, 1);
-        trace.driven(201, 1);
+        trace.line("x", TraceEvent::Apply, 1, 0, "index=1 command=a");
+        trace.driven(TraceEvent::Crash, 1);
+        trace.driven(TraceEvent::Start, 1);
     };
     assert_eq!(logs_of(before)[1], (vec![1, 1], 0, 0, 0));
     let refuses = logs_of(|trace| {
@@ -277,16 +278,16 @@ fn line(trace: &mut TraceWriter, (what, server, other, number): (u8, u64, u64, u
     let append =
         format!("to={other} rpc=append term={number} prev=0@0 entries=1 last=1@1 commit=0");
     match what {
-        0 => trace.driven(201, server),
-        1 => trace.driven(202, server),
-        2 => trace.driven(203, server),
-        3 => trace.driven(204, server),
-        4 => trace.line("main", (209, "cut link"), server, other, ""),
-        5 => trace.line("main", (210, "mend"), 0, 0, ""),
-        6 => trace.line("main", (116, "reliable"), 0, number % 2, ""),
+        0 => trace.driven(TraceEvent::Start, server),
+        1 => trace.driven(TraceEvent::Crash, server),
+        2 => trace.driven(TraceEvent::Connect, server),
+        3 => trace.driven(TraceEvent::Disconnect, server),
+        4 => trace.line("main", TraceEvent::Cut, server, other, ""),
+        5 => trace.line("main", TraceEvent::Mend, 0, 0, ""),
+        6 => trace.line("main", TraceEvent::Reliable, 0, number % 2, ""),
         7 => trace.request(server, number, &append),
         8 => trace.answer(server, number, "rpc=append term=3 success=true next=1"),
-        9 => trace.network(100 + (number % 9) as u16, number),
+        9 => trace.network(TraceEvent::ALL[(number % 9) as usize], number),
         10 => trace.request(server, number, &format!("to={other} rpc=vote term={number} last=0@0")),
         11 => trace.answer(server, number, "rpc=vote term=3 granted=true"),
         _ => trace.log(server, 1 + number % 5, "\u{1b}[31m<script>\u{202e}"),

@@ -11,6 +11,7 @@ use reports::terminal::Options;
 use reports::trace::model::{Arrival, EventKind, Fate, Level, Role};
 use reports::trace::select::Topic;
 use reports::trace::{Selection, Trace, columns};
+use trace_events::{Kind, TraceEvent};
 use unicode_width::UnicodeWidthStr;
 
 use crate::traces::{TraceWriter, story};
@@ -55,8 +56,8 @@ fn everything_is_shown_when_asked_for() {
 fn a_test_without_a_cluster_has_no_columns() {
     let mut trace = TraceWriter::default();
     trace.step("1. Call");
-    trace.wait(5).line("main", (100, "send"), 0, 9, "end to Echo.Say, 4 bytes");
-    trace.wait(1).line("server 3/x", (1000, "mine"), 0, 9, "something");
+    trace.wait(5).line("main", TraceEvent::Send, 0, 9, "end to Echo.Say, 4 bytes");
+    trace.wait(1).line("server 3/x", Kind { code: 1000, name: "mine" }, 0, 9, "something");
     assert_snapshot!(all_shown(&trace.read(), 80), @r"
     0.000000 ── 1. Call
     0.000005 ── send: end to Echo.Say, 4 bytes
@@ -70,8 +71,8 @@ fn a_test_that_is_over_stops_its_servers() {
     trace.up(2);
     trace.wait(100_000);
     for server in 0..2 {
-        trace.driven(204, server);
-        trace.driven(213, server);
+        trace.driven(TraceEvent::Disconnect, server);
+        trace.driven(TraceEvent::Stop, server);
     }
     let text = all_shown(&trace.read(), 80);
     assert!(text.ends_with("── stop 0 1\n"), "{text}");
@@ -150,7 +151,7 @@ fn a_call_is_joined_by_its_number() {
 fn the_same_request_without_an_answer_is_shown_once() {
     let mut trace = TraceWriter::default();
     trace.up(2);
-    trace.driven(204, 1);
+    trace.driven(TraceEvent::Disconnect, 1);
     for call in 0..7 {
         let to = if call < 6 { 6 } else { 7 };
         let append = format!("to=1 rpc=append term=4 prev=5@3 entries=1 last={to}@4 commit=5");
@@ -245,7 +246,7 @@ fn numbers_may_be_as_large_as_they_like() {
     trace.answer(1, 1, &format!("rpc=append term={most} success=false next={most}"));
     for _ in 0..3 {
         let apply = format!("index={most} command=x");
-        trace.line("x", (205, "apply"), 1, 1, &apply);
+        trace.line("x", TraceEvent::Apply, 1, 1, &apply);
     }
     trace.ns = most;
     trace.step("The end of time");
@@ -255,7 +256,7 @@ fn numbers_may_be_as_large_as_they_like() {
 #[test]
 fn a_number_that_no_cluster_has_gets_no_column() {
     let mut trace = TraceWriter::default();
-    trace.driven(201, u64::from(u32::MAX));
+    trace.driven(TraceEvent::Start, u64::from(u32::MAX));
     trace.request(7, 1, "to=99999999999 rpc=vote term=1 last=0@0");
     assert_eq!(trace.read().servers, 0);
 }
@@ -269,7 +270,7 @@ proptest! {
         for server in 0..servers {
             trace.wait(7).log(server, 1, &format!("x: {text}"));
             let apply = format!("index=1 command={text}");
-            trace.line("x", (205, "apply"), server, 1, &apply);
+            trace.line("x", TraceEvent::Apply, server, 1, &apply);
         }
         for line in all_shown(&trace.read(), width).lines() {
             prop_assert!(line.width() <= width, "{} columns: {line:?}", line.width());
@@ -283,7 +284,7 @@ proptest! {
         let _ = Trace::from_lines(line.as_bytes(), "trace");
         let mut trace = TraceWriter::default();
         trace.up(3);
-        trace.line("server 1", (code, "kind"), 1, 1, &fields);
+        trace.line("server 1", Kind { code, name: "kind" }, 1, 1, &fields);
         all_shown(&trace.read(), 80);
     }
 }

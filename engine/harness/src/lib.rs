@@ -2,7 +2,10 @@
 //!
 //! A submission's package has a test target without a harness of its own,
 //!
-//! ```ignore
+//! ```no_run
+//! # mod my_raft {
+//! #     pub fn submission() -> contracts::Submission { contracts::Submission::new("my-raft") }
+//! # }
 //! // tests/labs.rs; Cargo.toml: [[test]] name = "labs", harness = false
 //! fn main() -> std::process::ExitCode {
 //!     harness::main(my_raft::submission)

@@ -138,7 +138,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
         .or_else(|| limits.exceeded(record.virtual_s, record.rpcs, record.bytes))
         .or_else(|| busy::over(limits.busy, &busy));
     let failure = match &request.command {
-        Some(command) if request.clock == Clock::Sim => retold(failure, command, &lives),
+        Some(command) if request.clock == Clock::Sim => check_determinism(failure, command, &lives),
         _ => failure,
     };
     let notes = busy.iter().map(busy::words).chain(stats.notes);
@@ -155,8 +155,8 @@ fn policy(asked: Policy, work: &Work) -> Policy {
 
 /// Sends the submission's log to standard error, and to the full trace where there is one.
 pub(crate) fn log(verbosity: u8) {
-    let remark = |severity: u32, text: &str| {
-        trace::remark(TraceEvent::Log, severity, 0, format_args!("{text}"));
+    let remark = |level: trace_events::log::Level, text: &str| {
+        trace::remark(TraceEvent::Log, level.number().into(), 0, format_args!("{text}"));
     };
     node::log::install(verbosity, Box::new(remark));
 }
@@ -259,12 +259,12 @@ pub(crate) fn in_world(
 
 /// How a run ended whose servers are processes of `command`, when they were told everything again.
 /// That is done after a failure, to say whether it can be repeated, and where it is asked for.
-fn retold(
+fn check_determinism(
     failure: Option<Failure>,
     command: &NodeCommand,
     lives: &lines::Lives,
 ) -> Option<Failure> {
-    if failure.is_none() && !command.retold {
+    if failure.is_none() && !command.check_determinism {
         return None;
     }
     let differs = lives.retell(command, failure.is_none());

@@ -2,7 +2,7 @@
 
 use std::any::Any;
 
-use labrt::world::{End, Verdict};
+use labrt::world::{End, Verdict, VerdictKind};
 use protocol::{Failure, FailureKind};
 
 use crate::once::{Answer, Unmet};
@@ -43,61 +43,30 @@ fn of_payload(payload: Box<dyn Any + Send>) -> Failure {
 
 fn of_verdict(verdict: Verdict) -> Failure {
     let Verdict { kind, message, location, details, .. } = verdict.looked_up();
-    verdict_named(&kind.to_string(), message, location, details)
+    found_by_runtime(Some(kind), message, location, details)
 }
 
-/// The failure for a problem that the runtime has found, here or in a node, and calls so.
-pub(crate) fn verdict_named(
-    kind: &str,
+/// The failure for a problem that the runtime has found, here or in a node. A node that accuses
+/// itself is believed.
+pub(crate) fn found_by_runtime(
+    kind: Option<VerdictKind>,
     message: String,
     location: Option<String>,
     details: Vec<String>,
 ) -> Failure {
-    const KINDS: [FailureKind; 12] = [
-        FailureKind::Panic,
-        FailureKind::NotImplemented,
-        FailureKind::Deadlock,
-        FailureKind::BusyWait,
-        FailureKind::EndlessLoop,
-        FailureKind::StackOverflow,
-        FailureKind::BlockedOutside,
-        FailureKind::ForeignThread,
-        FailureKind::TooManyThreads,
-        FailureKind::Exit,
-        FailureKind::Abort,
-        FailureKind::TimeLimit,
-    ];
-    // A node accuses itself, so it is believed; of what, only if that is known.
-    let known = KINDS.into_iter().find(|known| known.to_string() == kind);
-    let kind = known.unwrap_or(FailureKind::Crash);
+    let kind = kind.map_or(FailureKind::Crash, |kind| match kind {
+        VerdictKind::Panic => FailureKind::Panic,
+        VerdictKind::NotImplemented => FailureKind::NotImplemented,
+        VerdictKind::Deadlock => FailureKind::Deadlock,
+        VerdictKind::BusyWait => FailureKind::BusyWait,
+        VerdictKind::EndlessLoop => FailureKind::EndlessLoop,
+        VerdictKind::StackOverflow => FailureKind::StackOverflow,
+        VerdictKind::BlockedOutside => FailureKind::BlockedOutside,
+        VerdictKind::ForeignThread => FailureKind::ForeignThread,
+        VerdictKind::TooManyThreads => FailureKind::TooManyThreads,
+        VerdictKind::Exit => FailureKind::Exit,
+        VerdictKind::Abort => FailureKind::Abort,
+        VerdictKind::TimeLimit => FailureKind::TimeLimit,
+    });
     Failure { location, details, ..Failure::new(kind, message) }
-}
-
-#[cfg(test)]
-mod tests {
-    use labrt::world::VerdictKind::{self, *};
-
-    use super::*;
-
-    #[test]
-    fn every_verdict_of_the_runtime_is_known_by_its_name() {
-        const ALL: [VerdictKind; 12] = [
-            Panic,
-            NotImplemented,
-            Deadlock,
-            BusyWait,
-            EndlessLoop,
-            StackOverflow,
-            BlockedOutside,
-            ForeignThread,
-            TooManyThreads,
-            Exit,
-            Abort,
-            TimeLimit,
-        ];
-        for kind in ALL {
-            let failure = verdict_named(&kind.to_string(), String::new(), None, Vec::new());
-            assert_ne!(failure.kind, FailureKind::Crash, "{kind}");
-        }
-    }
 }

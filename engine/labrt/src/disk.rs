@@ -3,6 +3,24 @@
 //! A write is usually over in an instant, so nobody sees what a crash or a stall in the middle of
 //! it leaves behind. Here a test chooses the instant. It sees each call of the C library's `write`
 //! for a regular file, which is what the standard library's files use; on Linux only.
+//!
+//! ```
+//! use labrt::disk::{self, Disk, Held};
+//!
+//! /// Stops half-way through each write.
+//! struct Halting;
+//!
+//! impl Disk for Halting {
+//!     fn holds_up(&self, _inode: u64, bytes: usize) -> Option<Held> {
+//!         Some(Held { after: bytes / 2, wait: Box::new(std::thread::yield_now) })
+//!     }
+//! }
+//!
+//! disk::set(Halting);
+//! let file = tempfile::NamedTempFile::new().unwrap();
+//! std::fs::write(&file, "all of it arrives").unwrap();
+//! assert_eq!(std::fs::read_to_string(&file).unwrap(), "all of it arrives");
+//! ```
 
 use std::sync::OnceLock;
 

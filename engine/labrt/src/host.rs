@@ -3,6 +3,28 @@
 //! One of its threads stands for a guest. It [waits](Notify) until there is something for the guest
 //! or the guest wants to run, [stands still](stand_still) while the guest does, and lets the time
 //! [pass] that this took.
+//!
+//! ```
+//! use labrt::host::{self, Notify};
+//! use labrt::time::Duration;
+//! use labrt::world::{self, Config};
+//!
+//! let outcome = world::run(Config::sim(1), || {
+//!     let mail = Notify::new();
+//!     let for_guest = mail.clone();
+//!     let stand_in = labrt::thread::spawn(move || {
+//!         for_guest.wait(None);
+//!         host::go_last();
+//!         // Here a judge sends the mail to the guest's process and reads its answer.
+//!         let took = host::stand_still(|| Duration::from_secs(2));
+//!         host::pass(took, Duration::ZERO);
+//!     });
+//!     mail.notify_one();
+//!     stand_in.join().unwrap();
+//!     world::elapsed()
+//! });
+//! assert_eq!(outcome.returned().unwrap().as_secs(), 2);
+//! ```
 
 use std::panic::Location;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -61,6 +83,20 @@ pub fn go_last() {
 
 /// Wakes one thread of a simulated world. A notification is no point of choice, and is not lost
 /// when nobody waits yet. Clones share their state.
+///
+/// ```
+/// use labrt::host::Notify;
+/// use labrt::time::Duration;
+/// use labrt::world::{self, Config};
+///
+/// let outcome = world::run(Config::sim(1), || {
+///     let notify = Notify::new();
+///     notify.notify_one();
+///     notify.wait(Some(Duration::from_secs(5))); // returns at once
+///     world::elapsed().as_secs()
+/// });
+/// assert_eq!(outcome.returned().unwrap(), 0);
+/// ```
 #[derive(Clone, Debug, Default)]
 pub struct Notify(Arc<Mutex<State>>);
 

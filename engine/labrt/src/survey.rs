@@ -14,6 +14,16 @@ use crate::waits::Wait;
 
 /// Remembers since when each thread of this process rests. That is as exact as the looks at them
 /// are frequent.
+///
+/// ```
+/// use labrt::survey::Survey;
+///
+/// let mut survey = Survey::default();
+/// survey.look(); // now and then, while the process works
+/// for thread in survey.threads() {
+///     println!("after {:?}: a thread is at {:?}", survey.now(), thread.at);
+/// }
+/// ```
 #[derive(Debug)]
 pub struct Survey {
     began: Instant,

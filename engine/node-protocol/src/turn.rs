@@ -203,8 +203,8 @@ pub enum Output {
     Note(String),
     /// The node has found something wrong with itself, and ends with this.
     Verdict {
-        /// The kind, by its name in records: `deadlock`.
-        kind: String,
+        /// The kind; none for a report that was too long to send.
+        kind: Option<trace_events::VerdictKind>,
         /// The problem, in words.
         message: String,
         /// The place in the source that it points to.

@@ -10,7 +10,7 @@
 //! | [`offer`] | the contracts that the submission implements |
 //! | [`private`] | keeps pipes of a process from the submission in it |
 //! | [`template`] | the process from which lives are split off |
-//! | [`live`] | one life, from its first event to its end |
+//! | `life` | one life, from its first event to its end: [`live`] |
 //! | [`answer`] | answers to requests |
 //! | `mail` | events from the judge, and outputs for it |
 //! | `known` | the part of the server's log that the judge knows already |

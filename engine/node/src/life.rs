@@ -92,13 +92,13 @@ fn policy(of: node_protocol::Policy) -> Policy {
 /// Sends the submission's log to standard error, and to the judge if that wants it.
 fn listen(start: &Start, mail: &Arc<Mail>) {
     let (mail, is_wanted) = (Arc::clone(mail), start.logs);
-    let listener = move |severity: u32, text: &str| {
+    let listener = move |level: trace_events::log::Level, text: &str| {
         mail.count_line();
         if is_wanted {
             mail.tell(Output::Log {
                 at: u64::try_from(labrt::world::elapsed().as_nanos()).unwrap_or(u64::MAX),
                 thread: labrt::thread::label(),
-                severity: severity as u8,
+                severity: level.number(),
                 text: text.to_owned(),
             });
         }

@@ -11,13 +11,14 @@
 use std::cell::Cell;
 use std::fmt::{self, Write};
 
+use trace_events::log::{self, Target};
 use tracing_core::field::{Field, Visit};
 use tracing_core::span::{Attributes, Id, Record};
 use tracing_core::{Dispatch, Event, Interest, Level, Metadata, Subscriber};
 
-/// Is given every line of the submission's: how severe it is, from 1 for an error to 5 for trace,
-/// and `target: message field=value`. It must not call into labrt where that is a point of choice.
-pub type Listener = Box<dyn Fn(u32, &str) + Send + Sync>;
+/// Is given every line of the submission's: how severe it is, and `target: message field=value`.
+/// It must not call into labrt where that is a point of choice.
+pub type Listener = Box<dyn Fn(log::Level, &str) + Send + Sync>;
 
 /// Sends the events of this process to standard error from now on, as far as `vlevel` admits them,
 /// and all of the submission's to `listener`. To be called once; the first call counts.
@@ -148,13 +149,13 @@ fn network_line(event: &Event<'_>) {
     put_back(&NETWORK, line);
 }
 
-fn severity(level: Level) -> u32 {
+fn severity(level: Level) -> log::Level {
     match level {
-        Level::ERROR => 1,
-        Level::WARN => 2,
-        Level::INFO => 3,
-        Level::DEBUG => 4,
-        Level::TRACE => 5,
+        Level::ERROR => log::Level::Error,
+        Level::WARN => log::Level::Warn,
+        Level::INFO => log::Level::Info,
+        Level::DEBUG => log::Level::Debug,
+        Level::TRACE => log::Level::Trace,
     }
 }
 
@@ -172,7 +173,7 @@ fn start(line: &mut String, event: &Event<'_>) -> usize {
     let width = LABEL_WIDTH.saturating_sub(line.len() - label);
     let _ = write!(line, "{:width$} {level:<5} ", "");
     let place = line.len();
-    let _ = write!(line, "{target}:");
+    let _ = write!(line, "{}", Target(target));
     place
 }
 

@@ -7,7 +7,7 @@ use node_protocol::{Output, Report};
 /// Returns the last output of a life.
 pub(crate) fn told(verdict: Verdict) -> Output {
     let Verdict { kind, message, location, details, .. } = verdict.looked_up();
-    Output::Verdict { kind: kind.to_string(), message, location, details }
+    Output::Verdict { kind: Some(kind), message, location, details }
 }
 
 /// Returns the report that is sent in place of one of so many bytes, which is too long.
@@ -17,7 +17,6 @@ pub(crate) fn instead_of(bytes: usize) -> Report {
         bytes >> 20,
         MOST_BYTES >> 20
     );
-    let (kind, location, details) = ("too long".to_owned(), None, Vec::new());
-    let events = vec![Output::Verdict { kind, message, location, details }];
+    let events = vec![Output::Verdict { kind: None, message, location: None, details: Vec::new() }];
     Report { events, ..Report::default() }
 }

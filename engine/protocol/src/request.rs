@@ -146,7 +146,7 @@ pub struct NodeCommand {
     /// Whether its servers are told all events a second time after each run, to see if they answer
     /// the same. Else that happens after a run that fails.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub retold: bool,
+    pub check_determinism: bool,
 }
 
 /// Test of a [`NodeCommand`] that no suite has: a scripted conversation with one server.

@@ -71,7 +71,7 @@ pub fn run_once(
 ) -> RunResult {
     let start = Instant::now();
     let mut allowance = allowance.clone();
-    if program.command.as_ref().is_some_and(|command| command.retold) {
+    if program.command.as_ref().is_some_and(|command| command.check_determinism) {
         // Its servers do everything twice.
         allowance.wall = allowance.wall.saturating_mul(2);
     }

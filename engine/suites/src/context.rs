@@ -216,7 +216,12 @@ impl Context {
                 steps.len() - 1
             })
         });
-        labrt::trace::emit(TraceEvent::Step, position as u32, 0, format_args!("step {step}"));
+        labrt::trace::emit(
+            TraceEvent::Step,
+            position as u32,
+            0,
+            format_args!("{}", trace_events::Step(&step)),
+        );
     }
 
     /// Says that the steps from here on are repeated, and that this is repetition `number`, counted

@@ -10,6 +10,11 @@ pub struct Kind {
     pub name: &'static str,
 }
 
+impl Kind {
+    /// The last [`code`](Self::code) of the runtime's own events, those of threads and locks.
+    pub const LAST_OF_THE_RUNTIME: u16 = 99;
+}
+
 macro_rules! events {
     ($($(#[$doc:meta])* $event:ident = $code:literal, $name:literal;)*) => {
         /// An event that is written outside the runtime.
@@ -83,7 +88,8 @@ events! {
     /// Long reordering is switched on (1) or off (0). Object: 0.
     LongReordering = 118, "long reordering";
 
-    /// A test has reached a step. Object: the number of steps before it.
+    /// A test has reached a step. Object: the number of steps before it, text:
+    /// [`Step`](crate::Step).
     Step = 200, "step";
     /// A test starts a server. Object: the server.
     Start = 201, "start server";
@@ -117,14 +123,47 @@ events! {
     /// A test is over and stops a server. Object: the server.
     Stop = 213, "stop server";
 
-    /// A line of the submission's log. Not hashed. Object: how severe it is, from 1 for an error to
-    /// 5 for trace, text: `target: message field=value`.
+    /// A line of the submission's log. Not hashed. Object: its [`Level`](crate::log::Level), text:
+    /// its [`Target`](crate::log::Target), the message and the fields.
     Log = 300, "log";
 }
 
 impl From<TraceEvent> for Kind {
     fn from(event: TraceEvent) -> Self {
         event.kind()
+    }
+}
+
+/// A mode of the network that a test switches on and off.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NetworkMode {
+    /// No message is lost or delayed.
+    Reliable,
+    /// A call to a server that cannot be reached takes long to fail.
+    LongDelays,
+    /// Some replies come very late.
+    LongReordering,
+}
+
+impl NetworkMode {
+    /// The event with which it is switched.
+    pub const fn event(self) -> TraceEvent {
+        match self {
+            Self::Reliable => TraceEvent::Reliable,
+            Self::LongDelays => TraceEvent::LongDelays,
+            Self::LongReordering => TraceEvent::LongReordering,
+        }
+    }
+
+    /// The mode that `event` switches, if any.
+    pub fn of(event: TraceEvent) -> Option<Self> {
+        let all = [Self::Reliable, Self::LongDelays, Self::LongReordering];
+        all.into_iter().find(|mode| mode.event() == event)
+    }
+
+    /// Its name for people.
+    pub const fn name(self) -> &'static str {
+        self.event().kind().name
     }
 }
 

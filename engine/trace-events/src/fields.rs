@@ -68,6 +68,40 @@ impl<'a> Applied<&'a str> {
     }
 }
 
+/// The step that a test has reached.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Step<'a>(pub &'a str);
+
+impl fmt::Display for Step<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "step {}", self.0)
+    }
+}
+
+impl<'a> Step<'a> {
+    /// Reads the text of an event.
+    pub fn read(text: &'a str) -> Self {
+        Self(text.strip_prefix("step ").unwrap_or(text))
+    }
+}
+
+/// The name of the server with this number, from 0. The labels of its threads begin with it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ServerName(pub usize);
+
+impl fmt::Display for ServerName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "server {}", self.0)
+    }
+}
+
+impl ServerName {
+    /// The server of the thread with this label, `server 2/ticker`; none for a thread of the test.
+    pub fn of_thread(label: &str) -> Option<Self> {
+        label.split('/').next()?.strip_prefix("server ")?.parse().ok().map(Self)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
@@ -84,6 +118,10 @@ mod tests {
             let applied = Applied { index, command };
             let text = applied.to_string();
             prop_assert_eq!(Applied::read(&text), Some(applied));
+            let text = Step(command).to_string();
+            prop_assert_eq!(Step::read(&text), Step(command));
+            let server = ServerName(index as usize);
+            prop_assert_eq!(ServerName::of_thread(&format!("{server}/{command}")), Some(server));
         }
     }
 

@@ -167,9 +167,9 @@ impl Harness {
 
     /// The same, where each server is told everything twice after each run, and must answer the
     /// same. Points depend on it, and so does a replay.
-    pub(crate) fn retold(mut self) -> Self {
+    pub(crate) fn checking_determinism(mut self) -> Self {
         if let Some(command) = &mut self.program.command {
-            command.retold = true;
+            command.check_determinism = true;
         }
         self
     }

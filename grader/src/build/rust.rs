@@ -145,7 +145,7 @@ impl RustBuilder<'_> {
             return Ok(());
         }
         let failed = |error: io::Error| machine::fault("cannot build", error);
-        let all = self.toolkit.target().join("grader/programs");
+        let all = self.toolkit.programs();
         machine::check_folder(&all)?;
         let stage = tempfile::Builder::new().prefix("checking-").tempdir_in(&all);
         let stage = stage.map_err(failed)?;
@@ -191,7 +191,7 @@ impl RustBuilder<'_> {
             let folder = self.toolkit.target();
             machine::fault(format_args!("cannot build in {}", folder.display()), error)
         };
-        let all = self.toolkit.target().join("grader/programs");
+        let all = self.toolkit.programs();
         std::fs::create_dir_all(&all).map_err(failed)?;
         let folder = all.join(format!("{}-{}", parts.name, self.key(parts).map_err(failed)?));
         let program = folder.join(PROGRAM);

@@ -40,7 +40,7 @@ impl RustBuilder<'_> {
             Sources::read(&package.path).map_err(|refusals| refused(package, &refusals))?;
         let uses = self.uses(&sources).map_err(|refusals| refused(package, &refusals))?;
         let failed = |error: io::Error| machine::fault("cannot look at the sources", error);
-        let all = self.toolkit.target().join("grader/programs");
+        let all = self.toolkit.programs();
         fs::create_dir_all(&all).map_err(failed)?;
         let place = tempfile::Builder::new().prefix("looking-").tempdir_in(&all).map_err(failed)?;
         let look = StyleCheck { builder: self, sources: &sources, place: place.path() };

@@ -11,7 +11,7 @@ mod class;
 mod cluster;
 mod explore;
 mod go;
-mod habits;
+mod go_test_flags;
 mod list;
 mod log;
 mod outputs;
@@ -80,7 +80,7 @@ where
 {
     let mut command = Cli::command();
     let words: Result<Vec<_>, _> =
-        words.into_iter().map(|w| habits::understand(w.into())).collect();
+        words.into_iter().map(|w| go_test_flags::understand(w.into())).collect();
     let words = words.map_err(|why| command.error(ErrorKind::ArgumentConflict, why))?;
     let mut matches = command.try_get_matches_from_mut(words)?;
     let typed = Typed::of(&command, &matches);

@@ -65,12 +65,13 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
         return Ok(PASSED);
     }
     let of = points(&plan, &catalogue)?;
-    let (mut journal, others) =
-        journals(&mut plan, &builder, &entries, &folders).inspect_err(|_| folders.withdraw())?;
-    let (writer, rescored) = take_up(&plan, &folders, of, &mut entries, &mut journal, others)?;
+    let (mut journal, others) = open_journals(&mut plan, &builder, &entries, &folders)
+        .inspect_err(|_| folders.withdraw())?;
+    let (writer, rescored) =
+        update_earlier_grades(&plan, &folders, of, &mut entries, &mut journal, others)?;
     choice.reopen(&mut journal)?;
 
-    let open = not_done(&plan, &entries, &journal);
+    let open = ungraded(&plan, &entries, &journal);
     let waiting: Vec<&Entry> = open.iter().copied().filter(|entry| choice.has(entry)).collect();
     let numbers = Numbers { entries: entries.len(), open: open.len(), waiting: waiting.len() };
     Screen::Stdout.print(&heading(&plan, &numbers, rescored))?;
@@ -78,8 +79,8 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     let grader = SubmissionGrader { plan: &plan, environment, writer };
     let trouble = grade_all(&grader, &waiting, start, &mut journal);
 
-    sum_up(&plan, &entries, &journal, &folders)?;
-    let is_left = not_done(&plan, &entries, &journal).into_iter().any(|entry| choice.has(entry));
+    write_summary(&plan, &entries, &journal, &folders)?;
+    let is_left = ungraded(&plan, &entries, &journal).into_iter().any(|entry| choice.has(entry));
     let code = if is_left { CLASS_UNFINISHED } else { PASSED };
     Ok(interrupt.signal().map_or_else(|| trouble.unwrap_or(code), exit::interrupted))
 }
@@ -113,7 +114,7 @@ fn builder<'a>(
 
 /// Brings what was graded before up to date with the settings and with what `others` have graded.
 /// Returns who writes reports from now on, and how many submissions have other points now.
-fn take_up<'a>(
+fn update_earlier_grades<'a>(
     plan: &'a ClassPlan,
     folders: &'a ReportFolders,
     of: f64,
@@ -146,7 +147,7 @@ fn take_up<'a>(
 
 /// The journal of the class, whose seed counts from now on, and what other machines have graded. It
 /// is begun, or belongs to an earlier session on the same terms.
-fn journals(
+fn open_journals(
     plan: &mut ClassPlan,
     builder: &Builder<'_>,
     entries: &[Entry],
@@ -167,7 +168,7 @@ fn journals(
 }
 
 /// Writes and shows what became of the class so far.
-fn sum_up(
+fn write_summary(
     plan: &ClassPlan,
     entries: &[Entry],
     journal: &Journal,
@@ -195,7 +196,7 @@ fn members(plan: &ClassPlan) -> Result<Vec<Entry>> {
 }
 
 /// The submissions that are still to be graded.
-fn not_done<'a>(plan: &ClassPlan, entries: &'a [Entry], journal: &Journal) -> Vec<&'a Entry> {
+fn ungraded<'a>(plan: &ClassPlan, entries: &'a [Entry], journal: &Journal) -> Vec<&'a Entry> {
     let is_open = |entry: &&Entry| GradingState::of(entry, journal, plan.accept_missing).is_open();
     entries.iter().filter(is_open).collect()
 }

@@ -26,34 +26,27 @@ use views::Views;
 
 /// Runs one run again and says whether the same happened.
 pub(crate) fn replay(args: ReplayArgs, base: &Base) -> Result<u8> {
-    let (args, recorded) = match args.seed {
-        Some(_) => (args, None),
-        None => recorded::find(&args, base).map(|(args, recorded)| (args, Some(recorded)))?,
-    };
+    let (args, recorded) = with_recorded(args, base)?;
     let views = Views::open(&args)?;
-    let screen = views.screen();
     // What a replay depends on stands in its command line, so of the settings file only what is
     // said of building counts.
     let world = World::new(&args.world, &Settings::default());
     views.check_clock(world.clock)?;
     let source = base.source(&args.submission)?;
+
     let interrupt = Interrupt::listen()?;
-    let harness = build::harness(&source, base, &interrupt)?.retold();
+    let harness = build::harness(&source, base, &interrupt)?.checking_determinism();
     warn_of_missing_protections(&harness, world.clock);
     fix_addresses();
 
     let planned = planned(&harness, &args, &world)?;
     views.check_clock(planned.clock)?;
     let title = format!("{}, seed {}", planned.id, args.seed.unwrap_or(Seed(0)));
-    let from = recorded.as_ref().map(|recorded| format!(", from {}", recorded.report));
-    let (clock, from) = (planned.clock.name(), from.unwrap_or_default());
-    screen.print(&format!("{title}, {clock} clock{from}\n"))?;
+    let screen = views.screen();
+    screen.print(&heading(&title, planned.clock, recorded.as_ref()))?;
     let request = Request { trace: views.file(), ..request(&planned, &args, &world)? };
-    let allowance = runner::Allowance { live_log: true, ..planned.allowance };
-    let result = run_once(&harness.program(), &request, &allowance, interrupt.cancel());
-    if result.ending == Ending::Cancelled {
-        return Err(interrupt.stop());
-    }
+    let result = run(&harness, &planned, &request, &interrupt)?;
+
     let is_told = views.tells_the_story();
     views.show(&title, &result, &line(&Origin::new(&source, base), &planned, &args, &world))?;
     screen.print(&account::account(&result, is_told, screen))?;
@@ -63,6 +56,32 @@ pub(crate) fn replay(args: ReplayArgs, base: &Base) -> Result<u8> {
         account::compare(&report, &failure, &result, planned.clock, changed(&source));
     screen.print(&format!("{verdict}\n"))?;
     Ok(code)
+}
+
+/// Without a seed, the run is a failure in a report: returns its flags, and what the report says.
+fn with_recorded(args: ReplayArgs, base: &Base) -> Result<(ReplayArgs, Option<Recorded>)> {
+    match args.seed {
+        Some(_) => Ok((args, None)),
+        None => recorded::find(&args, base).map(|(args, recorded)| (args, Some(recorded))),
+    }
+}
+
+/// The line that says which run is made.
+fn heading(title: &str, clock: Clock, recorded: Option<&Recorded>) -> String {
+    let from = recorded.map_or_else(String::new, |recorded| format!(", from {}", recorded.report));
+    format!("{title}, {} clock{from}\n", clock.name())
+}
+
+/// Makes the run, and shows its log as it comes.
+fn run(
+    harness: &Harness,
+    planned: &PlannedTest,
+    request: &Request,
+    interrupt: &Interrupt,
+) -> Result<RunResult> {
+    let allowance = runner::Allowance { live_log: true, ..planned.allowance };
+    let result = run_once(&harness.program(), request, &allowance, interrupt.cancel());
+    if result.ending == Ending::Cancelled { Err(interrupt.stop()) } else { Ok(result) }
 }
 
 /// Says how to get a verdict on what the simulated clock cannot judge.

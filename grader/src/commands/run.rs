@@ -73,7 +73,7 @@ impl Call<'_> {
 
         let mut harness = build::harness(&plan.source, base, &interrupt)?;
         if outputs.gives_points() {
-            harness = harness.retold();
+            harness = harness.checking_determinism();
         }
         let mut grading = Grading::new(&plan.tests, &plan.source, &harness, base)?;
         if outputs.gives_points() {

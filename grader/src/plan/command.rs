@@ -182,7 +182,7 @@ pub(crate) fn resolved(
         arguments: arguments.to_vec(),
         folder: folder.to_owned(),
         seal: String::new(),
-        retold: false,
+        check_determinism: false,
     })
 }
 

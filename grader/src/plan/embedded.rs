@@ -1,4 +1,4 @@
-//! The toolkit that travels inside this command.
+//! The toolkit that is embedded in this command.
 //!
 //! It is unpacked once for each version, to `grader/toolkit-VERSION-HASH` in the folder for a
 //! person's data, and built in the folder for what can be made again. Both may be deleted at any
@@ -85,7 +85,7 @@ fn locked(lock: &[u8]) -> Option<BTreeSet<[String; 3]>> {
 }
 
 /// The files of the archive, by their path within the workspace.
-fn files() -> io::Result<Vec<(PathBuf, Vec<u8>)>> {
+pub(crate) fn files() -> io::Result<Vec<(PathBuf, Vec<u8>)>> {
     let mut archive = tar::Archive::new(GzDecoder::new(ARCHIVE));
     let read = |entry: io::Result<tar::Entry<'_, _>>| {
         let mut entry = entry?;
@@ -103,7 +103,6 @@ mod pack;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scaffold::name::of_package;
 
     fn unpacked() -> tempfile::TempDir {
         let folder = tempfile::tempdir().expect("a folder");
@@ -112,7 +111,7 @@ mod tests {
     }
 
     /// All that may be in it, so that what is new in the workspace stays here until it is named.
-    const TRAVELS: [&str; 10] = [
+    const EMBEDDED: [&str; 10] = [
         "docs",
         "engine",
         "grader",
@@ -133,7 +132,7 @@ mod tests {
         for (path, _) in &all {
             let is_in = |folders: &[PathBuf]| folders.iter().any(|folder| path.starts_with(folder));
             let is_common = path.components().count() == 1;
-            assert!(is_common || is_in(&TRAVELS.map(PathBuf::from)), "{}", path.display());
+            assert!(is_common || is_in(&EMBEDDED.map(PathBuf::from)), "{}", path.display());
             assert!(!is_in(&tests), "{}", path.display());
         }
     }
@@ -155,22 +154,6 @@ mod tests {
             }
         }
         assert!(links > 100, "{links}");
-    }
-
-    #[test]
-    fn no_package_can_be_called_like_a_crate_of_it() {
-        let crates: BTreeSet<String> = files()
-            .expect("an archive")
-            .into_iter()
-            .filter(|(path, _)| {
-                path.ends_with("Cargo.toml") && !path.starts_with("grader/templates")
-            })
-            .filter_map(|(path, _)| Some(path.parent()?.file_name()?.to_str()?.to_owned()))
-            .collect();
-        assert!(crates.contains("harness"), "{crates:?}");
-        for name in crates {
-            assert!(of_package(Some(&name), Path::new("")).is_err(), "{name}");
-        }
     }
 
     #[test]

@@ -79,6 +79,11 @@ impl Toolkit {
         folder.join("Cargo.toml").is_file().then_some((name, folder))
     }
 
+    /// Where submissions are built. `labrt` knows a submission's files by this path.
+    pub(crate) fn programs(&self) -> PathBuf {
+        self.target().join("grader/programs")
+    }
+
     /// Where cargo builds: `CARGO_TARGET_DIR`, or else a folder of the toolkit's own.
     pub(crate) fn target(&self) -> PathBuf {
         match std::env::var_os("CARGO_TARGET_DIR") {

@@ -1,5 +1,5 @@
 //! Files for a course's machines, where nobody has installed the grader: it is built there, from
-//! what travels with it.
+//! the toolkit in it.
 
 use super::draft::{Draft, File};
 use super::gradescope;

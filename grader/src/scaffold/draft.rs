@@ -1,9 +1,10 @@
 //! All files of a new package.
 
 use minijinja::{Value, context};
+use protocol::Contract;
 
 use super::template;
-use crate::lab::{CRATES, Lab, Labs};
+use crate::lab::{Lab, Labs, toolkit_crate};
 use crate::language::Language;
 
 /// A file of a package, or of an archive.
@@ -42,9 +43,6 @@ pub(crate) struct Draft<'a> {
     pub(crate) language: Option<&'static Language>,
 }
 
-/// The suite that looks inside a server, which only works in Rust.
-const WHITE_BOX: &str = "p2unit";
-
 impl Draft<'_> {
     /// The files of the package.
     pub(crate) fn files(&self) -> Vec<File> {
@@ -77,8 +75,10 @@ impl Draft<'_> {
 
     fn values(&self) -> Value {
         let lab = |lab: &'static Lab| context! { readme => lab.readme };
-        let runs = |suite: &&str| self.language.is_none() || *suite != WHITE_BOX;
-        let suites: Vec<&str> = self.labs.suites().filter(runs).collect();
+        // Only a server in Rust can be looked into.
+        let runs = |contract| self.language.is_none() || contract != Contract::RaftInternals;
+        let suites = self.labs.suites().filter(|(_, contract)| runs(*contract));
+        let suites: Vec<&str> = suites.map(|(id, _)| id).collect();
         let mut modules: Vec<&str> = self.labs.each().map(|lab| lab.name).collect();
         modules.sort_unstable();
         context! {
@@ -90,7 +90,8 @@ impl Draft<'_> {
             labs => self.labs.each().map(lab).collect::<Vec<Value>>(),
             modules,
             calls => self.labs.each().flat_map(|lab| lab.calls).copied().collect::<Vec<&str>>(),
-            dependencies => self.dependencies(),
+            dependencies => self.labs.dependencies(),
+            harness => toolkit_crate("harness"),
             suite => self.labs.first_suite(),
             suites,
             packages => self.language.map(|language| language.packages),
@@ -99,13 +100,6 @@ impl Draft<'_> {
             about => self.language.map(|language| language.about),
             rust_version => env!("CARGO_PKG_RUST_VERSION"),
         }
-    }
-
-    /// Lines for `Cargo.toml`.
-    fn dependencies(&self) -> Vec<String> {
-        let wanted = |name: &str| self.labs.each().any(|lab| lab.crates.contains(&name));
-        let crates = CRATES.iter().filter(|(name, _)| wanted(name));
-        crates.map(|(name, line)| format!("{name} = {line}")).collect()
     }
 }
 

@@ -62,6 +62,8 @@ fn fault(name: &str) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use proptest::prelude::*;
 
     use super::*;
@@ -94,6 +96,22 @@ mod tests {
                 prop_assert_eq!(fault(&name), None);
                 prop_assert!(!name.is_empty() && name.is_ascii());
             }
+        }
+    }
+
+    #[test]
+    fn no_package_can_be_called_like_a_crate_of_it() {
+        let crates: BTreeSet<String> = crate::plan::embedded::files()
+            .expect("an archive")
+            .into_iter()
+            .filter(|(path, _)| {
+                path.ends_with("Cargo.toml") && !path.starts_with("grader/templates")
+            })
+            .filter_map(|(path, _)| Some(path.parent()?.file_name()?.to_str()?.to_owned()))
+            .collect();
+        assert!(crates.contains("harness"), "{crates:?}");
+        for name in crates {
+            assert!(of_package(Some(&name), Path::new("")).is_err(), "{name}");
         }
     }
 }

@@ -78,7 +78,7 @@ impl Environment<'_> {
             (Source::Package(package), Builder::Rust(builder)) => builder.harness(package),
             (Source::Go(package), Builder::Go(builder, _)) => builder.harness(package),
             (Source::Command(servers), Builder::Rust(builder)) => {
-                builder.judge_of(servers).map(Harness::retold)
+                builder.judge_of(servers).map(Harness::checking_determinism)
             }
             _ => build::harness(source, self.base, self.interrupt),
         }

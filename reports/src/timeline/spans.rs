@@ -6,7 +6,7 @@ use super::{Absence, AbsenceCause, NetworkSpan, RoleName, RoleSpan, micros};
 use crate::account::words;
 use crate::trace::Trace;
 use crate::trace::cluster::Cluster;
-use crate::trace::model::{Driven, EventKind, RELIABLE, Role};
+use crate::trace::model::{Driven, EventKind, NetworkMode, Role};
 use crate::trace::words::list;
 
 /// All of them.
@@ -75,7 +75,7 @@ impl Spans {
             let at_us = micros(event.at_ns);
             match (&event.what, event.server) {
                 (EventKind::Role(role), Some(server)) => {
-                    roles.set(server, at_us, Some(named(*role)))
+                    roles.set(server, at_us, Some(named(*role)));
                 }
                 (EventKind::Driven(driven), _) => {
                     cluster.drive(driven);
@@ -86,7 +86,7 @@ impl Spans {
                         Driven::Crash(server) | Driven::Stop(server) => {
                             roles.set(*server, at_us, None);
                         }
-                        Driven::Network { mode, on } => switch(&mut modes, mode, *on),
+                        Driven::Network { mode, on } => switch(&mut modes, *mode, *on),
                         _ => {}
                     }
                     if let Some((server, why)) = absence(&cluster, driven) {
@@ -147,8 +147,9 @@ fn absence_span((server, from_us, to_us, why): Span<usize, AbsenceCause>) -> Abs
 type Network = (String, Option<Vec<Vec<usize>>>);
 
 /// Keeps account of the modes that are not as usual.
-fn switch(modes: &mut BTreeSet<String>, mode: &str, on: bool) {
-    let (mode, is_unusual) = if mode == RELIABLE { ("unreliable", !on) } else { (mode, on) };
+fn switch(modes: &mut BTreeSet<String>, mode: NetworkMode, on: bool) {
+    let (mode, is_unusual) =
+        if mode == NetworkMode::Reliable { ("unreliable", !on) } else { (mode.name(), on) };
     if is_unusual {
         modes.insert(words(mode));
     } else {

@@ -12,7 +12,6 @@
 //! | module | what |
 //! | --- | --- |
 //! | [`model`] | the events of a run |
-//! | `line` | a line of the trace file |
 //! | `read` | from lines to events |
 //! | `cluster` | who runs and who can reach whom |
 //! | `roles` | who leads, as far as traffic shows |
@@ -25,7 +24,6 @@
 pub(crate) mod cluster;
 pub mod columns;
 mod digest;
-mod line;
 pub mod model;
 mod read;
 mod roles;

@@ -1,6 +1,8 @@
 //! The events of a run, in order, each with its time and its server.
 
-pub use trace_events::{Message, Position, Reply};
+pub use trace_events::log::Level;
+use trace_events::log::Target;
+pub use trace_events::{Message, NetworkMode, Position, Reply};
 
 /// A server's number, from 0.
 pub type Server = usize;
@@ -96,14 +98,11 @@ impl EventKind {
     /// The target, as `tracing` calls it, of a line of the submission's log; else `None`.
     pub fn target(&self) -> Option<&str> {
         match self {
-            Self::Log { text, .. } => Some(text.split_once(": ")?.0),
+            Self::Log { text, .. } => Target::read(text).map(|(Target(target), _)| target),
             _ => None,
         }
     }
 }
-
-/// The mode in which a network is that loses nothing.
-pub(crate) const RELIABLE: &str = "reliable";
 
 /// An action of a test on a cluster or its network.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -129,8 +128,8 @@ pub enum Driven {
     Mend,
     /// A mode of the network is switched.
     Network {
-        /// Which: "reliable".
-        mode: String,
+        /// Which.
+        mode: NetworkMode,
         /// To what.
         on: bool,
     },
@@ -258,31 +257,4 @@ pub enum Failed {
     Unreachable,
     /// One of the two was disconnected or crashed meanwhile.
     CutOff,
-}
-
-/// How severe a line of a log is, most severe first.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Level {
-    /// `tracing::error!`.
-    Error,
-    /// `tracing::warn!`.
-    Warn,
-    /// `tracing::info!`.
-    Info,
-    /// `tracing::debug!`.
-    #[default]
-    Debug,
-    /// `tracing::trace!`.
-    Trace,
-}
-
-impl Level {
-    /// All levels with their names, most severe first.
-    pub const NAMES: [(&'static str, Self); 5] = [
-        ("error", Self::Error),
-        ("warn", Self::Warn),
-        ("info", Self::Info),
-        ("debug", Self::Debug),
-        ("trace", Self::Trace),
-    ];
 }

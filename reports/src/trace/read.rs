@@ -9,10 +9,10 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
 
-use trace_events::{Accepted, Applied, TraceEvent};
+use protocol::harmless;
+use trace_events::{Accepted, Applied, NetworkMode, ServerName, Step, TraceEvent};
 
 use super::cluster::Cluster;
-use super::line::Line;
 use super::model::{
     Answer, Arrival, CallEnd, Driven, Event, EventKind, Failed, Fate, Level, Message, Reply,
     Request, Role, Server, Trace,
@@ -81,7 +81,7 @@ impl Trace {
                 break;
             }
             let is_whole = buffer.ends_with(b"\n");
-            match Line::read(&buffer) {
+            match read_line(&buffer) {
                 Ok(None) => {}
                 Ok(Some(line)) => {
                     let bytes = EVENT_BYTES + line.text.len();
@@ -103,6 +103,20 @@ impl Trace {
         }
         Ok(reader.trace)
     }
+}
+
+type Line = trace_events::Line<String>;
+
+/// Reads a line and makes its texts harmless; `None` for an event of the runtime.
+fn read_line(bytes: &[u8]) -> Result<Option<Line>, serde_json::Error> {
+    if trace_events::line::is_of_the_runtime(bytes) {
+        return Ok(None);
+    }
+    let mut line: Line = serde_json::from_slice(bytes)?;
+    for text in [&mut line.label, &mut line.kind, &mut line.text] {
+        *text = harmless::line(text);
+    }
+    Ok(Some(line))
 }
 
 /// A column takes memory, so a number that no cluster has gets none.
@@ -127,21 +141,21 @@ struct Call {
 }
 
 impl Reader {
-    fn take(&mut self, line: &Line<'_>) {
+    fn take(&mut self, line: &Line) {
         if self.tell(line).is_none() {
-            let (kind, text) = (line.kind.to_string(), line.text.to_string());
+            let (kind, text) = (line.kind.clone(), line.text.clone());
             self.push(line.ns, of_label(&line.label), EventKind::Other { kind, text });
         }
     }
 
     /// Tells what the line means; `None` when that is not known.
-    fn tell(&mut self, line: &Line<'_>) -> Option<()> {
+    fn tell(&mut self, line: &Line) -> Option<()> {
         let text = &*line.text;
         let event = TraceEvent::of(line.code)?;
         match event {
             TraceEvent::Step => {
-                let step = text.strip_prefix("step ").unwrap_or(text).to_owned();
-                self.push(line.ns, None, EventKind::Step(step));
+                let Step(step) = Step::read(text);
+                self.push(line.ns, None, EventKind::Step(step.to_owned()));
             }
             TraceEvent::Apply => {
                 let Applied { index, command } = Applied::read(text)?;
@@ -156,13 +170,13 @@ impl Reader {
             TraceEvent::Agree => self.push(line.ns, None, EventKind::Agreed(text.to_owned())),
             TraceEvent::Leader => {
                 let leader = server(line)?;
-                let role = self.roles.leads(leader, line.number()?);
+                let role = self.roles.leads(leader, line.data);
                 self.tell_role(line.ns, leader, role);
             }
             TraceEvent::Request => self.tell_request(line)?,
             TraceEvent::Answer => self.tell_answer(line)?,
             TraceEvent::Log => {
-                let (level, text) = (level(line.object)?, text.to_owned());
+                let (level, text) = (Level::of(line.object)?, text.to_owned());
                 self.push(line.ns, of_label(&line.label), EventKind::Log { level, text });
             }
             TraceEvent::Start
@@ -185,18 +199,16 @@ impl Reader {
         self.trace.events.push(Event { at_ns, server, what });
     }
 
-    fn tell_driven(&mut self, event: TraceEvent, line: &Line<'_>) -> Option<()> {
+    fn tell_driven(&mut self, event: TraceEvent, line: &Line) -> Option<()> {
         let driven = match event {
             TraceEvent::Start => Driven::Start(server(line)?),
             TraceEvent::Crash => Driven::Crash(server(line)?),
             TraceEvent::Stop => Driven::Stop(server(line)?),
             TraceEvent::Connect => Driven::Connect(server(line)?),
             TraceEvent::Disconnect => Driven::Disconnect(server(line)?),
-            TraceEvent::Cut => {
-                Driven::Cut { from: server(line)?, to: line.number()?.try_into().ok()? }
-            }
+            TraceEvent::Cut => Driven::Cut { from: server(line)?, to: line.data.try_into().ok()? },
             TraceEvent::Mend => Driven::Mend,
-            _ => Driven::Network { mode: line.kind.to_string(), on: line.number()? != 0 },
+            _ => Driven::Network { mode: NetworkMode::of(event)?, on: line.data != 0 },
         };
         if let Driven::Start(server) = driven {
             self.trace.servers = self.trace.servers.max(server + 1);
@@ -215,9 +227,9 @@ impl Reader {
         self.push(at_ns, Some(server), EventKind::Role(role));
     }
 
-    fn tell_request(&mut self, line: &Line<'_>) -> Option<()> {
+    fn tell_request(&mut self, line: &Line) -> Option<()> {
         let from = server(line)?;
-        let call = u32::try_from(line.number()?).ok()?;
+        let call = u32::try_from(line.data).ok()?;
         let trace_events::Request { to, message } = trace_events::Request::read(&line.text)?;
         let role = self.roles.sends(from, &message);
         self.tell_role(line.ns, from, role);
@@ -232,9 +244,9 @@ impl Reader {
         Some(())
     }
 
-    fn tell_answer(&mut self, line: &Line<'_>) -> Option<()> {
+    fn tell_answer(&mut self, line: &Line) -> Option<()> {
         let at = server(line)?;
-        let call = u32::try_from(line.number()?).ok()?;
+        let call = u32::try_from(line.data).ok()?;
         let asked = self.asked(call).map(|(from, request)| (from, request.message.clone()));
         let reply = with_term(Reply::read(&line.text)?, asked.as_ref().map(|(_, message)| message));
         let role = asked
@@ -263,7 +275,7 @@ impl Reader {
 
     /// Tells the fate of a call in the network. The network's own account of ends and servers says
     /// nothing new.
-    fn tell_network(&mut self, event: TraceEvent, line: &Line<'_>) -> Option<()> {
+    fn tell_network(&mut self, event: TraceEvent, line: &Line) -> Option<()> {
         let failed = match event {
             TraceEvent::Unreachable => Some(Failed::Unreachable),
             TraceEvent::RequestLost => Some(Failed::RequestLost),
@@ -328,19 +340,14 @@ impl Reader {
 }
 
 /// The server that the line is about.
-fn server(line: &Line<'_>) -> Option<Server> {
+fn server(line: &Line) -> Option<Server> {
     (line.object < MOST_SERVERS).then_some(line.object as Server)
 }
 
 /// The server that a thread belongs to: `server 2/ticker`.
 fn of_label(label: &str) -> Option<Server> {
-    let number = label.split('/').next()?.strip_prefix("server ")?;
-    number.parse().ok().filter(|server| *server < MOST_SERVERS as Server)
-}
-
-fn level(number: u32) -> Option<Level> {
-    let (_, level) = Level::NAMES.get(number.checked_sub(1)? as usize)?;
-    Some(*level)
+    let ServerName(server) = ServerName::of_thread(label)?;
+    (server < MOST_SERVERS as Server).then_some(server)
 }
 
 /// Whether a request says nothing that the one before did not say: the same once more, or a

@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
+use trace_events::log::Target;
+
 use super::digest::{DigestEntry, Entry, Idle};
 use super::model::{
     Answer, Arrival, CallEnd, Driven, Event, EventKind, Failed, Fate, Level, LogIndex, Message,
-    Position, RELIABLE, Reply, Role, Server,
+    NetworkMode, Position, Reply, Role, Server,
 };
 use super::select::LATE_NS;
 use crate::terminal::text::TextStyle;
@@ -243,11 +245,11 @@ fn actions(driven: &[&Driven]) -> String {
             Driven::Disconnect(server) => ("disconnect", server.to_string()),
             Driven::Cut { from, to } => (CUT, format!("{from}→{to}")),
             Driven::Mend => ("mend all links", String::new()),
-            Driven::Network { mode, on } if mode == RELIABLE => {
-                ("make the network", if *on { mode.clone() } else { format!("un{mode}") })
+            Driven::Network { mode: NetworkMode::Reliable, on } => {
+                ("make the network", if *on { "reliable" } else { "unreliable" }.to_owned())
             }
-            Driven::Network { mode, on: true } => ("turn on", mode.clone()),
-            Driven::Network { mode, on: false } => ("turn off", mode.clone()),
+            Driven::Network { mode, on: true } => ("turn on", mode.name().to_owned()),
+            Driven::Network { mode, on: false } => ("turn off", mode.name().to_owned()),
         };
         match verbs.iter_mut().find(|(known, _)| *known == verb) {
             Some((_, objects)) => objects.push(object),
@@ -296,7 +298,7 @@ fn pause(ns: u64, idle: &BTreeMap<Server, Idle>) -> String {
 
 /// A line of a log: its level and what it says. Its target would take half a column.
 fn log(level: Level, text: &str) -> (TextStyle, String) {
-    let message = text.split_once(": ").map_or(text, |(_, message)| message);
+    let message = Target::read(text).map_or(text, |(_, message)| message);
     let (style, letter) = match level {
         Level::Error => (TextStyle::Bad, 'E'),
         Level::Warn => (TextStyle::Doubtful, 'W'),

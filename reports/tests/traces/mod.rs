@@ -2,10 +2,9 @@
 
 #![allow(dead_code, reason = "each test takes what it needs")]
 
-use std::fmt::Write;
-
 use reports::Trace;
 use reports::trace::model::End;
+use trace_events::{Kind, Line, Step, TraceEvent};
 
 /// A trace being written, as the runtime writes it.
 #[derive(Default)]
@@ -24,48 +23,44 @@ impl TraceWriter {
     pub(crate) fn line(
         &mut self,
         label: &str,
-        (code, kind): (u16, &str),
+        kind: impl Into<Kind>,
         object: u64,
         data: u64,
         text: &str,
     ) {
-        let string = |text: &str| serde_json::to_string(text).unwrap();
-        let (label, kind, text) = (string(label), string(kind), string(text));
-        let _ = writeln!(
-            self.text,
-            "{{\"ns\":{},\"thread\":1,\"label\":{label},\"code\":{code},\"kind\":{kind},\
-             \"object\":{object},\"data\":\"{data:016x}\",\"text\":{text}}}",
-            self.ns
-        );
+        let (Kind { code, name: kind }, object) = (kind.into(), object as u32);
+        let mut line = Vec::new();
+        Line { ns: self.ns, thread: 1, label, code, kind, object, data, text }.write(&mut line);
+        self.text += str::from_utf8(&line).unwrap();
     }
 
     pub(crate) fn step(&mut self, step: &str) {
-        self.line("main", (200, "step"), 0, 0, &format!("step {step}"));
+        self.line("main", TraceEvent::Step, 0, 0, &Step(step).to_string());
     }
 
-    pub(crate) fn driven(&mut self, code: u16, server: u64) {
-        self.line("main", (code, "driven"), server, 0, "");
+    pub(crate) fn driven(&mut self, event: TraceEvent, server: u64) {
+        self.line("main", event, server, 0, "");
     }
 
     pub(crate) fn up(&mut self, servers: u64) {
-        (0..servers).for_each(|server| self.driven(201, server));
-        (0..servers).for_each(|server| self.driven(203, server));
+        (0..servers).for_each(|server| self.driven(TraceEvent::Start, server));
+        (0..servers).for_each(|server| self.driven(TraceEvent::Connect, server));
     }
 
     pub(crate) fn log(&mut self, server: u64, level: u64, text: &str) {
-        self.line(&format!("server {server}/ticker"), (300, "log"), level, 0, text);
+        self.line(&format!("server {server}/ticker"), TraceEvent::Log, level, 0, text);
     }
 
     pub(crate) fn request(&mut self, from: u64, call: u64, text: &str) {
-        self.line("x", (211, "request"), from, call, text);
+        self.line("x", TraceEvent::Request, from, call, text);
     }
 
     pub(crate) fn answer(&mut self, server: u64, call: u64, text: &str) {
-        self.line("x", (212, "answer"), server, call, text);
+        self.line("x", TraceEvent::Answer, server, call, text);
     }
 
-    pub(crate) fn network(&mut self, code: u16, call: u64) {
-        self.line("x", (code, "network"), call, 0, "");
+    pub(crate) fn network(&mut self, event: TraceEvent, call: u64) {
+        self.line("x", event, call, 0, "");
     }
 
     pub(crate) fn read(&self) -> Trace {
@@ -84,38 +79,44 @@ pub(crate) fn story(servers: u64) -> Trace {
     }
     for other in (0..servers).filter(|other| *other != 1) {
         trace.wait(2).answer(other, other, "rpc=vote term=1 granted=true");
-        trace.network(104, other);
-        trace.wait(1).network(107, other);
+        trace.network(TraceEvent::Reply, other);
+        trace.wait(1).network(TraceEvent::Receive, other);
     }
     let append = |to: u64, rest: &str| format!("to={to} rpc=append term=1 {rest}");
     trace.wait(20).request(1, 100, &append(0, "prev=0@0 entries=0 last=0@0 commit=0"));
     trace.wait(8).answer(0, 100, "rpc=append term=1 success=true next=1");
-    trace.wait(1).network(107, 100);
+    trace.wait(1).network(TraceEvent::Receive, 100);
     for beat in 0..9 {
         trace.wait(100_000);
         trace.request(1, 110 + beat, &append(0, "prev=0@0 entries=0 last=0@0 commit=0"));
         trace.wait(5).answer(0, 110 + beat, "rpc=append term=1 success=true next=1");
-        trace.wait(1).network(107, 110 + beat);
+        trace.wait(1).network(TraceEvent::Receive, 110 + beat);
     }
-    trace.wait(50_000).line("server 1/main", (206, "accept"), 1, 7, "index=1 term=1 command=103");
+    trace.wait(50_000).line(
+        "server 1/main",
+        TraceEvent::Accept,
+        1,
+        7,
+        "index=1 term=1 command=103",
+    );
     trace.wait(4).request(1, 200, &append(0, "prev=0@0 entries=1 last=1@1 commit=0"));
     trace.wait(4).request(1, 201, &append(2, "prev=0@0 entries=1 last=1@1 commit=0"));
     trace.wait(9).answer(0, 200, "rpc=append term=1 success=true next=2");
     trace.wait(1).answer(2, 201, "rpc=append term=1 success=true next=2");
-    trace.wait(1).network(106, 200);
-    trace.wait(1).network(107, 201);
-    trace.wait(40).line("x", (205, "apply"), 1, 7, "index=1 command=103");
-    trace.wait(5000).line("main", (207, "agree"), 1, 7, "103 at index 1 is on 1 server");
+    trace.wait(1).network(TraceEvent::ReplyLost, 200);
+    trace.wait(1).network(TraceEvent::Receive, 201);
+    trace.wait(40).line("x", TraceEvent::Apply, 1, 7, "index=1 command=103");
+    trace.wait(5000).line("main", TraceEvent::Agree, 1, 7, "103 at index 1 is on 1 server");
     trace.wait(2).step("2. Part them");
     for (from, to) in [(0, 1), (1, 0), (2, 1), (1, 2)] {
-        trace.line("main", (209, "cut link"), from, to, "");
+        trace.line("main", TraceEvent::Cut, from, to, "");
     }
     trace.wait(60_000).request(1, 300, &append(2, "prev=1@1 entries=1 last=2@1 commit=1"));
     trace.wait(200_000).log(2, 2, "raft::election: no word from a leader, for 260 ms");
     trace.wait(4).request(2, 301, "to=0 rpc=vote term=2 last=1@1");
     trace.wait(9).answer(0, 301, "rpc=vote term=2 granted=false");
-    trace.wait(1).network(107, 301);
-    trace.wait(9).driven(202, 0);
+    trace.wait(1).network(TraceEvent::Receive, 301);
+    trace.wait(9).driven(TraceEvent::Crash, 0);
     let ended_ns = trace.ns;
     let mut trace = trace.read();
     let failure = ["check failed: servers 0 and 2 disagree", "step: 2. Part them"];
@@ -142,8 +143,14 @@ pub(crate) fn long(events: usize) -> Trace {
             call,
             &format!("rpc=append term=1 success=true next={}", index + 1),
         );
-        trace.wait(90).network(107, call);
-        trace.line("x", (205, "apply"), to, 7, &format!("index={index} command=command-{index}"));
+        trace.wait(90).network(TraceEvent::Receive, call);
+        trace.line(
+            "x",
+            TraceEvent::Apply,
+            to,
+            7,
+            &format!("index={index} command=command-{index}"),
+        );
     }
     let ended_ns = trace.ns;
     let mut trace = trace.read();

@@ -4,19 +4,19 @@
 //! | --- | --- |
 //! | `landlock` | files, TCP, signals and abstract sockets to the outside |
 //! | `seccomp` | filters of system calls |
-//! | `calls` | which calls these refuse |
+//! | `syscalls` | which system calls these refuse |
 //! | `clocks` | whether a process can give up the machine's clocks |
 //! | `network` | a network of a program's own |
 //! | `identity` | another user |
 //! | `limits` | resource limits of a process |
 
-mod calls;
 mod clocks;
 mod identity;
 mod landlock;
 mod limits;
 mod network;
 mod seccomp;
+mod syscalls;
 
 use rustix::process::{Signal, geteuid, getpid, getppid, set_parent_process_death_signal};
 use rustix::thread::set_no_new_privs;

@@ -12,7 +12,7 @@ use seccompiler::{
     sock_filter,
 };
 
-use super::calls::{self, Treatment};
+use super::syscalls::{self, Treatment};
 use crate::Error;
 use crate::order::Order;
 
@@ -94,9 +94,9 @@ pub(super) fn enforce(caller: &Caller) -> Result<(), Error> {
 fn filters(caller: &Caller) -> Result<[BpfProgram; 2], seccompiler::BackendError> {
     let target: TargetArch = std::env::consts::ARCH.try_into()?;
     let refused = SeccompAction::Errno(libc::EPERM.cast_unsigned());
-    let conditions = calls::conditions(caller);
+    let conditions = syscalls::conditions(caller);
     let by_arguments = SeccompFilter::new(conditions, SeccompAction::Allow, refused, target)?;
-    let mut filters = [by_number(&calls::fates(caller)), by_arguments.try_into()?];
+    let mut filters = [by_number(&syscalls::treatments(caller)), by_arguments.try_into()?];
     if caller.only_computes {
         // The first one lets no other be installed.
         filters.reverse();
@@ -108,16 +108,16 @@ fn filters(caller: &Caller) -> Result<[BpfProgram; 2], seccompiler::BackendError
 ///
 /// The kernel tries a filter with every number when it is installed, so a list of comparisons one
 /// after the other would cost more than the rest of a launch.
-fn by_number(fates: &[(u32, Treatment)]) -> BpfProgram {
+fn by_number(treatments: &[(u32, Treatment)]) -> BpfProgram {
     // The number is the first word of what the kernel shows to a filter.
     let mut program = vec![statement(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, 0, 0)];
-    program.extend(search(fates));
+    program.extend(search(treatments));
     program
 }
 
 /// Finds the fate of the number by halving.
-fn search(fates: &[(u32, Treatment)]) -> BpfProgram {
-    if let [(_, fate)] = fates {
+fn search(treatments: &[(u32, Treatment)]) -> BpfProgram {
+    if let [(_, fate)] = treatments {
         let answer = |with| statement(libc::BPF_RET | libc::BPF_K, 0, with);
         let error = |error: i32| answer(libc::SECCOMP_RET_ERRNO | error.cast_unsigned());
         return match fate {
@@ -133,7 +133,7 @@ fn search(fates: &[(u32, Treatment)]) -> BpfProgram {
             ],
         };
     }
-    let (low, high) = fates.split_at(fates.len() / 2);
+    let (low, high) = treatments.split_at(treatments.len() / 2);
     let first_high = high[0].0;
     let (low, high) = (search(low), search(high));
     let over_low = u8::try_from(low.len()).expect("half of the table is short");

@@ -13,6 +13,7 @@ use labrpc::Service;
 use labrt::time::Duration;
 use labrt::waits::Thread;
 use node_protocol::{Call, Object, Value};
+use trace_events::ServerName;
 
 use super::Nodes;
 use super::node::{Connections, Node, Ready};
@@ -43,7 +44,7 @@ pub(super) fn make(nodes: &Arc<Nodes>, config: Config) -> RaftInstance {
     let object = Object::Server { me, servers: peers.len(), saved };
     let (persister, apply) = (Some(persister), Some(apply));
     let connections = Connections { peers, persister, apply, ..Connections::default() };
-    let node = Node::begin(nodes, &format!("server {me}").into(), object, connections);
+    let node = Node::begin(nodes, &ServerName(me).to_string().into(), object, connections);
     let ready = node.ready().unwrap_or_else(|| missing());
     let internals = ready.open.then(|| {
         let inside = InternalsProxy { node: Arc::clone(&node), _ends: None };
@@ -55,7 +56,7 @@ pub(super) fn make(nodes: &Arc<Nodes>, config: Config) -> RaftInstance {
 
 /// Builds a bare server in a node of its own.
 pub(super) fn build(nodes: &Arc<Nodes>, state: State) -> Box<dyn RaftInternals> {
-    let name = format!("server {}", state.me).into();
+    let name = ServerName(state.me).to_string().into();
     let node = Node::begin(nodes, &name, Object::Bare(state), Connections::default());
     node.ready().unwrap_or_else(|| missing());
     Box::new(InternalsProxy { _ends: Some(Ends::of(&node)), node })

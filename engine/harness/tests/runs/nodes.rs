@@ -218,8 +218,8 @@ fn live(mischief: &str, mut pipes: Pipes) {
 
 /// Plays the first turn of the node.
 fn begin(mischief: &str, report: &mut Report, pipes: &mut Pipes) {
-    let verdict = |kind: &str, message: &str| Output::Verdict {
-        kind: kind.to_owned(),
+    let verdict = |kind, message: &str| Output::Verdict {
+        kind,
         message: message.to_owned(),
         location: None,
         details: Vec::new(),
@@ -232,7 +232,7 @@ fn begin(mischief: &str, report: &mut Report, pipes: &mut Pipes) {
             return;
         }
         "is-not-there" => Output::Absent,
-        "blames-itself" => verdict("deadlock", "my own fault"),
+        "blames-itself" => verdict(Some(labrt::world::VerdictKind::Deadlock), "my own fault"),
         "goes-on-after-being-stuck" => {
             // Who watches it sees it sleep, and asks by a signal where it is. Here that
             // only wakes it.
@@ -243,9 +243,9 @@ fn begin(mischief: &str, report: &mut Report, pipes: &mut Pipes) {
         }
         "thinks-for-long" => {
             std::thread::sleep(Duration::from_secs(4));
-            verdict("deadlock", "after four seconds")
+            verdict(Some(labrt::world::VerdictKind::Deadlock), "after four seconds")
         }
-        "blames-what-nobody-knows" => verdict("weather", "sunspots"),
+        "blames-what-nobody-knows" => verdict(None, "sunspots"),
         _ => Output::Ready { methods: vec!["Raft.RequestVote".to_owned()], open: false },
     });
     if mischief == "asks-a-station" {

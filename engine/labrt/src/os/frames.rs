@@ -158,7 +158,7 @@ fn is_hash(part: &str) -> bool {
 /// this crate.
 fn is_users(file: &Path) -> bool {
     let of_labrt = file.starts_with(concat!(env!("CARGO_MANIFEST_DIR"), "/src"))
-        || file.starts_with("engine/labrt/src");
+        || file.strip_prefix(super::places::own_folder()).is_ok_and(|file| file.starts_with("src"));
     let of_toolchain = file.starts_with("/rustc") || file.starts_with("library");
     let text = file.to_string_lossy();
     let of_registry = text.contains("/registry/src/") || text.contains("/rustlib/src/");

@@ -33,6 +33,15 @@ const IN_LIBRARY: u32 = 20;
 static SHOWN: AtomicPtr<Progress> = AtomicPtr::new(ptr::null_mut());
 
 /// Watches the process of a guest during a turn that lasts long.
+///
+/// ```no_run
+/// # fn fork_guest() -> i32 { 0 }
+/// let mut watch = labrt::guest::Watch::new();
+/// watch.begins(fork_guest());
+/// while !watch.look() {
+///     std::thread::sleep(std::time::Duration::from_millis(100));
+/// }
+/// ```
 #[derive(Debug)]
 pub struct Watch {
     /// Null when there was no memory for it: then nobody is found to be stuck.

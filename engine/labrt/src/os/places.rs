@@ -23,13 +23,22 @@ pub(crate) fn of_call(at: &Location<'_>) -> Option<String> {
     (!at.file().ends_with("labrt/src/os/interpose.rs")).then(|| at.to_string())
 }
 
-/// Folders of the toolkit whose code judges a submission, or is lent to it.
-const JUDGES: [&str; 5] =
-    ["engine/contracts", "engine/harness", "engine/node", "engine/suites", "labrpc"];
+/// The folder of this crate, as it is [`shown`].
+pub(super) fn own_folder() -> &'static Path {
+    shown(Path::new(env!("CARGO_MANIFEST_DIR")))
+}
 
-/// Whether `file` belongs to the judge, and not to a submission.
+/// Whether `file` belongs to code that judges a submission or is lent to it: to `labrpc`, or to one
+/// of these crates beside this one.
 pub(super) fn is_judges(file: &Path) -> bool {
-    in_submission(file).is_none() && JUDGES.iter().any(|folder| shown(file).starts_with(folder))
+    const BESIDE: [&str; 4] = ["contracts", "harness", "node", "suites"];
+    if in_submission(file).is_some() {
+        return false;
+    }
+    let file = shown(file);
+    let beside = own_folder().parent().and_then(|engine| file.strip_prefix(engine).ok());
+    file.starts_with("labrpc")
+        || beside.is_some_and(|file| BESIDE.iter().any(|name| file.starts_with(name)))
 }
 
 /// The path in the submission's folder: what follows `grader/programs/NAME/source`.

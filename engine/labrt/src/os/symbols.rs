@@ -2,6 +2,16 @@
 //!
 //! A guest has no access to files, so its process [opens](open) the program before it gives that
 //! up. Reading it is slow and needs much stack: see [`with_stack`](crate::with_stack).
+//!
+//! ```
+//! use labrt::symbols;
+//!
+//! fn elect() {}
+//!
+//! symbols::open();
+//! // A return address is behind its call, so the byte before it is looked up.
+//! symbols::look_up(elect as fn() as usize + 1, |symbol| println!("{:?}", symbol.readable_name()));
+//! ```
 
 use std::path::{Path, PathBuf};
 

@@ -115,7 +115,7 @@ impl Cluster {
         let observers = observers(ctx, setup);
         let cluster = Self(Arc::new(Shared {
             ctx: ctx.clone(),
-            names: (0..servers).map(|i| format!("server {i}").into()).collect(),
+            names: (0..servers).map(|i| trace_events::ServerName(i).to_string().into()).collect(),
             places: Lock::new((0..servers).map(|_| Place::default()).collect()),
             applied: Arc::new(Applied::new(ctx, servers, Arc::clone(&observers))),
             observers,

@@ -16,6 +16,7 @@
 //! | [`traffic`] | the cluster's messages in the contract's types |
 //! | `observe` | all that can be seen, told to those who watch the whole run |
 //! | `remarks` | messages, written into the full trace |
+//! | `situations` | the situations that a run gets into, which guide an exploration |
 //! | [`safety`] | the properties that must hold at every moment |
 //! | [`demands`] | the demands of a course beyond that, measured |
 //! | [`leader`] | who leads |

@@ -9,6 +9,7 @@
 use std::fs;
 
 use snapbox::Data;
+use snapbox::data::DataFormat;
 
 use crate::files::{pages, root};
 
@@ -49,6 +50,16 @@ fn pages_say_what_the_code_says() {
         snapbox::assert_data_eq!(page, Data::read_from(&path, None).raw());
     }
     assert_eq!(missing, [""; 0], "no page has these parts");
+}
+
+#[test]
+fn a_new_package_names_the_suites_of_the_courses() {
+    let of_courses = suites::all().iter().filter(|suite| suite.course != "the toolkit");
+    let lines = of_courses.filter_map(|suite| Some(serde_json::json!([suite.id, suite.needs?])));
+    let lines: Vec<String> = lines.map(|line| format!("  {line}")).collect();
+    let file = root().join("grader/templates/suites.json");
+    let expected = Data::read_from(&file, Some(DataFormat::Text)).raw();
+    snapbox::assert_data_eq!(format!("[\n{}\n]\n", lines.join(",\n")), expected);
 }
 
 #[test]

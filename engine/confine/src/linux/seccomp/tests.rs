@@ -145,9 +145,9 @@ fn modes_and_times_of_open_files_stay_as_they_are() {
 
 #[test]
 fn every_number_meets_its_fate() {
-    let fates = calls::fates(&caller());
-    for number in 0..2 * calls::LAST_KNOWN {
-        let (_, fate) = fates.iter().rfind(|(first, _)| *first <= number).unwrap();
+    let treatments = syscalls::treatments(&caller());
+    for number in 0..2 * syscalls::LAST_KNOWN {
+        let (_, fate) = treatments.iter().rfind(|(first, _)| *first <= number).unwrap();
         let expected = match fate {
             Treatment::Made => ALLOW,
             Treatment::Refused => REFUSE,
@@ -156,14 +156,14 @@ fn every_number_meets_its_fate() {
             Treatment::Own => panic!("only of who is alone"),
         };
         let data = shown(number.into(), own_architecture(), &[]);
-        assert_eq!(run(&by_number(&fates), &data), expected, "{number}");
+        assert_eq!(run(&by_number(&treatments), &data), expected, "{number}");
     }
 }
 
 #[test]
 fn numbers_beyond_those_known_are_absent_and_so_are_those_of_x32() {
-    assert_eq!(answer(&caller(), calls::LAST_KNOWN.into(), &[]), ALLOW);
-    assert_eq!(answer(&caller(), i64::from(calls::LAST_KNOWN) + 1, &[]), ABSENT);
+    assert_eq!(answer(&caller(), syscalls::LAST_KNOWN.into(), &[]), ALLOW);
+    assert_eq!(answer(&caller(), i64::from(syscalls::LAST_KNOWN) + 1, &[]), ABSENT);
     let x32 = 0x4000_0000;
     assert_eq!(answer(&caller(), x32 | libc::SYS_getpid, &[]), ABSENT);
     assert_eq!(answer(&caller(), libc::SYS_clone3, &[]), ABSENT);

@@ -31,7 +31,7 @@ fn verdict(name: &str, mut from: Receiver<OutputReader>) -> Failure {
         };
         for output in report.events {
             if let Output::Verdict { kind, message, location, details } = output {
-                return outcome::verdict_named(&kind, message, location, details);
+                return outcome::found_by_runtime(kind, message, location, details);
             }
         }
     }

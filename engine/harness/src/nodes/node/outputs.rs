@@ -80,7 +80,7 @@ impl Node {
             Output::Note(note) => world::note(note),
             Output::Busy { thread, at } => self.nodes.hear_of(Busy { thread, at }),
             Output::Verdict { kind, message, location, details } => {
-                world::end(outcome::verdict_named(&kind, message, location, details));
+                world::end(outcome::found_by_runtime(kind, message, location, details));
             }
             // The verdict comes next; and who looks at its threads takes the answer himself.
             Output::Ends | Output::Threads(_) => {}

@@ -301,7 +301,7 @@ pub(super) enum Treatment {
 /// Returns the fate of each call of `caller`, whatever its arguments: that of the first number, and
 /// each number from which on the fate is another. Unknown numbers are absent, among them those of
 /// x86-64's x32 calls, which are very high.
-pub(super) fn fates(caller: &Caller) -> Vec<(u32, Treatment)> {
+pub(super) fn treatments(caller: &Caller) -> Vec<(u32, Treatment)> {
     let fate = |number: u32| {
         let is_in = |tables: &[&[c_long]]| {
             tables.iter().any(|table| table.contains(&c_long::from(number.cast_signed())))
@@ -323,13 +323,13 @@ pub(super) fn fates(caller: &Caller) -> Vec<(u32, Treatment)> {
             false => Treatment::Made,
         }
     };
-    let mut fates = vec![(0, fate(0))];
+    let mut treatments = vec![(0, fate(0))];
     for number in 1..=LAST_KNOWN + 1 {
-        if fates.last().is_some_and(|(_, last)| *last != fate(number)) {
-            fates.push((number, fate(number)));
+        if treatments.last().is_some_and(|(_, last)| *last != fate(number)) {
+            treatments.push((number, fate(number)));
         }
     }
-    fates
+    treatments
 }
 
 /// Calls that are refused for some of their arguments: when one of the rules holds for them.
