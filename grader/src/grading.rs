@@ -49,7 +49,7 @@ pub(crate) struct Grading<'a> {
     /// When the session must end; none for never.
     pub(crate) deadline: Option<Deadline>,
     /// Takes the report on the runs so far, while the session goes on.
-    pub(crate) interim: Option<interim::Retention<'a>>,
+    pub(crate) interim: Option<interim::WriteReport<'a>>,
     /// The file for each single run, where this is a shard.
     pub(crate) part: Option<&'a PartFile>,
     /// The order of the runs.

@@ -45,7 +45,7 @@ pub fn render(report: &Report, options: Options) -> String {
         page.blank();
         let legend = "Failure rates come with their 95 % interval. Costs are those of one run: \
                       min/median/max, or one figure where all runs agree.";
-        page.inked(TextStyle::Dim, legend);
+        page.styled(TextStyle::Dim, legend);
     }
     if measured || report.iterations.iter().any(|all| all.over > 0) {
         iterations::section(&mut page, report);
@@ -153,7 +153,7 @@ impl Page {
         }
     }
 
-    pub(crate) fn inked(&mut self, style: TextStyle, text: &str) {
+    pub(crate) fn styled(&mut self, style: TextStyle, text: &str) {
         for line in wrap(text, self.width) {
             let line = self.painter.paint(style, &line);
             self.line(&line);
@@ -189,7 +189,7 @@ fn slowness(page: &mut Page, suite: &SuiteReport, clock: Clock) {
     let slow = format!(
         "{id} is slow: one run of each test takes {takes}{kind}, more than the {budget} expected"
     );
-    page.inked(TextStyle::Doubtful, &slow);
+    page.styled(TextStyle::Doubtful, &slow);
 }
 
 /// Suites whose contract the submission does not have, in one line.
@@ -224,7 +224,7 @@ fn closing(page: &mut Page, report: &Report, in_full: bool) {
             .sum();
         let done = report.totals.runs + report.totals.errors;
         let words = format!("stopped early: {} of {} done", count(done), plural(planned, "run"));
-        page.inked(TextStyle::Doubtful, &words);
+        page.styled(TextStyle::Doubtful, &words);
     }
     let logged = run_tests(report).any(|test| {
         !unwritten::is_unwritten(test) && test.failures.iter().any(|failure| failure.log.is_some())
@@ -243,7 +243,7 @@ fn closing(page: &mut Page, report: &Report, in_full: bool) {
 /// How far the runs were confined: in passing when all protections were in force.
 fn confinement(page: &mut Page, sandbox: &Sandbox) {
     let style = if sandbox.is_whole() { TextStyle::Dim } else { TextStyle::Doubtful };
-    page.inked(style, &sandbox.words());
+    page.styled(style, &sandbox.words());
 }
 
 /// The tests that are run; those that read have neither rates nor logs.

@@ -105,7 +105,7 @@ pub enum PropertyVerdict {
 }
 
 impl PropertyVerdict {
-    /// The standing after runs in which it held, was not observed, was violated.
+    /// The verdict after runs in which it held, was not observed, was violated.
     pub fn of(held: u64, not_observed: u64, violated: u64) -> Self {
         match (held, not_observed, violated) {
             (_, _, 1..) => Self::Violated,

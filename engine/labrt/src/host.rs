@@ -102,11 +102,11 @@ pub struct Notify(Arc<Mutex<State>>);
 
 #[derive(Debug, Default)]
 enum State {
-    /// Not since it was last heard.
+    /// Not notified since the last wait.
     #[default]
-    No,
-    Yes,
-    /// No, and this thread waits for it.
+    Idle,
+    Notified,
+    /// Not notified, and this thread waits for it.
     Awaited(Waiter),
 }
 
@@ -118,11 +118,11 @@ impl Notify {
 
     /// Wakes who waits, or who will.
     pub fn notify_one(&self) {
-        let before = std::mem::replace(&mut *self.state(), State::Yes);
+        let before = std::mem::replace(&mut *self.state(), State::Notified);
         if let (State::Awaited(waiter), Some(sim)) = (before, context::sim_in_task())
             && sim.wake(waiter, 0)
         {
-            *self.state() = State::No;
+            *self.state() = State::Idle;
         }
     }
 
@@ -130,7 +130,7 @@ impl Notify {
     /// time.
     #[track_caller]
     pub fn wait(&self, until: Option<Duration>) {
-        let is_notified = matches!(std::mem::take(&mut *self.state()), State::Yes);
+        let is_notified = matches!(std::mem::take(&mut *self.state()), State::Notified);
         if is_notified {
             return;
         }

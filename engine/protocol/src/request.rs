@@ -145,7 +145,7 @@ pub struct NodeCommand {
     pub seal: String,
     /// Whether its servers are told all events a second time after each run, to see if they answer
     /// the same. Else that happens after a run that fails.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, rename = "retold", skip_serializing_if = "std::ops::Not::not")]
     pub check_determinism: bool,
 }
 

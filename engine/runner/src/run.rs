@@ -79,17 +79,17 @@ pub fn run_once(
     let attempt = attempt(program, request, allowance, cancel);
     let wall_s = start.elapsed().as_secs_f64();
     match attempt {
-        Ok((remains, full)) => {
+        Ok((finished, full)) => {
             let sandbox = program.sandbox.as_ref();
             let is_confined = sandbox.is_some_and(|sandbox| sandbox.mode() != Mode::Off);
-            let (ending, record) = judge::judge(request, allowance, &remains, is_confined);
+            let (ending, record) = judge::judge(request, allowance, &finished, is_confined);
             RunResult {
                 clock: request.clock,
                 ending: unless_disk_is_full(ending, full.as_deref()),
                 record,
-                exit: judge::describe(remains.status),
+                exit: judge::describe(finished.status),
                 wall_s,
-                log: remains.log,
+                log: finished.log,
             }
         }
         Err(error) => RunResult {
@@ -172,15 +172,15 @@ fn attempt(
     watch::limit(&child, allowance);
     hand_over(&mut child, &line);
     let meter = Meter::new(watch::pid(&child), allowance, scratch.path(), published.as_ref());
-    let remains = watch::watch(child, allowance, &meter, cancel)?;
+    let finished = watch::watch(child, allowance, &meter, cancel)?;
     // Before the run's own files are taken away.
     let full = is_full(&temp).then(|| temp.clone());
     children::end_orphans();
-    if let Some(why) = job.and_then(|job| remains.log.refusal(&job)) {
+    if let Some(why) = job.and_then(|job| finished.log.refusal(&job)) {
         return Err(io::Error::other(why));
     }
     trace.map_or(Ok(()), Trace::keep)?;
-    Ok((remains, full))
+    Ok((finished, full))
 }
 
 fn temp(of: &Sandbox) -> PathBuf {

@@ -41,7 +41,7 @@ pub(crate) enum Cause {
     Cancelled,
 }
 
-/// Remains of a process.
+/// What a process has left.
 #[derive(Debug)]
 pub(crate) struct Finished {
     /// Why the watching ended.

@@ -120,14 +120,14 @@ pub enum Back {
 impl Action {
     /// The servers that it names by their numbers.
     pub fn servers(&self) -> Vec<usize> {
-        let named = |whom: &Victim| match whom {
+        let named = |victim: &Victim| match victim {
             Victim::Server(server) => Some(*server),
             _ => None,
         };
         match self {
             Self::Submit { to, .. } => named(to).into_iter().collect(),
-            Self::Crash(whom) | Self::Restart(whom) | Self::Disconnect(whom) => {
-                named(whom).into_iter().collect()
+            Self::Crash(victim) | Self::Restart(victim) | Self::Disconnect(victim) => {
+                named(victim).into_iter().collect()
             }
             Self::Start(Back::Server(server)) | Self::Connect(Back::Server(server)) => {
                 vec![*server]

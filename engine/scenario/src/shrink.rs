@@ -82,7 +82,8 @@ fn with_fewer_servers(scenario: &Scenario) -> impl Iterator<Item = Scenario> + '
 /// The action as far as it is about servers below `servers`.
 fn among(action: &Action, servers: usize) -> Option<Action> {
     if let Action::Partition(groups) = action {
-        let there = |whom: &Victim| !matches!(whom, Victim::Server(server) if *server >= servers);
+        let there =
+            |victim: &Victim| !matches!(victim, Victim::Server(server) if *server >= servers);
         let groups: Vec<Vec<Victim>> = groups
             .iter()
             .map(|group| group.iter().copied().filter(there).collect())
@@ -126,7 +127,7 @@ fn with_simpler_events(scenario: &Scenario) -> impl Iterator<Item = Scenario> + 
 }
 
 fn simpler(action: &Action) -> Vec<Action> {
-    let wide = |whom: &Victim| matches!(whom, Victim::All | Victim::Others);
+    let wide = |victim: &Victim| matches!(victim, Victim::All | Victim::Others);
     match action {
         Action::Submit { to, count } => {
             let fewer = [1, count / 2].into_iter().filter(|fewer| fewer < count && *fewer > 0);
@@ -138,9 +139,9 @@ fn simpler(action: &Action) -> Vec<Action> {
             }
             simpler
         }
-        Action::Crash(whom) if wide(whom) => vec![Action::Crash(Victim::Leader)],
-        Action::Restart(whom) if wide(whom) => vec![Action::Restart(Victim::Leader)],
-        Action::Disconnect(whom) if wide(whom) => vec![Action::Disconnect(Victim::Leader)],
+        Action::Crash(victim) if wide(victim) => vec![Action::Crash(Victim::Leader)],
+        Action::Restart(victim) if wide(victim) => vec![Action::Restart(Victim::Leader)],
+        Action::Disconnect(victim) if wide(victim) => vec![Action::Disconnect(Victim::Leader)],
         Action::Partition(groups) => smaller_groups(groups),
         _ => Vec::new(),
     }

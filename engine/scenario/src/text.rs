@@ -119,10 +119,10 @@ impl fmt::Display for Action {
                 }
                 Ok(())
             }
-            Self::Crash(whom) => write!(f, "crash {whom}"),
-            Self::Restart(whom) => write!(f, "restart {whom}"),
+            Self::Crash(victim) => write!(f, "crash {victim}"),
+            Self::Restart(victim) => write!(f, "restart {victim}"),
             Self::Start(back) => write!(f, "start{back}"),
-            Self::Disconnect(whom) => write!(f, "disconnect {whom}"),
+            Self::Disconnect(victim) => write!(f, "disconnect {victim}"),
             Self::Connect(back) => write!(f, "connect{back}"),
             Self::Partition(groups) => {
                 f.write_str("partition")?;
@@ -130,7 +130,7 @@ impl fmt::Display for Action {
                     if number > 0 {
                         f.write_str(" |")?;
                     }
-                    group.iter().try_for_each(|whom| write!(f, " {whom}"))?;
+                    group.iter().try_for_each(|victim| write!(f, " {victim}"))?;
                 }
                 Ok(())
             }
@@ -316,9 +316,9 @@ impl<'a> Words<'a> {
         let verb = self.next(EVENTS)?;
         let action = match verb {
             "submit" => self.submit()?,
-            "crash" => Action::Crash(self.whom()?),
-            "restart" => Action::Restart(self.whom()?),
-            "disconnect" => Action::Disconnect(self.whom()?),
+            "crash" => Action::Crash(self.victim()?),
+            "restart" => Action::Restart(self.victim()?),
+            "disconnect" => Action::Disconnect(self.victim()?),
             "start" => Action::Start(self.back()?),
             "connect" => Action::Connect(self.back()?),
             "partition" => Action::Partition(self.groups()?),
@@ -332,7 +332,7 @@ impl<'a> Words<'a> {
     fn submit(&mut self) -> Result<Action, ParseError> {
         let is_count = |word: &&str| word.starts_with('x');
         let to = match self.words.next_if(|word| !is_count(word)) {
-            Some(word) => whom(word).ok_or_else(|| self.wrong(word, WHOM))?,
+            Some(word) => victim(word).ok_or_else(|| self.wrong(word, WHOM))?,
             None => Victim::Leader,
         };
         let count = match self.words.next_if(is_count) {
@@ -345,15 +345,16 @@ impl<'a> Words<'a> {
         Ok(Action::Submit { to, count })
     }
 
-    fn whom(&mut self) -> Result<Victim, ParseError> {
+    fn victim(&mut self) -> Result<Victim, ParseError> {
         let word = self.next(WHOM)?;
-        whom(word).ok_or_else(|| self.wrong(word, WHOM))
+        victim(word).ok_or_else(|| self.wrong(word, WHOM))
     }
 
     /// A server of its own: a number or the leader.
     fn one(&mut self) -> Result<Victim, ParseError> {
         let word = self.next(ONE)?;
-        let one = whom(word).filter(|whom| matches!(whom, Victim::Leader | Victim::Server(_)));
+        let one =
+            victim(word).filter(|victim| matches!(victim, Victim::Leader | Victim::Server(_)));
         one.ok_or_else(|| self.wrong(word, ONE))
     }
 
@@ -389,7 +390,7 @@ impl<'a> Words<'a> {
     }
 }
 
-fn whom(word: &str) -> Option<Victim> {
+fn victim(word: &str) -> Option<Victim> {
     match word {
         "leader" => Some(Victim::Leader),
         "others" => Some(Victim::Others),

@@ -113,7 +113,7 @@ impl RustBuilder<'_> {
         let uses = self.uses(&sources).map_err(refused)?;
         let name = sources.manifest.name.clone();
         let parts = Parts { name, sources: Some(sources), uses, library: None };
-        self.make(&parts).map_err(|why| why.stop(|trouble| does_not_build(package, &trouble)))
+        self.make(&parts).map_err(|why| why.stop(|error| does_not_build(package, &error)))
     }
 
     /// The parts of a program whose submission implements nothing.
@@ -137,9 +137,9 @@ impl RustBuilder<'_> {
     /// Checks whether it is the machine's fault that a submission does not build: then nothing else
     /// does, either. A source may imitate what the compiler says of the machine, so that is no more
     /// than a reason to look.
-    fn check_machine(&self, trouble: &CompileError) -> Result<()> {
-        let (why, details) = trouble.told();
-        let is_suspect = matches!(trouble, CompileError::Other(_))
+    fn check_machine(&self, error: &CompileError) -> Result<()> {
+        let (why, details) = error.told();
+        let is_suspect = matches!(error, CompileError::Other(_))
             || [&why, &details].into_iter().any(|said| machine::advice(said).is_some());
         if !is_suspect {
             return Ok(());
@@ -166,8 +166,8 @@ impl RustBuilder<'_> {
             uses: Vec::new(),
             library: Some(library),
         };
-        let broken = |trouble: CompileError| {
-            let (why, details) = trouble.told();
+        let broken = |error: CompileError| {
+            let (why, details) = error.told();
             machine::fault("the toolkit's reference does not link", why).with_details(details)
         };
         self.make(&parts).map_err(|why| why.stop(broken))
@@ -204,8 +204,8 @@ impl RustBuilder<'_> {
             tempfile::Builder::new().prefix("building-").tempdir_in(&all).map_err(failed)?;
         let staged = Stage { builder: self, parts, here: stage.path(), folder: &folder };
         if let Err(why) = staged.build() {
-            if let NotBuilt::Source(trouble) = &why {
-                self.check_machine(trouble)?;
+            if let NotBuilt::Source(error) = &why {
+                self.check_machine(error)?;
             }
             return Err(why);
         }
@@ -466,23 +466,22 @@ pub(super) fn refused(package: &Package, refusals: &[Refusal]) -> Stop {
 }
 
 /// The end of a command that cannot even build a submission of ours.
-fn broken(trouble: CompileError) -> Stop {
-    let (why, details) = trouble.told();
+fn broken(error: CompileError) -> Stop {
+    let (why, details) = error.told();
     machine::fault("the toolkit's suites do not link", why).with_details(details)
 }
 
 /// The end of a command whose submission does not compile.
-fn does_not_build(package: &Package, trouble: &CompileError) -> Stop {
+fn does_not_build(package: &Package, error: &CompileError) -> Stop {
     let Package { name, path } = package;
-    let (mut why, mut details) = trouble.told();
-    let is =
-        |code: &&str| matches!(trouble, CompileError::Errors(diagnosis) if diagnosis.has(code));
+    let (mut why, mut details) = error.told();
+    let is = |code: &&str| matches!(error, CompileError::Errors(diagnosis) if diagnosis.has(code));
     if UNSAFE.iter().any(is) {
         why += "; this course does not accept unsafe code";
     } else if NOT_FOUND.iter().any(is) && why.contains("submission") {
         why += "; its lib.rs needs `pub fn submission() -> contracts::Submission`";
     }
-    let mut mistakes = match trouble {
+    let mut mistakes = match error {
         CompileError::Errors(diagnosis) => diagnosis.mistakes_in(path),
         CompileError::Other(_) => Vec::new(),
     };

@@ -85,7 +85,7 @@ impl NotBuilt {
     /// The end of a command for this reason; `of_source` says what trouble with the source means.
     pub(super) fn stop(self, of_source: impl FnOnce(CompileError) -> Stop) -> Stop {
         match self {
-            Self::Source(trouble) => of_source(trouble),
+            Self::Source(compile_error) => of_source(compile_error),
             Self::Stop(stop) => stop,
         }
     }
@@ -98,8 +98,8 @@ impl From<Stop> for NotBuilt {
 }
 
 impl From<CompileError> for NotBuilt {
-    fn from(trouble: CompileError) -> Self {
-        Self::Source(trouble)
+    fn from(compile_error: CompileError) -> Self {
+        Self::Source(compile_error)
     }
 }
 
@@ -129,7 +129,7 @@ impl Call<'_> {
             }
             diagnosis.is_enough()
         })?;
-        let trouble = match ended {
+        let compile_error = match ended {
             Ended::Exited(status) if status.success() => return Ok(()),
             Ended::Exited(_) | Ended::Stopped if !diagnosis.is_empty() => {
                 CompileError::Errors(diagnosis)
@@ -147,7 +147,7 @@ impl Call<'_> {
                 TIMEOUT.as_secs()
             )),
         };
-        Err(trouble.into())
+        Err(compile_error.into())
     }
 
     /// Runs the tool, and hands over what it prints, line by line, until `on_line` has had enough.

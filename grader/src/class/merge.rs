@@ -10,7 +10,7 @@ use super::folders::ReportFolders;
 use super::journal::{Done, Journal, Terms, graded};
 use super::plan::ClassPlan;
 use super::roster::Entry;
-use super::standing::{self, GradingState, is_grade};
+use super::state::{self, GradingState, is_grade};
 use super::writer::{JSON, ReportWriter};
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::terminal;
@@ -47,7 +47,7 @@ impl OtherResults {
         if plan.accept_missing {
             return Ok(());
         }
-        standing::check_found(entries, &self.done, &self.folder, &plan.folder)?;
+        state::check_found(entries, &self.done, &self.folder, &plan.folder)?;
         let there = entries.iter().filter(|entry| entry.package.is_ok());
         let there: BTreeSet<&str> = there.map(|entry| entry.id.as_str()).collect();
         for done in self.done.iter().filter(|done| is_grade(done)) {

@@ -14,7 +14,7 @@
 //! | [`roster`] | who: the submissions of a folder, or those that a list names |
 //! | [`names`] | what they are called |
 //! | [`table`] | a CSV file about students, whatever separates its cells |
-//! | [`standing`] | the state of each before anything is graded |
+//! | [`state`] | the state of each before anything is graded |
 //! | [`plan`] | the plan: flags, environment and settings file, resolved |
 //! | [`journal`] | the journal of what is done |
 //! | [`grade`] | one submission, from its folder to its row |
@@ -40,7 +40,7 @@ pub(crate) mod plan;
 pub(crate) mod progress;
 pub(crate) mod rescore;
 pub(crate) mod roster;
-pub(crate) mod standing;
+pub(crate) mod state;
 pub(crate) mod summary;
 pub(crate) mod table;
 pub(crate) mod writer;

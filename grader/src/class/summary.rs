@@ -11,7 +11,7 @@ use super::journal::{Done, Journal};
 use super::names;
 use super::plan::ClassPlan;
 use super::roster::Entry;
-use super::standing::{GradingState, is_grade};
+use super::state::{GradingState, is_grade};
 use super::writer::JSON;
 use crate::exit::Result;
 use crate::session::about;
@@ -25,9 +25,9 @@ pub(crate) fn of(plan: &ClassPlan, entries: &[Entry], journal: &Journal) -> Clas
     let mut waiting = 0;
     let mut submissions = Vec::new();
     for entry in entries {
-        let standing = GradingState::of(entry, journal, plan.accept_missing);
-        waiting += u64::from(standing.is_open());
-        submissions.extend(row(entry, &standing));
+        let state = GradingState::of(entry, journal, plan.accept_missing);
+        waiting += u64::from(state.is_open());
+        submissions.extend(row(entry, &state));
     }
     if plan.list.is_none() && !plan.accept_missing {
         let gone = gone(entries, journal, &submissions);
@@ -46,8 +46,8 @@ pub(crate) fn of(plan: &ClassPlan, entries: &[Entry], journal: &Journal) -> Clas
 }
 
 /// The row of `entry`, if it was ever graded.
-fn row(entry: &Entry, standing: &GradingState<'_>) -> Option<Row> {
-    let row = match standing {
+fn row(entry: &Entry, state: &GradingState<'_>) -> Option<Row> {
+    let row = match state {
         GradingState::Graded(done) => done.row.clone(),
         GradingState::Missing(done) => {
             kept(done, entry.package.as_ref().err().map_or("", |why| &why.0))

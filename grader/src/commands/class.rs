@@ -27,7 +27,7 @@ use crate::class::plan::ClassPlan;
 use crate::class::progress;
 use crate::class::rescore;
 use crate::class::roster::{self, Entry, Lab};
-use crate::class::standing::{self, GradingState};
+use crate::class::state::{self, GradingState};
 use crate::class::summary;
 use crate::class::writer::ReportWriter;
 use crate::cli::ClassArgs;
@@ -130,7 +130,7 @@ fn update_earlier_grades<'a>(
             entry.remember(journal);
         }
     }
-    let outdated = standing::outdated(entries, journal);
+    let outdated = state::outdated(entries, journal);
     let writer = |earlier: &BTreeSet<String>| {
         let adjustments = plan.adjustments(entries, journal, earlier)?;
         let (marking, html) = (&plan.marking, plan.html);
@@ -162,7 +162,7 @@ fn open_journals(
     let journal = Journal::open(folders.folder(), &mut terms, plan.seed_given)?;
     plan.tests.seed = terms.seed;
     if !plan.accept_missing {
-        standing::check_graded(entries, &journal, &plan.folder)?;
+        state::check_graded(entries, &journal, &plan.folder)?;
     }
     Ok((journal, others))
 }
@@ -190,7 +190,7 @@ fn members(plan: &ClassPlan) -> Result<Vec<Entry>> {
     let Some(list) = &plan.list else { return roster::of_folder(&plan.folder, &plan.out, lab) };
     let entries = roster::of_list(list, &plan.folder, lab)?;
     if !plan.accept_missing {
-        standing::check_list(&entries, list, &plan.folder)?;
+        state::check_list(&entries, list, &plan.folder)?;
     }
     Ok(entries)
 }

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use reports::{Aggregate, Report};
 
 /// Takes the report on the runs so far, again and again; each time it replaces the one before.
-pub(crate) type Retention<'a> = &'a dyn Fn(&Report);
+pub(crate) type WriteReport<'a> = &'a dyn Fn(&Report);
 
 /// Time between two reports, at least.
 const PAUSE: Duration = Duration::from_secs(2);
@@ -17,7 +17,7 @@ const PARTS: u32 = 20;
 
 /// When a report is to be written, and what it says.
 pub(crate) struct Interim<'a> {
-    keep: Retention<'a>,
+    keep: WriteReport<'a>,
     /// The part of the report about the session as a whole.
     about: reports::Session,
     /// Time when the session began.
@@ -30,7 +30,7 @@ pub(crate) struct Interim<'a> {
 
 impl<'a> Interim<'a> {
     /// Of a session that begins now; its first report is due at once.
-    pub(crate) fn new(keep: Retention<'a>, about: &reports::Session) -> Self {
+    pub(crate) fn new(keep: WriteReport<'a>, about: &reports::Session) -> Self {
         let now = Instant::now();
         Self { keep, about: about.clone(), start: now, due: now, is_stale: true }
     }

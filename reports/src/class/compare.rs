@@ -146,7 +146,7 @@ impl Classes {
         let alpha = percent(self.alpha);
         let words =
             format!("If nothing has changed, at most {alpha} of comparisons report a change.");
-        page.inked(TextStyle::Dim, &words);
+        page.styled(TextStyle::Dim, &words);
         page.into_text()
     }
 
@@ -245,8 +245,8 @@ fn table(changed: &[&Compared]) -> Table {
 }
 
 /// `24 of 33`
-fn points(standing: Option<Grade>) -> Cell {
-    let Some(Grade { status, score }) = standing else { return "–".into() };
+fn points(grade: Option<Grade>) -> Cell {
+    let Some(Grade { status, score }) = grade else { return "–".into() };
     let points = format!("{} of {}", score.points, score.of);
     if status == Status::Graded { points.into() } else { format!("{status}, {points}").into() }
 }

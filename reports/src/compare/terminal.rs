@@ -54,10 +54,10 @@ fn sections(page: &mut Page, compared: &[Compared], about: &str) {
         page.blank();
         let has_two_sides = !matches!(change, Change::New | Change::Gone | Change::Unknown);
         if of.len() > NAMED && !has_two_sides {
-            page.inked(style, &format!("{about}{words}: {}", plural(of.len() as u64, "test")));
+            page.styled(style, &format!("{about}{words}: {}", plural(of.len() as u64, "test")));
             continue;
         }
-        page.inked(style, &format!("{about}{words}:"));
+        page.styled(style, &format!("{about}{words}:"));
         for one in of {
             page.wrapped(2, &plain(&one.test));
             page.wrapped(4, &rates(one));
@@ -123,7 +123,7 @@ fn costs(page: &mut Page, comparison: &Comparison) {
             continue;
         }
         page.blank();
-        page.inked(style, words);
+        page.styled(style, words);
         for (test, cost) in of {
             let CostChange { figure, before, after, .. } = cost;
             let (what, show): (_, fn(f64) -> String) = match figure {
@@ -162,14 +162,14 @@ fn closing(page: &mut Page, comparison: &Comparison) {
         [] => (TextStyle::Good, "nothing got worse beyond noise".to_owned()),
         worse => (TextStyle::Bad, format!("worse: {}", worse.join(" and "))),
     };
-    page.inked(style, &format!("{words}; {} of {all} unchanged", count(same)));
+    page.styled(style, &format!("{words}; {} of {all} unchanged", count(same)));
     let alpha = percent(comparison.alpha);
     let words = format!(
         "p is how often two tests that fail equally often differ this much by chance. If nothing \
          has changed, at most {alpha} of comparisons report a change of failures, and at most \
          {alpha} a change of costs."
     );
-    page.inked(TextStyle::Dim, &words);
+    page.styled(TextStyle::Dim, &words);
 }
 
 /// Whether it failed more often than before, which may be noise.

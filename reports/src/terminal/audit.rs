@@ -27,7 +27,7 @@ pub fn render(audit: &Audit, options: Options) -> String {
                       · means none, and a blank means that the suite did not run. \"of\" is the \
                       number of iterations, \"runs\" how many are needed to find the bug with a \
                       probability of 99 %, and \"found in\" the average time until it is found.";
-        page.inked(TextStyle::Dim, legend);
+        page.styled(TextStyle::Dim, legend);
     }
     lapses(&mut page, audit);
     explored(&mut page, audit);
@@ -49,7 +49,7 @@ fn matrix(page: &mut Page, bugs: &[Bug], audit: &Audit) {
     let suites = suites_of(bugs.iter());
     let lab = bugs.first().map_or("", |bug| &bug.about.lab);
     page.blank();
-    page.inked(TextStyle::Bold, &format!("{lab}: {}", plural(bugs.len() as u64, "bug")));
+    page.styled(TextStyle::Bold, &format!("{lab}: {}", plural(bugs.len() as u64, "bug")));
     page.blank();
     let mut headings = vec![(String::new(), Align::Left)];
     headings.extend(suites.iter().map(|suite| (plain(suite), Align::Right)));
@@ -114,7 +114,7 @@ fn lapses(page: &mut Page, audit: &Audit) {
     for bug in audit.lapses() {
         page.blank();
         let about = &bug.about;
-        page.inked(TextStyle::Bad, &format!("{}/{}: {}", about.lab, about.name, bug.status));
+        page.styled(TextStyle::Bad, &format!("{}/{}: {}", about.lab, about.name, bug.status));
         page.wrapped(2, &about.title);
         page.wrapped(2, &format!("It breaks: {}", about.breaks));
         if let Some(reason) = &bug.reason {
@@ -174,7 +174,7 @@ fn explored(page: &mut Page, audit: &Audit) {
         let Some(explored) = &bug.explored else { continue };
         page.blank();
         let name = format!("{}/{}", bug.about.lab, bug.about.name);
-        page.inked(TextStyle::Doubtful, &format!("{name}: only exploring finds it"));
+        page.styled(TextStyle::Doubtful, &format!("{name}: only exploring finds it"));
         let run = explored.found.map_or_else(String::new, |run| count(run + 1));
         let message = explored.message.as_deref().unwrap_or_default();
         page.wrapped(2, &format!("in run {run}, after {}: {message}", duration(explored.wall_s)));
@@ -185,7 +185,7 @@ fn explored(page: &mut Page, audit: &Audit) {
     if !left.is_empty() {
         page.blank();
         let words = format!("not explored yet; add --explore 60s to try: {}", left.join(", "));
-        page.inked(TextStyle::Doubtful, &words);
+        page.styled(TextStyle::Doubtful, &words);
     }
 }
 
@@ -194,7 +194,7 @@ fn worths(page: &mut Page, tests: &[TestCatches]) {
     let alone: Vec<&TestCatches> = tests.iter().filter(|worth| !worth.alone.is_empty()).collect();
     if !alone.is_empty() {
         page.blank();
-        page.inked(TextStyle::Bold, "Caught by one test only:");
+        page.styled(TextStyle::Bold, "Caught by one test only:");
         for worth in alone {
             page.wrapped(2, &format!("{}: {}", worth.test, worth.alone.join(", ")));
         }
@@ -208,7 +208,7 @@ fn worths(page: &mut Page, tests: &[TestCatches]) {
     if !by_suite.is_empty() {
         page.blank();
         let title = "Tests that catch no bug that other tests miss, and how many bugs they catch:";
-        page.inked(TextStyle::Bold, title);
+        page.styled(TextStyle::Bold, title);
         for (suite, tests) in by_suite {
             page.wrapped(2, &format!("{suite}: {}", tests.join(", ")));
         }
@@ -220,7 +220,7 @@ fn left_alone(page: &mut Page, variants: &[Variant]) {
     let lab = variants.first().map_or("", |variant| &variant.about.lab);
     page.blank();
     let many = plural(variants.len() as u64, "correct variant");
-    page.inked(TextStyle::Bold, &format!("{lab}: {many}"));
+    page.styled(TextStyle::Bold, &format!("{lab}: {many}"));
     for variant in variants {
         let name = plain(&variant.about.name);
         let runs = plural(variant.runs, "run");
@@ -229,9 +229,9 @@ fn left_alone(page: &mut Page, variants: &[Variant]) {
                 page.wrapped(2, &format!("{name}: no false alarm in {runs}"));
             }
             VariantStatus::FalseAlarm => {
-                page.inked(TextStyle::Bad, &format!("  {name}: false alarm ({runs})"));
+                page.styled(TextStyle::Bad, &format!("  {name}: false alarm ({runs})"));
             }
-            VariantStatus::Broken => page.inked(TextStyle::Bad, &format!("  {name}: broken")),
+            VariantStatus::Broken => page.styled(TextStyle::Bad, &format!("  {name}: broken")),
         }
         if let Some(reason) = &variant.reason {
             page.wrapped(4, reason);
@@ -265,10 +265,10 @@ fn closing(page: &mut Page, audit: &Audit) {
     if !audit.bugs.is_empty() {
         let good = if good.is_empty() { "none caught" } else { &good };
         let bugs = plural(audit.bugs.len() as u64, "bug");
-        page.inked(TextStyle::Plain, &format!("{bugs}: {good}"));
+        page.styled(TextStyle::Plain, &format!("{bugs}: {good}"));
     }
     if !bad.is_empty() {
-        page.inked(TextStyle::Bad, &format!("needs attention: {bad}"));
+        page.styled(TextStyle::Bad, &format!("needs attention: {bad}"));
     }
     if !audit.variants.is_empty() {
         let variants = plural(audit.variants.len() as u64, "correct variant");

@@ -74,7 +74,7 @@ fn properties(page: &mut Page, properties: &[PropertyReport]) {
         return;
     }
     page.blank();
-    page.inked(TextStyle::Bold, "Properties checked throughout:");
+    page.styled(TextStyle::Bold, "Properties checked throughout:");
     let width = properties.iter().map(|known| known.property.chars().count()).max().unwrap_or(0);
     for known in properties {
         let PropertyReport { property, standing, held, violated, checks, reasons, .. } = known;
@@ -103,7 +103,7 @@ fn warnings(page: &mut Page, warnings: &[Warning]) {
         return;
     }
     page.blank();
-    page.inked(TextStyle::Doubtful, "Warnings:");
+    page.styled(TextStyle::Doubtful, "Warnings:");
     for Warning { message, runs } in warnings {
         page.wrapped(2, &format!("{message} (in {})", plural(*runs, "run")));
     }
@@ -115,7 +115,7 @@ fn undetermined(page: &mut Page, undetermined: &Undetermined) {
     }
     page.blank();
     let runs = plural(undetermined.runs, "run");
-    page.inked(TextStyle::Doubtful, &format!("{runs} undetermined:"));
+    page.styled(TextStyle::Doubtful, &format!("{runs} undetermined:"));
     for message in &undetermined.messages {
         page.wrapped(2, message);
     }
@@ -161,5 +161,5 @@ fn closing(page: &mut Page, exploration: &Exploration) {
         many => format!("; {many} properties were not observed"),
     };
     let interrupted = if exploration.interrupted { " (interrupted)" } else { "" };
-    page.inked(style, &format!("{words}{but}{interrupted}, seed {}", exploration.seed));
+    page.styled(style, &format!("{words}{but}{interrupted}, seed {}", exploration.seed));
 }

@@ -204,7 +204,7 @@ pub(super) fn warnings(page: &mut Page, report: &Report) {
         return;
     }
     page.blank();
-    page.inked(TextStyle::Doubtful, "warnings:");
+    page.styled(TextStyle::Doubtful, "warnings:");
     for (message, runs, tests) in all {
         let runs = plural(runs, "run");
         page.wrapped(2, &format!("{message} (in {runs} of {})", names_of(&tests)));

@@ -72,7 +72,7 @@ pub(super) fn section(page: &mut Page, suite: &SuiteReport) {
     }
 }
 
-/// The style of a standing.
+/// The style of a verdict on a property.
 pub(super) fn style(standing: PropertyVerdict) -> TextStyle {
     match standing {
         PropertyVerdict::Held => TextStyle::Good,

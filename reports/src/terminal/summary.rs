@@ -75,6 +75,6 @@ fn passed(page: &mut Page, report: &Report) {
             let most = percent(rate.high);
             format!("each may still fail in up to {most} of its runs (95 % confidence)")
         };
-        page.inked(TextStyle::Dim, &sure);
+        page.styled(TextStyle::Dim, &sure);
     }
 }

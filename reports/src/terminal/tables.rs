@@ -145,11 +145,11 @@ fn verdict_cells(test: &TestReport) -> Vec<Cell> {
     } else {
         count(test.runs)
     };
-    let failed_ink = if test.failed > 0 { TextStyle::Bad } else { TextStyle::Plain };
+    let failed_style = if test.failed > 0 { TextStyle::Bad } else { TextStyle::Plain };
     vec![
         runs.into(),
         count(test.passed()).into(),
-        Cell::new(count(test.failed), failed_ink),
+        Cell::new(count(test.failed), failed_style),
         Cell::new(test.words(), style(test.verdict)),
         test.failure_rate.map_or_else(|| NOTHING.to_owned(), Rate::brief).into(),
     ]

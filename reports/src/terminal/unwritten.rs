@@ -32,7 +32,7 @@ pub(super) fn section(page: &mut Page, report: &Report) {
         return;
     }
     page.blank();
-    page.inked(TextStyle::Bold, "not implemented yet, and the tests that reach it:");
+    page.styled(TextStyle::Bold, "not implemented yet, and the tests that reach it:");
     for place in places.iter().take(PLACES_SHOWN) {
         page.blank();
         describe(page, place);

@@ -65,9 +65,9 @@ impl Now {
         match self.role {
             _ if !self.runs => (TextStyle::Dim, "·"),
             Some(role @ Role::Leader { .. }) => {
-                (words::ink_of(role), if self.connected { "┃" } else { "┇" })
+                (words::style_of(role), if self.connected { "┃" } else { "┇" })
             }
-            Some(role @ Role::Candidate { .. }) => (words::ink_of(role), "?"),
+            Some(role @ Role::Candidate { .. }) => (words::style_of(role), "?"),
             _ => (TextStyle::Dim, if self.connected { "│" } else { "┊" }),
         }
     }
@@ -79,7 +79,7 @@ impl Now {
             None => (TextStyle::Bold, String::new()),
             Some(role) => {
                 let (word, term) = (words::word(role), role.term());
-                (words::ink_of(role), format!(": {word}, t{term}"))
+                (words::style_of(role), format!(": {word}, t{term}"))
             }
         };
         let cut_off = if self.runs && !self.connected { ", cut off" } else { "" };

@@ -59,7 +59,7 @@ fn one(event: &Event) -> Label {
     let (style, text) = match &event.what {
         EventKind::Step(step) => (TextStyle::Bold, step.clone()),
         EventKind::Driven(driven) => (TextStyle::Doubtful, actions(&[driven])),
-        EventKind::Role(role) => (ink_of(*role), self::role(*role)),
+        EventKind::Role(role) => (style_of(*role), self::role(*role)),
         EventKind::Request(asked) => {
             (TextStyle::Plain, request(&asked.message, &[(asked.to, asked.fate)]))
         }
@@ -77,7 +77,7 @@ fn one(event: &Event) -> Label {
 }
 
 /// The style of a role; its words say it, too.
-pub(super) fn ink_of(role: Role) -> TextStyle {
+pub(super) fn style_of(role: Role) -> TextStyle {
     match role {
         Role::Leader { .. } => TextStyle::Good,
         Role::Candidate { .. } => TextStyle::Doubtful,

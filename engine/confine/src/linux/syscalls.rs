@@ -283,7 +283,7 @@ const PRIO_PROCESS: u64 = 0;
 /// cannot read. Its callers fall back to `clone`, as on a kernel that does not have it.
 const ABSENT: &[c_long] = &[libc::SYS_clone3];
 
-/// Fate of a call, whatever its arguments.
+/// What is done with a call, whatever its arguments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Treatment {
     /// It is made, unless its arguments are refused.

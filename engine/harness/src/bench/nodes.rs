@@ -8,6 +8,7 @@ use contracts::raft::{Command, Config, Persister, Raft, Started, Term};
 use contracts::{RaftInstance, Submission};
 use labrpc::{ClientEnd, Network, Server, Service};
 use labrt::{channel, host, world};
+use trace_events::ServerName;
 
 use super::{ROLE, wall_ns};
 use crate::nodes::Nodes;
@@ -53,7 +54,7 @@ fn servers(submission: &Submission, network: &Network, count: usize) -> Vec<Raft
         let end = |to: usize| {
             let name = format!("{me} to {to}");
             let end = network.make_end(name.as_str());
-            network.connect(&name, format!("server {to}"));
+            network.connect(&name, ServerName(to).to_string());
             network.enable(&name, true);
             end
         };
@@ -66,7 +67,7 @@ fn servers(submission: &Submission, network: &Network, count: usize) -> Vec<Raft
         let instance = submission.make_raft(config).expect("nodes have a Raft");
         let services = Arc::clone(&instance.raft).services();
         let server = services.into_iter().fold(Server::new(), Server::service);
-        network.add_server(format!("server {me}"), server);
+        network.add_server(ServerName(me).to_string(), server);
         instance
     };
     (0..count).map(make).collect()

@@ -396,8 +396,8 @@ impl Answer {
 }
 
 /// The fields of a message's body.
-fn expected_of(method: &str, half: Direction) -> String {
-    let fields = match (method, half) {
+fn expected_of(method: &str, direction: Direction) -> String {
+    let fields = match (method, direction) {
         (REQUEST_VOTE | PRE_VOTE, Direction::Arguments) => {
             "`term`, `candidate_id`, `last_log_index`, `last_log_term`"
         }
@@ -408,7 +408,7 @@ fn expected_of(method: &str, half: Direction) -> String {
         (APPEND_ENTRIES, Direction::Result) => "`term`, `success`, `next_index`",
         _ => return "any JSON".to_owned(),
     };
-    match half {
+    match direction {
         Direction::Arguments => format!("`args` with {fields}"),
         Direction::Result => format!("a `reply` whose `result` has {fields}"),
     }

@@ -69,7 +69,7 @@ pub(super) struct StateReply {
     pub(super) leader: bool,
 }
 
-/// Which half of an exchange a body belongs to.
+/// Whether a body belongs to a request or to a reply.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Direction {
     Arguments,
@@ -78,11 +78,11 @@ pub(super) enum Direction {
 
 /// The encoded `body` as JSON. The bodies of Figure 2 have the fields of Figure 2; those of other
 /// methods are JSON as they are.
-pub(super) fn shown(method: &str, half: Direction, body: &[u8]) -> Option<Value> {
+pub(super) fn shown(method: &str, direction: Direction, body: &[u8]) -> Option<Value> {
     fn of<T: DeserializeOwned + Serialize>(body: &[u8]) -> Option<Value> {
         serde_json::to_value(labrpc::tap::decode::<T>(body)?).ok()
     }
-    match (method, half) {
+    match (method, direction) {
         (REQUEST_VOTE | PRE_VOTE, Direction::Arguments) => of::<RequestVoteArgs>(body),
         (REQUEST_VOTE | PRE_VOTE, Direction::Result) => of::<RequestVoteReply>(body),
         (APPEND_ENTRIES, Direction::Arguments) => {
@@ -104,14 +104,14 @@ pub(super) fn shown(method: &str, half: Direction, body: &[u8]) -> Option<Value>
 /// When fields are missing or wrong.
 pub(super) fn encoded(
     method: &str,
-    half: Direction,
+    direction: Direction,
     mut value: Value,
 ) -> Result<Vec<u8>, serde_json::Error> {
     fn of<T: DeserializeOwned + Serialize>(value: Value) -> Result<Vec<u8>, serde_json::Error> {
         let body: T = serde_json::from_value(value)?;
         postcard::to_extend(&body, Vec::new()).map_err(serde_json::Error::custom)
     }
-    match (method, half) {
+    match (method, direction) {
         (REQUEST_VOTE | PRE_VOTE, Direction::Arguments) => of::<RequestVoteArgs>(value),
         (REQUEST_VOTE | PRE_VOTE, Direction::Result) => of::<RequestVoteReply>(value),
         (APPEND_ENTRIES, Direction::Arguments) => {

@@ -26,7 +26,7 @@ pub(super) struct OutputReader {
 }
 
 /// How long a node may be silent until it is watched.
-const CHECK_EVERY: Duration = Duration::from_secs(1);
+const WATCH_AFTER: Duration = Duration::from_secs(1);
 
 /// Bytes that a node may print before it reports something. Who prints more has nothing to say.
 const MOST_PRINTED: usize = 1 << 30;
@@ -55,7 +55,7 @@ impl Read for OutputReader {
         while let Some(printed) = &self.printed {
             let pipes = [&self.reports, &printed.pipe];
             let mut pipes = pipes.map(|pipe| PollFd::new(pipe, PollFlags::IN));
-            let left = next_look.map_or(CHECK_EVERY, |at: Instant| at - Instant::now());
+            let left = next_look.map_or(WATCH_AFTER, |at: Instant| at - Instant::now());
             let left = Timespec::try_from(left).map_err(io::Error::other)?;
             poll(&mut pipes, self.watcher.as_ref().map(|_| &left))?;
             let [has_reported, has_printed] = pipes.map(|pipe| !pipe.revents().is_empty());
@@ -77,7 +77,7 @@ impl Read for OutputReader {
             let Some(watcher) = &self.watcher else { continue };
             // Who prints all the time is looked at, too.
             let now = Instant::now();
-            let first = if has_printed { now + CHECK_EVERY } else { now };
+            let first = if has_printed { now + WATCH_AFTER } else { now };
             if *next_look.get_or_insert(first) <= now {
                 watcher.look()?;
                 next_look = Some(now + Watch::LOOK_EVERY);

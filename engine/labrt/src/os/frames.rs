@@ -155,10 +155,11 @@ fn is_hash(part: &str) -> bool {
 }
 
 /// Whether a source file belongs neither to the toolchain, nor to a library from a registry, nor to
-/// this crate.
+/// this crate or the one that writes its trace.
 fn is_users(file: &Path) -> bool {
-    let of_labrt = file.starts_with(concat!(env!("CARGO_MANIFEST_DIR"), "/src"))
-        || file.strip_prefix(super::places::own_folder()).is_ok_and(|file| file.starts_with("src"));
+    let shown = super::places::shown(file);
+    let of_labrt =
+        ["labrt/src", "trace-events/src"].iter().any(|it| super::places::is_in(shown, it));
     let of_toolchain = file.starts_with("/rustc") || file.starts_with("library");
     let text = file.to_string_lossy();
     let of_registry = text.contains("/registry/src/") || text.contains("/rustlib/src/");

@@ -23,22 +23,20 @@ pub(crate) fn of_call(at: &Location<'_>) -> Option<String> {
     (!at.file().ends_with("labrt/src/os/interpose.rs")).then(|| at.to_string())
 }
 
-/// The folder of this crate, as it is [`shown`].
-pub(super) fn own_folder() -> &'static Path {
-    shown(Path::new(env!("CARGO_MANIFEST_DIR")))
+/// Whether `file`, as it is [`shown`], lies in `folder`, which begins with this crate's name or
+/// with that of one beside it.
+pub(super) fn is_in(file: &Path, folder: &str) -> bool {
+    let engine = shown(Path::new(env!("CARGO_MANIFEST_DIR"))).parent();
+    let below = engine.and_then(|engine| file.strip_prefix(engine).ok());
+    below.is_some_and(|below| below.starts_with(folder))
 }
 
-/// Whether `file` belongs to code that judges a submission or is lent to it: to `labrpc`, or to one
-/// of these crates beside this one.
+/// Whether `file` belongs to code that judges a submission, or is lent to it.
 pub(super) fn is_judges(file: &Path) -> bool {
     const BESIDE: [&str; 4] = ["contracts", "harness", "node", "suites"];
-    if in_submission(file).is_some() {
-        return false;
-    }
-    let file = shown(file);
-    let beside = own_folder().parent().and_then(|engine| file.strip_prefix(engine).ok());
-    file.starts_with("labrpc")
-        || beside.is_some_and(|file| BESIDE.iter().any(|name| file.starts_with(name)))
+    let shown = shown(file);
+    in_submission(file).is_none()
+        && (shown.starts_with("labrpc") || BESIDE.iter().any(|name| is_in(shown, name)))
 }
 
 /// The path in the submission's folder: what follows `grader/programs/NAME/source`.

@@ -35,13 +35,13 @@ const STACK_BYTES: usize = 512 * 1024;
 /// The name and number of the lab thread that an OS thread runs, and what it belongs to.
 #[derive(Default)]
 struct Names {
-    belongs: ThreadIdentity,
+    identity: ThreadIdentity,
     ordinal: u32,
 }
 
 impl Names {
     fn label(&self) -> Label<'_> {
-        let ThreadIdentity { name, server, .. } = &self.belongs;
+        let ThreadIdentity { name, server, .. } = &self.identity;
         Label { server: server.as_deref(), name: name.as_deref(), ordinal: self.ordinal }
     }
 }
@@ -91,27 +91,27 @@ const PARKED: u8 = 1;
 const FULL: u8 = 2;
 
 /// Runs `body` on a thread of the pool, as a lab thread of `world`. The thread's server and group
-/// are those of the current thread unless `belongs` names them.
+/// are those of the current thread unless `identity` names them.
 ///
 /// # Panics
 /// When the system refuses even a first thread.
-pub(crate) fn start(world: Option<&'static RealWorld>, mut belongs: ThreadIdentity, body: Job) {
+pub(crate) fn start(world: Option<&'static RealWorld>, mut identity: ThreadIdentity, body: Job) {
     NAMES.with_borrow(|starter| {
-        belongs.server = belongs.server.take().or_else(|| starter.belongs.server.clone());
-        belongs.group = belongs.group.take().or_else(|| starter.belongs.group.clone());
+        identity.server = identity.server.take().or_else(|| starter.identity.server.clone());
+        identity.group = identity.group.take().or_else(|| starter.identity.group.clone());
     });
-    if let Some(group) = &belongs.group {
+    if let Some(group) = &identity.group {
         group.joined();
     }
     let mut pool = state();
     pool.created += 1;
-    let names = Names { belongs, ordinal: pool.created };
+    let names = Names { identity, ordinal: pool.created };
     let job: Job = Box::new(move || {
         context::enter_real(world);
         let label = names.label().to_string();
         NAMES.set(names);
         run_body(world, &label, body);
-        if let Some(group) = NAMES.take().belongs.group {
+        if let Some(group) = NAMES.take().identity.group {
             group.left();
         }
         context::enter_real(None);
@@ -245,7 +245,7 @@ pub(crate) fn current_ordinal() -> u32 {
 
 /// Whom the current thread works for, if somebody was named.
 pub(crate) fn current_works_for() -> Option<u32> {
-    NAMES.with_borrow(|names| names.belongs.works_for)
+    NAMES.with_borrow(|names| names.identity.works_for)
 }
 
 /// Writes the current thread's name for people, without allocating.
@@ -256,7 +256,7 @@ pub(crate) fn write_current_label(to: &mut dyn fmt::Write) -> fmt::Result {
 /// The current thread takes a lock at `at`.
 pub(crate) fn locks(at: &'static Location<'static>) {
     NAMES.with_borrow(|names| {
-        if let Some(group) = &names.belongs.group {
+        if let Some(group) = &names.identity.group {
             group.locks(at);
         }
     });
@@ -264,5 +264,5 @@ pub(crate) fn locks(at: &'static Location<'static>) {
 
 /// Changes the server that the current thread belongs to; returns the one before.
 pub(crate) fn set_current_server(server: Option<Arc<str>>) -> Option<Arc<str>> {
-    NAMES.with_borrow_mut(|names| std::mem::replace(&mut names.belongs.server, server))
+    NAMES.with_borrow_mut(|names| std::mem::replace(&mut names.identity.server, server))
 }

@@ -210,20 +210,20 @@ impl Sim {
     }
 
     /// Starts a thread. The thread's server and group are those of the running thread unless
-    /// `belongs` names them; `at` is the place where it was started.
+    /// `identity` names them; `at` is the place where it was started.
     pub(crate) fn spawn(
         &'static self,
-        mut belongs: ThreadIdentity,
+        mut identity: ThreadIdentity,
         at: &'static Location<'static>,
         job: Job,
     ) -> TaskRef {
         {
             let core = self.core.borrow();
             let starter = core.tasks.get(core.slot);
-            belongs.server = belongs.server.or_else(|| starter.server.clone());
-            belongs.group = belongs.group.or_else(|| starter.group.clone());
+            identity.server = identity.server.or_else(|| starter.server.clone());
+            identity.group = identity.group.or_else(|| starter.group.clone());
         }
-        match self.add_thread(belongs, at, job) {
+        match self.add_thread(identity, at, job) {
             Ok(task) => {
                 self.point(trace::SPAWN, task.ordinal, 0, at);
                 task

@@ -26,7 +26,7 @@ impl Sim {
     /// Adds a thread that is ready to run.
     pub(super) fn add_thread(
         &'static self,
-        belongs: ThreadIdentity,
+        identity: ThreadIdentity,
         at: &'static Location<'static>,
         job: Job,
     ) -> Result<TaskRef, Verdict> {
@@ -44,7 +44,7 @@ impl Sim {
             Some(worker) => worker,
             None => Worker::new(|| self.serve()).map_err(|error| too_many(error.to_string()))?,
         };
-        let task = core.tasks.add(belongs, at, job, worker);
+        let task = core.tasks.add(identity, at, job, worker);
         core.policy.spawned(task.slot);
         core.policy.ready(task.slot);
         Ok(task)

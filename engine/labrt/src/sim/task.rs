@@ -180,12 +180,12 @@ impl Tasks {
     /// Adds a thread that is ready to run, in a free slot.
     pub(crate) fn add(
         &mut self,
-        belongs: ThreadIdentity,
+        identity: ThreadIdentity,
         at: &'static Location<'static>,
         job: Job,
         worker: Worker,
     ) -> TaskRef {
-        let ThreadIdentity { name, server, group, works_for } = belongs;
+        let ThreadIdentity { name, server, group, works_for } = identity;
         if let Some(group) = &group {
             group.joined();
         }

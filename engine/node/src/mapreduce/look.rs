@@ -22,7 +22,7 @@ const MOST_BYTES: u64 = 1 << 20;
 
 /// Where the judge asks, and is answered.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct ThreadDump {
+pub struct DumpFolder {
     /// A folder of the judge's.
     pub folder: PathBuf,
 }
@@ -35,7 +35,7 @@ struct Seen {
     threads: Vec<node_protocol::Thread>,
 }
 
-impl ThreadDump {
+impl DumpFolder {
     /// Asks all processes. Each answers once.
     ///
     /// # Errors

@@ -27,7 +27,7 @@ use rustix::process::{Resource, Rlimit, setrlimit};
 use serde::{Deserialize, Serialize};
 
 use hold::{Hold, Holding};
-use look::ThreadDump;
+use look::DumpFolder;
 use remote::Remote;
 
 /// How often a coordinator's process asks whether the job is done.
@@ -43,7 +43,7 @@ pub struct Part {
     /// How much of the submission's log is to be seen: 0 nothing, 1 info, 2 debug, 3 trace.
     pub verbosity: u8,
     /// Where the judge asks what its threads wait for.
-    pub look: ThreadDump,
+    pub look: DumpFolder,
     /// Role of the process.
     pub role: Role,
 }

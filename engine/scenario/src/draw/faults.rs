@@ -24,23 +24,23 @@ pub(super) fn add(timeline: &mut Timeline, mix: &Mix) {
 
 fn add_one(timeline: &mut Timeline, fault: Fault, at: u32, repair: u32) {
     let server = timeline.server();
-    let whom = Victim::Server(server);
+    let victim = Victim::Server(server);
     match fault {
         Fault::Crash => {
-            timeline.at(at, Action::Crash(whom));
+            timeline.at(at, Action::Crash(victim));
             timeline.at(repair, Action::Start(Back::Server(server)));
         }
         Fault::CrashLeader => {
             timeline.at(at, Action::Crash(Victim::Leader));
             timeline.at(repair, Action::Start(Back::Longest));
         }
-        Fault::Restart => timeline.at(at, Action::Restart(whom)),
+        Fault::Restart => timeline.at(at, Action::Restart(victim)),
         Fault::PowerCut => {
-            let whom = if timeline.draw.percent(50) { Victim::All } else { Victim::Others };
-            timeline.at(at, Action::Restart(whom));
+            let victim = if timeline.draw.percent(50) { Victim::All } else { Victim::Others };
+            timeline.at(at, Action::Restart(victim));
         }
         Fault::Disconnect => {
-            timeline.at(at, Action::Disconnect(whom));
+            timeline.at(at, Action::Disconnect(victim));
             timeline.at(repair, Action::Connect(Back::Server(server)));
         }
         Fault::DisconnectLeader => {
@@ -48,17 +48,17 @@ fn add_one(timeline: &mut Timeline, fault: Fault, at: u32, repair: u32) {
             timeline.at(repair, Action::Connect(Back::Longest));
         }
         Fault::RestartAfter => {
-            let whom = next(timeline, at, repair);
-            timeline.at(at + 1, Action::Restart(whom));
+            let victim = next(timeline, at, repair);
+            timeline.at(at + 1, Action::Restart(victim));
         }
         Fault::CrashAfter => {
-            let whom = next(timeline, at, repair);
-            timeline.at(at + 1, Action::Crash(whom));
+            let victim = next(timeline, at, repair);
+            timeline.at(at + 1, Action::Crash(victim));
             timeline.at(repair, Action::Start(Back::Longest));
         }
         Fault::DisconnectAfter => {
-            let whom = next(timeline, at, repair);
-            timeline.at(at + 1, Action::Disconnect(whom));
+            let victim = next(timeline, at, repair);
+            timeline.at(at + 1, Action::Disconnect(victim));
             timeline.at(repair, Action::Connect(Back::Longest));
         }
         Fault::Partition => {
@@ -78,7 +78,7 @@ fn add_one(timeline: &mut Timeline, fault: Fault, at: u32, repair: u32) {
             let (one, other) = if timeline.draw.percent(50) {
                 (Victim::Leader, Victim::Server(to))
             } else {
-                (whom, Victim::Server(to))
+                (victim, Victim::Server(to))
             };
             let (from, to) = if timeline.draw.percent(50) { (one, other) } else { (other, one) };
             timeline.at(at, Action::Cut { from, to });

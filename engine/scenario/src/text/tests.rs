@@ -95,12 +95,12 @@ fn any_back(servers: usize) -> impl Strategy<Value = Back> {
 }
 
 fn any_action(servers: usize) -> impl Strategy<Value = Action> {
-    let whom = any_whom(servers);
+    let victim = any_whom(servers);
     prop_oneof![
-        (whom.clone(), 1..=1000_u32).prop_map(|(to, count)| Action::Submit { to, count }),
-        whom.clone().prop_map(Action::Crash),
-        whom.clone().prop_map(Action::Restart),
-        whom.prop_map(Action::Disconnect),
+        (victim.clone(), 1..=1000_u32).prop_map(|(to, count)| Action::Submit { to, count }),
+        victim.clone().prop_map(Action::Crash),
+        victim.clone().prop_map(Action::Restart),
+        victim.prop_map(Action::Disconnect),
         any_back(servers).prop_map(Action::Start),
         any_back(servers).prop_map(Action::Connect),
         vec(vec(one(servers), 1..4), 1..4).prop_map(Action::Partition),

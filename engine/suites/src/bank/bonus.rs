@@ -6,7 +6,7 @@ use rand::RngExt;
 
 use super::USUAL;
 use super::call::Expect;
-use super::client::Client;
+use super::recorded::RecordedBank;
 use super::scale::{all_at_once, by_clock};
 use crate::{Context, Failure, Test};
 
@@ -45,22 +45,22 @@ const SMALL: Size = Size { accounts: 4, rounds: 60, first: 14, every: 10 };
 
 fn hidden(ctx: &Context) -> Result<(), Failure> {
     let size = by_clock(REAL, SMALL);
-    let client = Client::new(ctx, size.accounts, 0)?;
+    let recorded = RecordedBank::new(ctx, size.accounts, 0)?;
     ctx.step(1);
     let operations = (0..size.rounds).flat_map(|round| size.operations(round)).map(|call| {
-        let client = client.clone();
-        ("customer", move || client.make(call).map(drop))
+        let recorded = recorded.clone();
+        ("customer", move || recorded.make(call).map(drop))
     });
     all_at_once(by_clock(size.accounts as usize, 1), operations)?;
     ctx.step(2);
-    client.settle()?;
+    recorded.settle()?;
 
     ctx.step(3);
     let new: Vec<AccountId> = (0..size.rounds).flat_map(|round| size.added(round)).collect();
-    new.iter().try_for_each(|id| Call::Balance(*id).answers(client.bank(), Ok(Answer::Is(0))))?;
+    new.iter().try_for_each(|id| Call::Balance(*id).answers(recorded.bank(), Ok(Answer::Is(0))))?;
     ctx.step(4);
     let duplicate = |id: &AccountId| {
-        Call::Create(*id).answers(client.bank(), Err(BankError::DuplicateAccount(*id)))
+        Call::Create(*id).answers(recorded.bank(), Err(BankError::DuplicateAccount(*id)))
     };
     new.first().into_iter().try_for_each(duplicate)
 }

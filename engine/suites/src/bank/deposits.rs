@@ -5,7 +5,7 @@ use labrt::rand::rng;
 use rand::RngExt;
 
 use super::USUAL;
-use super::client::Client;
+use super::recorded::RecordedBank;
 use super::scale::{all_at_once, by_clock};
 use crate::expect::{check, equal};
 use crate::threads::at_once;
@@ -27,15 +27,15 @@ pub(super) const MANY: Test = Test {
 
 fn many(ctx: &Context) -> Result<(), Failure> {
     let (accounts, rounds) = by_clock((100, 500), (4, 50));
-    let client = Client::new(ctx, accounts, 0)?;
+    let recorded = RecordedBank::new(ctx, accounts, 0)?;
     ctx.step(1);
     let operations = (0..rounds).flat_map(|_| 0..accounts).map(|id| {
-        let (client, what) = (client.clone(), Operation::draw());
-        ("customer", move || what.make(&client, id))
+        let (recorded, what) = (recorded.clone(), Operation::draw());
+        ("customer", move || what.make(&recorded, id))
     });
     all_at_once(by_clock(accounts as usize, 1), operations)?;
     ctx.step(2);
-    client.settle()
+    recorded.settle()
 }
 
 /// The operation of a thread on its account.
@@ -59,19 +59,19 @@ impl Operation {
         }
     }
 
-    fn make(self, client: &Client, id: AccountId) -> Result<(), Failure> {
+    fn make(self, recorded: &RecordedBank, id: AccountId) -> Result<(), Failure> {
         let call = match self {
             Self::Deposit => Call::Deposit(id, 100),
-            Self::WithdrawHalf => Call::Withdraw(id, found(client, id)? / 2),
-            Self::WithdrawTwice => Call::Withdraw(id, found(client, id)? * 2),
+            Self::WithdrawHalf => Call::Withdraw(id, found(recorded, id)? / 2),
+            Self::WithdrawTwice => Call::Withdraw(id, found(recorded, id)? * 2),
         };
-        client.make(call).map(drop)
+        recorded.make(call).map(drop)
     }
 }
 
 /// The balance, which no withdrawal brings below 0.
-fn found(client: &Client, id: AccountId) -> Result<Amount, Failure> {
-    let balance = client.balance(id)?;
+fn found(recorded: &RecordedBank, id: AccountId) -> Result<Amount, Failure> {
+    let balance = recorded.balance(id)?;
     check(balance >= 0, || {
         format!("account {id}: expected withdrawals to leave at least 0 in it, saw {balance}")
     })?;
@@ -98,15 +98,15 @@ const DEPOSIT: Amount = 100;
 
 fn and_compare(ctx: &Context) -> Result<(), Failure> {
     let (accounts, deposits) = by_clock((10, 100), (16, 40));
-    let client = Client::new(ctx, accounts, 0)?;
+    let recorded = RecordedBank::new(ctx, accounts, 0)?;
     ctx.step(1);
     // Somewhere between a fifth and four fifths of what comes together.
     let fifth = DEPOSIT * deposits / 5;
     let thresholds: Vec<Amount> =
         (0..accounts).map(|_| rng().random_range(fifth..4 * fifth)).collect();
     let one_each = |(id, threshold): (AccountId, &Amount)| {
-        let (client, call) = (client.clone(), Call::DepositAndCompare(id, DEPOSIT, *threshold));
-        ("depositor", move || Ok((id, client.make(call)?)))
+        let (recorded, call) = (recorded.clone(), Call::DepositAndCompare(id, DEPOSIT, *threshold));
+        ("depositor", move || Ok((id, recorded.make(call)?)))
     };
     let each = (0..).zip(&thresholds).flat_map(|account| (0..deposits).map(move |_| account));
     let answers = at_once(each.map(one_each));
@@ -123,5 +123,5 @@ fn and_compare(ctx: &Context) -> Result<(), Failure> {
         equal(&what, below, (threshold - 1) / DEPOSIT)?;
     }
     ctx.step(3);
-    client.settle()
+    recorded.settle()
 }

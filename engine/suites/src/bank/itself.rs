@@ -2,7 +2,7 @@
 
 use super::USUAL;
 use super::balances::{bank_with, leaves};
-use super::client::Client;
+use super::recorded::RecordedBank;
 use super::scale::{all_at_once, by_clock};
 use super::transfers::{name, pairs};
 use crate::{Context, Failure, Test};
@@ -39,15 +39,15 @@ fn self_transfer(ctx: &Context) -> Result<(), Failure> {
 
     ctx.step(2);
     let (accounts, times) = by_clock((8, 100), (3, 16));
-    let client = Client::new(ctx, accounts, 1000)?;
+    let recorded = RecordedBank::new(ctx, accounts, 1000)?;
     let each_round = || pairs(accounts).chain((0..accounts).map(|id| (id, id)));
     all_at_once(
         1,
         (0..times).flat_map(|_| each_round()).map(|(from, to)| {
-            let client = client.clone();
-            (name(from, to), move || client.make(Call::Transfer(from, to, 3, false)).map(drop))
+            let recorded = recorded.clone();
+            (name(from, to), move || recorded.make(Call::Transfer(from, to, 3, false)).map(drop))
         }),
     )?;
     ctx.step(3);
-    client.settle()
+    recorded.settle()
 }

@@ -24,7 +24,7 @@
 //! | `paused` | … and when a transfer stands still at any of its steps |
 //! | `scale` | how much is done at once, on which clock |
 //! | `balances` | a bank whose balances are known, and looked at after each call |
-//! | `client` | makes the calls of a test's threads and keeps the ledger |
+//! | `recorded` | makes the calls of a test's threads and keeps the ledger |
 //! | `ledger` | what the balances must be |
 //! | `call` | checks of an operation's result |
 
@@ -32,7 +32,6 @@ mod amounts;
 mod balances;
 mod bonus;
 mod call;
-mod client;
 mod conserved;
 mod create;
 mod deposits;
@@ -41,6 +40,7 @@ mod itself;
 mod ledger;
 mod logging;
 mod paused;
+mod recorded;
 mod scale;
 mod transfers;
 

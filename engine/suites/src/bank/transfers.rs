@@ -3,7 +3,7 @@
 use contracts::bank::{AccountId, Answer, Call};
 
 use super::USUAL;
-use super::client::Client;
+use super::recorded::RecordedBank;
 use super::scale::{all_at_once, by_clock};
 use crate::expect::check;
 use crate::{Context, Failure, Test};
@@ -22,14 +22,14 @@ pub(super) const FEW: Test = Test {
 };
 
 fn few(ctx: &Context) -> Result<(), Failure> {
-    let client = Client::new(ctx, 2, 100)?;
+    let recorded = RecordedBank::new(ctx, 2, 100)?;
     ctx.step(1);
     all_at_once(
         1,
         (0..40).flat_map(|_| [(0, 1, 2), (1, 0, 1)]).map(|(from, to, amount)| {
-            let client = client.clone();
+            let recorded = recorded.clone();
             (name(from, to), move || {
-                let done = client.make(Call::Transfer(from, to, amount, false))?;
+                let done = recorded.make(Call::Transfer(from, to, amount, false))?;
                 check(done == Answer::Was(true), || {
                     format!(
                         "expected account {from} to hold {amount} at any time; a transfer was \
@@ -41,7 +41,7 @@ fn few(ctx: &Context) -> Result<(), Failure> {
     )?;
 
     ctx.step(2);
-    let (first, second) = (client.balance(0)?, client.balance(1)?);
+    let (first, second) = (recorded.balance(0)?, recorded.balance(1)?);
     check((first, second) == (60, 140), || {
         format!("expected 60 and 140 in accounts 0 and 1, saw {first} and {second}")
     })
@@ -63,17 +63,17 @@ pub(super) const MANY: Test = Test {
 
 fn many(ctx: &Context) -> Result<(), Failure> {
     let (accounts, times) = by_clock((8, 100), (4, 20));
-    let client = Client::new(ctx, accounts, 1000)?;
+    let recorded = RecordedBank::new(ctx, accounts, 1000)?;
     ctx.step(1);
     all_at_once(
         1,
         (0..times).flat_map(|_| pairs(accounts)).map(|(from, to)| {
-            let client = client.clone();
-            (name(from, to), move || client.make(Call::Transfer(from, to, 2, false)).map(drop))
+            let recorded = recorded.clone();
+            (name(from, to), move || recorded.make(Call::Transfer(from, to, 2, false)).map(drop))
         }),
     )?;
     ctx.step(2);
-    client.settle()
+    recorded.settle()
 }
 
 /// All ordered pairs of accounts, none with itself.

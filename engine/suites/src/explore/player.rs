@@ -120,33 +120,33 @@ impl<'a> Player<'a> {
     fn carry_out(&mut self, action: &Action) -> Result<String> {
         Ok(match action {
             Action::Submit { to, count } => self.submit(*to, *count),
-            Action::Crash(whom) => {
-                let servers = self.find(*whom);
+            Action::Crash(victim) => {
+                let servers = self.find(*victim);
                 for server in &servers {
                     self.crash(*server);
                 }
-                named(*whom, &servers)
+                named(*victim, &servers)
             }
-            Action::Restart(whom) => {
-                let servers = self.find(*whom);
+            Action::Restart(victim) => {
+                let servers = self.find(*victim);
                 for server in &servers {
                     self.crash(*server);
                 }
                 for server in &servers {
                     self.come_back(*server)?;
                 }
-                named(*whom, &servers)
+                named(*victim, &servers)
             }
             Action::Start(back) => {
                 let servers = self.start(*back)?;
                 brought_back(*back, &servers)
             }
-            Action::Disconnect(whom) => {
-                let servers = self.find(*whom);
+            Action::Disconnect(victim) => {
+                let servers = self.find(*victim);
                 for server in &servers {
                     self.disconnect(*server);
                 }
-                named(*whom, &servers)
+                named(*victim, &servers)
             }
             Action::Connect(back) => {
                 let servers = self.connect(*back);
@@ -172,8 +172,8 @@ impl<'a> Player<'a> {
     }
 
     /// The servers that run and are meant.
-    fn find(&mut self, whom: Victim) -> Vec<ServerId> {
-        match whom {
+    fn find(&mut self, victim: Victim) -> Vec<ServerId> {
+        match victim {
             Victim::Leader => self.leader().into_iter().collect(),
             Victim::Server(server) => {
                 Some(server).filter(|server| self.cluster.is_running(*server)).into_iter().collect()
@@ -244,9 +244,9 @@ impl<'a> Player<'a> {
     }
 
     fn partition(&self, groups: &[Vec<Victim>]) -> String {
-        let leader = groups.iter().flatten().any(|whom| *whom == Victim::Leader);
+        let leader = groups.iter().flatten().any(|victim| *victim == Victim::Leader);
         let leader = leader.then(|| self.leader()).flatten();
-        let one = |whom: &Victim| match whom {
+        let one = |victim: &Victim| match victim {
             Victim::Server(server) => Some(*server),
             _ => leader,
         };
@@ -257,7 +257,7 @@ impl<'a> Player<'a> {
     }
 
     fn cut(&self, from: Victim, to: Victim) -> String {
-        let one = |whom| match whom {
+        let one = |victim| match victim {
             Victim::Server(server) => Some(server),
             _ => self.leader(),
         };
@@ -288,8 +288,8 @@ fn of(away: &VecDeque<ServerId>, back: Back) -> Vec<ServerId> {
 
 /// ": server 2", or what it means that there is nobody; nothing for a server that has a number
 /// already and was found.
-fn named(whom: Victim, servers: &[ServerId]) -> String {
-    match (whom, servers) {
+fn named(victim: Victim, servers: &[ServerId]) -> String {
+    match (victim, servers) {
         (Victim::Leader, []) => ": there is no leader".to_owned(),
         (Victim::Server(_), []) => ": it is not running".to_owned(),
         (Victim::Next(_), []) => ": there was none in time".to_owned(),

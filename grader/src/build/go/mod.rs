@@ -386,9 +386,9 @@ fn with_notes(stop: Stop, notes: &[String]) -> Stop {
 }
 
 /// The end of a command whose submission does not compile.
-fn does_not_build(folder: &Path, trouble: CompileError) -> Stop {
-    let (why, details) = trouble.told();
-    let mistakes = match trouble {
+fn does_not_build(folder: &Path, compile_error: CompileError) -> Stop {
+    let (why, details) = compile_error.told();
+    let mistakes = match compile_error {
         CompileError::Errors(diagnosis) => diagnosis.mistakes_in(folder),
         CompileError::Other(_) => Vec::new(),
     };

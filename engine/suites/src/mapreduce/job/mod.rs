@@ -24,7 +24,7 @@ use super::process::Process;
 use super::server;
 use crate::{Context, Failure};
 use node::mapreduce::hold::{Hold, Stop};
-use node::mapreduce::look::ThreadDump;
+use node::mapreduce::look::DumpFolder;
 use node::mapreduce::{CoordinatorConfig, Part, Place, Role};
 
 /// The course's number of reduce tasks.
@@ -60,7 +60,7 @@ pub(super) struct TestJob<'a> {
     /// When workers are held up while they write a file.
     pub(super) hold: Option<Hold>,
     /// Where processes say what their threads wait for.
-    look: ThreadDump,
+    look: DumpFolder,
     folder: TempDir,
     /// Since when the coordinator is alone with a job.
     deserted: Option<Instant>,
@@ -81,7 +81,7 @@ impl<'a> TestJob<'a> {
             keys: RandomState::new(),
             started: 0,
             hold: None,
-            look: ThreadDump { folder: folder.path().to_owned() },
+            look: DumpFolder { folder: folder.path().to_owned() },
             folder,
             deserted: None,
         };

@@ -78,7 +78,7 @@ use coverage::Coverage;
 use history::{EventKind, History};
 use inspections::Inspections;
 pub use protocol::property::Property;
-use server::{Candidate, Inspector, Leader, Seen};
+use server::{Candidate, LastInspection, Leader, Seen};
 pub(super) use violation::{Verdict, Violation};
 
 /// Watches one cluster for the properties.
@@ -230,7 +230,7 @@ impl Safety {
     /// The life is open to [`look`](Self::look).
     pub(super) fn opens(&self, life: Life) {
         self.with_living(life, |state| {
-            state.servers[life.server].inside = Some(Inspector::default());
+            state.servers[life.server].inside = Some(LastInspection::default());
             Ok(())
         });
     }

@@ -37,7 +37,7 @@ pub(super) struct Seen {
     /// AppendEntries that it is handling now.
     pub(super) handling: Vec<Handling>,
     /// The counts that decide when it is looked into next; none when it is closed.
-    pub(super) inside: Option<Inspector>,
+    pub(super) inside: Option<LastInspection>,
 }
 
 /// A vote.
@@ -78,7 +78,7 @@ pub(super) struct Handling {
 
 /// How an open server is looked into.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Inspector {
+pub(super) struct LastInspection {
     /// Messages handled since the last look.
     pub(super) messages: usize,
     /// Entries in its log at the last look.

@@ -1,5 +1,4 @@
-//! A client: makes the calls of a test's threads, all of which must be possible, and keeps the
-//! ledger.
+//! A bank with its ledger. It makes the calls of a test's threads, all of which must be possible.
 
 use std::sync::Arc;
 
@@ -12,25 +11,25 @@ use crate::{Context, Failure};
 
 /// A bank with accounts `0..n`, and the ledger of what was done with them. Clones share both.
 #[derive(Clone)]
-pub(super) struct Client {
+pub(super) struct RecordedBank {
     bank: Arc<dyn Bank>,
     ledger: Arc<Ledger>,
 }
 
-impl Client {
+impl RecordedBank {
     /// A new bank with so many accounts, each with this balance.
     pub(super) fn new(
         ctx: &Context,
         accounts: AccountId,
         balance: Amount,
     ) -> Result<Self, Failure> {
-        let client =
+        let recorded =
             Self { bank: new_bank(ctx)?, ledger: Arc::new(Ledger::new(accounts, balance)) };
         for id in 0..accounts {
-            client.perform(Call::Create(id))?;
-            client.perform(Call::Deposit(id, balance))?;
+            recorded.perform(Call::Create(id))?;
+            recorded.perform(Call::Deposit(id, balance))?;
         }
-        Ok(client)
+        Ok(recorded)
     }
 
     /// The bank.
