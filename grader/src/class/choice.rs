@@ -43,9 +43,10 @@ impl Choice {
         Ok(Self { only, again })
     }
 
-    /// Whether this call may grade `entry`.
-    pub(crate) fn has(&self, entry: &Entry) -> bool {
-        self.only.as_ref().is_none_or(|only| only.contains(&entry.id))
+    /// Those of `entries` that this call may grade.
+    pub(crate) fn among<'a>(&self, entries: &[&'a Entry]) -> Vec<&'a Entry> {
+        let has = |entry: &&Entry| self.only.as_ref().is_none_or(|only| only.contains(&entry.id));
+        entries.iter().copied().filter(has).collect()
     }
 
     /// Writes down who is to be graded again: whatever ends this call, the next one does it.

@@ -46,19 +46,18 @@ use crate::workers::{self, Message, Turn, WorkerPool};
 /// Grades what is not graded yet, and sums up.
 pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     base.settings.go.overrule(&args.go);
-    let base = &base;
     let start = Instant::now();
     let no_run = args.tests.no_run;
     let mut plan = ClassPlan::new(args, &base.settings)?;
     let mut entries = members(&plan)?;
-    warn_of_servers(&entries, base);
+    warn_of_servers(&entries, &base);
     let choice = Choice::new(&plan, &entries)?;
     let folders = ReportFolders::prepare(&plan.out)?;
     let interrupt = Interrupt::listen()?;
 
     let (lab, toolkit) = (plan.lab.clone(), base.toolkit()?);
     let mut prebuilt = None;
-    let builder = builder(&lab, base, &toolkit, &mut prebuilt, &interrupt)?;
+    let builder = builder(&lab, &base, &toolkit, &mut prebuilt, &interrupt)?;
     let catalogue = builder.suites()?;
     plan.marking.check(&catalogue)?;
     if no_run {
@@ -72,16 +71,16 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     choice.reopen(&mut journal)?;
 
     let open = ungraded(&plan, &entries, &journal);
-    let waiting: Vec<&Entry> = open.iter().copied().filter(|entry| choice.has(entry)).collect();
+    let waiting = choice.among(&open);
     let numbers = Numbers { entries: entries.len(), open: open.len(), waiting: waiting.len() };
     Screen::Stdout.print(&heading(&plan, &numbers, rescored))?;
-    let environment = Environment { base, builder, interrupt: &interrupt };
+    let environment = Environment { base: &base, builder, interrupt: &interrupt };
     let grader = SubmissionGrader { plan: &plan, environment, writer };
     let trouble = grade_all(&grader, &waiting, start, &mut journal);
 
     write_summary(&plan, &entries, &journal, &folders)?;
-    let is_left = ungraded(&plan, &entries, &journal).into_iter().any(|entry| choice.has(entry));
-    let code = if is_left { CLASS_UNFINISHED } else { PASSED };
+    let left = choice.among(&ungraded(&plan, &entries, &journal));
+    let code = if left.is_empty() { PASSED } else { CLASS_UNFINISHED };
     Ok(interrupt.signal().map_or_else(|| trouble.unwrap_or(code), exit::interrupted))
 }
 
