@@ -232,6 +232,11 @@ fn what_is_no_trace_is_named_with_its_line() {
         error.to_string(),
         "my.jsonl is not a trace: line 5 is not an event (expected value at line 1 column 1)"
     );
+    let first = trace.text.lines().next().unwrap();
+    for line in ["", r#"{"ns":1}"#, &first.replace("0000000000000000", "no number")] {
+        let error = Trace::from_lines(format!("{line}\n").as_bytes(), "my.jsonl").unwrap_err();
+        assert!(error.to_string().starts_with("my.jsonl is not a trace: line 1 "), "{error}");
+    }
     let error = Trace::read("/no/such/file".as_ref()).unwrap_err();
     assert!(error.to_string().starts_with("cannot read the trace /no/such/file: "), "{error}");
 }
