@@ -206,7 +206,7 @@ fn what_a_failed_run_printed_is_told_with_its_own_test_only() {
     let report = report(vec![part2(2)], 1, runs, false);
     let json = results(&text(&report, &Scheme::default()));
     let told = |test: usize| json["tests"][test]["output"].as_str().unwrap();
-    assert!(told(0).ends_with("\n  its last output:\n  > for everybody\\u{1b}[31m"));
+    assert!(told(0).ends_with("\n  its last output:\n  > for everybody"));
     assert!(!told(0).contains("for the judge") && told(1).contains("> for the judge"));
 
     let hidden = report.suites[0].tests[1].id.clone();

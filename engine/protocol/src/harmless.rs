@@ -4,9 +4,10 @@
 //! reader of a file of XML, by a CI service that looks for commands in what a step prints. What was
 //! made harmless here shows what it said and does nothing, wherever it is shown:
 //!
-//! - Control characters (C0, C1), those that turn the direction of writing, separators of lines and
-//!   paragraphs, invisible ones and noncharacters are spelt out: `\u{1b}`. A tab becomes four
-//!   spaces.
+//! - Whole sequences that choose a colour or a style (`ESC [ 31 m`) are dropped.
+//! - Other control characters (C0, C1), those that turn the direction of writing, separators of
+//!   lines and paragraphs, invisible ones and noncharacters are spelt out: `\u{1b}`. A tab becomes
+//!   four spaces.
 //! - A `::` at the start of a word becomes `: :`, since GitHub obeys `::error::` at the start of a
 //!   line, and any word may come to stand there.
 //! - `##[`, `##vso[` and the like become `## [`: GitHub, Azure and `TeamCity` obey them anywhere.
@@ -23,7 +24,7 @@ use crate::{Failure, Record};
 pub fn line(text: &str) -> String {
     let mut cleaner = Cleaner::new(text.len());
     cleaner.take_all(text);
-    cleaner.out
+    cleaner.finish()
 }
 
 /// Each line of `text` made harmless; they stay apart.
@@ -36,7 +37,7 @@ pub fn lines(text: &str) -> String {
             cleaner.end_line();
         }
     });
-    cleaner.out
+    cleaner.finish()
 }
 
 /// The same where colours stay: sequences that choose a colour or bold, as the compiler writes
@@ -48,6 +49,7 @@ pub fn colored_lines(text: &str) -> String {
         let mut rest = part;
         while let Some(c) = rest.chars().next() {
             let skipped = if let Some(sequence) = color(rest) {
+                cleaner.flush();
                 cleaner.out.push_str(sequence);
                 sequence.len()
             } else {
@@ -60,7 +62,7 @@ pub fn colored_lines(text: &str) -> String {
             cleaner.end_line();
         }
     });
-    cleaner.out
+    cleaner.finish()
 }
 
 /// Makes lines harmless that come in pieces, as [`lines`] does with all of them at once.
@@ -98,6 +100,7 @@ impl Stream {
         if std::mem::take(&mut self.returned) {
             self.cleaner.take('\r');
         }
+        self.cleaner.flush();
         std::mem::take(&mut self.cleaner.out)
     }
 
@@ -163,7 +166,9 @@ impl Failure {
     #[must_use]
     pub fn harmless(self) -> Self {
         let tidy = |text: &str| line(text).trim_end().to_owned();
-        let mut message = self.message.trim().lines();
+        // A colour may stand before the white space.
+        let message = lines(&self.message);
+        let mut message = message.trim().lines();
         let first = message.next().map(tidy).unwrap_or_default();
         let details = message.chain(self.details.iter().flat_map(|line| line.lines())).map(tidy);
         Self {
@@ -240,7 +245,13 @@ struct Cleaner {
     /// The character before the last one, and the last one, of this line.
     before: [Option<char>; 2],
     marker: Marker,
+    /// The start of what may be a colour sequence, held back until that is known.
+    escape: String,
 }
+
+const ESCAPE: char = '\u{1b}';
+/// Longest colour sequence in bytes: one that sets two 24-bit colours and several styles.
+const LONGEST_COLOR: usize = 64;
 
 /// How much there is of a `##word[`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -254,10 +265,29 @@ enum Marker {
 
 impl Cleaner {
     fn new(bytes: usize) -> Self {
-        Self { out: String::with_capacity(bytes), before: [None; 2], marker: Marker::None }
+        Self { out: String::with_capacity(bytes), ..Self::default() }
     }
 
     fn take(&mut self, c: char) {
+        match (self.escape.len(), c) {
+            (1, '[') | (2..LONGEST_COLOR, '0'..='9' | ';' | ':') => return self.escape.push(c),
+            (2.., 'm') => return self.escape.clear(),
+            _ => self.flush(),
+        }
+        if c == ESCAPE { self.escape.push(c) } else { self.show(c) }
+    }
+
+    /// Shows what was held back: it is no colour sequence.
+    fn flush(&mut self) {
+        std::mem::take(&mut self.escape).chars().for_each(|c| self.show(c));
+    }
+
+    fn finish(mut self) -> String {
+        self.flush();
+        self.out
+    }
+
+    fn show(&mut self, c: char) {
         match c {
             '\t' => "    ".chars().for_each(|space| self.push(space)),
             c if acts(c) => c.escape_default().for_each(|c| self.push(c)),
@@ -279,7 +309,7 @@ impl Cleaner {
         let end = text.bytes().position(|byte| !is_plain_byte(byte)).unwrap_or(text.len());
         let (plain, rest) = text.split_at(end);
         match plain.as_bytes() {
-            [.., before, last] if self.marker == Marker::None => {
+            [.., before, last] if self.marker == Marker::None && self.escape.is_empty() => {
                 self.out.push_str(plain);
                 self.before = [*before, *last].map(|byte| Some(char::from(byte)));
                 rest
@@ -310,6 +340,7 @@ impl Cleaner {
     }
 
     fn end_line(&mut self) {
+        self.flush();
         self.out.push('\n');
         self.before = [None; 2];
         self.marker = Marker::None;
@@ -442,7 +473,9 @@ mod tests {
 
     #[test]
     fn what_was_said_can_still_be_read() {
-        assert_eq!(line("\u{1b}[31mred\u{7}"), "\\u{1b}[31mred\\u{7}");
+        assert_eq!(line("\u{1b}[31mred\u{7}"), "red\\u{7}");
+        assert_eq!(line("\u{1b}[1;38;2;9;9;9ma\u{1b}[m\u{1b}[2J\u{1b}[3"), "a\\u{1b}[2J\\u{1b}[3");
+        assert_eq!(line(":\u{1b}[0m:error::"), ": :error::");
         assert_eq!(line("a\u{202e}b\tc\u{fffe}"), "a\\u{202e}b    c\\u{fffe}");
         assert_eq!(line("a\nb\r\n"), "a\\nb\\r\\n");
         assert_eq!(lines("a\r\n::error::b\n c"), "a\n: :error::b\n c");
@@ -457,7 +490,7 @@ mod tests {
         assert_eq!(line(":::error::"), ": : :error::");
         assert_eq!(
             colored_lines("\u{1b}[1m::a\u{1b}[0m\u{1b}[2J\u{1b}[8m"),
-            "\u{1b}[1m: :a\u{1b}[0m\\u{1b}[2J\\u{1b}[8m"
+            "\u{1b}[1m: :a\u{1b}[0m\\u{1b}[2J"
         );
     }
 
