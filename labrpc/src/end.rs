@@ -8,6 +8,7 @@ use labrt::waits::Call;
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::carrier::Carrier;
+use crate::describe::{self, Filter};
 use crate::error::{Message, RpcError};
 use crate::network::Shared;
 use crate::routing::EndId;
@@ -47,6 +48,7 @@ use crate::{Answer, Name, codec};
 pub struct ClientEnd {
     name: Name,
     way: Transport,
+    describes: Option<Filter>,
 }
 
 /// Where its calls go.
@@ -70,12 +72,12 @@ pub(crate) struct NetworkEnd {
 impl ClientEnd {
     /// An end whose calls `carrier` carries.
     pub fn over(name: impl Into<Name>, carrier: Arc<dyn Carrier>) -> Self {
-        Self { name: name.into(), way: Transport::Elsewhere(carrier) }
+        Self { name: name.into(), way: Transport::Elsewhere(carrier), describes: None }
     }
 
     /// An end of a network in this process.
     pub(crate) fn here(end: NetworkEnd) -> Self {
-        Self { name: Arc::clone(&end.name), way: Transport::Here(end) }
+        Self { name: Arc::clone(&end.name), way: Transport::Here(end), describes: None }
     }
 
     /// Calls `method`, as `"Service.Method"`, with `args`, and waits for its reply.
@@ -119,7 +121,7 @@ impl ClientEnd {
         A: Serialize + ?Sized,
         R: DeserializeOwned,
     {
-        let request = codec::encode(args)
+        let request = describe::encode(args, method, self.describes)
             .map_err(|why| RpcError::not_encodable::<A>(method, Message::Arguments, &why))?;
         let call = Call { awaits: "the reply to an RPC", at: Some(Location::caller()) };
         let reply = call.during(|| self.exchange(method, request))?;
@@ -148,6 +150,12 @@ impl ClientEnd {
             elsewhere @ Transport::Elsewhere(_) => elsewhere,
         };
         Self { way, ..self }
+    }
+
+    /// The same end, which attaches a [description](describe) to the requests that `filter` picks.
+    #[must_use]
+    pub fn describing(self, filter: Filter) -> Self {
+        Self { describes: Some(filter), ..self }
     }
 
     /// The end's name.

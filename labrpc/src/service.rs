@@ -5,14 +5,15 @@ use std::sync::Arc;
 
 use serde::{Serialize, de::DeserializeOwned};
 
+use crate::describe::{self, Filter};
 use crate::error::{Message, RpcError};
 use crate::{Name, codec};
 
 /// An encoded reply, or why there is none.
 pub type Answer = Result<Vec<u8>, RpcError>;
 
-/// Function that answers a method's encoded arguments.
-pub(crate) type Handler = Arc<dyn Fn(&[u8]) -> Answer + Send + Sync>;
+/// Function that answers a method's encoded arguments. The filter is the server's.
+pub(crate) type Handler = Arc<dyn Fn(&[u8], Option<Filter>) -> Answer + Send + Sync>;
 
 /// A method: its full name, `Service.Method`, and its handler.
 #[derive(Clone)]
@@ -77,11 +78,11 @@ impl Service {
     {
         let name: Name = format!("{}.{name}", self.name).into();
         let full_name = name.clone();
-        let handler = Arc::new(move |request: &[u8]| {
+        let handler = Arc::new(move |request: &[u8], describes| {
             let args = codec::decode(request).map_err(|why| {
                 RpcError::not_decodable::<A>(&full_name, Message::Arguments, &why)
             })?;
-            codec::encode(&handle(args))
+            describe::encode(&handle(args), &full_name, describes)
                 .map_err(|why| RpcError::not_encodable::<R>(&full_name, Message::Reply, &why))
         });
         self.add(Method { name, handler })
@@ -116,7 +117,7 @@ impl Service {
         handle: impl Fn(&[u8]) -> Answer + Send + Sync + 'static,
     ) -> Self {
         let name: Name = format!("{}.{name}", self.name).into();
-        self.add(Method { name, handler: Arc::new(handle) })
+        self.add(Method { name, handler: Arc::new(move |request, _| handle(request)) })
     }
 
     fn add(mut self, method: Method) -> Self {

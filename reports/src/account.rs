@@ -31,7 +31,13 @@ pub(crate) fn of_test(suite: &SuiteReport, test: &TestReport, chars: usize) -> S
         let runs = plural(warning.runs, "run");
         lines.push(format!("warning: {} (in {runs})", warning.message));
     }
+    lines.extend(unobserved(test));
     bounded(&lines.join("\n"), chars)
+}
+
+/// The line on what the submission's own choices left unobserved in a test.
+pub(crate) fn unobserved(test: &TestReport) -> Option<String> {
+    crate::unobserved::describe(test.properties.iter()).map(|what| format!("not checked: {what}"))
 }
 
 /// The outcome of a test, in a sentence.

@@ -31,6 +31,9 @@ pub struct TestCounts {
     pub failed: u64,
     /// Runs in which the toolkit itself failed.
     pub errors: u64,
+    /// Whether the submission's own choices left a property unobserved.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unobserved: bool,
 }
 
 impl TestCounts {
@@ -63,6 +66,7 @@ impl From<&TestReport> for TestCounts {
             runs: test.runs,
             failed: test.failed,
             errors: test.errors,
+            unobserved: test.has_unobserved(),
         }
     }
 }

@@ -41,6 +41,8 @@ pub fn annotations(report: &Report, root: &Path) -> String {
         .collect();
     errors.extend(failed.into_iter().map(|(suite, test)| of_test("error", suite, test, root)));
     let mut warnings: Vec<String> = not_run(report).into_iter().collect();
+    let unobserved = report.unobserved();
+    warnings.extend(unobserved.map(|words| line("warning", &[("title", "not checked")], &words)));
     warnings.extend(doubtful.map(|(suite, test)| of_test("warning", suite, test, root)));
     bounded("error", errors) + &bounded("warning", warnings)
 }

@@ -90,6 +90,9 @@ fn test_suite(report: &Report, of: &SuiteReport, flaky: Flaky) -> TestSuite {
         if let Some(rate) = test.failure_rate {
             case.add_property(("failure-rate", rate.words().as_str()));
         }
+        if let Some(line) = account::unobserved(test) {
+            case.set_system_out(words(&line));
+        }
         suite.add_test_case(case);
     }
     suite.set_time(seconds(total_s));

@@ -140,6 +140,9 @@ pub(crate) fn of_test(suite: &SuiteReport, test: &TestReport) -> String {
         let runs = plural(warning.runs, "run");
         let _ = write!(text, "\nWarning (in {runs}): {}\n", code(&warning.message));
     }
+    if let Some(line) = account::unobserved(test) {
+        let _ = write!(text, "\n{}\n", escaped(&line));
+    }
     text
 }
 

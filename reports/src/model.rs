@@ -323,6 +323,9 @@ pub struct PropertyReport {
     pub checks: u64,
     /// Why runs say nothing about it: each distinct reason once, the most frequent first.
     pub reasons: Vec<Reason>,
+    /// One of these reasons that is a choice of the submission, with its remedy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub avoidable: Option<String>,
 }
 
 /// Why runs say nothing about a property.

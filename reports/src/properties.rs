@@ -28,6 +28,7 @@ struct Tally {
     violated: u64,
     checks: u64,
     reasons: Distinct,
+    avoidable: Option<String>,
 }
 
 impl Properties {
@@ -40,6 +41,12 @@ impl Properties {
             if seen.insert(property) {
                 let observation = watched.observation(failure);
                 self.count(property, place, observation, watched.checks, run);
+                if let Observation::NotObserved(reason) = observation
+                    && watched.avoidable
+                    && let Some(tally) = self.0.get_mut(property)
+                {
+                    tally.add_avoidable(reason);
+                }
             }
         }
         let violated = failure.and_then(Failure::violated);
@@ -77,6 +84,7 @@ impl Properties {
             add(&mut tally.violated, report.violated);
             add(&mut tally.checks, report.checks);
             add(&mut tally.not_observed, report.not_observed);
+            report.avoidable.iter().for_each(|reason| tally.add_avoidable(reason));
             for Reason { reason, runs } in &report.reasons {
                 if reason == NO_WORD {
                     // They are counted when all are listed.
@@ -111,6 +119,13 @@ impl Properties {
 }
 
 impl Tally {
+    /// Keeps the first reason in the alphabet, which does not depend on the order of runs.
+    fn add_avoidable(&mut self, reason: &str) {
+        if self.avoidable.as_deref().is_none_or(|known| reason < known) {
+            self.avoidable = Some(reason.to_owned());
+        }
+    }
+
     fn listed(&self, property: &str, runs: u64) -> PropertyReport {
         let Self { held, violated, checks, .. } = *self;
         let spoke = [held, self.not_observed, violated].into_iter().fold(0, u64::saturating_add);
@@ -130,6 +145,7 @@ impl Tally {
             violated,
             checks,
             reasons,
+            avoidable: self.avoidable.clone(),
         }
     }
 }
@@ -145,6 +161,7 @@ mod tests {
         let watched = |property: &str, not_observed: Option<String>| Watched {
             property: property.to_owned(),
             checks: run,
+            avoidable: run.is_multiple_of(2),
             not_observed,
         };
         let reason = run.is_multiple_of(3).then(|| format!("no leader in {run} s"));

@@ -19,7 +19,7 @@ pub fn listed(names: &[&str]) -> Option<String> {
 impl Report {
     /// All that is to be said, a line each.
     pub fn remarks(&self) -> impl Iterator<Item = String> {
-        self.notes.iter().cloned().chain(self.given_up())
+        self.notes.iter().cloned().chain(self.given_up()).chain(self.unobserved())
     }
 
     /// The suites that took too long as a whole, and how often: a sentence each.

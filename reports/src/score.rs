@@ -10,6 +10,7 @@ use thiserror::Error;
 use crate::counts::{SuiteCounts, TestCounts};
 use crate::model::Report;
 use crate::units::{count, plural};
+use crate::unobserved::Unobserved;
 use crate::verdict::TestVerdict;
 
 /// Rule for the points of a test that passed in some of its runs only.
@@ -71,6 +72,8 @@ impl<'de> Deserialize<'de> for Flaky {
 pub struct Scheme {
     /// Rule for the points of flaky tests.
     pub flaky: Flaky,
+    /// Rule for the points of tests with properties that the submission left unobserved.
+    pub unobserved: Unobserved,
     /// Points of a suite, by id, shared among its tests by their weights. Without an entry a test
     /// has its own weight in points.
     pub suites: BTreeMap<String, f64>,
@@ -182,6 +185,9 @@ impl Scheme {
     /// The score of one test of `suite`.
     pub fn test(&self, suite: &SuiteCounts, test: &TestCounts) -> Score {
         let of = self.points(suite, test);
+        if test.unobserved && self.unobserved == Unobserved::Withhold {
+            return Score::none_of(of);
+        }
         Score { points: of * self.flaky.credit(test), of }
     }
 
@@ -266,7 +272,18 @@ fn why(report: &Report, flaky: Flaky) -> Vec<String> {
 fn unearned(scored: &[(TestCounts, Score)]) -> Vec<String> {
     let passed = || scored.iter().filter(|(test, _)| test.verdict == TestVerdict::Pass);
     let mut lines = Vec::new();
-    let mut short = passed().filter(|(_, score)| score.points < score.of);
+    let short = passed().filter(|(_, score)| score.points < score.of);
+    let (withheld, short): (Vec<_>, Vec<_>) =
+        short.partition(|(test, _)| test.unobserved && test.runs + test.errors >= test.planned);
+    if let some @ 1.. = withheld.len() as u64 {
+        lines.push(format!(
+            "{} passed and {} no points, because the submission's own messages hide properties \
+             from the checkers",
+            plural(some, "test"),
+            if some == 1 { "gives" } else { "give" },
+        ));
+    }
+    let mut short = short.into_iter();
     if let Some((first, _)) = short.next() {
         let tests = 1 + short.count() as u64;
         let (id, made, planned) = (&first.test, count(first.runs), plural(first.planned, "run"));

@@ -32,6 +32,7 @@ fn property(
         violated: runs(PropertyVerdict::Violated),
         checks,
         reasons: why.map(reason).into_iter().collect(),
+        avoidable: None,
     }
 }
 

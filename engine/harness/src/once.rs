@@ -279,8 +279,8 @@ fn check_determinism(
 }
 
 fn watched(of: &suites::Watched) -> Watched {
-    let suites::Watched { property, checks, not_observed } = of.clone();
-    Watched { property: property.to_owned(), checks, not_observed }
+    let suites::Watched { property, checks, not_observed, avoidable } = of.clone();
+    Watched { property: property.to_owned(), checks, not_observed, avoidable }
 }
 
 fn failed(record: Record, failure: Failure) -> Record {

@@ -90,6 +90,9 @@ pub enum Call {
     LockedAt,
     /// Where the aggregator is to be found. Answered by [`Value::Function`].
     Function,
+    /// Each of the next so many saves is reported, even if a later one follows in the same turn.
+    /// Answered by [`Value::Done`].
+    SeparateSaves(u32),
 }
 
 /// The answer to a [`Call`].

@@ -1,8 +1,8 @@
 //! The messages of Figure 2, with the `next_index` conflict hint of §5.3.
 //!
 //! Every Raft serves these two methods under these names, so that what a server does not expose can
-//! be checked from its traffic. A submission may add further methods; of these only [`PRE_VOTE`] is
-//! known to change nothing.
+//! be checked from its traffic. A submission may add methods, and may use message types of its own
+//! with more fields or another order: the checkers find the fields below by their names.
 
 use serde::{Deserialize, Serialize};
 

@@ -42,7 +42,7 @@ pub(crate) struct Mail {
 enum Delivery {
     /// When the turn ends.
     InTurns {
-        outputs: Mutex<Vec<Output>>,
+        outputs: Mutex<Outputs>,
         /// Draws that are nobody else's, so that they shift nothing.
         draws: Mutex<Xoshiro256PlusPlus>,
     },
@@ -52,6 +52,35 @@ enum Delivery {
         /// Wakes who waits for an event.
         comes: Condvar,
     },
+}
+
+/// The outputs of the current turn.
+#[derive(Default)]
+struct Outputs {
+    all: Vec<Output>,
+    /// How many of the coming saves must not be merged with a later one.
+    separate_saves: u32,
+    /// The outputs before this position are final.
+    fence: usize,
+}
+
+impl Outputs {
+    /// Adds a save. It replaces the turn's earlier ones, since the judge only needs the last,
+    /// unless the judge wants to crash the server between two.
+    fn save(&mut self, save: Output) {
+        let is_save = |output: &mut Output| matches!(output, Output::Save(_));
+        self.all.extract_if(self.fence.., is_save).for_each(drop);
+        self.all.push(save);
+        if self.separate_saves > 0 {
+            self.separate_saves -= 1;
+            self.fence = self.all.len();
+        }
+    }
+
+    fn take(&mut self) -> Vec<Output> {
+        self.fence = 0;
+        std::mem::take(&mut self.all)
+    }
 }
 
 impl Mail {
@@ -127,21 +156,27 @@ impl Mail {
         };
         let mut told = lock(outputs);
         match output {
-            // Nobody can come between what is told at the same time.
-            Output::Save(_) => told.retain(|earlier| !matches!(earlier, Output::Save(_))),
+            Output::Save(_) => return told.save(output),
             Output::Log { .. } | Output::Note(_) | Output::Busy { .. } => {}
             // Who reads them has nothing to say to them.
             Output::Apply(_) | Output::Returned { .. } => guest::speak(),
             _ if lock(draws).next_u64().is_multiple_of(HEARD_AT_ONCE) => guest::end_turn(),
             _ => guest::speak(),
         }
-        told.push(output);
+        told.all.push(output);
+    }
+
+    /// Reports each of the next `count` saves by itself. On the real clock all are.
+    pub(crate) fn separate_saves(&self, count: u32) {
+        if let Delivery::InTurns { outputs, .. } = &self.told {
+            lock(outputs).separate_saves = count;
+        }
     }
 
     /// Takes the outputs that are to be told at the end of a turn.
     pub(crate) fn collect(&self) -> Vec<Output> {
         match &self.told {
-            Delivery::InTurns { outputs, .. } => std::mem::take(&mut lock(outputs)),
+            Delivery::InTurns { outputs, .. } => lock(outputs).take(),
             Delivery::AtOnce { .. } => Vec::new(),
         }
     }

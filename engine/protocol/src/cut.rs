@@ -119,6 +119,7 @@ mod tests {
             property: "log matching".to_owned(),
             checks: u64::MAX,
             not_observed: Some(reason.clone()),
+            avoidable: true,
         };
         Record {
             protocol: PROTOCOL,

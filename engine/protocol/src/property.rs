@@ -44,11 +44,14 @@ pub enum Property {
     /// rest of its term (Figure 2, matchIndex). Seen where an open server happens to be looked into
     /// while it leads; so it is told when it is violated, and never as holding.
     MatchIndex,
+    /// A server follows the leader of its own term, whomever it has voted for (§5.2). It is told
+    /// when it is violated, and never as holding.
+    LeadersAreFollowed,
 }
 
 impl Property {
     /// All of them.
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 15] = [
         Self::ElectionSafety,
         Self::LeaderAppendOnly,
         Self::LogMatching,
@@ -63,6 +66,7 @@ impl Property {
         Self::NoGaps,
         Self::NothingButMessages,
         Self::MatchIndex,
+        Self::LeadersAreFollowed,
     ];
 
     /// The property's usual name.
@@ -80,6 +84,7 @@ impl Property {
             Self::AcknowledgedEntriesStay => "acknowledged entries stay",
             Self::CommitRule => "commit rule",
             Self::MatchIndex => "match index",
+            Self::LeadersAreFollowed => "leaders are followed",
             Self::NoGaps => "no gaps",
             Self::NothingButMessages => "nothing but messages",
         }
@@ -96,7 +101,7 @@ impl Property {
             Self::StateMachineSafety => "Figure 3",
             Self::NothingButMessages => "§5",
             Self::TermsNeverGoBack | Self::StaleTermsAreRefused => "§5.1",
-            Self::ElectionSafety | Self::OneVoteATerm => "§5.2",
+            Self::ElectionSafety | Self::OneVoteATerm | Self::LeadersAreFollowed => "§5.2",
             Self::LeaderAppendOnly
             | Self::LogMatching
             | Self::AcknowledgedEntriesStay
@@ -117,25 +122,27 @@ impl Property {
         }
     }
 
-    /// Whether it can only be judged when votes and entries travel in nothing but RequestVote and
-    /// AppendEntries.
-    pub const fn needs_whole_traffic(self) -> bool {
-        match self {
+    /// Whether it can only be judged when all votes travel in RequestVote.
+    pub const fn needs_votes(self) -> bool {
+        matches!(
+            self,
+            Self::OneVoteATerm
+                | Self::StaleTermsAreRefused
+                | Self::ElectionRestriction
+                | Self::NothingButMessages
+        )
+    }
+
+    /// Whether it can only be judged when all entries travel in AppendEntries.
+    pub const fn needs_entries(self) -> bool {
+        !matches!(
+            self,
             Self::ElectionSafety
-            | Self::StateMachineSafety
-            | Self::TermsNeverGoBack
-            | Self::NoGaps => false,
-            Self::LeaderAppendOnly
-            | Self::LogMatching
-            | Self::LeaderCompleteness
-            | Self::OneVoteATerm
-            | Self::StaleTermsAreRefused
-            | Self::ElectionRestriction
-            | Self::AcknowledgedEntriesStay
-            | Self::CommitRule
-            | Self::MatchIndex
-            | Self::NothingButMessages => true,
-        }
+                | Self::StateMachineSafety
+                | Self::OneVoteATerm
+                | Self::TermsNeverGoBack
+                | Self::NoGaps
+        )
     }
 }
 

@@ -27,6 +27,9 @@ pub struct Watched {
     /// observed. A property with no checks was not observed either.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub not_observed: Option<String>,
+    /// Whether that reason is a choice of the submission; it then ends with the remedy.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub avoidable: bool,
 }
 
 /// Result of one run for one property.
@@ -191,7 +194,7 @@ mod tests {
 
     fn watched(checks: u64, not_observed: Option<&str>) -> Watched {
         let not_observed = not_observed.map(str::to_owned);
-        Watched { property: "log matching".to_owned(), checks, not_observed }
+        Watched { property: "log matching".to_owned(), checks, not_observed, avoidable: false }
     }
 
     #[test]

@@ -30,6 +30,14 @@ pub enum Action {
     Crash(Victim),
     /// Servers lose power, and start again at once.
     Restart(Victim),
+    /// The first server that saves for the n-th time from now, counted from 1, loses power right
+    /// after that save. The scenario waits for it as for a [`Victim::Next`].
+    CrashAfterSave {
+        /// The number of the save, up to [`MAX_SAVES`].
+        nth: u32,
+        /// Whether the server starts again at once.
+        restarts: bool,
+    },
     /// Servers start again.
     Start(Back),
     /// Servers are cut off from all others.
@@ -67,6 +75,9 @@ pub enum Victim {
     /// goes on at that very moment: all later events come as much later.
     Next(Trigger),
 }
+
+/// The highest number of a save that a crash may wait for.
+pub const MAX_SAVES: u32 = 9;
 
 /// The longest time for which a scenario waits for a [trigger](Trigger): an election or two.
 pub const TRIGGER_TIMEOUT: Millis = Millis(1_000);
@@ -134,7 +145,9 @@ impl Action {
             }
             Self::Partition(groups) => groups.iter().flatten().filter_map(named).collect(),
             Self::Cut { from, to } => [from, to].into_iter().filter_map(named).collect(),
-            Self::Start(_) | Self::Connect(_) | Self::Heal => Vec::new(),
+            Self::Start(_) | Self::Connect(_) | Self::Heal | Self::CrashAfterSave { .. } => {
+                Vec::new()
+            }
         }
     }
 }

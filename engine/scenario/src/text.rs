@@ -10,14 +10,15 @@
 //! Parts are separated by semicolons and may stand in any order. A part that begins with a number
 //! is an event, at that many seconds. `submit` alone goes to the leader; `start` and `connect`
 //! alone mean the server that has been away the longest. `restart voter` waits for the next server
-//! that votes, and restarts it at once.
+//! that votes, and restarts it at once. `crash saver 2` waits for the first server that saves
+//! twice.
 
 use std::fmt;
 use std::str::FromStr;
 
 use thiserror::Error;
 
-use crate::event::{Action, Back, Event, Millis, Trigger, Victim};
+use crate::event::{Action, Back, Event, MAX_SAVES, Millis, Trigger, Victim};
 use crate::network::{MAX_MS, Network};
 use crate::{MAX_EVENTS, MAX_SERVERS, MAX_UNTIL, Scenario};
 
@@ -121,6 +122,9 @@ impl fmt::Display for Action {
             }
             Self::Crash(victim) => write!(f, "crash {victim}"),
             Self::Restart(victim) => write!(f, "restart {victim}"),
+            Self::CrashAfterSave { nth, restarts } => {
+                write!(f, "{} {SAVER} {nth}", if *restarts { "restart" } else { "crash" })
+            }
             Self::Start(back) => write!(f, "start{back}"),
             Self::Disconnect(victim) => write!(f, "disconnect {victim}"),
             Self::Connect(back) => write!(f, "connect{back}"),
@@ -271,6 +275,7 @@ const EVENTS: &str = "`submit`, `crash`, `restart`, `start`, `disconnect`, `conn
                       `cut` or `heal`";
 const WHOM: &str = "the number of a server, `leader`, `others`, `all`, `candidate`, `voter`, \
                     `refuser`, `follower` or `winner`";
+const SAVER: &str = "saver";
 const ONE: &str = "the number of a server or `leader`";
 const BACK: &str = "the number of a server or `all`";
 const SECONDS: &str = "seconds with at most three decimals";
@@ -316,6 +321,9 @@ impl<'a> Words<'a> {
         let verb = self.next(EVENTS)?;
         let action = match verb {
             "submit" => self.submit()?,
+            "crash" | "restart" if self.words.next_if_eq(&SAVER).is_some() => {
+                Action::CrashAfterSave { nth: self.nth_save()?, restarts: verb == "restart" }
+            }
             "crash" => Action::Crash(self.victim()?),
             "restart" => Action::Restart(self.victim()?),
             "disconnect" => Action::Disconnect(self.victim()?),
@@ -343,6 +351,12 @@ impl<'a> Words<'a> {
             None => 1,
         };
         Ok(Action::Submit { to, count })
+    }
+
+    fn nth_save(&mut self) -> Result<u32, ParseError> {
+        let Some(word) = self.words.next() else { return Ok(1) };
+        let nth = word.parse().ok().filter(|nth| (1..=MAX_SAVES).contains(nth));
+        nth.ok_or_else(|| self.wrong(word, &format!("the number of a save, from 1 to {MAX_SAVES}")))
     }
 
     fn victim(&mut self) -> Result<Victim, ParseError> {

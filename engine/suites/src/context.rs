@@ -46,6 +46,20 @@ pub struct Watched {
     pub checks: u64,
     /// Why the run says nothing about it although nothing was seen that violates it.
     pub not_observed: Option<String>,
+    /// Whether that reason is a choice of the submission; it then ends with the remedy.
+    pub avoidable: bool,
+}
+
+impl Watched {
+    /// An account whose reason, if there is one, is not the submission's fault.
+    pub fn new(property: &'static str, checks: u64, not_observed: Option<String>) -> Self {
+        Self { property, checks, not_observed, avoidable: false }
+    }
+
+    /// An account of a property that was observed unless the submission's messages hid it.
+    pub fn unless_hidden(property: &'static str, checks: u64, hidden: Option<String>) -> Self {
+        Self { property, checks, avoidable: hidden.is_some(), not_observed: hidden }
+    }
 }
 
 /// Which repetition of its steps a test is at.
@@ -286,7 +300,9 @@ impl Context {
             match all.iter_mut().find(|known| known.property == watched.property) {
                 Some(known) => {
                     known.checks += watched.checks;
-                    known.not_observed = known.not_observed.take().or(watched.not_observed);
+                    if known.not_observed.is_none() {
+                        *known = Watched { checks: known.checks, ..watched };
+                    }
                 }
                 None => all.push(watched),
             }
@@ -369,7 +385,7 @@ mod tests {
     #[test]
     fn what_a_test_has_looked_at_follows_what_was_watched() {
         let ctx = context();
-        let of = |property| Watched { property, checks: 1, not_observed: None };
+        let of = |property| Watched::new(property, 1, None);
         ctx.looked(of("looked at"));
         ctx.looked(Watched { not_observed: Some("dark".to_owned()), ..of("seen twice") });
         ctx.looked(of("seen twice"));

@@ -7,8 +7,8 @@ use labrpc::knobs::Chance;
 use protocol::Contract;
 
 use crate::raft::{
-    Setup, ballots, elections, idle, isolation, killed, lost_leaders, on_cluster, persistence,
-    remembered, slow, small, waste,
+    Setup, ballots, between_saves, elections, idle, isolation, killed, lost_leaders, on_cluster,
+    persistence, remembered, slow, small, steered, waste,
 };
 use crate::{Suite, Test};
 
@@ -44,7 +44,7 @@ pub const SUITE: Suite = Suite {
     title: "Beyond the published suites: isolation, restarts during elections, threads that wait \
             and end, waste",
     course: "the toolkit",
-    budget_s: 450.0,
+    budget_s: 700.0,
     needs: Some(Contract::Raft),
     knobs: ANSWERS_ARE_LOST,
     tests: &[
@@ -205,6 +205,49 @@ pub const SUITE: Suite = Suite {
             description: "Entries that a server gave up do not come back when it restarts",
             steps: persistence::DROPPED_STEPS,
             run: |ctx| on_cluster(ctx, cluster(3), persistence::dropped_entries),
+            ..Test::USUAL
+        },
+        Test {
+            id: "votes-between-saves",
+            course_name: "TestVotesBetweenSavesPlus",
+            description: "A server that crashes between two saves has its vote, or a later term",
+            steps: between_saves::VOTES_STEPS,
+            time_limit_s: 300.0,
+            run: |ctx| on_cluster(ctx, cluster(5), between_saves::votes),
+            ..Test::USUAL
+        },
+        Test {
+            id: "entries-between-saves",
+            course_name: "TestEntriesBetweenSavesPlus",
+            description: "A server that crashes between two saves has every committed entry",
+            steps: between_saves::ENTRIES_STEPS,
+            time_limit_s: 300.0,
+            run: |ctx| on_cluster(ctx, cluster(3), between_saves::entries),
+            ..Test::USUAL
+        },
+        Test {
+            id: "figure8-steered",
+            course_name: "TestFigure8SteeredPlus",
+            description: "An entry of an earlier term that a majority holds is not applied, since \
+                          the next leader may replace it",
+            steps: steered::FIGURE8_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(3), steered::figure8),
+            ..Test::USUAL
+        },
+        Test {
+            id: "deposed-leader",
+            course_name: "TestDeposedLeaderPlus",
+            description: "A deposed leader commits nothing with a follower of its successor",
+            steps: steered::DEPOSED_LEADER_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(3), steered::deposed_leader),
+            ..Test::USUAL
+        },
+        Test {
+            id: "second-candidate",
+            course_name: "TestSecondCandidatePlus",
+            description: "A candidate that comes late to an election does not win it a second time",
+            steps: steered::SECOND_CANDIDATE_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(3), steered::second_candidate),
             ..Test::USUAL
         },
         Test {

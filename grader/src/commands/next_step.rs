@@ -51,8 +51,9 @@ fn misbehaves(suite: &SuiteReport) -> bool {
 fn rule_tests(property: Property) -> Option<&'static str> {
     use Property::{
         AcknowledgedEntriesStay, CommitRule, ElectionRestriction, ElectionSafety, LeaderAppendOnly,
-        LeaderCompleteness, LogMatching, MatchIndex, NoGaps, NothingButMessages, OneVoteATerm,
-        StaleTermsAreRefused, StateMachineSafety, TermsNeverGoBack,
+        LeaderCompleteness, LeadersAreFollowed, LogMatching, MatchIndex, NoGaps,
+        NothingButMessages, OneVoteATerm, StaleTermsAreRefused, StateMachineSafety,
+        TermsNeverGoBack,
     };
     match property {
         OneVoteATerm | ElectionSafety | ElectionRestriction => Some(VOTES),
@@ -62,7 +63,7 @@ fn rule_tests(property: Property) -> Option<&'static str> {
         CommitRule | LeaderCompleteness => Some("commit"),
         MatchIndex => Some("send-append-entries"),
         StaleTermsAreRefused | TermsNeverGoBack => Some("old-term"),
-        LeaderAppendOnly | NothingButMessages => None,
+        LeaderAppendOnly | LeadersAreFollowed | NothingButMessages => None,
     }
 }
 

@@ -177,6 +177,11 @@ pub(crate) fn resolved(
             first.display()
         )
     })?;
+    anyhow::ensure!(
+        !has_windows_shebang(usable),
+        "`{program}` has Windows line ends (CRLF), so its `#!` line names no program; save it with \
+         LF line ends"
+    );
     Ok(NodeCommand {
         program: usable.clone(),
         arguments: arguments.to_vec(),
@@ -184,6 +189,17 @@ pub(crate) fn resolved(
         seal: String::new(),
         check_determinism: false,
     })
+}
+
+/// Whether `script` begins with a `#!` line that ends in a carriage return.
+fn has_windows_shebang(script: &Path) -> bool {
+    use std::io::{BufRead, BufReader, Read};
+    /// Linux reads no more of that line.
+    const LONGEST: u64 = 256;
+    let mut line = Vec::new();
+    let read = fs::File::open(script)
+        .and_then(|file| BufReader::new(file.take(LONGEST)).read_until(b'\n', &mut line));
+    read.is_ok() && line.starts_with(b"#!") && line.ends_with(b"\r\n")
 }
 
 /// Parts of an installation that a program may need, besides the folder with the program itself.

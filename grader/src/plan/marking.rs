@@ -36,13 +36,16 @@ impl Marking {
     pub(crate) fn new(settings: &Settings) -> Result<Self> {
         let scheme = Scheme {
             flaky: settings.points.flaky.unwrap_or_default(),
+            unobserved: settings.points.unobserved.unwrap_or_default(),
             suites: settings.points.suites.iter().map(|(id, of)| (id.clone(), of.0)).collect(),
             tests: settings.points.tests.iter().map(|(id, of)| (id.clone(), of.0)).collect(),
         };
         let results = &settings.results;
         let points = &settings.points;
-        let is_set =
-            points.flaky.is_some() || !points.suites.is_empty() || !points.tests.is_empty();
+        let is_set = points.flaky.is_some()
+            || points.unobserved.is_some()
+            || !points.suites.is_empty()
+            || !points.tests.is_empty();
         Ok(Self {
             scheme,
             is_set,

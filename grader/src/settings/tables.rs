@@ -6,6 +6,7 @@ use std::str::FromStr;
 
 use protocol::Limits;
 use reports::score::Flaky;
+use reports::unobserved::Unobserved;
 use serde::Deserialize;
 
 use super::reading::{test_flags, text, word};
@@ -86,6 +87,9 @@ pub(crate) enum GoClock {
 pub(crate) struct PointSettings {
     /// Points of a flaky test: `all-or-nothing` (the default), `proportional` or `at-least N`.
     pub(crate) flaky: Option<Flaky>,
+    /// Points of a test in which the submission's own messages hide a property from the checkers:
+    /// `warn` (the default) or `withhold`.
+    pub(crate) unobserved: Option<Unobserved>,
     /// Points of whole suites, by their ids.
     pub(crate) suites: BTreeMap<String, Points>,
     /// Points of single tests, by their full ids.

@@ -36,6 +36,7 @@ func begin(node *lab.Node) lab.Server {
 	// the time from r.Random, so that not all servers stand at once. Then begin a new term, vote
 	// for this server, save both, and call "Raft.RequestVote" on all others at once, each in a
 	// goroutine. With the votes of a majority it leads.
+	// It adds no blank entry (§8): the courses' tests expect the first command at index 1.
 	// A leader calls "Raft.AppendEntries" on all others, some ten times a second.
 	return r
 }

@@ -37,6 +37,7 @@ public final class Raft extends Server {
         // heartbeats. Draw its time from `random()`, so that not all servers stand at once. When it
         // runs out, begin a new term, vote for this server, save both, and send "Raft.RequestVote"
         // to all others. With the votes of a majority it leads.
+        // It adds no blank entry (§8): the courses' tests expect the first command at index 1.
         // A leader's timer: send "Raft.AppendEntries" to all others, some ten times a second.
     }
 

@@ -96,6 +96,9 @@ fn properties(page: &mut Page, properties: &[PropertyReport]) {
         let word = page.painter.paint(style(*standing), &format!("{word:12}"));
         page.line(&format!("  {:width$}  {word}  {said}", plain(property)));
     }
+    if let Some(what) = crate::unobserved::describe(properties.iter()) {
+        page.wrapped(0, &format!("note: not checked in every run: {what}"));
+    }
 }
 
 fn warnings(page: &mut Page, warnings: &[Warning]) {

@@ -10,6 +10,8 @@
 //! the figures of the best test of `part1` to `part4`, in 50 runs. Threads of a run that failed are
 //! never ended, so each bug has a process of its own.
 
+#![allow(clippy::disallowed_methods, reason = "it lives outside every world")]
+
 #[expect(dead_code, reason = "tests look at more of a run")]
 #[path = "../tests/suites/run.rs"]
 mod run;

@@ -18,6 +18,9 @@ impl State {
             self.heard(Heard::OldLeader);
             return self.append_reply(false, 0);
         }
+        if !(rules.follows)(self, &args) {
+            return self.append_reply(false, args.prev_log_index + 1);
+        }
         (rules.gives_way)(self, &args);
         self.heard(Heard::Leader { entries });
 

@@ -25,6 +25,16 @@ pub(crate) static HABITS: Named = &[
             ..PAPER
         },
     ),
+    // A new leader adds a blank entry at once (§8).
+    (
+        "adds-a-blank-entry",
+        Rules {
+            takes_over: |state| {
+                state.start(Command::from(""));
+            },
+            ..PAPER
+        },
+    ),
     // A leader puts an entry without meaning before the first command of its term.
     (
         "begins-with-an-entry-of-its-own",

@@ -84,6 +84,7 @@ impl State {
         }
         self.role = Role::Leader;
         self.has_led = true;
+        (self.rules.takes_over)(self);
     }
 
     /// Takes a client's command, as leader.

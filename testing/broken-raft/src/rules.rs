@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use contracts::raft::{
-    AppendEntriesArgs, AppendEntriesReply, ApplyMsg, Command, Entry, LogIndex, RequestVoteArgs,
-    RequestVoteReply, ServerId, Started, Term,
+    AppendEntriesArgs, AppendEntriesReply, ApplyMsg, Command, Entry, LogIndex, Persister,
+    RequestVoteArgs, RequestVoteReply, ServerId, Started, Term,
 };
 use labrt::channel::Sender;
 use labrt::time::{Duration, Instant};
@@ -59,6 +59,8 @@ pub(crate) struct Rules {
     // Followers (§5.3).
     /// Makes a follower of a server that hears from the leader of its term.
     pub(crate) gives_way: fn(&mut State, &AppendEntriesArgs),
+    /// Whether a server listens to the leader of its term.
+    pub(crate) follows: fn(&State, &AppendEntriesArgs) -> bool,
     /// Whether a log has the entry that comes before the new ones.
     pub(crate) is_consistent: fn(&Log, &AppendEntriesArgs) -> bool,
     /// The next index that a refusal suggests, given the index and the term that were refused.
@@ -81,6 +83,8 @@ pub(crate) struct Rules {
     /// What a new leader believes of a follower, given what it believed before and the end of its
     /// own log.
     pub(crate) first_view: fn(&Follower, LogIndex, Instant) -> Follower,
+    /// What a new leader does first: nothing.
+    pub(crate) takes_over: fn(&mut State),
     /// The index after which a leader puts a new command, given the commit index.
     pub(crate) appends_behind: fn(&Log, LogIndex) -> LogIndex,
     /// Changes an AppendEntries before it is sent.
@@ -103,6 +107,8 @@ pub(crate) struct Rules {
     // What is saved (Figure 2, "Persistent state").
     /// When a change is saved.
     pub(crate) saves: fn(&State) -> Saving,
+    /// Writes a state over the one that is saved: in one save.
+    pub(crate) writes: fn(&Persister, &Saved),
     /// Changes the state that a server has loaded after a restart: not at all.
     pub(crate) after_loading: fn(&mut State),
 
@@ -197,6 +203,7 @@ pub(crate) const PAPER: Rules = Rules {
     },
 
     gives_way: |state, _| state.follow(),
+    follows: |_, _| true,
     is_consistent: |log, args| log.term_at(args.prev_log_index) == Some(args.prev_log_term),
     hint: |log, prev, _| log.hint(prev),
     merge: |saved, prev, entries| {
@@ -212,6 +219,7 @@ pub(crate) const PAPER: Rules = Rules {
     silence: Duration::from_secs(1),
     max_calls: MAX_CALLS,
     first_view: |follower, last, now| Follower::new(follower.id, last + 1, 0, now),
+    takes_over: |_| {},
     appends_behind: |log, _| log.last_index(),
     outgoing_append: |_, _, args| args,
     repeats_entries: true,
@@ -223,6 +231,7 @@ pub(crate) const PAPER: Rules = Rules {
     commit_index: LogIndex::max,
 
     saves: |_| Saving::Now,
+    writes: |persister, saved| saved.write(persister),
     after_loading: |_| {},
 
     made: |_| {},

@@ -4,6 +4,7 @@ use contracts::raft::{Entry, LogIndex, Persister, ServerId, Term};
 use serde::{Deserialize, Serialize};
 
 use crate::log::Log;
+use crate::rules::Rules;
 
 /// The state that is saved, always as a whole.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -35,10 +36,15 @@ impl Saved {
     }
 
     /// Writes the state if it has changed.
-    pub(crate) fn save(&mut self, persister: &Persister) {
+    pub(crate) fn save(&mut self, rules: &Rules, persister: &Persister) {
         if std::mem::take(&mut self.changed) != Changed::default() {
-            persister.save(postcard::to_stdvec(self).expect("a state can be encoded"));
+            (rules.writes)(persister, self);
         }
+    }
+
+    /// Writes the state in one save.
+    pub(crate) fn write(&self, persister: &Persister) {
+        persister.save(postcard::to_stdvec(self).expect("a state can be encoded"));
     }
 
     /// Enters `term`, in which `vote` has this server's vote.

@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 
 use super::lives::{Lives, shown};
 use super::message::{self, Action, Direction, Event, EventKind, Saved, StateReply};
+use super::peer::Peer;
 use super::program::Program;
 
 /// How much of the conversation is played.
@@ -75,6 +76,7 @@ struct Conversation<'a> {
     command: &'a NodeCommand,
     lives: &'a Arc<Lives>,
     program: Program,
+    peer: Peer<'a>,
     /// Milliseconds since the run began.
     now: f64,
     /// Number of the next event that is to be answered.
@@ -119,6 +121,7 @@ impl<'a> Conversation<'a> {
             command,
             lives,
             program: start(command, lives)?,
+            peer: Peer::new(command, PEER, SERVERS),
             now: 0.0,
             next: 0,
             waiting: BTreeMap::new(),
@@ -178,6 +181,7 @@ impl<'a> Conversation<'a> {
         for _ in 0..MOST_CALLS {
             let Some(Call { id, to, method, args }) = self.calls.pop_front() else { break };
             let result = if to == PEER { self.agree(&method, &args) } else { None };
+            let result = result.map(|result| self.peer.completed_result(&method, args, result));
             self.now += LATENCY;
             self.tell(EventKind::Reply { id, result })?;
         }
@@ -244,6 +248,7 @@ impl<'a> Conversation<'a> {
     }
 
     fn call(&mut self, method: &str, args: Value) -> Result<(), Box<Failure>> {
+        let args = self.peer.completed_args(method, args);
         let method = method.to_owned();
         let answer = Answer::Result(method.clone());
         self.ask(answer, |id| EventKind::Message { id, method, args })
@@ -311,7 +316,7 @@ impl<'a> Conversation<'a> {
                     let why = format!("two of its messages have the `id` {id}");
                     return Err((why, "a new `id` for each `send`".to_owned()));
                 }
-                message::encoded(&method, Direction::Arguments, args.clone()).map_err(|why| {
+                message::check(&method, Direction::Arguments, args.clone()).map_err(|why| {
                     let why = format!("its arguments of {method} are wrong: {why}");
                     (why, expected_of(&method, Direction::Arguments))
                 })?;
@@ -376,7 +381,7 @@ impl Answer {
     /// Says what is wrong with `result`.
     fn check(&self, result: Value) -> Result<(), serde_json::Error> {
         match self {
-            Self::Result(method) => message::encoded(method, Direction::Result, result).map(drop),
+            Self::Result(method) => message::check(method, Direction::Result, result),
             Self::Started => serde_json::from_value::<Option<Started>>(result).map(drop),
             Self::State => serde_json::from_value::<StateReply>(result).map(drop),
         }
@@ -397,17 +402,11 @@ impl Answer {
 
 /// The fields of a message's body.
 fn expected_of(method: &str, direction: Direction) -> String {
-    let fields = match (method, direction) {
-        (REQUEST_VOTE | PRE_VOTE, Direction::Arguments) => {
-            "`term`, `candidate_id`, `last_log_index`, `last_log_term`"
-        }
-        (REQUEST_VOTE | PRE_VOTE, Direction::Result) => "`term`, `vote_granted`",
-        (APPEND_ENTRIES, Direction::Arguments) => {
-            "`term`, `leader_id`, `prev_log_index`, `prev_log_term`, `entries`, `leader_commit`"
-        }
-        (APPEND_ENTRIES, Direction::Result) => "`term`, `success`, `next_index`",
-        _ => return "any JSON".to_owned(),
-    };
+    let required = message::fields(method, direction).iter().filter(|name| **name != message::HINT);
+    let fields = required.map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
+    if fields.is_empty() {
+        return "any JSON".to_owned();
+    }
     match direction {
         Direction::Arguments => format!("`args` with {fields}"),
         Direction::Result => format!("a `reply` whose `result` has {fields}"),

@@ -76,11 +76,14 @@ pub(super) enum Direction {
     Result,
 }
 
-/// The encoded `body` as JSON. The bodies of Figure 2 have the fields of Figure 2; those of other
-/// methods are JSON as they are.
+/// The encoded `body` as JSON, as its sender wrote it.
 pub(super) fn shown(method: &str, direction: Direction, body: &[u8]) -> Option<Value> {
     fn of<T: DeserializeOwned + Serialize>(body: &[u8]) -> Option<Value> {
         serde_json::to_value(labrpc::tap::decode::<T>(body)?).ok()
+    }
+    // No body in a type of the contract is JSON: its second field encodes as a control character.
+    if let Ok(value) = serde_json::from_slice(body) {
+        return Some(value);
     }
     match (method, direction) {
         (REQUEST_VOTE | PRE_VOTE, Direction::Arguments) => of::<RequestVoteArgs>(body),
@@ -94,20 +97,76 @@ pub(super) fn shown(method: &str, direction: Direction, body: &[u8]) -> Option<V
             Some(args)
         }
         (APPEND_ENTRIES, Direction::Result) => of::<AppendEntriesReply>(body),
-        _ => serde_json::from_slice(body).ok(),
+        _ => None,
     }
 }
 
-/// The body that `value` stands for, encoded.
+/// The body that `value` stands for. One with exactly the contract's fields is encoded as in Rust;
+/// any other travels as JSON, which describes itself to the checkers.
+pub(super) fn encoded(method: &str, direction: Direction, mut value: Value) -> Vec<u8> {
+    let wanted = fields(method, direction).len();
+    if wanted == 0 {
+        return value.to_string().into_bytes();
+    }
+    if let Some(entries @ Value::Null) = value.get_mut("entries") {
+        // An empty list, as Go writes one that nothing was put into.
+        *entries = json!([]);
+    }
+    let has = |value: &Value, fields| value.as_object().is_some_and(|all| all.len() == fields);
+    let mut entries = value["entries"].as_array().into_iter().flatten();
+    if has(&value, wanted)
+        && entries.all(|entry| has(entry, 2))
+        && let Ok(body) = in_contract(method, direction, value.clone())
+    {
+        return body;
+    }
+    let json = value.to_string().into_bytes();
+    labrpc::describe::attach(json.clone(), &json)
+}
+
+/// The contract's fields of a body; none for a method of the submission's own.
+pub(super) fn fields(method: &str, direction: Direction) -> &'static [&'static str] {
+    match (method, direction) {
+        (REQUEST_VOTE | PRE_VOTE, Direction::Arguments) => {
+            &["term", "candidate_id", "last_log_index", "last_log_term"]
+        }
+        (REQUEST_VOTE | PRE_VOTE, Direction::Result) => &["term", "vote_granted"],
+        (APPEND_ENTRIES, Direction::Arguments) => {
+            &["term", "leader_id", "prev_log_index", "prev_log_term", "entries", "leader_commit"]
+        }
+        (APPEND_ENTRIES, Direction::Result) => &["term", "success", HINT],
+        _ => &[],
+    }
+}
+
+/// The field of a reply that hints of the submission's own may replace.
+pub(super) const HINT: &str = "next_index";
+
+/// Checks that `value` has the fields of Figure 2.
 ///
 /// # Errors
-/// When fields are missing or wrong.
-pub(super) fn encoded(
+/// When one is missing or wrong.
+pub(super) fn check(
     method: &str,
     direction: Direction,
     mut value: Value,
-) -> Result<Vec<u8>, serde_json::Error> {
-    fn of<T: DeserializeOwned + Serialize>(value: Value) -> Result<Vec<u8>, serde_json::Error> {
+) -> serde_json::Result<()> {
+    if let Some(body) = value.as_object_mut() {
+        body.insert(HINT.to_owned(), json!(0));
+        if let Some(entries @ Value::Null) = body.get_mut("entries") {
+            *entries = json!([]);
+        }
+    }
+    in_contract(method, direction, value).map(drop)
+}
+
+/// Encodes the contract's fields of `value` in the contract's type; nothing for other methods.
+fn in_contract(
+    method: &str,
+    direction: Direction,
+    mut value: Value,
+) -> serde_json::Result<Vec<u8>> {
+    fn of<T: DeserializeOwned + Serialize>(value: Value) -> serde_json::Result<Vec<u8>> {
         let body: T = serde_json::from_value(value)?;
         postcard::to_extend(&body, Vec::new()).map_err(serde_json::Error::custom)
     }
@@ -115,10 +174,6 @@ pub(super) fn encoded(
         (REQUEST_VOTE | PRE_VOTE, Direction::Arguments) => of::<RequestVoteArgs>(value),
         (REQUEST_VOTE | PRE_VOTE, Direction::Result) => of::<RequestVoteReply>(value),
         (APPEND_ENTRIES, Direction::Arguments) => {
-            if let Some(entries @ Value::Null) = value.get_mut("entries") {
-                // An empty list, as Go writes one that nothing was put into.
-                *entries = json!([]);
-            }
             let entries = value.get_mut("entries").and_then(Value::as_array_mut);
             for entry in entries.into_iter().flatten() {
                 if let Some(command) = entry.get_mut("command") {
@@ -128,7 +183,7 @@ pub(super) fn encoded(
             of::<AppendEntriesArgs>(value)
         }
         (APPEND_ENTRIES, Direction::Result) => of::<AppendEntriesReply>(value),
-        _ => Ok(value.to_string().into_bytes()),
+        _ => Ok(Vec::new()),
     }
 }
 
@@ -148,7 +203,8 @@ pub(super) fn to_command(value: &Value) -> Result<Command, serde_json::Error> {
     match value {
         Value::String(text) => Ok(Command::from(text.as_str())),
         value => value.as_i64().map(Command::Int).ok_or_else(|| {
-            let why = format!("a command is a whole number or a string, not {value}");
+            let hint = if value.is_null() { "; give a blank entry the command \"\"" } else { "" };
+            let why = format!("a command is a whole number or a string, not {value}{hint}");
             serde_json::Error::custom(why)
         }),
     }
@@ -179,7 +235,7 @@ mod tests {
             "leader_commit": 3,
         });
         assert_eq!(value, expected);
-        assert_eq!(encoded(APPEND_ENTRIES, Direction::Arguments, value).expect("encoded"), body);
+        assert_eq!(encoded(APPEND_ENTRIES, Direction::Arguments, value), body);
     }
 
     #[test]
@@ -189,7 +245,7 @@ mod tests {
                 "term": 2, "leader_id": 1, "prev_log_index": 3, "prev_log_term": 1,
                 "entries": entries, "leader_commit": 3,
             });
-            encoded(APPEND_ENTRIES, Direction::Arguments, args).expect("encoded")
+            encoded(APPEND_ENTRIES, Direction::Arguments, args)
         };
         assert_eq!(heartbeat(Value::Null), heartbeat(json!([])));
     }
@@ -197,13 +253,34 @@ mod tests {
     #[test]
     fn other_bodies_are_json_as_they_are() {
         let value = json!({ "anything": [1, null] });
-        let body = encoded("Raft.Mine", Direction::Result, value.clone()).expect("encoded");
+        let body = encoded("Raft.Mine", Direction::Result, value.clone());
         assert_eq!(shown("Raft.Mine", Direction::Result, &body), Some(value));
     }
 
     #[test]
+    fn a_body_with_other_fields_arrives_unchanged() {
+        let entries = json!([{ "term": 1, "command": 7, "index": 4 }]);
+        for (direction, value) in [
+            (Direction::Result, json!({ "term": 1, "success": true, "next_index": 2, "x_len": 9 })),
+            (Direction::Result, json!({ "term": 1, "success": false, "x_term": null })),
+            (Direction::Result, json!([1, true])),
+            (
+                Direction::Arguments,
+                json!({
+                    "term": 2, "leader_id": 1, "prev_log_index": 3, "prev_log_term": 1,
+                    "entries": entries, "leader_commit": 3,
+                }),
+            ),
+        ] {
+            let body = encoded(APPEND_ENTRIES, direction, value.clone());
+            let (delivered, _) = labrpc::describe::split(&body);
+            assert_eq!(shown(APPEND_ENTRIES, direction, delivered), Some(value));
+        }
+    }
+
+    #[test]
     fn a_wrong_body_is_told_by_its_field() {
-        let wrong = encoded(REQUEST_VOTE, Direction::Result, json!({ "term": 1 }));
+        let wrong = check(REQUEST_VOTE, Direction::Result, json!({ "term": 1 }));
         assert_eq!(wrong.expect_err("wrong").to_string(), "missing field `vote_granted`");
         let command = to_command(&json!(1.5));
         let why = "a command is a whole number or a string, not 1.5";

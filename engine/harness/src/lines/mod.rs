@@ -14,11 +14,13 @@
 //! | `server` | the Raft server that the process decides for |
 //! | `lives` | all that was said in a run; whether it is said again when told again |
 //! | `check` | a scripted conversation with one server, which finds what it does wrong |
+//! | `peer` | the submission's own fields in that conversation's messages |
 
 pub(crate) mod check;
 mod disk;
 mod lives;
 mod message;
+mod peer;
 mod program;
 pub(crate) mod sealed;
 mod server;

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use node::template::order;
 use protocol::NodeCommand;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use serde::de::IgnoredAny;
 
 use super::lives::{LifeId, Lives, shown};
 use super::message::{Action, Event};
@@ -18,6 +19,8 @@ use crate::nodes::template::{self, Template};
 
 /// The longest line that is read, in bytes.
 const MOST_BYTES: u64 = 64 << 20;
+/// A line that comes in pieces is parsed before its end only up to this many bytes.
+const SHORT_LINE: usize = 4096;
 /// The most actions that answer one event.
 const MOST_ACTIONS: usize = 100_000;
 /// Wall time for the answer to one event.
@@ -105,6 +108,10 @@ impl Program {
         let start = self.answer.len();
         while self.answer.len() == start || self.answer.last() != Some(&b'\n') {
             if self.from.buffer().is_empty() {
+                // Two objects in a line never become an action, however long we wait.
+                if has_two_objects(&self.answer[start..]) {
+                    return Err(io::Error::other(needs_newline(&self.answer[start..])));
+                }
                 self.wait(left)?;
             }
             let room = MOST_BYTES - (self.answer.len() - start) as u64;
@@ -148,7 +155,11 @@ impl Program {
                 Err(error) => return Err(error.into()),
             }
         }
-        Err(io::Error::other(format!("it did not say `done` within {} s", TIMEOUT.as_secs())))
+        let unfinished = self.answer.rsplit(|byte| *byte == b'\n').next().unwrap_or_default();
+        Err(io::Error::other(match unfinished {
+            [] => format!("it did not say `done` within {} s", TIMEOUT.as_secs()),
+            line => needs_newline(line),
+        }))
     }
 
     fn ended(&mut self) -> io::Error {
@@ -160,6 +171,16 @@ impl Program {
             Err(error) => format!("it ended: {error}"),
         })
     }
+}
+
+/// Whether a short unfinished line goes on after a whole JSON value.
+fn has_two_objects(line: &[u8]) -> bool {
+    let values = serde_json::Deserializer::from_slice(line).into_iter::<IgnoredAny>();
+    line.len() <= SHORT_LINE && values.take(2).flatten().count() == 2
+}
+
+fn needs_newline(line: &[u8]) -> String {
+    format!("it did not end a line; each JSON object needs a newline after it: {}", shown(line))
 }
 
 impl Drop for Program {

@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use contracts::raft::{
-    APPEND_ENTRIES, ApplyMsg, Command, Config, REQUEST_VOTE, Raft, ServerId, Started, Term,
+    APPEND_ENTRIES, ApplyMsg, Command, Config, Persister, REQUEST_VOTE, Raft, ServerId, Started,
+    Term,
 };
 use labrpc::{ClientEnd, RpcError, Service};
 use labrt::channel::{self, Sender};
@@ -43,6 +45,9 @@ struct Shared {
     me: ServerId,
     peers: Vec<ClientEnd>,
     disk: Disk,
+    persister: Persister,
+    /// How many of the coming writes to the disk the persister must hear of.
+    separate_saves: AtomicU32,
     /// See [`Shared::delay`]; 0 for never.
     delay_one_in: u32,
     state: Mutex<State>,
@@ -73,7 +78,7 @@ impl Server {
         delay_one_in: u32,
         config: Config,
     ) -> Arc<Self> {
-        let Config { peers, me, apply, .. } = config;
+        let Config { peers, me, apply, persister } = config;
         let started = host::stand_still(|| Program::start(command, lives));
         let program = started.unwrap_or_else(|error| {
             let program = command.program.display();
@@ -96,8 +101,16 @@ impl Server {
             next: 0,
             methods: [REQUEST_VOTE, APPEND_ENTRIES].map(str::to_owned).into(),
         });
-        let server =
-            Arc::new(Shared { me, peers, disk, delay_one_in, state, changed: Condvar::new() });
+        let server = Arc::new(Shared {
+            me,
+            peers,
+            disk,
+            persister,
+            separate_saves: AtomicU32::new(0),
+            delay_one_in,
+            state,
+            changed: Condvar::new(),
+        });
         server.begin();
         let timers = Arc::clone(&server);
         Builder::new().name("timers").spawn(move || timers.keep_time());
@@ -123,7 +136,17 @@ impl Shared {
 
     /// Tells the process of an event and does what it says.
     fn handle(self: &Arc<Self>, state: &mut State, what: EventKind) {
-        for action in self.tell(state, what) {
+        let mut actions = self.tell(state, what);
+        let is_save = |action: &Action| matches!(action, Action::Save { .. });
+        if self.separate_saves.load(Ordering::Relaxed) > 0 && actions.iter().any(is_save) {
+            // The saves of one answer are one write. A crash may follow it, before all else.
+            for save in actions.extract_if(.., |action| is_save(action)) {
+                self.carry_out(state, save);
+            }
+            self.separate_saves.fetch_sub(1, Ordering::Relaxed);
+            self.persister.save(self.persister.load());
+        }
+        for action in actions {
             self.carry_out(state, action);
         }
     }
@@ -174,8 +197,7 @@ impl Shared {
             let servers = self.peers.len();
             self.broke(format!("it sends to server {to}, but the number of servers is {servers}"))
         };
-        let args = message::encoded(&method, Direction::Arguments, args)
-            .unwrap_or_else(|why| self.broke(format!("its arguments of {method}: {why}")));
+        let args = message::encoded(&method, Direction::Arguments, args);
         let server = Arc::clone(self);
         Builder::new().name("call").spawn(move || {
             let result = peer.exchange(&method, args).ok();
@@ -218,8 +240,7 @@ impl Shared {
         let method = method.to_owned();
         self.delay();
         let answer = self.ask(|id| EventKind::Message { id, method: method.clone(), args });
-        message::encoded(&method, Direction::Result, answer.ok_or(RpcError::Failed)?)
-            .or_else(|why| self.broke(format!("its answer to {method}: {why}")))
+        Ok(message::encoded(&method, Direction::Result, answer.ok_or(RpcError::Failed)?))
     }
 
     /// Lets timers run out, until the server is killed.
@@ -291,5 +312,9 @@ impl Raft for Server {
             Service::new(name).relayed(method, move |body| server.serve(&full, body))
         };
         methods.into_iter().map(service).collect()
+    }
+
+    fn separate_saves(&self, count: u32) {
+        self.0.separate_saves.store(count, Ordering::Relaxed);
     }
 }

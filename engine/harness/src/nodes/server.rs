@@ -90,6 +90,10 @@ impl Raft for Remote {
         };
         self.ready.methods.iter().map(service).collect()
     }
+
+    fn separate_saves(&self, count: u32) {
+        self.node.tell(Call::SeparateSaves(count));
+    }
 }
 
 impl Process for Remote {

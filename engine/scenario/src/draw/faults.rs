@@ -61,6 +61,7 @@ fn add_one(timeline: &mut Timeline, fault: Fault, at: u32, repair: u32) {
             timeline.at(at + 1, Action::Disconnect(victim));
             timeline.at(repair, Action::Connect(Back::Longest));
         }
+        Fault::RestartAfterSave => after_save(timeline, server, at, repair),
         Fault::Partition => {
             let groups = groups(timeline);
             timeline.at(at, Action::Partition(groups));
@@ -111,6 +112,24 @@ fn next(timeline: &mut Timeline, at: u32, repair: u32) -> Victim {
         }
     }
     Victim::Next(trigger)
+}
+
+/// Restarts a server after a save, to which it gets a reason at this time: an entry, or a new term.
+/// For a new term, `late` misses the election before, and may still stand in it afterwards.
+fn after_save(timeline: &mut Timeline, late: usize, at: u32, repair: u32) {
+    let restart =
+        Action::CrashAfterSave { nth: timeline.draw.one_of(&[1, 1, 2, 3]), restarts: true };
+    if timeline.draw.percent(30) {
+        timeline.at(at, Action::Submit { to: Victim::Leader, count: 2 });
+        timeline.at(at, restart);
+        return;
+    }
+    timeline.at(at, Action::Crash(Victim::Server(late)));
+    timeline.at(at, Action::Restart(Victim::Leader));
+    timeline.at(at, Action::Disconnect(Victim::Next(Trigger::Wins)));
+    timeline.at(at + 1, restart);
+    timeline.at(at + 1, Action::Start(Back::Server(late)));
+    timeline.at(repair + MISSES_MS, Action::Connect(Back::Longest));
 }
 
 /// One or two groups, and the rest.

@@ -30,9 +30,11 @@ pub(super) enum Fault {
     CrashAfter,
     /// A server is disconnected right after a trigger, for a while.
     DisconnectAfter,
+    /// A server restarts between two saves of one step, if it makes several.
+    RestartAfterSave,
 }
 
-const FAULTS: [Fault; 12] = [
+const FAULTS: [Fault; 13] = [
     Fault::Crash,
     Fault::CrashLeader,
     Fault::Restart,
@@ -45,6 +47,7 @@ const FAULTS: [Fault; 12] = [
     Fault::RestartAfter,
     Fault::CrashAfter,
     Fault::DisconnectAfter,
+    Fault::RestartAfterSave,
 ];
 
 /// How clients give commands to the cluster, and when.

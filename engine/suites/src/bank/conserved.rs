@@ -38,7 +38,7 @@ impl CheckCount {
         ctx.set_watchers(move || {
             let checks = told.0.load(Ordering::Relaxed);
             let not_observed = (checks == 0).then(|| none.to_owned());
-            vec![Watched { property: MONEY, checks, not_observed }]
+            vec![Watched::new(MONEY, checks, not_observed)]
         });
         looks
     }

@@ -27,7 +27,7 @@ fn logging(ctx: &Context) -> Result<(), Failure> {
         let (seen, lines) = listen_to(&instance, call);
         same(&call.to_string(), &seen, &expected)?;
         let not_observed = lines.is_none().then(|| "what the bank logs cannot be seen".to_owned());
-        ctx.looked(Watched { property: LOGGED, checks: 1, not_observed });
+        ctx.looked(Watched::new(LOGGED, 1, not_observed));
         check(lines != Some(0), || {
             let answer = seen.map_or_else(|error| error.to_string(), |_| "an overdraft".to_owned());
             format!("expected {call} ({answer}) to be logged with a macro of `tracing`; it was not")

@@ -12,6 +12,8 @@ use scenario::{
 use crate::Result;
 use crate::raft::{Cluster, name_servers};
 
+const NONE_IN_TIME: &str = ": there was none in time";
+
 /// Carries out the events of one scenario.
 pub(super) struct Player<'a> {
     cluster: &'a Cluster,
@@ -137,6 +139,19 @@ impl<'a> Player<'a> {
                 }
                 named(*victim, &servers)
             }
+            Action::CrashAfterSave { nth, restarts } => {
+                let (cluster, running) = (self.cluster, self.cluster.running());
+                let Some(server) =
+                    self.wait(|timeout| cluster.crash_after_save(&running, *nth, timeout, || ()))
+                else {
+                    return Ok(NONE_IN_TIME.to_owned());
+                };
+                self.crash(server);
+                if *restarts {
+                    self.come_back(server)?;
+                }
+                format!(": server {server}")
+            }
             Action::Start(back) => {
                 let servers = self.start(*back)?;
                 brought_back(*back, &servers)
@@ -185,13 +200,19 @@ impl<'a> Player<'a> {
             }
             Victim::All => self.cluster.running(),
             Victim::Next(trigger) => {
-                let begins = Instant::now();
-                let left = millis(TRIGGER_TIMEOUT_IN_ALL).saturating_sub(self.waited);
-                let server = self.cluster.next(trigger, left.min(millis(TRIGGER_TIMEOUT)));
-                self.waited += begins.elapsed();
-                server.into_iter().collect()
+                let cluster = self.cluster;
+                self.wait(|timeout| cluster.next(trigger, timeout)).into_iter().collect()
             }
         }
+    }
+
+    /// Waits for a server, for the time that is left; the scenario stands still meanwhile.
+    fn wait(&mut self, next: impl FnOnce(Duration) -> Option<ServerId>) -> Option<ServerId> {
+        let begins = Instant::now();
+        let left = millis(TRIGGER_TIMEOUT_IN_ALL).saturating_sub(self.waited);
+        let server = next(left.min(millis(TRIGGER_TIMEOUT)));
+        self.waited += begins.elapsed();
+        server
     }
 
     fn submit(&mut self, to: Victim, count: u32) -> String {
@@ -292,7 +313,7 @@ fn named(victim: Victim, servers: &[ServerId]) -> String {
     match (victim, servers) {
         (Victim::Leader, []) => ": there is no leader".to_owned(),
         (Victim::Server(_), []) => ": it is not running".to_owned(),
-        (Victim::Next(_), []) => ": there was none in time".to_owned(),
+        (Victim::Next(_), []) => NONE_IN_TIME.to_owned(),
         (_, []) => ": no server is running".to_owned(),
         (Victim::Server(_), _) => String::new(),
         _ => format!(": {}", name_servers(servers)),

@@ -203,6 +203,7 @@ impl TestJob<'_> {
             property: PROPERTY,
             checks: 0,
             not_observed: Some(why.to_owned()),
+            avoidable: false,
         });
         self.finish(app)
     }

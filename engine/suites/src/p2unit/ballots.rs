@@ -4,6 +4,7 @@ use contracts::raft::{RaftInternals, RequestVoteArgs, Role, State, Term};
 
 use super::given::{ME, TERM, build, follower, followers, log, vote};
 use super::{expect, test};
+use crate::raft::blank;
 use crate::{Context, Failure, Test};
 
 /// The term of the election that a server of term 22 starts.
@@ -70,6 +71,11 @@ pub(super) const MAJORITY: Test = test(
         expect::role(&*server, Role::Candidate, ELECTION)?;
         server.handle_vote_reply(3, ballot, vote(ELECTION, true));
         expect::role(&*server, Role::Leader, ELECTION)?;
+        let entries = server.state().log;
+        if entries.len() == 3 && entries[2].term == ELECTION {
+            let message = format!("log: expected 2 entries, saw 3{}", blank::was_added(3));
+            return Err(Failure::check(message));
+        }
         expect::log(&*server, &log(&[2, 3]))?;
         [0, 2, 3, 4].into_iter().try_for_each(|id| expect::indices(&*server, id, 3, 0))
     },

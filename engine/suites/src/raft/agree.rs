@@ -53,9 +53,10 @@ impl Cluster {
         match self.committed(index) {
             Committed { command: None, .. } => Ok(()),
             Committed { servers, command: Some(command) } => Err(self.ctx().failure(format!(
-                "expected nothing committed at index {index} yet; {} {} applied {command} there",
+                "expected nothing committed at index {index} yet; {} {} applied {command} there{}",
                 name_servers(&servers),
-                has_or_have(servers.len())
+                has_or_have(servers.len()),
+                self.blame_blank_entry(index),
             ))),
         }
     }
@@ -228,8 +229,9 @@ impl Cluster {
             _ => format!("{first} to {last}"),
         };
         Err(self.ctx().failure(format!(
-            "expected command {} at index {range}; it is at index {index}",
-            command.into()
+            "expected command {} at index {range}; it is at index {index}{}",
+            command.into(),
+            if index > *last { self.blame_blank_entry(index) } else { String::new() },
         )))
     }
 }

@@ -7,7 +7,7 @@ use labrt::thread;
 use labrt::time::Duration;
 
 use super::Cluster;
-use crate::Result;
+use crate::{Result, Watched};
 
 /// For so long no answer comes back.
 const LOST: Duration = Duration::from_secs(10);
@@ -33,13 +33,18 @@ pub fn lost_ballots(cluster: &Cluster) -> Result {
     cluster.step(2);
     cluster.reliable(false);
     cluster.crash(leader);
-    let (term, sent) = (cluster.latest_term(), cluster.ctx().network().total_count());
+    let safety = &cluster.0.observers.safety;
+    // Calls of the submission's own methods need not be ballots.
+    let ballots = || cluster.ctx().network().total_count().saturating_sub(safety.other_requests());
+    let (term, sent) = (cluster.latest_term(), ballots());
     thread::sleep(LOST);
 
     cluster.step(3);
     let elections = cluster.latest_term() - term;
-    let sent = cluster.ctx().network().total_count() - sent;
-    if let Some(warning) = judge(elections, sent, cluster.size() as u64 - 1) {
+    let sent = ballots().saturating_sub(sent);
+    if let hidden @ Some(_) = safety.hidden_votes() {
+        cluster.ctx().looked(Watched::unless_hidden("repeated ballots", 0, hidden));
+    } else if let Some(warning) = judge(elections, sent, cluster.size() as u64 - 1) {
         cluster.ctx().warn(warning);
     }
 

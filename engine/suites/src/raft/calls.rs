@@ -19,9 +19,11 @@ impl Cluster {
         let asked = self.0.observers.asks(life);
         // The call is under way until it is known what has come of it.
         self.on_behalf(server, "start", || {
-            let started = instance.start(command.clone())?;
-            self.accepted(life, asked, command, started);
-            Some(started)
+            self.0.observers.safety.submitting(server, command, || {
+                let started = instance.start(command.clone())?;
+                self.accepted(life, asked, command, started);
+                Some(started)
+            })
         })
     }
 
@@ -53,7 +55,7 @@ impl Cluster {
         Some((term, leads))
     }
 
-    fn instance(&self, server: ServerId) -> Option<(Arc<dyn Raft>, Life)> {
+    pub(super) fn instance(&self, server: ServerId) -> Option<(Arc<dyn Raft>, Life)> {
         let place = &self.0.places.lock()[server];
         let instance = place.instance.as_ref()?;
         Some((Arc::clone(&instance.raft), Life { server, number: place.life }))

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use contracts::RaftInstance;
-use contracts::raft::{Config, Persister, ServerId};
+use contracts::raft::{Config, Persister, ServerId, needs_description};
 use labrpc::Server;
 use labrt::thread::{self, JoinHandle};
 use labrt::time::Duration;
@@ -17,6 +17,7 @@ use trace_events::TraceEvent;
 use super::demands::{Demands, Severity, Watcher};
 use super::observe::{Life, Observers};
 use super::safety::Safety;
+use super::saves::{self, SaveCrash};
 use super::situations::Situations;
 use super::traffic::Incoming;
 use super::watch::Applied;
@@ -82,7 +83,6 @@ pub(super) struct Shared {
 }
 
 /// The part of a server that stays when its instance goes.
-#[derive(Default)]
 pub(super) struct Place {
     /// The running instance.
     pub(super) instance: Option<RaftInstance>,
@@ -92,8 +92,23 @@ pub(super) struct Place {
     /// Servers that calls from here do not reach, although both are connected.
     pub(super) cut: BTreeSet<ServerId>,
     persister: Persister,
+    pub(super) save_crash: SaveCrash,
     /// Names of the client ends that lead from here to each server; empty before the first start.
     pub(super) ends: Vec<Arc<str>>,
+}
+
+impl Place {
+    fn new(cluster: &Weak<Shared>, server: ServerId) -> Self {
+        Self {
+            instance: None,
+            life: 0,
+            connected: false,
+            cut: BTreeSet::new(),
+            persister: saves::persister(cluster, Life { server, number: 1 }, Arc::default()),
+            save_crash: SaveCrash::Off,
+            ends: Vec::new(),
+        }
+    }
 }
 
 impl fmt::Debug for Cluster {
@@ -113,10 +128,10 @@ impl Cluster {
         ctx.network().reliable(!setup.unreliable);
         ctx.network().long_delays(setup.long_delays);
         let observers = observers(ctx, setup);
-        let cluster = Self(Arc::new(Shared {
+        let cluster = Self(Arc::new_cyclic(|shared| Shared {
             ctx: ctx.clone(),
             names: (0..servers).map(|i| trace_events::ServerName(i).to_string().into()).collect(),
-            places: Lock::new((0..servers).map(|_| Place::default()).collect()),
+            places: Lock::new((0..servers).map(|server| Place::new(shared, server)).collect()),
             applied: Arc::new(Applied::new(ctx, servers, Arc::clone(&observers))),
             observers,
             at_once: setup.demands.at_once,
@@ -226,7 +241,8 @@ impl Cluster {
             if internals.is_some() {
                 observers.opens(life);
             }
-            services = services.tapped(Arc::new(Incoming { observers, at: life, internals }));
+            let tap = Arc::new(Incoming { observers, at: life, internals });
+            services = services.tapped(tap).describing(needs_description);
         }
         self.0.places.lock()[server].instance = Some(instance);
         let name = Arc::clone(&self.0.names[server]);
@@ -247,11 +263,20 @@ impl Cluster {
         }
         self.disconnect(server);
         trace(event, server, verb);
-        self.ctx().network().delete_server(&self.0.names[server]);
-        self.0.observers.crashes(self.life(server));
-        let persister = self.0.places.lock()[server].persister.clone();
+        let life = self.life(server);
+        self.cut_off(life);
+        self.0.observers.safety.await_inspections(server);
+        let (persister, save_crash) = {
+            let place = &mut self.0.places.lock()[server];
+            (place.persister.clone(), std::mem::take(&mut place.save_crash))
+        };
         // Before the stop: a late write of the old instance must not reach the new one.
-        let persister = persister.copy();
+        let state = match save_crash {
+            SaveCrash::Struck(state) => state,
+            SaveCrash::Off | SaveCrash::Armed(..) => persister.load(),
+        };
+        let next = Life { number: life.number + 1, ..life };
+        let persister = saves::persister(&Arc::downgrade(&self.0), next, state);
         let instance = {
             let place = &mut self.0.places.lock()[server];
             place.persister = persister;
@@ -261,6 +286,12 @@ impl Cluster {
         if let Some(instance) = instance {
             self.on_behalf(server, "kill", || instance.raft.kill());
         }
+    }
+
+    /// Takes a disconnected life off the network, and out of the observers' sight.
+    pub(super) fn cut_off(&self, life: Life) {
+        self.ctx().network().delete_server(&self.0.names[life.server]);
+        self.0.observers.crashes(life);
     }
 
     /// The current or last life of `server`.

@@ -173,7 +173,8 @@ pub fn rpc_bytes(cluster: &Cluster) -> Result {
         let index = cluster.agree_at_once(random_text(LARGE), cluster.size())?;
         if index != expected {
             return Err(cluster.ctx().failure(format!(
-                "expected a command of {LARGE} bytes at index {expected}; it is at index {index}"
+                "expected a command of {LARGE} bytes at index {expected}; it is at index {index}{}",
+                cluster.blame_blank_entry(index),
             )));
         }
     }

@@ -49,7 +49,7 @@ fn threads_waited(cluster: &Cluster, busy: Duration) -> Result {
     let not_observed = (world::clock() == Clock::Real)
         .then(|| "on the real clock it is not known whether threads wait".to_owned());
     let can_tell = not_observed.is_none();
-    cluster.ctx().looked(Watched { property: PROPERTY, checks: 1, not_observed });
+    cluster.ctx().looked(Watched::new(PROPERTY, 1, not_observed));
     if can_tell && busy > IDLE * BUSY / 100 {
         let message = format!(
             "expected the servers' threads to wait while there is nothing to do; they were busy \

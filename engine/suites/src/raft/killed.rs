@@ -71,7 +71,7 @@ pub fn all_ended(cluster: &Cluster, threads: &[Threads]) -> Result {
         let living = threads.living();
         let not_observed =
             living.is_none().then(|| "the servers do not report their threads".to_owned());
-        cluster.ctx().looked(Watched { property: PROPERTY, checks: 1, not_observed });
+        cluster.ctx().looked(Watched::new(PROPERTY, 1, not_observed));
         let living = living.unwrap_or_default();
         if !living.is_empty() {
             return Err(still_there(cluster, server, living));

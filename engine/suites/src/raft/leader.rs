@@ -52,6 +52,26 @@ impl Cluster {
         )))
     }
 
+    /// Looks for a connected leader of a term after `term` at each `look`; none if there is none
+    /// `within` this time.
+    pub(super) fn successor(
+        &self,
+        term: Term,
+        within: Duration,
+        look: Duration,
+    ) -> Option<ServerId> {
+        let began = Instant::now();
+        let leads =
+            |server: &ServerId| self.state(*server).is_some_and(|(now, leads)| leads && now > term);
+        while began.elapsed() < within {
+            if let Some(leader) = self.connected().into_iter().find(leads) {
+                return Some(leader);
+            }
+            thread::sleep(look);
+        }
+        None
+    }
+
     /// "; nobody has stood for election": what became of the elections after that of `term`, as far
     /// as that explains why there is no leader.
     pub(super) fn why_nobody_leads(&self, term: Term) -> String {

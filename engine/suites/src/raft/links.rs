@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use contracts::raft::ServerId;
+use contracts::raft::{ServerId, needs_description};
 use labrpc::ClientEnd;
 use labrt::trace;
 use rand::RngExt;
@@ -11,6 +11,7 @@ use trace_events::TraceEvent;
 use super::Cluster;
 use super::cluster;
 use super::observe::Life;
+use super::saves::SaveCrash;
 use super::traffic::Outgoing;
 
 impl Cluster {
@@ -106,6 +107,8 @@ impl Cluster {
     fn enable_ends(&self, server: ServerId, connected: bool) {
         let network = self.ctx().network();
         let mut places = self.0.places.lock();
+        // What is left of a server that has crashed in a save stays cut off.
+        let connected = connected && !matches!(places[server].save_crash, SaveCrash::Struck(_));
         places[server].connected = connected;
         for (peer, place) in places.iter().enumerate() {
             if connected && !place.connected {
@@ -154,7 +157,8 @@ impl Cluster {
             network.connect(&name, Arc::clone(&self.0.names[to]));
             if self.0.observers.tapped() {
                 let observers = Arc::clone(&self.0.observers);
-                end = end.tapped(Arc::new(Outgoing::new(observers, from, to)));
+                let tap = Arc::new(Outgoing::new(observers, from, to));
+                end = end.tapped(tap).describing(needs_description);
             }
             (end, name)
         };

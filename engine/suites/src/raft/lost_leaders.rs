@@ -9,9 +9,8 @@
 //! whose time-outs lie anywhere between 1 and 2 s, which is slow, finds none within `LATE` in one
 //! of ten thousand cases, and others more seldom by far. Two of `LOST` are no chance.
 
-use contracts::raft::{ServerId, Term};
 use labrt::thread;
-use labrt::time::{Duration, Instant};
+use labrt::time::Duration;
 
 use super::Cluster;
 use crate::{Failure, FailureKind, Result};
@@ -51,7 +50,7 @@ pub fn lost_leaders(cluster: &Cluster) -> Result {
         cluster.step(2);
         let term = cluster.state(leader).map_or(0, |(term, _)| term);
         cluster.crash(leader);
-        let successor = successor(cluster, term);
+        let successor = cluster.successor(term, LATE, LOOK);
 
         cluster.step(3);
         cluster.restart(leader)?;
@@ -71,29 +70,20 @@ pub fn lost_leaders(cluster: &Cluster) -> Result {
     Ok(())
 }
 
-/// The leader of a term behind `term`, as soon as there is one; none when that takes too long.
-fn successor(cluster: &Cluster, term: Term) -> Option<ServerId> {
-    let began = Instant::now();
-    let leads =
-        |server: &ServerId| cluster.state(*server).is_some_and(|(now, leads)| leads && now > term);
-    while began.elapsed() < LATE {
-        if let Some(leader) = cluster.running().into_iter().find(leads) {
-            return Some(leader);
-        }
-        thread::sleep(LOOK);
-    }
-    None
-}
-
 fn too_late(cluster: &Cluster, lost: u32, late: u32) -> Failure {
+    let why = cluster.0.observers.safety.refused_leader().unwrap_or_else(|| {
+        format!(
+            "Messages take {} to {} ms here, so votes split when servers stand at about the same \
+             time; they go on splitting unless each server draws a new timeout for each election \
+             (§5.2)",
+            LATENCY_LEAST.as_millis(),
+            LATENCY.as_millis(),
+        )
+    });
     let message = format!(
         "expected a new leader within {} s after one was lost; of {lost} lost leaders, {late} were \
-         not replaced by then. Messages take {} to {} ms here, so votes split when servers stand \
-         at about the same time; they go on splitting unless each server draws a new timeout for \
-         each election (§5.2)",
+         not replaced by then. {why}",
         LATE.as_secs(),
-        LATENCY_LEAST.as_millis(),
-        LATENCY.as_millis(),
     );
     Failure { kind: FailureKind::Liveness, ..cluster.ctx().overdue(message) }
 }

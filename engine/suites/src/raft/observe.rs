@@ -3,6 +3,7 @@
 //! Observers run on the thread on which something happens, and never wait: they are no point of
 //! choice. What they find wrong ends the test at once.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use contracts::raft::{Command, LogIndex, RaftInternals, ServerId, Started, Term};
@@ -10,11 +11,13 @@ use labrt::sync::Slot;
 use scenario::Trigger;
 
 use super::demands::Watcher;
+use super::messages::Unread;
 use super::remarks;
 use super::safety::{Safety, Violation};
 use super::situations::Situations;
 use super::traffic::{Reply, Request};
 use crate::Watched;
+use crate::bookkeeping::Lock;
 
 /// One life of a server: from a start to the next crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,6 +38,8 @@ pub(super) struct Observers {
     demands: Option<Watcher>,
     /// Where somebody looks for new ones.
     situations: Option<Situations>,
+    /// The senders of requests that are under way and have unread parts, by call.
+    senders: Lock<BTreeMap<u32, ServerId>>,
 }
 
 impl Observers {
@@ -45,7 +50,7 @@ impl Observers {
         demands: Option<Watcher>,
         situations: Option<Situations>,
     ) -> Self {
-        Self { safety, tapped, demands, situations }
+        Self { safety, tapped, demands, situations, senders: Lock::default() }
     }
 
     /// Whether the traffic is wanted: by those who watch it, or to write it down.
@@ -150,6 +155,44 @@ impl Observers {
         }
         if let Some(situations) = &self.situations {
             situations.sent(from.server, request);
+        }
+    }
+
+    /// Notes the part of a leaving request that could not be read.
+    pub(super) fn unread_leaves(&self, from: ServerId, call: u32, method: &str, unread: &Unread) {
+        if let Unread::Unreadable(why) = unread {
+            self.safety.unreadable(method, "request of", why);
+        }
+        if *unread != Unread::Nothing {
+            self.senders.lock().insert(call, from);
+        }
+    }
+
+    /// Notes the unread part of a request whose handler is about to run.
+    pub(super) fn unread_request_comes(
+        &self,
+        to: ServerId,
+        call: u32,
+        method: &str,
+        unread: &Unread,
+    ) {
+        if *unread != Unread::Nothing
+            && let Some(from) = self.senders.lock().remove(&call)
+        {
+            self.safety.unread_comes(from, to, method, unread);
+        }
+    }
+
+    /// Notes the unread part of a reply that its caller is about to get.
+    pub(super) fn unread_reply_comes(
+        &self,
+        from: ServerId,
+        to: ServerId,
+        method: &str,
+        unread: &Unread,
+    ) {
+        if *unread != Unread::Nothing {
+            self.safety.unread_comes(from, to, method, unread);
         }
     }
 

@@ -61,7 +61,7 @@ impl Cluster {
         let declined = processes.iter().flatten().any(|process| !process.slow_down(pace));
         let why = "the servers' state machines cannot be slowed down";
         let not_observed = declined.then(|| why.to_owned());
-        self.ctx().looked(Watched { property: NOBODY_WAITS, checks: 1, not_observed });
+        self.ctx().looked(Watched::new(NOBODY_WAITS, 1, not_observed));
     }
 
     /// The threads of each server; none unless all run, in processes of their own.

@@ -61,7 +61,7 @@ impl From<&Reply> for trace_events::Reply {
                 let (success, next) = (append.success, append.next_index);
                 Self::Append { term: append.term, success, next }
             }
-            Reply::PreVote | Reply::Other => Self::Other,
+            Reply::PreVote | Reply::Other | Reply::Error => Self::Other,
         }
     }
 }

@@ -40,11 +40,11 @@ pub fn one_server(cluster: &Cluster) -> Result {
     Ok(())
 }
 
-/// Agrees on a fresh command, which must come to `index`: one server loses nothing.
-fn agree_at(cluster: &Cluster, index: LogIndex) -> Result {
-    let command = Command::Int(index.cast_signed());
+/// Agrees on a fresh command, which must be the `nth` in the log: one server loses nothing.
+fn agree_at(cluster: &Cluster, nth: LogIndex) -> Result {
+    let command = Command::Int(nth.cast_signed());
     let at = cluster.agree_at_once(command.clone(), 1)?;
-    cluster.index_within(command, at, index..=index)
+    cluster.is_nth_command(command, at, nth)
 }
 
 /// The steps of [`two_servers`].
@@ -67,11 +67,11 @@ pub fn two_servers(cluster: &Cluster) -> Result {
     let leader = cluster.one_leader()?;
     let follower = cluster.after(leader, 1);
     cluster.disconnect(follower);
-    cluster.submit(leader, &Command::Int(2));
+    let started = cluster.submit(leader, &Command::Int(2));
 
     cluster.step(3);
     thread::sleep(2 * ELECTION);
-    cluster.nobody_committed(last + 1)?;
+    cluster.nobody_committed(started.map_or(last + 1, |started| started.index))?;
 
     cluster.step(4);
     cluster.connect(follower);

@@ -1,8 +1,7 @@
 //! The cluster's traffic in the contract's types, as it really travels.
 //!
 //! A tap at each client end sees what its server sends and what comes back; a tap at each server
-//! sees what it is asked and what it answers. Messages of other methods, and messages that do not
-//! decode, are [`Request::Other`]: what they do is not known.
+//! sees what it is asked and what it answers. `messages` reads them.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -12,13 +11,13 @@ use contracts::raft::{
     APPEND_ENTRIES, AppendEntriesReply, LogIndex, PRE_VOTE, REQUEST_VOTE, RaftInternals,
     RequestVoteArgs, RequestVoteReply, ServerId, Term,
 };
-use labrpc::tap::{HandleTap, SendTap, decode};
+use labrpc::tap::{HandleTap, SendTap};
 use labrpc::{Answer, RpcError};
-use serde::{Deserialize, Deserializer};
+use serde::Deserialize;
 
+use super::messages::{Kind, Unread, hash_of_command};
 use super::observe::{Life, Observers};
 use crate::bookkeeping::Lock;
-use crate::hashes;
 
 /// A place in a log, and what stands there as far as Raft compares it (§5.3).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -51,7 +50,7 @@ impl fmt::Display for Position {
 pub struct EntrySeen {
     /// The term of the entry.
     pub term: Term,
-    /// [`hashes::command_hash`] of its command.
+    /// [`command_hash`](crate::hashes::command_hash) of its command.
     #[serde(deserialize_with = "hash_of_command")]
     pub command: u64,
 }
@@ -107,16 +106,6 @@ impl<'a> Request<'a> {
             Self::Other(method) => method,
         }
     }
-
-    fn read(method: &'a str, message: &[u8]) -> Self {
-        let known = match method {
-            REQUEST_VOTE => decode(message).map(Self::Vote),
-            APPEND_ENTRIES => Append::read(message).map(Self::Append),
-            PRE_VOTE => decode(message).map(|RequestVoteArgs { .. }| Self::PreVote),
-            _ => None,
-        };
-        known.unwrap_or(Self::Other(method))
-    }
 }
 
 /// The answer of a handler.
@@ -128,20 +117,10 @@ pub enum Reply {
     Append(AppendEntriesReply),
     /// To PreVote.
     PreVote,
-    /// An error, or something else.
+    /// Something that could not be read.
     Other,
-}
-
-impl Reply {
-    fn read(request: &Request<'_>, answer: Result<&[u8], &RpcError>) -> Self {
-        let known = answer.ok().and_then(|message| match request {
-            Request::Vote(_) => decode(message).map(Self::Vote),
-            Request::Append(_) => decode(message).map(Self::Append),
-            Request::PreVote => decode(message).map(|RequestVoteReply { .. }| Self::PreVote),
-            Request::Other(_) => None,
-        });
-        known.unwrap_or(Self::Other)
-    }
+    /// No reply: the handler is missing, failed or gone.
+    Error,
 }
 
 /// Listens to what one instance sends to one server, and to what comes back.
@@ -154,12 +133,15 @@ pub(super) struct Outgoing {
 }
 
 /// The request of a call, as far as its answer matters.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 enum PendingRequest {
     /// For a vote in this term.
     Vote(Term),
     /// By the leader of this term, to hold a log that ends there.
     Append(Term, Position),
+    PreVote,
+    /// Of this method.
+    Other(Box<str>),
 }
 
 impl Outgoing {
@@ -170,32 +152,34 @@ impl Outgoing {
 
 impl SendTap for Outgoing {
     fn sent(&self, call: u32, method: &str, message: &[u8]) {
-        let request = Request::read(method, message);
+        let (request, unread) = Request::read(method, message);
         let asked = match &request {
-            Request::Vote(args) => Some(PendingRequest::Vote(args.term)),
-            Request::Append(append) => Some(PendingRequest::Append(append.term, append.last())),
-            Request::PreVote | Request::Other(_) => None,
+            Request::Vote(args) => PendingRequest::Vote(args.term),
+            Request::Append(append) => PendingRequest::Append(append.term, append.last()),
+            Request::PreVote => PendingRequest::PreVote,
+            Request::Other(method) => PendingRequest::Other((*method).into()),
         };
-        if let Some(asked) = asked {
-            self.asked.lock().insert(call, asked);
-        }
+        self.asked.lock().insert(call, asked);
+        self.observers.unread_leaves(self.from.server, call, method, &unread);
         self.observers.sent(self.from, self.to, call, &request);
     }
 
     fn returned(&self, call: u32, answer: Result<&[u8], &RpcError>) {
-        let asked = self.asked.lock().remove(&call);
-        let (Some(asked), Ok(message)) = (asked, answer) else { return };
-        match asked {
-            PendingRequest::Vote(term) => {
-                if let Some(RequestVoteReply { vote_granted: true, .. }) = decode(message) {
-                    self.observers.vote_comes(self.from, self.to, term);
-                }
+        let Some(asked) = self.asked.lock().remove(&call) else { return };
+        let (kind, method) = match &asked {
+            PendingRequest::Vote(_) => (Kind::Vote, REQUEST_VOTE),
+            PendingRequest::Append(..) => (Kind::Append, APPEND_ENTRIES),
+            PendingRequest::PreVote => (Kind::PreVote, PRE_VOTE),
+            PendingRequest::Other(method) => (Kind::Other, &**method),
+        };
+        let (reply, unread) = Reply::read(kind, answer);
+        self.observers.unread_reply_comes(self.to, self.from.server, method, &unread);
+        match (asked, reply) {
+            (PendingRequest::Vote(term), Reply::Vote(reply)) if reply.vote_granted => {
+                self.observers.vote_comes(self.from, self.to, term);
             }
-            PendingRequest::Append(term, last) => {
-                let Some(AppendEntriesReply { success, next_index, term: now }) = decode(message)
-                else {
-                    return;
-                };
+            (PendingRequest::Append(term, last), Reply::Append(reply)) => {
+                let AppendEntriesReply { success, next_index, term: now } = reply;
                 if now > term {
                     self.observers.later_term_comes(self.from, self.to, now);
                 }
@@ -207,6 +191,7 @@ impl SendTap for Outgoing {
                     self.observers.acknowledgement_comes(self.from, self.to, term, index);
                 }
             }
+            _ => {}
         }
     }
 }
@@ -227,78 +212,21 @@ impl HandleTap for Incoming {
         message: &[u8],
         handle: &dyn Fn() -> Answer,
     ) -> Answer {
-        let request = Request::read(method, message);
+        let (request, unread) = Request::read(method, message);
+        self.observers.unread_request_comes(self.at.server, call, method, &unread);
         let ticket = self.observers.begins(self.at, &request);
         let answer = handle();
-        let reply = Reply::read(&request, answer.as_deref());
+        let (reply, unread_reply) = Reply::read((&request).into(), answer.as_deref());
+        if matches!(unread, Unread::Opaque(_)) {
+            self.observers.safety.opaque_request_ends(self.at.server);
+        }
+        if let Unread::Unreadable(why) = &unread_reply {
+            self.observers.safety.unreadable(method, "reply to", why);
+        }
         self.observers.handled(self.at, ticket, call, &request, &reply);
         if let Some(internals) = &self.internals {
             self.observers.look(self.at, internals);
         }
         answer
-    }
-}
-
-/// AppendEntries as it is encoded; its commands are hashed where they lie.
-#[derive(Deserialize)]
-struct Encoded {
-    term: Term,
-    leader_id: ServerId,
-    prev_log_index: LogIndex,
-    prev_log_term: Term,
-    entries: Vec<EntrySeen>,
-    leader_commit: LogIndex,
-}
-
-impl Append {
-    fn read(message: &[u8]) -> Option<Self> {
-        let Encoded { term, leader_id, prev_log_index, prev_log_term, entries, leader_commit } =
-            decode(message)?;
-        Some(Self {
-            term,
-            leader: leader_id,
-            prev: Position { index: prev_log_index, term: prev_log_term },
-            entries,
-            commit: leader_commit,
-        })
-    }
-}
-
-fn hash_of_command<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
-    /// [`Command`] without its own copy of a text.
-    #[derive(Deserialize)]
-    enum Borrowed<'a> {
-        Int(i64),
-        Text(&'a str),
-    }
-    Ok(match Borrowed::deserialize(from)? {
-        Borrowed::Int(value) => hashes::int_hash(value),
-        Borrowed::Text(text) => hashes::text_hash(text),
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use serde::Serialize;
-
-    use super::*;
-
-    fn encode(message: &impl Serialize) -> Vec<u8> {
-        postcard::to_stdvec(message).expect("it can be encoded")
-    }
-
-    #[test]
-    fn a_pre_vote_is_known_when_it_carries_what_the_contract_says() {
-        let args =
-            RequestVoteArgs { term: 3, candidate_id: 1, last_log_index: 4, last_log_term: 2 };
-        let request = Request::read(PRE_VOTE, &encode(&args));
-        assert_eq!(request, Request::PreVote);
-        assert_eq!(request.method(), "Raft.PreVote");
-        let reply = encode(&RequestVoteReply { term: 2, vote_granted: true });
-        assert_eq!(Reply::read(&request, Ok(&reply)), Reply::PreVote);
-
-        assert_eq!(Reply::read(&request, Ok(b"more than a vote")), Reply::Other);
-        let with_more = encode(&(args, "a log"));
-        assert_eq!(Request::read(PRE_VOTE, &with_more), Request::Other(PRE_VOTE));
     }
 }

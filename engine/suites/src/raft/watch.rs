@@ -10,6 +10,7 @@ use labrt::thread;
 use labrt::time::Duration;
 use trace_events::TraceEvent;
 
+use super::blank;
 use super::observe::{Life, Observers};
 use super::safety::{Property, Verdict, Violation};
 use crate::bookkeeping::Lock;
@@ -153,7 +154,14 @@ impl Applied {
         match recorded {
             Ok(Some(commits)) => self.ctx.set_commits(commits),
             Ok(None) => {}
-            Err(violation) => self.observers.applied_wrongly(server, message.index, &violation),
+            Err(mut violation) => {
+                let skipped = violation.applied_before.map(|before| before + 1);
+                let skipped = skipped.filter(|skipped| *skipped < message.index);
+                if let Some(blank) = skipped.filter(|at| self.observers.safety.is_blank_at(*at)) {
+                    violation.message += &blank::was_skipped(blank);
+                }
+                self.observers.applied_wrongly(server, message.index, &violation)
+            }
         }
         self.observers.applied(life, message.index, &message.command);
     }

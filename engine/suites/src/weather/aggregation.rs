@@ -278,7 +278,7 @@ impl<'a> Aggregation<'a> {
             let living = self.host.threads();
             let not_observed = living.is_none().then(|| "its threads are not known".to_owned());
             if living.as_ref().is_none_or(Vec::is_empty) {
-                self.ctx.looked(Watched { property: NO_LEAK, checks: 1, not_observed });
+                self.ctx.looked(Watched::new(NO_LEAK, 1, not_observed));
                 return Ok(());
             }
             if Instant::now() >= timeout {

@@ -5,6 +5,13 @@ use crate::rules::{PAPER, Rules};
 
 pub(super) static BUGS: Named = &[
     (
+        "follows-only-whom-it-voted-for",
+        Rules {
+            follows: |state, args| state.saved.voted_for.is_none_or(|vote| vote == args.leader_id),
+            ..PAPER
+        },
+    ),
+    (
         "trusts-heartbeats",
         Rules {
             is_consistent: |log, args| args.entries.is_empty() || (PAPER.is_consistent)(log, args),

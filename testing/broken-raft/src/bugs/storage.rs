@@ -7,6 +7,7 @@ use super::threads::hand_over;
 use crate::Named;
 use crate::log::Log;
 use crate::rules::{PAPER, Rules, Saving};
+use crate::saved::Saved;
 use crate::state::{Role, State, Step};
 
 /// `Never` for the steps in which a bug forgets to save.
@@ -97,6 +98,29 @@ pub(super) static BUGS: Named = &[
     (
         "terms-in-answers-are-not-saved",
         Rules { saves: |state| never_if(state.step == Step::Answer), ..PAPER },
+    ),
+    (
+        "saves-term-and-vote-apart",
+        Rules {
+            writes: |persister, new| {
+                let old = Saved::load(persister);
+                if old.term != new.term {
+                    Saved { voted_for: None, ..old }.write(persister);
+                }
+                new.write(persister);
+            },
+            ..PAPER
+        },
+    ),
+    (
+        "saves-its-log-in-a-second-write",
+        Rules {
+            writes: |persister, new| {
+                Saved { log: Log::default(), ..new.clone() }.write(persister);
+                new.write(persister);
+            },
+            ..PAPER
+        },
     ),
     (
         "forgets-its-term",

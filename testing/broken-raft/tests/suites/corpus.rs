@@ -3,14 +3,12 @@
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::fs;
-use std::path::{Path, PathBuf};
 
 use broken_raft::{RIGHT, bugs, closed, submission};
 use protocol::Contract;
 use suites::p2unit;
-use toml::{Table, Value};
 
-use crate::run::{Run, find, run};
+use crate::run::{About, Found, Run, find, folder, run};
 
 /// Seeds with which a bug is looked for: not every run loses a race.
 const SEEDS: u64 = 8;
@@ -31,24 +29,14 @@ fn the_papers_rules_pass_every_test_without_a_warning() {
     }
 }
 
-/// The folder with what is known of the bugs.
-fn folder() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../bugs/raft")
-}
-
-/// The tests that are meant for the bug and miss it with every seed. A test sees a bug when it
-/// fails, or when it warns and `bug.toml` says `warns`.
+/// The tests that are meant for the bug and miss it with every seed.
 fn blind(bug: &'static str) -> Vec<String> {
-    let text = fs::read_to_string(folder().join(bug).join("bug.toml"));
-    let text = text.unwrap_or_else(|why| panic!("{bug}: cannot read bug.toml: {why}"));
-    let about: Table = text.parse().expect("TOML");
-    let warns = about.get("warns").and_then(Value::as_bool) == Some(true);
-    let meant = about["tests"].as_array().expect("a list").iter().filter_map(|id| id.as_str());
-    let is_blind = |id: &&str| {
-        let mut runs = (0..SEEDS).map(|seed| run(submission(bug), find(id), seed));
-        !runs.any(|run| run.failed.is_some() || warns && !run.warnings.is_empty())
+    let about = About::of(bug);
+    let is_blind = |test: &&Found| {
+        !(0..SEEDS).any(|seed| about.is_seen_in(&run(submission(bug), **test, seed)))
     };
-    meant.filter(is_blind).map(|id| format!("{bug}: {id}")).collect()
+    let blind = about.tests.iter().filter(is_blind);
+    blind.map(|(suite, test)| format!("{bug}: {}/{}", suite.id, test.id)).collect()
 }
 
 #[test]

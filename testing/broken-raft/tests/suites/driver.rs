@@ -131,12 +131,6 @@ const DEMANDS: &[(&str, &str, Demand, &str)] = &[
         "expected at most 10 requests a second from leader ",
     ),
     (
-        "heartbeats-under-two-names",
-        "4a/initial-election",
-        (FailureKind::Check, Some("few heartbeats")),
-        "expected at most 10 requests a second from leader ",
-    ),
-    (
         "refuses-logs-like-its-own",
         "4b/basic-agree",
         (FailureKind::Liveness, Some("new leader in time")),
@@ -156,6 +150,17 @@ const DEMANDS: &[(&str, &str, Demand, &str)] = &[
         ": make calls Raft.Hello at server ",
     ),
 ];
+
+#[test]
+fn a_server_that_refuses_its_leader_is_not_blamed_for_lost_entries() {
+    for test in ["raft-plus/restarts-right-after", "raft-plus/second-candidate"] {
+        let Run { failed, property, .. } =
+            run(closed("follows-only-whom-it-voted-for"), find(test), 1);
+        let (_, message) = failed.expect("it fails");
+        assert!(message.contains("refuses the leader of its own term"), "{message}");
+        assert_eq!(property.as_deref(), Some("leaders are followed"));
+    }
+}
 
 #[test]
 fn a_demand_that_is_not_met_is_named() {
@@ -193,6 +198,11 @@ const WARNINGS: &[(&str, &str, &str)] = &[
         "restarts-its-timer-for-itself-only",
         "4a/initial-election",
         " to last, since nothing failed; after 2 s it is term ",
+    ),
+    (
+        "heartbeats-under-two-names",
+        "4a/initial-election",
+        "with those of Raft.Hello there are more",
     ),
     ("waits-before-its-first-heartbeat", "4a/initial-election", " won term 1 at 0."),
     (

@@ -1,11 +1,16 @@
 //! Runs a test in a world of its own.
 
+use std::fs;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use contracts::Submission;
 use labrpc::Network;
+use labrt::time::Duration;
 use labrt::world::{self, Config, End};
+use protocol::Contract;
 use suites::{Context, Failure, FailureKind, Suite, Tally, Test};
+use toml::{Table, Value};
 
 /// The outcome of a run.
 #[derive(Debug)]
@@ -19,6 +24,8 @@ pub(crate) struct Run {
     pub(crate) warnings: Vec<String>,
     /// What was given and called, for tests that say so.
     pub(crate) account: Vec<String>,
+    /// The properties that the submission's own messages left unobserved.
+    pub(crate) hidden: Vec<&'static str>,
 }
 
 /// A test, and its suite.
@@ -29,6 +36,40 @@ pub(crate) fn find(id: &str) -> Found {
     let (suite, test) = id.split_once('/').expect("a full id");
     let suite = suites::all().iter().find(|known| known.id == suite).expect("a suite");
     (suite, suite.tests.iter().find(|known| known.id == test).expect("a test"))
+}
+
+/// The tests that run a cluster.
+pub(crate) fn cluster_tests() -> impl Iterator<Item = Found> {
+    let suites = suites::all().iter().filter(|suite| suite.needs == Some(Contract::Raft));
+    suites.flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)))
+}
+
+/// The folder with the descriptions of the bugs.
+pub(crate) fn folder() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../bugs/raft")
+}
+
+/// A bug's `bug.toml`.
+pub(crate) struct About {
+    /// The tests that are meant for it.
+    pub(crate) tests: Vec<Found>,
+    warns: bool,
+}
+
+impl About {
+    pub(crate) fn of(bug: &str) -> Self {
+        let text = fs::read_to_string(folder().join(bug).join("bug.toml"));
+        let text = text.unwrap_or_else(|why| panic!("{bug}: cannot read bug.toml: {why}"));
+        let about: Table = text.parse().expect("TOML");
+        let tests = about["tests"].as_array().expect("a list").iter().filter_map(Value::as_str);
+        let warns = about.get("warns").and_then(Value::as_bool) == Some(true);
+        Self { tests: tests.map(find).collect(), warns }
+    }
+
+    /// A run sees a bug when it fails, or when it warns and the bug is only a waste.
+    pub(crate) fn is_seen_in(&self, run: &Run) -> bool {
+        run.failed.is_some() || self.warns && !run.warnings.is_empty()
+    }
 }
 
 /// Runs a test once, on the simulated clock.
@@ -45,7 +86,8 @@ pub(crate) fn run_with(
 ) -> Run {
     let context = Arc::new(OnceLock::new());
     let (inside, knobs) = (Arc::clone(&context), test.knobs_in(suite));
-    let outcome = world::run(Config::sim(seed), move || {
+    let time_limit = Some(Duration::from_secs_f64(test.time_limit_s));
+    let outcome = world::run(Config { time_limit, ..Config::sim(seed) }, move || {
         let context = Context::new(submission, Network::with_knobs(knobs));
         (test.run)(inside.get_or_init(|| adapt(context.with_steps(test.steps))))
     });
@@ -55,12 +97,21 @@ pub(crate) fn run_with(
         End::Verdict(verdict) => {
             let failed = Some((None, verdict.message));
             let (warnings, account) = (Vec::new(), Vec::new());
-            return Run { failed, property: None, step: None, warnings, account };
+            return Run {
+                failed,
+                property: None,
+                step: None,
+                warnings,
+                account,
+                hidden: Vec::new(),
+            };
         }
     };
-    let Tally { warnings, account, .. } = context.get().map(Context::tally).unwrap_or_default();
+    let Tally { warnings, account, watched, .. } =
+        context.get().map(Context::tally).unwrap_or_default();
     let property = failure.as_ref().and_then(|failure| failure.property.clone());
     let step = failure.as_ref().and_then(|failure| failure.step.clone());
     let failed = failure.map(|failure| (Some(failure.kind), failure.message));
-    Run { failed, property, step, warnings, account }
+    let hidden = watched.iter().filter(|of| of.avoidable).map(|of| of.property).collect();
+    Run { failed, property, step, warnings, account, hidden }
 }

@@ -1,7 +1,9 @@
 //! How many requests a leader sends to each peer while nothing happens.
 //!
-//! It does not matter what they are called or what they carry: a heartbeat by another name counts,
-//! too. What matters is that there is nothing to do. Something to do is a command, a fault, an
+//! Too many AppendEntries are a failure. Messages that cannot be read may be heartbeats or not, so
+//! where they make the difference there is a warning, and the demand is not observed.
+//!
+//! What matters is that there is nothing to do. Something to do is a command, a fault, an
 //! election, an entry that brings a follower further, or a refusal by which the leader finds out
 //! where a follower stands; a while after the last of these, an idle stretch begins. An unreliable
 //! network is never idle, since what it loses is sent again.
@@ -11,12 +13,12 @@
 
 use std::collections::VecDeque;
 
-use contracts::raft::{LogIndex, ServerId, Term};
+use contracts::raft::{APPEND_ENTRIES, LogIndex, ServerId, Term};
 use labrt::time::Duration;
 
-use super::Seconds;
+use super::{Finding, Seconds, Severity, unread_heartbeats};
 use crate::Watched;
-use crate::raft::traffic::Append;
+use crate::raft::traffic::{Append, Request};
 
 /// The name of the demand in reports.
 pub(super) const PROPERTY: &str = "few heartbeats";
@@ -43,17 +45,29 @@ pub(super) struct Heartbeats {
     reliable: bool,
     peers: Vec<Peer>,
     checks: u64,
+    /// Whether a reply to AppendEntries could not be read; any message may then have been news.
+    has_unread_replies: bool,
+    /// Why too many requests need not have been heartbeats, with the remedy.
+    hidden: Option<String>,
 }
 
 /// The exchange between the leader and one server.
 #[derive(Clone, Debug, Default)]
 struct Peer {
     /// When each request of the idle stretch left, as far as it lies within the last window.
-    sent: VecDeque<Duration>,
+    sent: VecDeque<Sent>,
     /// How far entries have brought it under this leader.
     matched: LogIndex,
     /// How far back the leader had to look for an entry in common.
     refused: Option<LogIndex>,
+}
+
+/// A request of the idle stretch.
+#[derive(Clone, Debug)]
+struct Sent {
+    at: Duration,
+    /// The method, if the request could not be read.
+    unread: Option<Box<str>>,
 }
 
 impl Heartbeats {
@@ -68,13 +82,18 @@ impl Heartbeats {
             reliable: false,
             peers: vec![Peer::default(); servers],
             checks: 0,
+            has_unread_replies: false,
+            hidden: None,
         }
     }
 
     pub(super) fn watched(&self) -> Watched {
+        if self.hidden.is_some() {
+            return Watched::unless_hidden(PROPERTY, self.checks, self.hidden.clone());
+        }
         let not_observed =
             (self.checks == 0).then(|| "the cluster was never idle under a leader".to_owned());
-        Watched { property: PROPERTY, checks: self.checks, not_observed }
+        Watched::new(PROPERTY, self.checks, not_observed)
     }
 
     /// The driver changed something; the network is `reliable` now or not.
@@ -135,26 +154,51 @@ impl Heartbeats {
         }
     }
 
+    /// A reply to AppendEntries could not be read.
+    pub(super) fn unread_reply(&mut self) {
+        self.has_unread_replies = true;
+    }
+
     /// A request leaves for a connected server. Returns what is wrong if it is one too many.
-    pub(super) fn sent(&mut self, from: ServerId, to: ServerId, now: Duration) -> Option<String> {
+    pub(super) fn sent(
+        &mut self,
+        from: ServerId,
+        to: ServerId,
+        request: &Request<'_>,
+        now: Duration,
+    ) -> Option<Finding> {
         let idle = self.idle_from.is_some_and(|idle_from| now >= idle_from);
         let (leader, _) = self.leader.filter(|(leader, _)| idle && *leader == from)?;
         self.checks += 1;
         let sent = &mut self.peers[to].sent;
-        while sent.front().is_some_and(|first| now > *first + WINDOW) {
+        while sent.front().is_some_and(|first| now > first.at + WINDOW) {
             sent.pop_front();
         }
-        sent.push_back(now);
-        let first = *sent.front().filter(|_| sent.len() > self.most)?;
-        Some(format!(
-            "expected at most {} requests a second from leader {leader} to server {to} while \
-             nothing happens; counted {} in {}, from {} to {}",
-            self.per_s,
-            sent.len(),
+        let unread = match request {
+            Request::Other(method) => Some((*method).into()),
+            _ => self.has_unread_replies.then(|| APPEND_ENTRIES.into()),
+        };
+        sent.push_back(Sent { at: now, unread });
+        let first = sent.front().filter(|_| sent.len() > self.most)?.at;
+        let expected = format!("expected at most {} requests a second", self.per_s);
+        let read = sent.iter().filter(|sent| sent.unread.is_none()).count();
+        if read <= self.most {
+            let method = sent.iter().find_map(|sent| sent.unread.as_deref())?;
+            self.hidden.get_or_insert_with(|| unread_heartbeats(method));
+            let message = format!(
+                "{expected} from a leader to a server while nothing happens; with those of \
+                 {method} there are more"
+            );
+            return Some(Finding::check(Severity::Warning, None, message));
+        }
+        let message = format!(
+            "{expected} from leader {leader} to server {to} while nothing happens; counted {read} \
+             in {}, from {} to {}",
             Seconds(now.saturating_sub(first)),
             Seconds(first),
             Seconds(now),
-        ))
+        );
+        Some(Finding::check(Severity::Failure, Some(PROPERTY), message))
     }
 }
 
@@ -173,6 +217,12 @@ mod tests {
         heartbeats
     }
 
+    fn beat(heartbeats: &mut Heartbeats, from: usize, to: usize, now: Duration) -> Option<String> {
+        let prev = Position::default();
+        let append = Append { term: 2, leader: from, prev, entries: Vec::new(), commit: 0 };
+        heartbeats.sent(from, to, &Request::Append(append), now).map(|found| found.message)
+    }
+
     /// Sends a request each `every` milliseconds for three seconds; what was wrong first.
     fn send(
         heartbeats: &mut Heartbeats,
@@ -182,7 +232,7 @@ mod tests {
         (0..3000).step_by(every as usize).find_map(|ms| {
             let now = START + Duration::from_millis(ms);
             also(heartbeats, now);
-            heartbeats.sent(1, 0, now)
+            beat(heartbeats, 1, 0, now)
         })
     }
 
@@ -208,9 +258,9 @@ mod tests {
         let mut heartbeats = led();
         assert_eq!(
             send(&mut heartbeats, 100, |h, now| {
-                assert_eq!(h.sent(1, 2, now), None);
+                assert_eq!(beat(h, 1, 2, now), None);
                 for _ in 0..10 {
-                    assert_eq!(h.sent(2, 0, now), None);
+                    assert_eq!(beat(h, 2, 0, now), None);
                 }
             }),
             None

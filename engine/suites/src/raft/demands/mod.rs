@@ -24,7 +24,7 @@ mod winner;
 use std::fmt;
 use std::sync::Arc;
 
-use contracts::raft::{LogIndex, ServerId, Started, Term};
+use contracts::raft::{APPEND_ENTRIES, LogIndex, ServerId, Started, Term};
 use labrt::time::Duration;
 use labrt::{thread, world};
 
@@ -214,6 +214,14 @@ impl Watcher {
     }
 }
 
+/// Why a demand on heartbeats was not observed, with the remedy.
+fn unread_heartbeats(method: &str) -> String {
+    format!(
+        "heartbeats may travel in messages of {method} that the checkers cannot read; while \
+         nothing happens, send only {APPEND_ENTRIES} with the contract's fields"
+    )
+}
+
 /// The thread for which a request is sent: the sender, or whoever waits for the process that sends
 /// it.
 fn caller() -> u32 {
@@ -247,6 +255,9 @@ impl State {
         if let Some(heartbeats) = &mut self.heartbeats {
             heartbeats.leads(server, term, now);
         }
+        if let Some(succession) = &mut self.succession {
+            succession.leads(server, term, &self.up);
+        }
     }
 
     fn sent(
@@ -268,9 +279,9 @@ impl State {
         if let Some(heartbeats) = &mut self.heartbeats
             && self.up.can_talk(from, to)
             && !self.calls.any()
-            && let Some(found) = heartbeats.sent(from, to, now)
+            && let Some(found) = heartbeats.sent(from, to, request, now)
         {
-            return Err(Finding::check(Severity::Failure, Some(heartbeats::PROPERTY), found));
+            return Err(found);
         }
         match request {
             Request::Append(append) => self
@@ -288,13 +299,15 @@ impl State {
         if let Some(winner) = &mut self.winner {
             winner.handled(at, request, reply, &self.up, now);
         }
-        if let Some(heartbeats) = &mut self.heartbeats
-            && let (Request::Append(append), Reply::Append(reply)) = (request, reply)
-        {
-            if reply.term == append.term && append.leader != at {
-                heartbeats.leads(append.leader, append.term, now);
+        match (&mut self.heartbeats, request, reply) {
+            (Some(heartbeats), Request::Append(append), Reply::Append(reply)) => {
+                if reply.term == append.term && append.leader != at {
+                    heartbeats.leads(append.leader, append.term, now);
+                }
+                heartbeats.replicated(at, append, reply.success, now);
             }
-            heartbeats.replicated(at, append, reply.success, now);
+            (Some(heartbeats), Request::Append(_), Reply::Other) => heartbeats.unread_reply(),
+            _ => {}
         }
     }
 
@@ -312,7 +325,7 @@ impl State {
         if let Some(late) = self.winner.as_mut().and_then(|winner| winner.late(now)) {
             ctx.warn(late);
         }
-        match self.succession.as_ref().and_then(|succession| succession.late(&self.up, now)) {
+        match self.succession.as_mut().and_then(|succession| succession.late(&self.up, now)) {
             None => Ok(()),
             Some(message) => Err(Finding {
                 severity: Severity::Failure,

@@ -4,12 +4,15 @@
 //! connected. The clock starts when that began, or when one of them begins a later term although it
 //! had a leader. It stops when a connected follower answers an AppendEntries of the latest term in
 //! that term.
+//!
+//! Messages that cannot be read may be heartbeats. Once one has come, a leader's own word stops the
+//! clock, too, and a leader that is overdue is not observed instead of late.
 
 use contracts::raft::{ServerId, Term};
 use labrt::time::Duration;
 
-use super::Seconds;
 use super::up::Connectivity;
+use super::{Seconds, unread_heartbeats};
 use crate::Watched;
 use crate::raft::name_servers;
 use crate::raft::traffic::{Reply, Request};
@@ -25,27 +28,39 @@ pub(super) struct Succession {
     leaderless: Option<Duration>,
     /// The latest term that any of those who are up has answered in or was asked in.
     latest: Term,
-    /// Whether an AppendEntries was seen at all.
-    appends: bool,
-    /// A method of the submission's own.
-    other: Option<String>,
+    /// The method of the latest exchange that could not be read, and when it was handled.
+    unread: Option<(String, Duration)>,
+    /// Why a leader that was overdue may have been there, with the remedy.
+    hidden: Option<String>,
     checks: u64,
 }
 
 impl Succession {
     pub(super) fn new(within: Duration) -> Self {
-        Self { within, leaderless: None, latest: 0, appends: false, other: None, checks: 0 }
+        Self { within, leaderless: None, latest: 0, unread: None, hidden: None, checks: 0 }
     }
 
     pub(super) fn watched(&self) -> Watched {
-        let not_observed = match &self.other {
-            Some(method) if !self.appends => {
-                Some(format!("the servers call {method} instead of AppendEntries"))
+        match &self.hidden {
+            None if self.checks == 0 => {
+                Watched::new(PROPERTY, 0, Some("no majority had a leader to elect".to_owned()))
             }
-            _ if self.checks == 0 => Some("no majority had a leader to elect".to_owned()),
-            _ => None,
-        };
-        Watched { property: PROPERTY, checks: self.checks, not_observed }
+            hidden => Watched::unless_hidden(PROPERTY, self.checks, hidden.clone()),
+        }
+    }
+
+    /// The method of an unread exchange since the servers lost their leader.
+    fn unread_meanwhile(&self) -> Option<&str> {
+        let (method, at) = self.unread.as_ref()?;
+        (*at >= self.leaderless?).then_some(method)
+    }
+
+    /// `server` says that it leads `term`.
+    pub(super) fn leads(&mut self, server: ServerId, term: Term, up: &Connectivity) {
+        if self.unread_meanwhile().is_some() && term >= self.latest && up.is_up(server) {
+            self.leaderless = None;
+            self.checks += 1;
+        }
     }
 
     /// Others are up than before, or the network is another.
@@ -67,7 +82,6 @@ impl Succession {
                 self.term_seen(vote.term.max(reply.term), up, now);
             }
             (Request::Append(append), Reply::Append(reply)) => {
-                self.appends = true;
                 self.term_seen(append.term.max(reply.term), up, now);
                 let follows = reply.term == append.term && append.leader != at;
                 if follows
@@ -79,8 +93,8 @@ impl Succession {
                     self.checks += 1;
                 }
             }
-            (Request::Other(method), _) if self.other.is_none() => {
-                self.other = Some((*method).to_owned());
+            (Request::Other(_) | Request::Append(_), Reply::Other) => {
+                self.unread = Some((request.method().to_owned(), now));
             }
             _ => {}
         }
@@ -96,9 +110,11 @@ impl Succession {
     }
 
     /// Says that a leader is overdue.
-    pub(super) fn late(&self, up: &Connectivity, now: Duration) -> Option<String> {
+    pub(super) fn late(&mut self, up: &Connectivity, now: Duration) -> Option<String> {
         let since = self.leaderless.filter(|since| now > *since + self.within)?;
-        if self.other.is_some() && !self.appends {
+        if let Some(method) = self.unread_meanwhile() {
+            self.hidden = Some(unread_heartbeats(method));
+            self.leaderless = None;
             return None;
         }
         Some(format!(
@@ -229,9 +245,19 @@ mod tests {
         let request = Request::Other("Raft.Beat");
         bench.succession.handled(1, &request, &Reply::Other, &bench.up, bench.now);
         assert_eq!(bench.after(20_000), None);
-        assert_eq!(
-            bench.succession.watched().not_observed.unwrap(),
-            "the servers call Raft.Beat instead of AppendEntries"
-        );
+        let watched = bench.succession.watched();
+        assert!(watched.avoidable && watched.not_observed.unwrap().contains("Raft.Beat"));
+    }
+
+    #[test]
+    fn an_unread_message_excuses_only_the_time_in_which_it_came() {
+        let mut bench = Bench::new();
+        let request = Request::Other("Raft.Hello");
+        bench.succession.handled(1, &request, &Reply::Other, &bench.up, bench.now);
+        bench.succession.leads(0, 1, &bench.up);
+        assert_eq!(bench.after(20_000), None);
+        bench.vote(2, 1, 4);
+        bench.succession.leads(2, 4, &bench.up);
+        assert!(bench.after(5_001).is_some());
     }
 }

@@ -14,7 +14,7 @@ pub const TWO_CLUSTERS_STEPS: &[&str] = &[
     "3. Make another cluster, with empty storages, and disconnect its servers",
     "4. Expect each server to begin as those of the first did",
     "5. Expect nobody to lead or to apply anything",
-    "6. Connect the servers, and agree on two commands, at the indices 1 and 2",
+    "6. Connect the servers, and agree on two commands, the first two in the log",
 ];
 
 /// Two clusters of three servers, one after the other. They have nothing in common but the process
@@ -59,11 +59,10 @@ pub fn two_clusters(ctx: &Context, setup: Setup) -> Result {
 
     ctx.step(6);
     second.connect_all(second.servers());
-    for index in 1..=2_u32 {
-        let command = i64::from(index) * 100;
+    for nth in 1..=2_u32 {
+        let command = i64::from(nth) * 100;
         let at = second.agree(command, 3)?;
-        let index = LogIndex::from(index);
-        second.index_within(command, at, index..=index)?;
+        second.is_nth_command(command, at, LogIndex::from(nth))?;
     }
     second.stop();
     Ok(())

@@ -71,7 +71,7 @@ impl Cluster {
     }
 
     /// The current term of `server`, which runs.
-    fn term_of(&self, server: ServerId) -> Term {
+    pub(super) fn term_of(&self, server: ServerId) -> Term {
         self.state(server).map_or(0, |(term, _)| term)
     }
 }

@@ -50,23 +50,24 @@ pub fn lonely_terms(cluster: &Cluster) -> Result {
     for ((server, before), after) in alone.into_iter().zip(before).zip(after) {
         checks += stood_in_its_terms(cluster, server, before, after)?;
     }
-    let not_observed = not_observed(cluster, checks);
-    cluster.ctx().looked(Watched { property: PROPERTY, checks, not_observed });
+    cluster.ctx().looked(watched(cluster, checks));
     Ok(())
 }
 
-/// Why nothing is known of the servers that were alone, if so.
-fn not_observed(cluster: &Cluster, checks: u64) -> Option<String> {
-    if cluster.stood_in(0, 0..=0).is_none() {
-        return Some(
-            "the servers' messages are not the contract's, so it is not known in which terms they \
-             stand for election"
-                .to_owned(),
-        );
+/// Says why nothing is known of the servers that were alone, if so.
+fn watched(cluster: &Cluster, checks: u64) -> Watched {
+    let hidden = cluster.0.observers.safety.hidden_votes();
+    if hidden.is_some() {
+        return Watched::unless_hidden(PROPERTY, checks, hidden);
     }
-    (checks == 0 && cluster.pre_votes()).then(|| {
-        format!("servers that ask with {PRE_VOTE} first enter no new term while nobody answers")
-    })
+    let not_observed = if cluster.stood_in(0, 0..=0).is_none() {
+        Some("the traffic was not watched".to_owned())
+    } else {
+        (checks == 0 && cluster.pre_votes()).then(|| {
+            format!("servers that ask with {PRE_VOTE} first enter no new term while nobody answers")
+        })
+    };
+    Watched::new(PROPERTY, checks, not_observed)
 }
 
 /// Expects that `server` has asked for votes in the terms behind `before` up to `after`. Most of

@@ -64,6 +64,11 @@ impl Chain {
         Ok(())
     }
 
+    /// Whether no entry was seen yet.
+    pub(super) fn is_empty(&self) -> bool {
+        self.recent.is_empty() && self.others.is_empty()
+    }
+
     fn find(&self, place: Position) -> Option<&SeenEntry> {
         match self.recent.get(place.index.checked_sub(1)? as usize) {
             Some(recent) if recent.term == place.term => Some(recent),

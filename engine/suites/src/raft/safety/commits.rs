@@ -67,6 +67,11 @@ impl Commits {
         self.possible.iter().map(|entry| entry.term).collect()
     }
 
+    /// The hash of the command that can be committed at `index`.
+    pub(super) fn command_at(&self, index: LogIndex) -> Option<u64> {
+        self.at(index).map(|entry| entry.command)
+    }
+
     fn at(&self, index: LogIndex) -> Option<CommittableEntry> {
         self.possible.get(index.checked_sub(1)? as usize).copied()
     }
@@ -136,9 +141,19 @@ impl Leader {
 }
 
 impl State {
-    /// Whether votes and entries travel where they are seen, and nowhere else.
+    /// Whether the votes that elect leaders travel where they are seen.
+    pub(super) fn sees_votes(&self) -> bool {
+        self.tapped && self.servers.len() > 1 && self.coverage.sees_votes()
+    }
+
+    /// Whether the entries that servers hold and commit travel where they are seen.
+    pub(super) fn sees_entries(&self) -> bool {
+        self.tapped && self.servers.len() > 1 && self.coverage.sees_entries()
+    }
+
+    /// Whether both do.
     pub(super) fn sees_all(&self) -> bool {
-        self.tapped && self.servers.len() > 1 && self.coverage.is_whole()
+        self.sees_votes() && self.sees_entries()
     }
 
     /// Whether anybody has said that `index` is committed, or has applied it.
@@ -188,9 +203,14 @@ impl State {
         }
     }
 
+    /// Whether `index` cannot be committed by the messages that were read, but may be by others.
+    pub(super) fn is_hidden_commit(&mut self, index: LogIndex) -> bool {
+        index > self.commits.possible_to() && self.excuses_commit(index)
+    }
+
     /// A leader says in an AppendEntries up to where the log is committed.
     pub(super) fn claims(&mut self, server: ServerId, append: &Append) -> Verdict {
-        if !self.sees_all() || append.commit == 0 {
+        if !self.sees_entries() || append.commit == 0 || self.is_hidden_commit(append.commit) {
             return Ok(());
         }
         self.coverage.count(CommitRule);
@@ -224,7 +244,9 @@ impl State {
         self.coverage.count(NoGaps);
         self.coverage.count(StateMachineSafety);
         self.history.add(server, EventKind::Applies { index });
-        if !self.sees_all() {
+        let hash = hashes::command_hash(command);
+        let is_possible = self.commits.command_at(index) == Some(hash);
+        if !self.sees_entries() || !is_possible && self.excuses_commit(index) {
             return Ok(());
         }
         self.coverage.count(CommitRule);
@@ -232,7 +254,7 @@ impl State {
             let who = format!("server {server} applies index {index}");
             return Err(self.uncommitted(who, index).servers([server]));
         };
-        if entry.command != hashes::command_hash(command) {
+        if entry.command != hash {
             let message = format!(
                 "server {server} applies {command} at index {index}; a majority holds another \
                  command there, in an entry of term {}",
@@ -243,7 +265,7 @@ impl State {
                 .terms([entry.term])
                 .index(index));
         }
-        self.was_brought(server, index, command)?;
+        self.was_brought(server, Position { index, term: entry.term }, command)?;
         self.has_heard_of_commit(server, index)?;
         let latest = self.leaders.last_key_value().map_or(entry.term, |(term, _)| *term);
         self.commits.said(index, latest);

@@ -1,8 +1,8 @@
 //! How closely a run was watched: a property that was not observed never counts as holding.
 
-use std::collections::BTreeMap;
-use std::fmt::Write;
+use std::collections::BTreeSet;
 
+use contracts::raft::{APPEND_ENTRIES, REQUEST_VOTE};
 use protocol::property::Property;
 
 use crate::Watched;
@@ -14,9 +14,12 @@ const NAMED_METHODS: usize = 3;
 #[derive(Debug, Default)]
 pub(super) struct Coverage {
     checks: [u64; Property::ALL.len()],
-    /// Calls by method whose meaning is not known: other methods, and messages that are not what
-    /// the contract says.
-    unknown: BTreeMap<Box<str>, u64>,
+    /// Methods of the opaque messages that have reached a server.
+    opaque: BTreeSet<Box<str>>,
+    /// Why votes are out of sight, with the remedy.
+    hidden_votes: Option<String>,
+    /// Why entries are out of sight, with the remedy.
+    hidden_entries: Option<String>,
 }
 
 impl Coverage {
@@ -25,75 +28,85 @@ impl Coverage {
         self.checks[property as usize] += 1;
     }
 
-    /// A call of a method was seen that may carry anything.
-    pub(super) fn unknown_call(&mut self, method: &str) {
-        match self.unknown.get_mut(method) {
-            Some(calls) => *calls += 1,
-            None => {
-                self.unknown.insert(method.into(), 1);
-            }
+    /// Notes that an opaque message of `method` has reached a server.
+    pub(super) fn opaque(&mut self, method: &str) {
+        if self.opaque.len() <= NAMED_METHODS && !self.opaque.contains(method) {
+            self.opaque.insert(method.into());
         }
     }
 
-    /// Whether all that servers told each other was understood so far.
-    pub(super) fn is_whole(&self) -> bool {
-        self.unknown.is_empty()
+    pub(super) fn has_opaque_methods(&self) -> bool {
+        !self.opaque.is_empty()
+    }
+
+    /// Stops the checks that need `method`, of which a `part` ("reply to") cannot be read.
+    pub(super) fn unreadable(&mut self, method: &str, part: &str, why: &str) {
+        let hidden =
+            if method == REQUEST_VOTE { &mut self.hidden_votes } else { &mut self.hidden_entries };
+        hidden.get_or_insert_with(|| {
+            format!("a {part} {method} {why}; give it the contract's fields, beside your own")
+        });
+    }
+
+    pub(super) fn votes_may_be_hidden(&mut self) {
+        let reason = self.travel("votes", REQUEST_VOTE);
+        self.hidden_votes.get_or_insert(reason);
+    }
+
+    pub(super) fn entries_may_be_hidden(&mut self) {
+        let reason = self.travel("entries", APPEND_ENTRIES);
+        self.hidden_entries.get_or_insert(reason);
+    }
+
+    /// "entries may travel in Raft.Install, which the checkers cannot read; send them …"
+    fn travel(&self, what: &str, method: &str) -> String {
+        let name = |opaque: &str| match opaque {
+            REQUEST_VOTE | APPEND_ENTRIES => format!("{opaque} in a form of your own"),
+            other => other.to_owned(),
+        };
+        let named: Vec<_> = self.opaque.iter().take(NAMED_METHODS).map(|it| name(it)).collect();
+        let others = if self.opaque.len() > NAMED_METHODS { " and others" } else { "" };
+        format!(
+            "{what} may travel in {}{others}, which the checkers cannot read; send them in a plain \
+             {method}",
+            named.join(", ")
+        )
+    }
+
+    pub(super) fn sees_votes(&self) -> bool {
+        self.hidden_votes.is_none()
+    }
+
+    pub(super) fn sees_entries(&self) -> bool {
+        self.hidden_entries.is_none()
+    }
+
+    /// Why votes are out of sight, with the remedy.
+    pub(super) fn hidden_votes(&self) -> Option<&str> {
+        self.hidden_votes.as_deref()
     }
 
     /// The account for each property. `tapped` says whether traffic was watched at all.
     pub(super) fn watched(&self, tapped: bool) -> Vec<Watched> {
-        let not_observed = |property: Property| match property.needs_whole_traffic() {
-            true if !tapped => Some("the traffic was not watched".to_owned()),
-            true if !self.is_whole() => Some(self.unknown_methods()),
-            _ => None,
+        let watched = |property: Property| {
+            let (name, checks) = (property.name(), self.checks[property as usize]);
+            if !tapped && (property.needs_votes() || property.needs_entries()) {
+                return Watched::new(name, checks, Some("the traffic was not watched".to_owned()));
+            }
+            let entries = self.hidden_entries.as_ref().filter(|_| property.needs_entries());
+            let votes = self.hidden_votes.as_ref().filter(|_| property.needs_votes());
+            Watched::unless_hidden(name, checks, entries.or(votes).cloned())
         };
-        let watched = |property: Property| Watched {
-            property: property.name(),
-            checks: self.checks[property as usize],
-            not_observed: not_observed(property),
-        };
-        // Leaders are looked into too seldom to say of a run that this one held.
-        let is_told = |property: &Property| *property != Property::MatchIndex;
+        // These are seen too seldom to say of a run that they held.
+        let is_told =
+            |of: &Property| !matches!(of, Property::MatchIndex | Property::LeadersAreFollowed);
         Property::ALL.into_iter().filter(is_told).map(watched).collect()
-    }
-
-    /// "servers also call Raft.Install (12 calls), which the checkers do not know"
-    fn unknown_methods(&self) -> String {
-        let mut text = "servers also call ".to_owned();
-        for (i, (method, calls)) in self.unknown.iter().take(NAMED_METHODS).enumerate() {
-            let separator = if i == 0 { "" } else { ", " };
-            let plural = if *calls == 1 { "" } else { "s" };
-            let _ = write!(text, "{separator}{method} ({calls} call{plural})");
-        }
-        if self.unknown.len() > NAMED_METHODS {
-            text.push_str(" and others");
-        }
-        text.push_str(", which the checkers do not know");
-        text
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn traffic_that_is_not_understood_leaves_properties_unobserved() {
-        let mut coverage = Coverage::default();
-        coverage.count(Property::CommitRule);
-        coverage.count(Property::NoGaps);
-        let reason = |coverage: &Coverage, property: Property| {
-            let watched = coverage.watched(true);
-            watched[property as usize].not_observed.clone()
-        };
-        assert_eq!(reason(&coverage, Property::CommitRule), None);
-        coverage.unknown_call("Raft.Install");
-        assert_eq!(
-            reason(&coverage, Property::CommitRule).as_deref(),
-            Some("servers also call Raft.Install (1 call), which the checkers do not know")
-        );
-        assert_eq!(reason(&coverage, Property::NoGaps), None);
-    }
 
     #[test]
     fn every_property_has_its_place() {

@@ -37,8 +37,12 @@ impl State {
         if self.tapped && self.servers.len() == 1 {
             return Some("one server is a majority by itself".to_owned());
         }
+        if let Some(why) = self.refused_leader(term + 1) {
+            return Some(why);
+        }
         let has_won = self.leaders.range(term + 1..).next().is_some();
-        if !self.sees_all() || self.pre_votes || has_won {
+        let may_be_hidden = self.candidates.is_empty() && self.other_requests > 0;
+        if !self.sees_votes() || may_be_hidden || self.pre_votes || has_won {
             return None;
         }
         let mut elections: BTreeMap<Term, Vec<&Candidate>> = BTreeMap::new();
@@ -134,6 +138,9 @@ impl State {
     /// s after the last message from server 2, the leader then".
     pub(super) fn why_it_stood(&self, server: ServerId) -> Option<String> {
         let (winner, term) = self.latest_winner()?;
+        if let Some(why) = self.refused_leader(term.saturating_sub(1)) {
+            return Some(why);
+        }
         let (leader, unheard) = self.candidates.get(&(term, server))?.unheard?;
         (winner == server).then(|| {
             format!(

@@ -1,7 +1,9 @@
 //! Entries that followers acknowledge and refuse (§5.3).
 
-use contracts::raft::{AppendEntriesReply, ServerId};
-use protocol::property::Property::{AcknowledgedEntriesStay, LogMatching, StaleTermsAreRefused};
+use contracts::raft::{AppendEntriesReply, ServerId, Term};
+use protocol::property::Property::{
+    AcknowledgedEntriesStay, LeadersAreFollowed, LogMatching, StaleTermsAreRefused,
+};
 
 use super::State;
 use super::chain::Chain;
@@ -62,6 +64,8 @@ impl State {
         }
         if let Some(leader) = self.leaders.get_mut(&append.term) {
             leader.told[server].answered(reply.success);
+            let must_accept = append.prev.index == 0 && reply.term == append.term;
+            leader.told[server].refused_the_start |= must_accept && !reply.success;
         }
         if reply.success {
             self.accepts(server, handling, append)
@@ -109,7 +113,7 @@ impl State {
 
     /// A server that accepts entries after `prev` must hold that.
     fn holds_prev(&mut self, server: ServerId, handling: Handling, append: &Append) -> Verdict {
-        if !self.sees_all() {
+        if !self.sees_entries() {
             return Ok(());
         }
         let Append { term, leader, prev, .. } = *append;
@@ -118,6 +122,9 @@ impl State {
             self.coverage.count(LogMatching);
         }
         let wrong = if !self.servers[server].delivered.may_hold(prev) {
+            if self.excuses_entry(server, prev) {
+                return Ok(());
+            }
             "although it was never sent that entry".to_owned()
         } else if !handling.disturbed
             && prev.index <= held.index
@@ -150,12 +157,24 @@ impl State {
         self.history.add(server, EventKind::Refuses { term, leader, prev });
         let held = handling.held;
         let same_term = reply.term == term && handling.term <= term;
-        if !self.sees_all() || !same_term || handling.disturbed || prev.index > held.index {
+        if !self.sees_entries() || !same_term || handling.disturbed || prev.index > held.index {
             return Ok(());
         }
         self.coverage.count(AcknowledgedEntriesStay);
         if prev.index == 0 || self.chain.agree(held, prev) != Some(true) {
             return Ok(());
+        }
+        // After a restart a lost entry is more likely, unless the server's own words show it.
+        let stood = self.candidates.get(&(term, server));
+        let shows_it = reply.next_index > prev.index
+            || stood.is_some_and(|stood| stood.last.index >= prev.index);
+        if (shows_it || self.servers[server].before_restart().is_empty())
+            && let Some(refusal) = self.never_followed(server, term)
+        {
+            let message =
+                format!("{refusal}, whose entries follow {prev}, which it has acknowledged");
+            let violation = Violation::new(LeadersAreFollowed, message);
+            return Err(violation.servers([server, leader]).terms([term]));
         }
         let message = format!(
             "server {server} refuses an AppendEntries of server {leader} in term {term}, as if it \
@@ -166,6 +185,33 @@ impl State {
             .servers([server, leader])
             .terms([term, prev.term])
             .index(prev.index))
+    }
+
+    /// Names a server that has refused a leader of `term` or later where no entry can be missing.
+    pub(super) fn refused_leader(&self, term: Term) -> Option<String> {
+        self.leaders.range(term..).rev().find_map(|(term, leader)| {
+            let refusers = leader.told.iter().enumerate().filter(|(_, to)| to.refused_the_start);
+            let mut refusals = refusers.filter_map(|(id, _)| self.never_followed(id, *term));
+            refusals.next().map(|refusal| format!("{refusal} (§5.2)"))
+        })
+    }
+
+    /// Describes `server` if it has neither voted for the leader of `term` nor accepted any of its
+    /// messages.
+    fn never_followed(&self, server: ServerId, term: Term) -> Option<String> {
+        let leader = self.leaders.get(&term).filter(|_| self.sees_votes())?;
+        let vote = match self.servers[server].votes.get(&term).map(|vote| vote.candidate) {
+            _ if leader.told[server].has_accepted => return None,
+            Some(candidate) if candidate == leader.server => return None,
+            Some(candidate) if candidate == server => "stood for election itself".to_owned(),
+            Some(candidate) => format!("voted for server {candidate}"),
+            None => "did not vote".to_owned(),
+        };
+        Some(format!(
+            "server {server} refuses the leader of its own term, server {} in term {term}; it \
+             {vote}, but must follow the winner",
+            leader.server
+        ))
     }
 }
 

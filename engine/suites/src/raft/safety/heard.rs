@@ -43,10 +43,10 @@ impl State {
     }
 
     /// The votes by which `server` leads `term` have come to it; that they were given was seen.
-    pub(super) fn has_heard_of_it(&self, server: ServerId, term: Term) -> Verdict {
+    pub(super) fn has_heard_of_it(&mut self, server: ServerId, term: Term) -> Verdict {
         let heard = self.servers[server].votes_heard.get(&term);
         let voters: Vec<ServerId> = heard.into_iter().flatten().copied().collect();
-        if voters.len() + 1 >= self.majority() {
+        if voters.len() + 1 >= self.majority() || self.excuses_votes(server) {
             return Ok(());
         }
         let back = match voters.as_slice() {
@@ -93,7 +93,10 @@ impl State {
             let leads = self.leaders.get(&place.term).is_some_and(|leader| leader.server == server);
             leads || self.candidates.contains_key(&(place.term, server))
         };
-        if self.servers[server].delivered.may_hold(place) || own() {
+        if self.servers[server].delivered.may_hold(place)
+            || own()
+            || self.excuses_entry(server, place)
+        {
             return Ok(());
         }
         let message = format!("server {server} {}, which it was never sent", does());
@@ -103,17 +106,21 @@ impl State {
             .index(place.index))
     }
 
-    /// A state machine applies `command`: it was sent to the server, or started there.
+    /// A state machine applies `command` of the entry at `place`: it was sent to the server, or
+    /// started there.
     pub(super) fn was_brought(
         &mut self,
         server: ServerId,
-        index: LogIndex,
+        place: Position,
         command: &Command,
     ) -> Verdict {
+        let index = place.index;
         self.coverage.count(NothingButMessages);
         let hash = hashes::command_hash(command);
         let is_that = |term| self.chain.command(Position { index, term }) == Some(hash);
-        if self.servers[server].delivered.terms_at(index).any(is_that) {
+        if self.servers[server].delivered.terms_at(index).any(is_that)
+            || self.excuses_entry(server, place)
+        {
             return Ok(());
         }
         let message = format!(
@@ -125,7 +132,7 @@ impl State {
 
     /// A server that applies `index` was told that it is committed, or has found out as leader.
     pub(super) fn has_heard_of_commit(&mut self, server: ServerId, index: LogIndex) -> Verdict {
-        if index <= self.servers[server].commit_heard {
+        if !self.sees_entries() || index <= self.servers[server].commit_heard {
             return Ok(());
         }
         let led = self.leaders.values().any(|leader| leader.server == server);

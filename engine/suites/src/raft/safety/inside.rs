@@ -123,7 +123,7 @@ impl State {
 
         let held = before.held.end;
         let undisturbed = self.servers[server].held.disturbances == before.held.disturbances;
-        if !undisturbed || held.index == 0 {
+        if !undisturbed || held.index == 0 || !self.coverage.sees_entries() {
             return Ok(());
         }
         self.coverage.count(AcknowledgedEntriesStay);
@@ -165,7 +165,7 @@ impl State {
         before: &KnownState,
         inner: &Inner,
     ) -> Verdict {
-        if !self.sees_all() {
+        if !self.sees_entries() {
             return Ok(());
         }
         self.coverage.count(MatchIndex);
@@ -199,7 +199,7 @@ impl State {
 
     fn commits_inside(&mut self, server: ServerId, inner: &Inner) -> Verdict {
         let (commit, applied) = (inner.commit_index, inner.last_applied);
-        if !self.sees_all() || commit.max(applied) == 0 {
+        if !self.sees_entries() || commit.max(applied) == 0 || self.is_hidden_commit(commit) {
             return Ok(());
         }
         self.coverage.count(CommitRule);

@@ -48,13 +48,16 @@ impl State {
     }
 
     /// Every vote was seen before the candidate got it.
-    fn has_a_majority(&self, server: ServerId, term: Term) -> Verdict {
-        if !self.sees_all() {
+    fn has_a_majority(&mut self, server: ServerId, term: Term) -> Verdict {
+        if !self.sees_votes() {
             return Ok(());
         }
         let voters = self.voters(server, term);
         if voters.len() >= self.majority() {
             return self.has_heard_of_it(server, term);
+        }
+        if self.excuses_votes(server) {
+            return Ok(());
         }
         let voted = match &*voters {
             [] => "no server voted for it".to_owned(),
@@ -116,6 +119,11 @@ impl State {
             }
             None => wrong,
         })?;
+        self.has_seen_appends = true;
+        // Indices of a log that cannot be read in full need not be the contract's.
+        if !self.coverage.sees_entries() {
+            return Ok(());
+        }
         let promises = &self.promises;
         self.chain.learn(server, append.prev, &append.entries, |place, command| {
             keeps_promise(promises, place, command)
@@ -175,7 +183,7 @@ impl State {
         self.servers[server].delivered.add(place);
         self.appends(server, place, command)?;
         match self.servers[server].held_before(term) {
-            Some(held) if self.sees_all() && index <= held.index => {
+            Some(held) if self.sees_entries() && index <= held.index => {
                 let message = format!(
                     "server {server} has acknowledged {held}; as leader of term {term} it puts a \
                      new command at index {index}"
@@ -206,6 +214,7 @@ impl State {
         if self.sees_all()
             && let Some(log) = self.leaders.get(&term).and_then(|leader| leader.elected_with)
             && index <= log.index
+            && !self.excuses_indices()
         {
             return overwrites(format!(
                 "puts a new command at index {index}, although its log ended with {log} when it \
@@ -222,7 +231,7 @@ impl State {
 
     /// The leader of `term` has everything that was committed in earlier terms.
     pub(super) fn is_complete(&mut self, term: Term) -> Verdict {
-        if !self.sees_all() {
+        if !self.sees_entries() {
             return Ok(());
         }
         let Some(leader) = self.leaders.get_mut(&term) else { return Ok(()) };

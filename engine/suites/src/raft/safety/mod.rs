@@ -21,8 +21,8 @@
 //!   two may be in it or not: it counts as something that may have changed the log, and never as
 //!   something held.
 //! - PreVote carries four numbers, and nobody's term, vote or log changes by it.
-//! - Messages of other methods may carry anything. Once one was seen, the checks that need the
-//!   whole traffic stop, and their properties are *not observed*.
+//! - A message that cannot be read may carry whatever its sender has. A check that it could explain
+//!   away stops, and its property is *not observed*.
 //!
 //! | module | what |
 //! | --- | --- |
@@ -35,6 +35,7 @@
 //! | `elections` | why nobody leads, or somebody else |
 //! | `progress` | why a command is not applied |
 //! | `heard` | servers know only what came to them in messages |
+//! | `opaque` | what messages that cannot be read may have brought |
 //! | `inside` | the state of open servers |
 //! | `inspections` | that no server is killed while somebody looks inside |
 //! | `history` | the events that led to a violation |
@@ -51,6 +52,7 @@ mod history;
 mod inside;
 mod inspections;
 mod leaders;
+mod opaque;
 mod progress;
 mod server;
 mod terms;
@@ -59,7 +61,7 @@ mod tests;
 mod violation;
 mod votes;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -67,6 +69,7 @@ use std::sync::Arc;
 use contracts::raft::{Command, LogIndex, RaftInternals, ServerId, Started, Term};
 use labrt::world;
 
+use super::messages::Unread;
 use super::observe::Life;
 use super::traffic::{Reply, Request};
 use crate::bookkeeping::Lock;
@@ -77,6 +80,7 @@ use commits::Commits;
 use coverage::Coverage;
 use history::{EventKind, History};
 use inspections::Inspections;
+use opaque::Recency;
 pub use protocol::property::Property;
 use server::{Candidate, LastInspection, Leader, Seen};
 pub(super) use violation::{Verdict, Violation};
@@ -104,6 +108,16 @@ struct State {
     coverage: Coverage,
     /// Whether any server has asked before it stands for election.
     pre_votes: bool,
+    /// Whether any AppendEntries was read.
+    has_seen_appends: bool,
+    /// How far opaque messages may have brought each server in the log of a term's leader.
+    reached: BTreeMap<Term, Vec<LogIndex>>,
+    /// The most recent entry that an opaque message may carry, by the hash of the message.
+    carried: BTreeMap<u64, Recency>,
+    /// Requests sent that were not read as RequestVote, PreVote or AppendEntries.
+    other_requests: u64,
+    /// Hashes of the commands that clients have started. An entry with another one is *blank*.
+    submitted: BTreeSet<u64>,
     history: History,
     next_ticket: u64,
 }
@@ -131,7 +145,7 @@ impl Safety {
     pub(super) fn stood_in(&self, server: ServerId, terms: RangeInclusive<Term>) -> Option<u64> {
         let state = self.state.lock();
         let stood = |term: &Term| state.candidates.contains_key(&(*term, server));
-        state.sees_all().then(|| terms.filter(stood).count() as u64)
+        state.sees_votes().then(|| terms.filter(stood).count() as u64)
     }
 
     /// The latest term in which anybody has asked for votes; 0 before the first.
@@ -152,6 +166,11 @@ impl Safety {
     /// How `server`, which leads now, came to stand for election.
     pub(super) fn why_it_stood(&self, server: ServerId) -> Option<String> {
         self.state.lock().why_it_stood(server)
+    }
+
+    /// Names a server that has refused the leader of its own term for no reason in its log.
+    pub(super) fn refused_leader(&self) -> Option<String> {
+        self.state.lock().refused_leader(0)
     }
 
     /// How long the leader of `term` has sent nothing, if that is long.
@@ -224,7 +243,11 @@ impl Safety {
             state.crashes(life);
             Ok(())
         });
-        self.inspections.wait(life.server);
+    }
+
+    /// Waits until nobody looks into `server`, whose life is over.
+    pub(super) fn await_inspections(&self, server: ServerId) {
+        self.inspections.wait(server);
     }
 
     /// The life is open to [`look`](Self::look).
@@ -251,11 +274,73 @@ impl Safety {
                 state.pre_votes = true;
                 Ok(())
             }
-            Request::Other(method) => {
-                state.coverage.unknown_call(method);
+            Request::Other(_) => {
+                state.other_requests += 1;
                 Ok(())
             }
         });
+    }
+
+    /// Stops the checks that need `method`, of which a `part` ("reply to") cannot be read.
+    pub(super) fn unreadable(&self, method: &str, part: &str, why: &str) {
+        self.state.lock().coverage.unreadable(method, part, why);
+    }
+
+    /// A message of `method` with an `unread` part comes to `to`.
+    pub(super) fn unread_comes(&self, from: ServerId, to: ServerId, method: &str, unread: &Unread) {
+        let mut state = self.state.lock();
+        if from == to {
+            return;
+        }
+        if let Unread::Opaque(hash) = *unread {
+            state.coverage.opaque(method);
+            state.opaque_comes(from, to, hash ^ hashes::text_hash(method));
+        }
+        state.learns_from(from, to);
+    }
+
+    /// The handler of an opaque request has ended; it may have taken effect only now.
+    pub(super) fn opaque_request_ends(&self, server: ServerId) {
+        self.state.lock().may_be_cut(server);
+    }
+
+    /// Why votes are out of sight, with the remedy; none while they are seen.
+    pub(super) fn hidden_votes(&self) -> Option<String> {
+        self.state.lock().coverage.hidden_votes().map(str::to_owned)
+    }
+
+    /// Counts the requests so far that were not read as those of the contract.
+    pub(super) fn other_requests(&self) -> u64 {
+        self.state.lock().other_requests
+    }
+
+    /// Runs `start`, the call that gives `command` to `server`.
+    pub(super) fn submitting<T>(
+        &self,
+        server: ServerId,
+        command: &Command,
+        start: impl FnOnce() -> T,
+    ) -> T {
+        let command = hashes::command_hash(command);
+        {
+            let mut state = self.state.lock();
+            state.submitted.insert(command);
+            state.servers[server].starting += 1;
+        }
+        let started = start();
+        self.state.lock().servers[server].starting -= 1;
+        started
+    }
+
+    /// Whether `command` is a blank entry's: no client has started it.
+    pub(super) fn is_blank(&self, command: &Command) -> bool {
+        !self.state.lock().submitted.contains(&hashes::command_hash(command))
+    }
+
+    /// Whether the entry that can be committed at `index` is blank.
+    pub(super) fn is_blank_at(&self, index: LogIndex) -> bool {
+        let state = self.state.lock();
+        state.commits.command_at(index).is_some_and(|command| !state.submitted.contains(&command))
     }
 
     pub(super) fn vote_comes(&self, to: Life, voter: ServerId, term: Term) {
@@ -300,11 +385,11 @@ impl Safety {
             (Request::Append(append), Reply::Append(reply)) => {
                 state.append_ends(at.server, ticket, append, reply)
             }
-            (Request::PreVote, Reply::PreVote) | (Request::Other(_), _) => Ok(()),
-            (Request::Vote(_) | Request::Append(_) | Request::PreVote, _) => {
-                state.coverage.unknown_call("something else in reply");
+            (Request::Append(_), _) => {
+                state.servers[at.server].handling.retain(|handling| handling.ticket != ticket);
                 Ok(())
             }
+            _ => Ok(()),
         });
     }
 
@@ -359,6 +444,11 @@ impl State {
             commits: Commits::default(),
             coverage: Coverage::default(),
             pre_votes: false,
+            has_seen_appends: false,
+            reached: BTreeMap::new(),
+            carried: BTreeMap::new(),
+            other_requests: 0,
+            submitted: BTreeSet::new(),
             history: History::default(),
             next_ticket: 0,
         }

@@ -41,6 +41,9 @@ impl State {
         if self.tapped && self.servers.len() == 1 {
             return Some("one server is a majority by itself".to_owned());
         }
+        if let Some(why) = self.refused_leader(since) {
+            return Some(why);
+        }
         let waiting: Vec<ServerId> =
             connected.iter().copied().filter(|server| !applied.contains(server)).collect();
         match self.latest_winner().filter(|(leader, _)| connected.contains(leader)) {

@@ -6,6 +6,7 @@ use contracts::raft::{LogIndex, ServerId, Term};
 use labrt::time::Duration;
 use labrt::world;
 
+use super::opaque::Brought;
 use crate::raft::traffic::{Append, Position};
 
 /// Observations of one server, over all its lives.
@@ -25,6 +26,10 @@ pub(super) struct Seen {
     pub(super) held: Held,
     /// Entries that may have come into its log at all.
     pub(super) delivered: Delivered,
+    /// What may have come to it out of sight.
+    pub(super) brought: Brought,
+    /// Calls of `start` that have not returned; each may have added an entry already.
+    pub(super) starting: LogIndex,
     /// The latest term that came back to it as leader of an earlier one, from whom, and when first.
     pub(super) later_term: Option<(Term, ServerId, Duration)>,
     /// The servers whose votes have come back to it, by the term in which it asked for them.
@@ -129,6 +134,16 @@ impl Delivered {
         recent.into_iter().chain(others)
     }
 
+    /// The term and the index of the most up-to-date entry.
+    pub(super) fn newest(&self) -> (Term, LogIndex) {
+        self.newest
+    }
+
+    /// The length of the longest log that the server may hold.
+    pub(super) fn len(&self) -> LogIndex {
+        self.recent.len() as LogIndex
+    }
+
     /// Whether no log that the server can have is more up to date than one that ends in `last`.
     pub(super) fn is_no_newer_than(&self, last: Position) -> bool {
         self.newest <= (last.term, last.index)
@@ -221,12 +236,17 @@ pub(super) struct SentToFollower {
     pub(super) end: Option<LogIndex>,
     /// How many messages the follower has refused since it accepted one.
     pub(super) refused: u32,
+    /// Whether the follower has accepted any message of this leader.
+    pub(super) has_accepted: bool,
+    /// Whether it has refused one that starts the log, which every log matches.
+    pub(super) refused_the_start: bool,
 }
 
 impl SentToFollower {
     /// The follower has answered a message.
     pub(super) fn answered(&mut self, success: bool) {
         self.refused = if success { 0 } else { self.refused + 1 };
+        self.has_accepted |= success;
     }
 }
 

@@ -16,7 +16,7 @@ pub(in crate::raft) struct Violation {
     /// The log index that it is about; none for elections.
     pub(super) index: Option<LogIndex>,
     /// The index that was applied before that one, where it should have been another.
-    pub(super) applied_before: Option<LogIndex>,
+    pub(in crate::raft) applied_before: Option<LogIndex>,
 }
 
 impl Violation {

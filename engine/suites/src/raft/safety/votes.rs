@@ -30,6 +30,7 @@ impl State {
         if !self.candidates.contains_key(&(term, server)) {
             let unheard = self.time_since_it_heard(server);
             self.candidates.insert((term, server), Candidate::new(last, unheard));
+            self.servers[server].brought.since_it_stood = false;
             self.history.add(server, EventKind::Asks { term, last });
             self.votes(from, term, server)?;
             self.still_holds(server, term, last)?;
@@ -111,8 +112,7 @@ impl State {
         candidate: ServerId,
         last: Position,
     ) -> Verdict {
-        let Some(held) = self.servers[voter].held_before(term).filter(|_| self.coverage.is_whole())
-        else {
+        let Some(held) = self.servers[voter].held_before(term).filter(|_| self.sees_all()) else {
             return Ok(());
         };
         self.coverage.count(ElectionRestriction);
@@ -136,9 +136,7 @@ impl State {
     /// A server that becomes candidate or leader of `term` with a log that ends in `last` holds
     /// what it acknowledged in earlier terms.
     pub(super) fn still_holds(&mut self, server: ServerId, term: Term, last: Position) -> Verdict {
-        let Some(held) =
-            self.servers[server].held_before(term).filter(|_| self.coverage.is_whole())
-        else {
+        let Some(held) = self.servers[server].held_before(term).filter(|_| self.sees_all()) else {
             return Ok(());
         };
         self.coverage.count(AcknowledgedEntriesStay);

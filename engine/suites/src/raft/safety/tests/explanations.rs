@@ -31,18 +31,6 @@ fn a_leader_that_leads_on_after_it_heard_of_a_later_term_is_named() {
 }
 
 #[test]
-fn traffic_that_is_not_understood_stops_the_checks_that_need_it() {
-    let mut cluster = Cluster::new();
-    cluster.0.coverage.unknown_call("Raft.Install");
-    cluster.applies(0, 1).unwrap();
-    cluster.asks(2, 1, NOTHING).unwrap();
-    cluster.0.leads(2, 1).unwrap();
-    let watched = cluster.0.coverage.watched(true);
-    let of = |property: Property| watched[property as usize].not_observed.is_some();
-    assert!(of(CommitRule) && of(OneVoteATerm) && !of(ElectionSafety));
-}
-
-#[test]
 fn elections_that_nobody_wins_are_told() {
     let mut cluster = Cluster::new();
     let told = |cluster: &Cluster, term| cluster.0.elections_after(term);

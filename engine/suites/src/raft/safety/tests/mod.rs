@@ -5,6 +5,7 @@ mod commits;
 mod elections;
 mod explanations;
 mod logs;
+mod opaque;
 
 use contracts::raft::{
     AppendEntriesReply, Command, Entry, Follower, LogIndex, RequestVoteArgs, RequestVoteReply,
