@@ -5,8 +5,38 @@
 
 use std::fmt;
 
-use labrt::trace;
+use labrt::trace::{self, Kind};
 use trace_events::TraceEvent;
+
+macro_rules! kinds {
+    ($($constant:ident = $event:ident;)*) => {
+        $(
+            #[doc = concat!("The kind of [`TraceEvent::", stringify!($event), "`].")]
+            pub const $constant: Kind = TraceEvent::$event.kind();
+        )*
+    };
+}
+
+kinds! {
+    SEND = Send;
+    UNREACHABLE = Unreachable;
+    REQUEST_LOST = RequestLost;
+    HANDLE = Handle;
+    REPLY = Reply;
+    REPLY_DISCARDED = ReplyDiscarded;
+    REPLY_LOST = ReplyLost;
+    RECEIVE = Receive;
+    CUT_OFF = CutOff;
+    MAKE_END = MakeEnd;
+    CONNECT = ConnectEnd;
+    ENABLE = Enable;
+    DISABLE = Disable;
+    ADD_SERVER = AddServer;
+    DELETE_SERVER = DeleteServer;
+    RELIABLE = Reliable;
+    LONG_DELAYS = LongDelays;
+    LONG_REORDERING = LongReordering;
+}
 
 /// Records an event.
 pub(crate) fn record(event: TraceEvent, object: u32, data: u64, text: fmt::Arguments<'_>) {

@@ -43,6 +43,15 @@ pub struct BankInstance {
     pub process: Option<Arc<dyn BankProcess>>,
 }
 
+/// Earlier releases returned the bank itself from [`Submission::make_bank`].
+impl std::ops::Deref for BankInstance {
+    type Target = Arc<dyn Bank>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.bank
+    }
+}
+
 /// Requests that a test may make to the process that hosts a bank.
 pub trait BankProcess: Send + Sync {
     /// Makes a call. Returns what it comes to, and how many lines were logged meanwhile: none where

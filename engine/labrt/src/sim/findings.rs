@@ -31,11 +31,14 @@ impl Core {
 
     /// The threads and what each is doing, in order of creation; only those of `group`, if given.
     pub(super) fn threads(&self, group: Option<&Group>) -> Vec<Thread> {
-        let is_member = |task: &&Task| {
+        self.members(group).map(|task| deadlock::thread(task, self)).collect()
+    }
+
+    /// The tasks of `group`, or all tasks, in order of creation.
+    pub(super) fn members(&self, group: Option<&Group>) -> impl Iterator<Item = &Task> {
+        self.tasks.by_age().into_iter().filter(move |task| {
             group.is_none_or(|group| task.group.as_ref().is_some_and(|own| own.is(group)))
-        };
-        let members = self.tasks.by_age().into_iter().filter(is_member);
-        members.map(|task| deadlock::thread(task, self)).collect()
+        })
     }
 
     pub(super) fn out_of_time(&self) -> Verdict {

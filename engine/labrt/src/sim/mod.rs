@@ -237,6 +237,12 @@ impl Sim {
         self.core.borrow().threads(group)
     }
 
+    /// One line for each thread of `group`, in order of creation.
+    pub(crate) fn describe(&self, group: &Group) -> Vec<String> {
+        let core = self.core.borrow();
+        core.members(Some(group)).map(|task| core.describe(task)).collect()
+    }
+
     /// Steps of all threads so far.
     pub(crate) fn steps(&self) -> u64 {
         self.core.borrow().steps
