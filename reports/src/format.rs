@@ -15,6 +15,7 @@ pub const ALL: &[Format] = &[
     gradescope::FORMAT,
     classroom50::FORMAT,
     junit::FORMAT,
+    crate::github_classroom::FORMAT,
 ];
 
 /// A format of a report.

@@ -207,6 +207,35 @@ mod of_classroom50 {
     }
 }
 
+mod of_github_classroom {
+    use base64::Engine;
+    use base64::prelude::BASE64_STANDARD;
+    use reports::github_classroom::{render, render_failure};
+
+    use super::*;
+
+    fn decoded(line: &str) -> Value {
+        serde_json::from_slice(&BASE64_STANDARD.decode(line).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn the_status_is_that_of_the_worst_test() {
+        let status = |report| decoded(&render(report, &Scheme::default()))["status"].clone();
+        let all = all();
+        let statuses: Vec<Value> = all.iter().map(status).collect();
+        assert_eq!(statuses, ["pass", "fail", "fail", "error", "fail", "error", "error"]);
+        let failed = decoded(&render_failure("it does not build", "why"));
+        assert_eq!(failed["tests"][0]["message"], "it does not build\nwhy");
+    }
+
+    #[test]
+    fn a_test_has_the_place_of_its_failure() {
+        let json = decoded(&render(&flaky(), &Scheme::default()));
+        assert_eq!(json["tests"][2]["filename"], "src/replication.rs");
+        assert_eq!(json["tests"][2]["line_no"], 120);
+    }
+}
+
 mod of_github {
     use super::*;
 

@@ -45,7 +45,8 @@ impl Args for ReportFiles {
     fn augment_args(command: Command) -> Command {
         command.args(format::ALL.iter().map(|&Format { name, help, .. }| {
             let flag = Arg::new(name).long(name).help(help);
-            let flag = flag.env(format!("GRADER_{}", name.to_uppercase())).hide_env_values(true);
+            let variable = format!("GRADER_{}", name.to_uppercase().replace('-', "_"));
+            let flag = flag.env(variable).hide_env_values(true);
             flag.value_name("FILE").value_parser(value_parser!(PathBuf))
         }))
     }
