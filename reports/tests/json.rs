@@ -78,6 +78,8 @@ fn what_is_written_obeys_the_schema() {
 
 #[test]
 fn the_schema_knows_every_field_and_requires_it() {
+    // Except those that the first release did not write: its reports must stay valid.
+    let later = ["not_run", "absent", "warned_seed", "passed_run", "other_run", "output"];
     let schema = schema();
     let mut in_part = flaky();
     in_part.sandbox = Some(sandbox("auto", [Some("this kernel has no landlock"), None, None]));
@@ -96,7 +98,8 @@ fn the_schema_knows_every_field_and_requires_it() {
         for field in fields.keys().filter(|_| !pointer.ends_with("/limits")) {
             let mut less = json.clone();
             less.pointer_mut(&pointer).unwrap().as_object_mut().unwrap().remove(field);
-            assert!(!schema.is_valid(&less), "{pointer} does without {field}");
+            let is_optional = later.contains(&field.as_str());
+            assert_eq!(schema.is_valid(&less), is_optional, "{pointer} without {field}");
         }
     }
     assert!(objects > 20, "only {objects} objects were looked at");
