@@ -102,7 +102,7 @@ pub(crate) fn is_toolkit(root: &Path) -> bool {
 
 /// The folder of a package of the workspace in `root`: what `[workspace.dependencies]` says, so
 /// that nobody else has to know it.
-fn package(root: &Path, name: &str) -> PathBuf {
+pub(crate) fn package(root: &Path, name: &str) -> PathBuf {
     let manifest = files::text(&root.join("Cargo.toml"), SETTINGS_CAP, Links::Followed);
     let manifest = manifest.unwrap_or_default();
     let manifest = manifest.parse::<Table>().unwrap_or_default();
