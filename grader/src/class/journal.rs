@@ -2,6 +2,8 @@
 //!
 //! The first line says what the class was graded with; grading goes on only with the same. A line
 //! counts when it ends: an incomplete one, left by a machine that died, is cut off.
+//!
+//! The journal of another version of the grader opens too, but takes no new runs: see [`upgrade`].
 
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions, TryLockError};
@@ -13,13 +15,17 @@ use reports::class::Row;
 use reports::counts::SuiteCounts;
 use serde::{Deserialize, Serialize};
 
+use super::{names, upgrade};
 use crate::exit::{Result, SETUP, Stop, WRITE_FAILED};
 use crate::files::{self, JOURNAL_CAP, Links};
-use crate::plan::terms::difference;
+use crate::plan::terms::{difference, of_the_grader};
 use crate::terminal;
 
 /// The schema of the file.
 const SCHEMA: &str = "lab-class-journal/2";
+
+/// The terms that a summary depends on. The others matter only for new runs.
+const SELECTION: [&str; 6] = ["suite", "test", "count", "explore", "clock", "the course's tests"];
 
 /// The file's name in the folder of the class's reports.
 pub(crate) const FILE: &str = "journal.jsonl";
@@ -33,6 +39,12 @@ pub(crate) struct Terms {
     pub(crate) seed: u64,
     /// All else that a row depends on, by the name of the flag or the key.
     pub(crate) settings: BTreeMap<String, String>,
+    /// Whether a journal was accepted on these terms, so that every further one must have the same.
+    #[serde(skip)]
+    is_binding: bool,
+    /// How the grader that began the class differs from this one, if it does.
+    #[serde(skip)]
+    other_grader: Option<String>,
 }
 
 /// A submission that is done.
@@ -62,6 +74,8 @@ pub(crate) struct Journal {
     end: u64,
     /// Submissions that are done, by id.
     done: BTreeMap<String, Done>,
+    /// The terms of the class.
+    terms: Terms,
 }
 
 impl Terms {
@@ -69,12 +83,8 @@ impl Terms {
     /// which get the seed from here unless one was given. If not, `advice` says what to do.
     fn agree(&self, terms: &mut Self, seed_given: bool, folder: &Path, advice: &str) -> Result<()> {
         let folder = folder.display();
-        if self.schema != terms.schema {
-            return Err(Stop::usage(format!(
-                "a class was graded into {folder} by another version of the grader, whose journal \
-                 is {}, not {}; {advice}",
-                self.schema, terms.schema
-            )));
+        if !std::mem::replace(&mut terms.is_binding, true) {
+            terms.adopt_grader_of(self);
         }
         if !seed_given {
             terms.seed = self.seed;
@@ -91,9 +101,25 @@ impl Terms {
         )))
     }
 
+    /// If another grader began a class on the terms `earlier`, takes over all of them except the
+    /// selection of tests.
+    fn adopt_grader_of(&mut self, earlier: &Self) {
+        self.other_grader = if earlier.schema == self.schema {
+            difference(&of_the_grader(&earlier.settings), &of_the_grader(&self.settings))
+        } else {
+            Some(format!("its journal is {}", earlier.schema))
+        };
+        if self.other_grader.is_some() {
+            let mut own = std::mem::replace(&mut self.settings, earlier.settings.clone());
+            let selection = SELECTION.map(|key| (key.into(), own.remove(key).unwrap_or_default()));
+            self.settings.extend(selection);
+            self.schema.clone_from(&earlier.schema);
+        }
+    }
+
     /// The terms with this seed and these settings.
     pub(crate) fn new(seed: u64, settings: BTreeMap<String, String>) -> Self {
-        Self { schema: SCHEMA.to_owned(), seed, settings }
+        Self { schema: SCHEMA.to_owned(), seed, settings, is_binding: false, other_grader: None }
     }
 }
 
@@ -117,12 +143,21 @@ impl Content {
             Stop::new(SETUP, format!("the journal {path} is damaged in line {line}: {why}"))
         };
         let mut lines = bytes[..end].split(|&byte| byte == b'\n').filter(|line| !line.is_empty());
-        let terms = lines.next().map(serde_json::from_slice).transpose();
+        let terms = lines.next().map(serde_json::from_slice::<Terms>).transpose();
         let terms = terms.map_err(|why| damaged(1, why))?;
+        let schema = terms.as_ref().map_or(SCHEMA, |terms| &terms.schema);
+        if ![SCHEMA, upgrade::SCHEMA_1].contains(&schema) {
+            let (path, schema) = (path.display(), harmless::line(schema));
+            let reads = format!("this version reads up to {SCHEMA}: use a newer version");
+            return Err(Stop::new(SETUP, format!("the journal {path} is {schema}, and {reads}")));
+        }
         let mut all = BTreeMap::new();
         for (number, line) in lines.enumerate() {
-            let done: Done =
-                harmless::from_json(line, &["path"]).map_err(|why| damaged(number + 2, why))?;
+            let done = match harmless::from_json::<Done>(line, &["path"]) {
+                Err(_) if schema == upgrade::SCHEMA_1 => upgrade::read_line(line),
+                read => read,
+            };
+            let done = done.map_err(|why| damaged(number + 2, why))?;
             all.insert(done.row.id.clone(), done);
         }
         Ok(Self { terms, done: all, end: end as u64 })
@@ -137,6 +172,13 @@ impl Content {
 pub(crate) fn graded(folder: &Path, terms: &mut Terms, seed_given: bool) -> Result<Vec<Done>> {
     let Content { terms: theirs, done, .. } = Content::read(&folder.join(FILE))?;
     if let Some(theirs) = theirs {
+        if theirs.schema != SCHEMA {
+            let folder = folder.display();
+            return Err(Stop::usage(format!(
+                "{folder} was graded by a version of the grader that had no shards, and cannot be \
+                 merged; open it with --out"
+            )));
+        }
         let advice = "all shards need the same settings as this call";
         theirs.agree(terms, seed_given, folder, advice)?;
     }
@@ -145,7 +187,7 @@ pub(crate) fn graded(folder: &Path, terms: &mut Terms, seed_given: bool) -> Resu
 
 impl Journal {
     /// Opens the journal in `folder`, or begins it with `terms`. The seed of a journal that was
-    /// begun before stands, unless `seed_given`; all else must be the same.
+    /// begun before stands, unless `seed_given`; so does its grader. All else must be the same.
     ///
     /// # Errors
     /// When it cannot be read or written, somebody else writes it, it is damaged, or was begun on
@@ -177,13 +219,19 @@ impl Journal {
                 "cannot lock {shown}: {error}; see to it that no other grader writes there"
             )),
         }
-        let mut journal = Self { path: path.clone(), file, end: 0, done: BTreeMap::new() };
+        let mut journal =
+            Self { path: path.clone(), file, end: 0, done: BTreeMap::new(), terms: terms.clone() };
         let before = Content::read(&path)?;
         journal.file.set_len(before.end).map_err(|error| cannot("mend", error))?;
         (journal.end, journal.done) = (before.end, before.done);
         match before.terms {
             Some(before) if !journal.done.is_empty() => {
                 before.agree(terms, seed_given, folder, "choose another --out")?;
+                journal.terms.clone_from(terms);
+                if before.schema == upgrade::SCHEMA_1 {
+                    let mut all = journal.done.values_mut();
+                    all.try_for_each(|done| upgrade::attach_reports(done, folder))?;
+                }
             }
             // Nothing was graded yet, so nothing is bound to any terms.
             _ => {
@@ -200,7 +248,21 @@ impl Journal {
 
     /// The result of the submission `id` when it was graded last.
     pub(crate) fn get(&self, id: &str) -> Option<&Done> {
-        self.done.get(id)
+        self.done.get(id).or_else(|| self.only_inside(id))
+    }
+
+    /// Version 1 named a student's only submission after the package's folder, such as `ann/lab`,
+    /// where it is `ann` now. The row keeps its name, which a grade book may have.
+    fn only_inside(&self, id: &str) -> Option<&Done> {
+        let later = self.done.range(format!("{id}/")..);
+        let mut inside = later.take_while(|(other, _)| names::is_in(other, id));
+        let (_, done) = inside.next().filter(|_| self.terms.schema == upgrade::SCHEMA_1)?;
+        inside.next().is_none().then_some(done)
+    }
+
+    /// How the grader that began the class differs from this one, if it does.
+    pub(crate) fn other_grader(&self) -> Option<&str> {
+        self.terms.other_grader.as_deref()
     }
 
     /// Results of all submissions that were graded, in the order of their ids.
@@ -222,6 +284,9 @@ impl Journal {
 
     /// Says that the submission `id` is to be graded again, although it is as it was.
     pub(crate) fn reopen(&mut self, id: &str) -> Result<()> {
+        if self.other_grader().is_some() {
+            return Err(Stop::usage(upgrade::needs_runs(self, &[id])));
+        }
         match self.done.get(id).cloned() {
             Some(done) => self.add(Done { digest: String::new(), ..done }),
             None => Ok(()),
@@ -353,6 +418,56 @@ mod tests {
         let text = std::fs::read_to_string(&path).expect("read");
         std::fs::write(&path, text + "{}\n").expect("written");
         assert!(refused(&mut terms(1, "20"), true).contains("is damaged in line 3"));
+    }
+
+    #[test]
+    fn a_newer_journal_is_named_as_such_and_stays_as_it_is() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let text = "{\"schema\":\"lab-class-journal/3\",\"seed\":1,\"settings\":{}}\n{}\n";
+        std::fs::write(folder.path().join(FILE), text).expect("written");
+        let refused = Journal::open(folder.path(), &mut terms(1, "20"), true).expect_err("newer");
+        assert!(refused.message.ends_with("use a newer version"), "{refused:?}");
+        assert_eq!(std::fs::read_to_string(folder.path().join(FILE)).expect("read"), text);
+    }
+
+    #[test]
+    fn version_1_may_grade_a_student_who_had_no_submission() {
+        let folder = tempfile::tempdir().expect("a folder");
+        for (reports, text) in [("reports/ann", "no submission"), ("ann", "does not build")] {
+            std::fs::create_dir_all(folder.path().join(reports)).expect("made");
+            std::fs::write(folder.path().join(reports).join("report.txt"), text).expect("written");
+        }
+        let row =
+            Row { reports: "ann".into(), status: Status::DoesNotBuild, ..done("ann", "").row };
+        let head = Terms { schema: upgrade::SCHEMA_1.into(), ..terms(1, "20") };
+        let (head, line) =
+            (serde_json::json!(head), serde_json::json!({"digest": "1", "row": row}));
+        std::fs::write(folder.path().join(FILE), format!("{head}\n{line}\n")).expect("written");
+        open(folder.path());
+        let report = std::fs::read_to_string(folder.path().join("reports/ann/report.txt"));
+        assert_eq!(report.expect("linked"), "does not build");
+    }
+
+    #[test]
+    fn shards_of_another_grader_are_merged_only_with_each_other() {
+        let of = |compiler: &str| Terms::new(1, [("compiler".into(), compiler.into())].into());
+        let shard = |compiler| {
+            let folder = tempfile::tempdir().expect("a folder");
+            let mut journal = Journal::open(folder.path(), &mut of(compiler), true).expect("open");
+            journal.add(done("ann", "1")).expect("written");
+            folder
+        };
+        let (old, new, out) = (shard("old"), shard("new"), tempfile::tempdir().expect("a folder"));
+        let mut terms = of("new");
+        graded(old.path(), &mut terms, true).expect("a shard of the old grader");
+        graded(new.path(), &mut terms, true).expect_err("shards of two graders");
+        Journal::open(new.path(), &mut terms, true).expect_err("into a class of the new one");
+        let mut merged = Journal::open(out.path(), &mut terms, true).expect("into an empty folder");
+        assert!(merged.other_grader().is_some());
+        merged.add(done("ann", "1")).expect("written");
+        drop(merged);
+        let again = Journal::open(out.path(), &mut of("new"), true).expect("open");
+        assert_eq!(again.other_grader(), Some("compiler was \"old\" and is \"new\""));
     }
 
     #[test]

@@ -26,6 +26,7 @@
 //! | [`exceptions`] | exceptions that a course makes for single students |
 //! | [`adjustment`] | from the points that tests give to those that count |
 //! | [`rescore`] | new points for what was graded before |
+//! | [`upgrade`] | a class that another version of the grader began |
 //! | [`folders`] | where the reports on each submission go |
 
 pub(crate) mod adjustment;
@@ -43,4 +44,5 @@ pub(crate) mod roster;
 pub(crate) mod state;
 pub(crate) mod summary;
 pub(crate) mod table;
+pub(crate) mod upgrade;
 pub(crate) mod writer;

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::journal::{Done, Journal};
 use super::roster::Entry;
+use super::upgrade;
 use super::writer::ReportWriter;
 use crate::exit::Result;
 
@@ -34,9 +35,12 @@ pub(crate) fn all(
     };
     let stale = |done: &Done| !writer(done).is_current(done);
     let stale: Vec<Done> = journal.all().map(as_listed).filter(stale).collect();
-    let many = stale.len() as u64;
-    for mut done in stale {
+    let mut many = 0;
+    for mut done in stale.into_iter().filter(upgrade::can_be_rescored) {
+        let score = done.row.score;
         writer(&done).print_again(&mut done)?;
+        // Another grader's hash of the settings differs even if the settings do not.
+        many += u64::from(journal.other_grader().is_none() || done.row.score != score);
         journal.add(done)?;
     }
     Ok(many)

@@ -29,6 +29,7 @@ use crate::class::rescore;
 use crate::class::roster::{self, Entry, Lab};
 use crate::class::state::{self, GradingState};
 use crate::class::summary;
+use crate::class::upgrade;
 use crate::class::writer::ReportWriter;
 use crate::cli::ClassArgs;
 use crate::cli::values::Seed;
@@ -66,12 +67,13 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     let of = points(&plan, &catalogue)?;
     let (mut journal, others) = open_journals(&mut plan, &builder, &entries, &folders)
         .inspect_err(|_| folders.withdraw())?;
+    let of = upgrade::full_score(&journal, &plan.marking.scheme).unwrap_or(of);
     let (writer, rescored) =
         update_earlier_grades(&plan, &folders, of, &mut entries, &mut journal, others)?;
     choice.reopen(&mut journal)?;
 
     let open = ungraded(&plan, &entries, &journal);
-    let waiting = choice.among(&open);
+    let waiting = upgrade::gradable(&journal, choice.among(&open));
     let numbers = Numbers { entries: entries.len(), open: open.len(), waiting: waiting.len() };
     Screen::Stdout.print(&heading(&plan, &numbers, rescored))?;
     let environment = Environment { base: &base, builder, interrupt: &interrupt };
@@ -241,7 +243,8 @@ fn points(plan: &ClassPlan, catalogue: &Catalogue) -> Result<f64> {
     plan.tests.world.limits.check(catalogue)?;
     let selection = &plan.tests.selection;
     let suites = selection.apply(catalogue)?;
-    if let ([first, _, ..], false) = (&labs_of(&suites)[..], selection.is_limited()) {
+    let is_meant = selection.is_limited() || upgrade::is_version_1(&plan.out);
+    if let ([first, _, ..], false) = (&labs_of(&suites)[..], is_meant) {
         return Err(Stop::usage(format!(
             "points would be given for all labs: {}; name those that were handed in, as in `grader \
              class {} {first}`",

@@ -18,7 +18,7 @@ use super::findings::UNJUDGED;
 use super::plan::ExplorePlan;
 use crate::exit::{Result, SETUP, Stop};
 use crate::files::{self, FOUND_CAP, Links};
-use crate::plan::terms::difference;
+use crate::plan::terms::{difference, of_the_grader};
 use crate::terminal;
 
 /// What other machines found, by shard, each with its file.
@@ -65,8 +65,15 @@ impl OtherShards {
     /// When some were made on other terms than these, or in another number of shards.
     pub(crate) fn on(self, terms: &BTreeMap<String, String>) -> Result<Vec<Exploration>> {
         let of = self.0.keys().next().map(|shard| shard.of());
+        let mut terms = terms.clone();
+        // If no shard is missing, none is made here, so another grader may have made them all.
+        if let Some((first, (_, Exploration { part: Some(part), .. }))) = self.0.first_key_value()
+            && first.siblings().all(|shard| self.0.contains_key(&shard))
+        {
+            terms.extend(of_the_grader(&part.terms));
+        }
         for (shard, (file, found)) in &self.0 {
-            let other = found.part.as_ref().and_then(|part| difference(&part.terms, terms));
+            let other = found.part.as_ref().and_then(|part| difference(&part.terms, &terms));
             let number = || format!("it is shard {shard}, and there is one of {}", of.unwrap_or(0));
             let why = other.or_else(|| (Some(shard.of()) != of).then(number));
             if let Some(why) = why {

@@ -11,3 +11,20 @@ pub(crate) fn difference(
     let key = was.keys().chain(is.keys()).find(|key| show(was, key) != show(is, key))?;
     Some(format!("{key} was {:?} and is {:?}", show(was, key), show(is, key)))
 }
+
+/// The terms that say which grader did the work. An update changes them, and no setting can.
+const OF_THE_GRADER: [&str; 6] = [
+    "version",
+    "the grader's version",
+    "compiler",
+    "the toolkit",
+    "the toolkit's content",
+    "the judge",
+];
+
+/// Those of `terms` that say which grader did the work.
+pub(crate) fn of_the_grader(terms: &BTreeMap<String, String>) -> BTreeMap<String, String> {
+    let mut terms = terms.clone();
+    terms.retain(|key, _| OF_THE_GRADER.contains(&key.as_str()));
+    terms
+}

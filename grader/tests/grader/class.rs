@@ -579,9 +579,9 @@ fn a_mended_toolkit_is_another_one_and_two_gradings_are_compared() {
     let node = dir.path("toolkit/node/src/lib.rs");
     let mended = fs::read_to_string(&node).expect("read").replace("\"half\" if one", "\"x\"");
     fs::write(&node, mended).expect("written");
-    let done = grader(&dir, "class class --count 4").assert().code(2);
+    let done = grader(&dir, "class class --count 4").assert().success();
     let said = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
-    assert!(said.contains("with other settings: the toolkit's content was "), "{said}");
+    assert!(said.contains("another version of the grader (the toolkit's content was "), "{said}");
     grade(&dir, "--seed 1 --out later");
     let done = grader(&dir, "compare class-grades later").assert().success();
     let said = String::from_utf8_lossy(&done.get_output().stdout).into_owned();

@@ -1,0 +1,122 @@
+//! A class that another version of the grader began.
+//!
+//! Its grades stand, and its points follow the settings as in any class. No run is added to it,
+//! because students would then be graded by different tests.
+
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::path::Path;
+
+use protocol::harmless;
+use reports::Report;
+use reports::class::Row;
+use reports::counts::SuiteCounts;
+use reports::score::Scheme;
+use serde::Deserialize;
+
+use super::folders::ReportFolders;
+use super::journal::{self, Done, Journal, Terms};
+use super::names;
+use super::roster::Entry;
+use super::writer::JSON;
+use crate::exit::{Result, Stop, WRITE_FAILED};
+use crate::files::{self, JOURNAL_CAP, Links};
+use crate::terminal;
+
+/// The first schema of the journal. Its lines have no counts, and its reports lie beside it. Lines
+/// of the current schema are appended to such a journal, and the old grader can still read it.
+pub(super) const SCHEMA_1: &str = "lab-class-journal/1";
+
+/// Whether the journal in `folder` has [`SCHEMA_1`], whose grader also gave points for all labs
+/// at once.
+pub(crate) fn is_version_1(folder: &Path) -> bool {
+    let bytes = files::bytes(&folder.join(journal::FILE), JOURNAL_CAP, Links::Followed);
+    let bytes = bytes.unwrap_or_default();
+    let first = serde_json::Deserializer::from_slice(&bytes).into_iter::<Terms>().next();
+    matches!(first, Some(Ok(terms)) if terms.schema == SCHEMA_1)
+}
+
+/// Reads a line of [`SCHEMA_1`]. [`attach_reports`] adds its counts.
+pub(super) fn read_line(line: &[u8]) -> serde_json::Result<Done> {
+    #[derive(Deserialize)]
+    #[serde(deny_unknown_fields)]
+    struct Line {
+        digest: String,
+        row: Row,
+    }
+    let Line { digest, mut row } = harmless::from_json(line, &["path"])?;
+    row.id = names::plain(&row.id);
+    let (counts, cause) = (Vec::new(), row.reason.clone());
+    Ok(Done { digest, counts, cause, is_exception: false, marked: String::new(), row })
+}
+
+/// Links today's folder for the reports on `done` to the one that [`SCHEMA_1`] has in `out`, and
+/// takes the counts from the report. Nothing is moved, so paths in reports and scripts stay valid.
+pub(super) fn attach_reports(done: &mut Done, out: &Path) -> Result<()> {
+    let link = out.join(ReportFolders::place_of(&done.row.id));
+    if done.marked.is_empty() && !link.is_symlink() {
+        // The old grader has graded a student who had no submission when this one last looked.
+        for file in ["report.txt", "student.txt"] {
+            let _ = fs::remove_file(link.join(file));
+        }
+        let _ = fs::remove_dir(&link);
+    }
+    if link.symlink_metadata().is_err() && out.join(&done.row.reports).is_dir() {
+        let linked = fs::create_dir_all(link.parent().unwrap_or(out))
+            .and_then(|()| symlink(Path::new("..").join(&done.row.reports), &link));
+        linked.map_err(|error| {
+            let advice = "copy the class's reports to a file system that has symbolic links";
+            let link = link.display();
+            Stop::new(WRITE_FAILED, format!("cannot create the link {link}: {error}; {advice}"))
+        })?;
+    }
+    if !can_be_rescored(done) {
+        match Report::read(&link.join(JSON)) {
+            Ok(report) => done.counts = SuiteCounts::of(&report),
+            Err(why) => terminal::warn(&format!(
+                "{} cannot be scored again until its report is restored: {why}",
+                done.row.id
+            )),
+        }
+    }
+    Ok(())
+}
+
+/// Whether the results of its runs are known. Without them, new points would be zero.
+pub(super) fn can_be_rescored(done: &Done) -> bool {
+    !(done.row.status.has_report() && done.counts.is_empty())
+}
+
+/// The points that there are in a class of another grader, whose suites may have had other tests.
+pub(crate) fn full_score(journal: &Journal, scheme: &Scheme) -> Option<f64> {
+    journal.other_grader()?;
+    let run = journal.all().find(|done| !done.counts.is_empty());
+    let scored = run.map(|done| scheme.score(&done.counts).of);
+    scored.or_else(|| journal.all().next().map(|done| done.row.score.of))
+}
+
+/// Those of `waiting` that may be graded into `journal`. In a class of another grader these are
+/// the students without a submission, who need no run; a warning names the others.
+pub(crate) fn gradable<'a>(journal: &Journal, waiting: Vec<&'a Entry>) -> Vec<&'a Entry> {
+    let Some(why) = journal.other_grader() else { return waiting };
+    terminal::warn(&format!(
+        "this class was graded by another version of the grader ({why}); its grades stand and no \
+         test is run; to run this version's tests, choose another --out"
+    ));
+    let (to_run, absent): (Vec<_>, _) = waiting.into_iter().partition(|one| one.package.is_ok());
+    if !to_run.is_empty() {
+        let ids: Vec<&str> = to_run.iter().map(|entry| entry.id.as_str()).collect();
+        terminal::warn(&needs_runs(journal, &ids));
+    }
+    absent
+}
+
+/// Says that the submissions `ids` cannot be run in this class, and what to do.
+pub(super) fn needs_runs(journal: &Journal, ids: &[&str]) -> String {
+    format!(
+        "new runs are needed for {}, but {} has the grades of another version of the grader; use \
+         that version, or grade into another --out (with --only for just these)",
+        ids.join(", "),
+        journal.folder().display()
+    )
+}
