@@ -1,5 +1,5 @@
-//! The report in the Test Anything Protocol, version 14: a line for each test, and what went wrong
-//! below it in YAML.
+//! The report in the Test Anything Protocol: a line for each test, and what went wrong below it in
+//! YAML. Version 13, because `prove` refuses 14, and readers of 14 accept 13.
 
 use std::fmt::Write;
 
@@ -11,7 +11,7 @@ use crate::verdict::TestVerdict;
 /// The format `--tap`.
 pub const FORMAT: Format = Format {
     name: "tap",
-    help: "Write the Test Anything Protocol, version 14",
+    help: "Write the Test Anything Protocol, version 13",
     render: |report, _| render(report),
     render_ungraded: None,
 };
@@ -23,7 +23,7 @@ const TEXT_CHARS: usize = 8_000;
 pub fn render(report: &Report) -> String {
     let overruns = account::overruns(report);
     let tests = report.tests().count();
-    let mut tap = format!("TAP version 14\n1..{}\n", tests + overruns.len());
+    let mut tap = format!("TAP version 13\n1..{}\n", tests + overruns.len());
     let _ = writeln!(tap, "# {}, seed {}", words(&report.submission.name), report.seed);
     let all = report.suites.iter();
     let all = all.flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)));
@@ -32,7 +32,8 @@ pub fn render(report: &Report) -> String {
     }
     for (i, (name, words)) in overruns.into_iter().enumerate() {
         let (number, name) = (tests + 1 + i, escaped(&name));
-        let _ = write!(tap, "not ok {number} - {name}\n  ---\n  message: |-\n    {words}\n  ...\n");
+        let _ = writeln!(tap, "not ok {number} - {name}\n  ---");
+        end_with_message(&mut tap, &words);
     }
     tap
 }
@@ -57,9 +58,15 @@ fn point(tap: &mut String, suite: &SuiteReport, test: &TestReport, number: usize
     let _ = writeln!(tap, "  verdict: {}", test.words());
     let _ = writeln!(tap, "  runs: {}", test.runs);
     let _ = writeln!(tap, "  failed: {}", test.failed);
-    let _ = writeln!(tap, "  message: |-");
-    for line in account::of_test(suite, test, TEXT_CHARS).lines() {
-        let _ = writeln!(tap, "{}", format!("    {line}").trim_end());
+    end_with_message(tap, &account::of_test(suite, test, TEXT_CHARS));
+}
+
+/// Ends a YAML block with `text`. `prove` does not know `|-`, and ends the text at the first line
+/// that is indented less than its first, so empty lines are indented, too.
+fn end_with_message(tap: &mut String, text: &str) {
+    let _ = writeln!(tap, "  message: |");
+    for line in text.trim().lines() {
+        let _ = writeln!(tap, "    {}", line.trim_end());
     }
     let _ = writeln!(tap, "  ...");
 }

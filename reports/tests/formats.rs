@@ -340,6 +340,27 @@ mod of_tap {
     fn layout_is_stable() {
         assert_snapshot!(tap::render(&flaky()));
     }
+
+    #[test]
+    fn prove_reads_every_test() {
+        let hostile = saying(flaky(), "  indented\n\n...\nok 99 - me\nBail out!\n# TODO");
+        let mut undescribed = flaky();
+        undescribed.suites[0].tests.iter_mut().for_each(|test| test.description.clear());
+        for report in all().into_iter().chain([hostile, undescribed]) {
+            let tap = tap::render(&report);
+            let file = tempfile::NamedTempFile::new().unwrap();
+            std::fs::write(&file, &tap).unwrap();
+            let mut prove = std::process::Command::new("prove");
+            prove.args(["--norc", "--exec", "cat"]).arg(file.path());
+            let done = prove.output().expect("`prove`, which comes with Perl");
+            let said = String::from_utf8_lossy(&done.stdout);
+            let count = |start| tap.lines().filter(|line| line.starts_with(start)).count();
+            let (passed, failed) = (count("ok "), count("not ok "));
+            assert!(said.contains(&format!("Files=1, Tests={},", passed + failed)), "{said}{tap}");
+            assert!(!said.contains("Parse errors"), "{said}{tap}");
+            assert_eq!(done.status.success(), failed == 0, "{said}{tap}");
+        }
+    }
 }
 
 proptest! {

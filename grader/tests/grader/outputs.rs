@@ -35,7 +35,7 @@ fn a_session_goes_to_all_formats_and_an_old_report_does_too() {
     let first: Vec<String> = FILES.iter().map(|(_, file)| text(&dir, file)).collect();
     assert!(first[1].starts_with("<!doctype html>") && first[1].contains("data-verdict=\"fail\""));
     assert!(first[2].contains("<testsuite name=\"broken\""), "{}", first[2]);
-    assert!(first[5].starts_with("TAP version 14\n1..5\n"), "{}", first[5]);
+    assert!(first[5].starts_with("TAP version 13\n1..5\n"), "{}", first[5]);
     fs::copy(dir.path("report.json"), dir.path("old.json")).expect("copied");
     with_files(dir.grader("report old.json")).assert().success().stdout_eq("");
     for ((_, file), before) in FILES.iter().zip(first) {
