@@ -1,5 +1,7 @@
 {% macro container(cores) %}
 image: grader
+# The image holds the submissions. A node would otherwise reuse an older image with the same tag.
+imagePullPolicy: Always
 env:
   # As many as `completions` of the job.
   - {name: SHARDS, value: "{{ shards }}"}

@@ -26,6 +26,7 @@ code=$?
 
 # Killed (137), or the node lacks something (97): try another node, but not for ever.
 if [[ $code == 137 || $code == 97 ]] && ((${SLURM_RESTART_COUNT:-0} < 3)); then
-    scontrol requeue "$SLURM_JOB_ID"
+    # Not SLURM_JOB_ID: one task shares it with the array, and would requeue all tasks.
+    scontrol requeue "${SLURM_ARRAY_JOB_ID}_$shard"
 fi
 exit "$code"

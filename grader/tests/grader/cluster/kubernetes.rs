@@ -11,7 +11,7 @@ export SHARDS=3 PARTS=$PWD/parts
 case $1 in
 apply)
     asked=$(cat)
-    grep -c 'image: my/image$' <<< "$asked" >> kubectl.log
+    grep -E '^ +image' <<< "$asked" | tr -d ' ' >> kubectl.log
     if grep -q '^kind: Job' <<< "$asked"; then
         mkdir "$PARTS"
         for ((i = 0; i < SHARDS; i++)); do
@@ -45,6 +45,7 @@ fn pods_make_the_shards_and_merge_them() {
 
     // As one machine would have ended.
     assert_eq!(said.status.code(), Some(100), "{said:?}");
-    assert_eq!(read(&dir.path("kubectl.log")), "1\n1\n", "each container has the image");
+    let pulled = "image:my/image\nimagePullPolicy:Always\n";
+    assert_eq!(read(&dir.path("kubectl.log")), pulled.repeat(2), "each container pulls the image");
     assert_eq!(without_times(read_json(&dir.path("merged.json"))), without_times(whole));
 }

@@ -178,23 +178,25 @@ fn no_run_is_lost_whatever_happens_to_tasks_and_nodes() {
     let submitted = cluster.command("slurm/submit.sh").output().expect("a script");
     assert!(submitted.status.success(), "{submitted:?}");
 
-    let is_made = || process_of("2", &dir).is_some();
-    wait_until("the second shard is being made", is_made);
+    let running = || ["1", "2", "3"].iter().filter_map(|shard| process_of(shard, &dir)).count();
+    wait_until("all shards are being made", || running() == 3);
     cluster.ask("sbatch --wait --partition urgent --exclusive --output /dev/null --wrap true");
-    wait_until("its task has made room", || !is_made());
-    wait_until("the second shard is being made again", || {
+    wait_until("their tasks have made room", || running() == 0);
+    wait_until("all shards are being made again", || {
         begin_again(&cluster);
-        is_made()
+        running() == 3
     });
-    let victim = process_of("2", &dir).expect("it waits");
+    // The last task has the job id of the whole array.
+    let victim = process_of("3", &dir).expect("it waits");
     kill_process(victim, Signal::KILL).expect("killed");
-    fs::remove_file(gate).expect("the runs go on");
     let pending = "squeue --noheader --states PENDING --name grader-shard";
     wait_until("Slurm is to start it again", || {
-        cluster.ask(&format!("{pending} -o %K,%r")).contains("2,BeginTime")
+        cluster.ask(&format!("{pending} -o %K,%r")).contains("3,BeginTime")
     });
+    fs::remove_file(gate).expect("the runs go on");
     cluster.ask("scontrol update NodeName=localhost State=DRAIN Reason=test");
     wait_until("the node is empty", || cluster.ask("sinfo --noheader -o %T") == "drained");
+    assert_eq!(cluster.ask(&format!("{pending} -o %K")), "3", "only the killed task is requeued");
     assert!(!dir.path("slurm/report.json").exists(), "merged without a shard");
 
     cluster.ask("scontrol update NodeName=localhost State=RESUME");
