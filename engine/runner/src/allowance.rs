@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use protocol::Clock;
 
+use crate::memory;
 use crate::shares::cores;
 
 /// Resources of the machine that one run may use, whatever the clock of its world says.
@@ -35,10 +36,7 @@ impl Allowance {
     const SIM_WALL: Duration = Duration::from_mins(1);
     /// Time that a run on the real clock gets beyond the limit of its test, to start and to end.
     const REAL_MARGIN: Duration = Duration::from_secs(10);
-    /// Memory of a run: many times what the reference needs in any test, and what a student's
-    /// laptop can spare.
-    const MEMORY_BYTES: u64 = 2 << 30;
-    /// Disk space of a run, chosen in the same way.
+    /// Disk space of a run: many times what the reference needs in any test.
     const DISK_BYTES: u64 = 1 << 30;
 
     /// A generous allowance for a test with a limit of `time_limit_s` seconds on `clock`, all of it
@@ -54,7 +52,7 @@ impl Allowance {
             wall,
             // More than it can use in that time: the wall decides, and this holds if we are gone.
             cpu: Some(wall.saturating_mul(cores() as u32)),
-            memory_bytes: Some(Self::MEMORY_BYTES),
+            memory_bytes: Some(memory::of_run()),
             disk_bytes: Some(Self::DISK_BYTES),
             processes: false,
             nodes: false,

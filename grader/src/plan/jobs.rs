@@ -1,6 +1,7 @@
 //! How many runs at a time: as many as the machine has room for ([`runner::shares`]), or as many as
 //! were asked for. One that keeps the machine busy on the real clock runs alone in either case.
 
+use runner::memory;
 use runner::shares::{self, Load};
 
 use crate::cli::values::Count;
@@ -26,7 +27,7 @@ impl Jobs {
                 Err(Stop::usage(format!("--jobs {jobs} is too many: {JOBS_MAX} at most")))
             }
             Some(jobs) => Ok(Self::Given(jobs as usize)),
-            None => Ok(Self::Cores(shares::cores())),
+            None => Ok(Self::Cores(shares::cores().min(memory::room_for_cores()))),
         }
     }
 
