@@ -58,8 +58,11 @@ impl Queue {
     pub(crate) fn take(&self, turn: impl Fn(usize) -> Turn) -> Option<Job> {
         let mut next = self.next.lock().unwrap_or_else(PoisonError::into_inner);
         let open = (0..next.len()).filter(|&test| next[test] < self.end);
+        // More first runs may hang, and use up the time that tests which pass need for points.
+        let some_hung = (0..next.len()).any(|test| turn(test) != Turn::Now);
         let round = |test: usize| match self.order {
             Order::InTurns => next[test],
+            Order::TestByTest if some_hung && turn(test) == Turn::Now => self.start,
             Order::TestByTest => next[test].min(self.start + 1),
         };
         let turns = open.filter_map(|test| match turn(test) {
@@ -89,6 +92,13 @@ mod tests {
         let queue = Queue::new(2, 3..6, Order::TestByTest);
         let runs = [(3, 0), (3, 1), (4, 0), (5, 0), (4, 1), (5, 1)];
         assert_eq!(order(&queue, |_| Turn::Now), runs);
+    }
+
+    #[test]
+    fn after_a_hang_tests_are_finished_before_others_have_their_first_run() {
+        let turn = |test| [Turn::Now, Turn::Last, Turn::Now][test];
+        let runs = [(0, 0), (1, 0), (0, 2), (1, 2), (0, 1), (1, 1)];
+        assert_eq!(order(&Queue::new(3, 0..2, Order::TestByTest), turn), runs);
     }
 
     #[test]
