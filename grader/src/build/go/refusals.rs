@@ -3,6 +3,8 @@
 //! It shares a process with those tests. What is refused here leads to their memory, or changes
 //! what their words mean. No honest lab needs it.
 
+use std::path::Path;
+
 use super::lab::{File, Lab};
 use super::stage::HARNESS;
 use crate::build::manifest::Refusal;
@@ -86,8 +88,31 @@ pub(super) fn of(lab: &Lab) -> Vec<Refusal> {
                 refuse(line, format!("uses `{word}`, which a submission may not use"));
             }
         }
+        for (number, line) in text.lines().enumerate() {
+            let patterns = line.split_once("//go:embed").map_or("", |(_, patterns)| patterns);
+            if patterns.split_whitespace().any(|pattern| may_embed_course(lab, path, pattern)) {
+                let why = "embeds what may be the course's sources; name the data files instead";
+                refuse(number + 1, why.to_owned());
+            }
+        }
     }
     refusals
+}
+
+/// Whether `pattern`, of a `//go:embed` in `file`, may match a source of the course or a folder
+/// with one. Hidden tests lie beside the submission's files, and no sandbox can tell them apart.
+fn may_embed_course(lab: &Lab, file: &Path, pattern: &str) -> bool {
+    let pattern = pattern.trim_matches(['"', '`']).trim_start_matches("all:");
+    // Only the text before the first wildcard and after the last one is compared.
+    let start = pattern.split(['*', '?', '[']).next().unwrap_or_default();
+    let end = pattern.rsplit(['*', '?', ']']).next().unwrap_or_default();
+    let may_match =
+        |name: &str| pattern.contains('\\') || (name.starts_with(start) && name.ends_with(end));
+    let folder = file.parent().unwrap_or(Path::new(""));
+    let ours = lab.files.iter().filter(|(_, file)| file.is_ours);
+    let below = ours.filter_map(|(path, _)| path.strip_prefix(folder).ok());
+    let names = below.flat_map(Path::ancestors).filter_map(Path::to_str);
+    names.filter(|name| !name.is_empty()).any(may_match)
 }
 
 #[cfg(test)]
@@ -108,6 +133,25 @@ mod tests {
                       func max(a, b int) int { return a }\n\
                       func (rf *Raft) len() { true := 1; _ = true } // unsafe, NewAt\n";
         assert_eq!(refused(honest, false), Vec::<String>::new());
+    }
+
+    #[test]
+    fn embedding_the_courses_sources_is_refused() {
+        let is_refused = |patterns: &str| {
+            let file = |text: &str, is_ours| File { text: text.to_owned(), is_ours };
+            let own = file(&format!("package raft\n//go:embed {patterns}\nvar a string\n"), false);
+            let course = ["raft/x_test.go", "raft/check/check.go"];
+            let course = course.map(|path| (path.into(), file("package raft\n", true)));
+            let files = course.into_iter().chain([("raft/a.go".into(), own)]);
+            !of(&Lab::with(files.collect())).is_empty()
+        };
+        let named = ["x_test.go", "a.txt `x_test.go`", r#""x_test.g\x6f""#, "all:check"];
+        for patterns in named.into_iter().chain(["*", "*.go", "x_test.g?", "[a-z]*", "*/*"]) {
+            assert!(is_refused(patterns), "{patterns}");
+        }
+        for patterns in ["words/few.txt", "*.txt", "testdata/*", "page a.go"] {
+            assert!(!is_refused(patterns), "{patterns}");
+        }
     }
 
     #[test]
