@@ -2,6 +2,7 @@
 //! nothing is graded in vain.
 
 mod assignment;
+mod lateness;
 
 use std::cell::Cell;
 use std::env;
@@ -20,6 +21,7 @@ use crate::exit::{self, BUILD_FAILED, LISTING_FAILED, Result, Stop};
 use crate::plan::marking::Marking;
 use crate::settings::Settings;
 use crate::terminal::{self, Screen};
+use lateness::Lateness;
 
 /// All places that reports go to.
 #[derive(Debug)]
@@ -28,6 +30,8 @@ pub(crate) struct Outputs {
     flaky: junit::Flaky,
     /// The assignment, where a result for Classroom 50 is wanted.
     assignment: Option<About>,
+    /// The cost of being late, where Gradescope says that the submission is.
+    lateness: Option<Lateness>,
     github: bool,
     /// Whether the report of all runs was written, wherever it could be.
     is_final: Cell<bool>,
@@ -56,6 +60,12 @@ impl Outputs {
         let has_assignment = args.files.0.contains_key(classroom50::FORMAT.name);
         let assignment =
             has_assignment.then(|| assignment::about(&settings.assignment)).transpose()?;
+        let lateness = if args.files.iter().any(|(format, _)| format.gives_points()) {
+            let results = args.files.0.get(gradescope::FORMAT.name);
+            Lateness::find(results.map(PathBuf::as_path), &settings.late)?
+        } else {
+            None
+        };
         let flaky = args.junit_flaky.or(settings.junit_flaky).unwrap_or_default().into();
         let mut files = Vec::new();
         for (format, path) in args.files.iter() {
@@ -80,7 +90,15 @@ impl Outputs {
             }
         }
         let github = args.github.unwrap_or(false);
-        Ok(Self { files, flaky, assignment, github, is_final: Cell::new(false) })
+        Ok(Self { files, flaky, assignment, lateness, github, is_final: Cell::new(false) })
+    }
+
+    /// Writes points into `report`, less the cost of being late.
+    pub(crate) fn mark(&self, report: &mut Report, marking: &Marking) {
+        marking.scheme.mark(report);
+        if let (Some(lateness), Some(marks)) = (&self.lateness, &mut report.score) {
+            lateness.apply(marks);
+        }
     }
 
     /// The screen for people: beside a report on standard output.

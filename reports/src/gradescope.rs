@@ -12,7 +12,7 @@ use crate::counts::SuiteCounts;
 use crate::format::Format;
 use crate::markdown;
 use crate::model::{Report, Seed, SuiteReport, TestReport, Tool};
-use crate::score::{self, Scheme, Score};
+use crate::score::{self, Adjusted, Scheme, Score};
 use crate::terminal::NOTHING_TESTED;
 use crate::terminal::tables::style;
 use crate::terminal::text::Painter;
@@ -165,6 +165,7 @@ pub fn render(report: &Report, options: Options<'_>) -> String {
         overrun(told, report.suites.len() + 1 + i, of_suites(&all.suites, report, options))
     }));
     let score = options.scheme.score(&SuiteCounts::of(report)).rounded();
+    let points = adjusted(report).and_then(|adjusted| adjusted.points).unwrap_or(score.points);
     let results = Results {
         execution_time: Some(report.totals.wall_s),
         test_output_format: options.output.format(),
@@ -176,7 +177,7 @@ pub fn render(report: &Report, options: Options<'_>) -> String {
             seed: report.seed,
             started: report.started,
         }),
-        ..results(score.points, &summary(report, score, options))
+        ..results(points, &summary(report, score, options))
     };
     written(&results)
 }
@@ -266,6 +267,11 @@ fn leaderboard(report: &Report, options: Options<'_>) -> Vec<Row> {
     rows.into_iter().flatten().filter(|_| is_whole).collect()
 }
 
+/// The course's change to the total, such as for late work. Single tests keep their points.
+fn adjusted(report: &Report) -> Option<&Adjusted> {
+    report.score.as_ref()?.adjusted.as_ref()
+}
+
 fn status(passed: bool) -> &'static str {
     if passed { "passed" } else { "failed" }
 }
@@ -275,7 +281,8 @@ fn status(passed: bool) -> &'static str {
 fn summary(report: &Report, score: Score, options: Options<'_>) -> String {
     let hides = report.tests().any(|test| (options.visibility)(&test.id) != Visibility::Visible);
     let mut lines = if hides {
-        vec![format!("Some tests are hidden. Seed {}.", report.seed)]
+        let why = adjusted(report).map(|adjusted| format!("note: {}", adjusted.why));
+        [format!("Some tests are hidden. Seed {}.", report.seed)].into_iter().chain(why).collect()
     } else {
         counted(report, score)
     };

@@ -22,7 +22,8 @@ pub(crate) struct NewArgs {
     /// Write servers in this language instead of Rust: python, go or java; for raft only
     #[arg(long, value_name = "LANGUAGE")]
     pub(crate) language: Option<&'static Language>,
-    /// Also create files for automatic grading: github, gitlab or gradescope; repeat for more
+    /// Also create files for automatic grading: github, gitlab, gradescope or classroom50; repeat
+    /// for more
     #[arg(long, value_name = "WHERE", value_delimiter = ',')]
     pub(crate) ci: Vec<Ci>,
 }
@@ -44,10 +45,16 @@ pub(crate) enum Ci {
     GitLab,
     /// Gradescope, by an autograder in a zip.
     Gradescope,
+    /// Classroom 50, by an autograder in a folder.
+    Classroom50,
 }
 
-const NAMES: [(&str, Ci); 3] =
-    [("github", Ci::GitHub), ("gitlab", Ci::GitLab), ("gradescope", Ci::Gradescope)];
+const NAMES: [(&str, Ci); 4] = [
+    ("github", Ci::GitHub),
+    ("gitlab", Ci::GitLab),
+    ("gradescope", Ci::Gradescope),
+    ("classroom50", Ci::Classroom50),
+];
 
 impl FromStr for Ci {
     type Err = anyhow::Error;

@@ -140,16 +140,26 @@ impl fmt::Display for Extent {
 
 /// A moment, as people and course platforms write it, in the time zone that they meant.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Moment(Zoned);
+pub(crate) struct Moment {
+    time: Zoned,
+    /// Whether it was written without a time zone, and so read in this machine's.
+    pub(crate) is_local: bool,
+}
 
 impl Moment {
+    /// The instant, whatever the time zone.
+    pub(crate) fn timestamp(&self) -> Timestamp {
+        self.time.timestamp()
+    }
+
     /// Days from `due` until this moment, one that has begun included. They are those of the
     /// calendar where it was due: on some, clocks change. What is due at 23:59 may come until that
     /// minute is over, as course platforms have it.
     pub(crate) fn days_after(&self, due: &Self) -> u64 {
-        let rest = if due.0.second() == 0 { 59 } else { 0 };
-        let due = &due.0.saturating_add(rest.seconds());
-        let time = self.0.with_time_zone(due.time_zone().clone());
+        let rest = if due.time.second() == 0 { 59 } else { 0 };
+        let due = &due.time.saturating_add(rest.seconds());
+        let time = self.time.with_time_zone(due.time_zone().clone());
+        let time = time.saturating_sub(time.subsec_nanosecond().nanoseconds());
         let whole = due.until((Unit::Day, &time)).map_or(0, |span| span.get_days());
         let is_begun = due.checked_add(whole.days()).is_ok_and(|day| day < time);
         u64::try_from(whole).unwrap_or(0) + u64::from(is_begun && time > *due)
@@ -173,10 +183,11 @@ impl FromStr for Moment {
             let time = parsed.or_else(|| slashed(text))?;
             time.to_zoned(TimeZone::system()).ok()
         };
-        let time: Option<Zoned> =
-            text.parse().ok().or_else(universal).or_else(spaced).or_else(local);
+        let zoned: Option<Zoned> = text.parse().ok().or_else(universal).or_else(spaced);
+        let is_local = zoned.is_none();
+        let moment = zoned.or_else(local).map(|time| Self { time, is_local });
         // `3/5/26` is a day of this century to whoever wrote it, and of the year 3 to us.
-        time.filter(|time| time.timestamp().as_second() > YEAR_2000).map(Self).context(
+        moment.filter(|moment| moment.timestamp().as_second() > YEAR_2000).context(
             "expected a date and a time: `2026-03-01 23:59`, or with a time zone \
              `2026-03-01T23:59-05:00`",
         )

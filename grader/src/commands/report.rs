@@ -67,7 +67,7 @@ pub(super) fn marked(report: &Report, outputs: &Outputs, marking: &Marking) -> R
     let mut report = report.clone();
     // What was given stands, unless points are to be given now.
     if outputs.gives_points() || (marking.is_set && report.score.is_none()) {
-        marking.scheme.mark(&mut report);
+        outputs.mark(&mut report, marking);
     }
     if outputs.gives_points() {
         let planned = report.tests().map(|test| test.planned).max().unwrap_or(0);

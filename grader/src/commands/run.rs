@@ -122,7 +122,7 @@ impl Call<'_> {
     /// The report with points, where they are wanted.
     fn marked(&self, mut report: Report) -> Report {
         if self.outputs.gives_points() || self.plan.marking.is_set {
-            self.plan.marking.scheme.mark(&mut report);
+            self.outputs.mark(&mut report, &self.plan.marking);
         }
         report
     }

@@ -11,41 +11,59 @@ use crate::settings::AssignmentSettings;
 /// Prefix of a submission's tag.
 const SUBMIT: &str = "submit/";
 
-/// Finds them in the environment, the settings file, or what GitHub Actions says, in this order.
+/// The variable in which Classroom 50's runner has that tag.
+const TAG: &str = "SUBMISSION_TAG";
+
+/// Finds them in our variables, those of Classroom 50's runner, the settings file, or what GitHub
+/// Actions says, in this order. Classroom 50 refuses empty values, so none is.
 ///
 /// # Errors
 /// When something is nowhere to be found, or the submission's tag has another prefix.
 pub(super) fn about(settings: &AssignmentSettings) -> Result<About> {
-    let tag = || github("GITHUB_REF_NAME").filter(|name| name.starts_with(SUBMIT));
-    let submission = known("submission", settings.submission.as_ref(), tag())?;
+    let AssignmentSettings {
+        classroom,
+        assignment,
+        assignment_type,
+        owner,
+        submission,
+        commit,
+        release,
+        review,
+    } = settings.clone();
+    let tag = variable("GITHUB_REF_NAME").filter(|name| name.starts_with(SUBMIT));
+    let submission = known("submission", TAG, submission, tag)?;
     if !submission.starts_with(SUBMIT) {
         return Err(Stop::usage(format!(
             "--classroom50: the submission's tag begins with `{SUBMIT}`, not `{submission}`"
         )));
     }
+    let commit = known("commit", "COMMIT_URL", commit, variable("GITHUB_SHA"))?;
     let individual = Some("individual".to_owned());
     Ok(About {
-        classroom: known("classroom", settings.classroom.as_ref(), None)?,
-        assignment: known("assignment", settings.assignment.as_ref(), None)?,
-        assignment_type: known("assignment-type", settings.assignment_type.as_ref(), individual)?,
-        owner: known("owner", settings.owner.as_ref(), github("GITHUB_REPOSITORY_OWNER"))?,
-        commit: known("commit", settings.commit.as_ref(), github("GITHUB_SHA"))?,
-        release: known("release", settings.release.as_ref(), Some(submission.clone()))?,
-        review: known("review", settings.review.as_ref(), Some(String::new()))?,
+        classroom: known("classroom", "CLASSROOM", classroom, None)?,
+        assignment: known("assignment", "ASSIGNMENT", assignment, None)?,
+        assignment_type: known("assignment-type", "ASSIGNMENT_TYPE", assignment_type, individual)?,
+        owner: known("owner", "OWNER", owner, variable("GITHUB_REPOSITORY_OWNER"))?,
+        release: known("release", "RELEASE_URL", release, Some(submission.clone()))?,
+        review: known("review", "REVIEW_URL", review, Some(commit.clone()))?,
+        commit,
         submission,
     })
 }
 
-fn github(variable: &str) -> Option<String> {
-    env::var(variable).ok().filter(|value| !value.is_empty())
+fn variable(name: &str) -> Option<String> {
+    env::var(name).ok().filter(|value| !value.is_empty())
 }
 
-fn known(key: &str, set: Option<&String>, otherwise: Option<String>) -> Result<String> {
-    let variable = format!("CLASSROOM50_{}", key.to_uppercase().replace('-', "_"));
-    let found = github(&variable).or_else(|| set.cloned()).or(otherwise);
-    found.ok_or_else(|| {
+/// The value of `key`, which the runner has in the variable `of_runner`.
+fn known(key: &str, of_runner: &str, set: Option<String>, usual: Option<String>) -> Result<String> {
+    let ours = format!("CLASSROOM50_{}", key.to_uppercase().replace('-', "_"));
+    // Outside of the runner, a name such as `OWNER` may mean anything.
+    let of_runner = variable(TAG).and_then(|_| variable(of_runner));
+    let set = set.filter(|value| !value.is_empty());
+    variable(&ours).or(of_runner).or(set).or(usual).ok_or_else(|| {
         Stop::usage(format!(
-            "--classroom50 needs `{key}` in [assignment] of grader.toml, or the variable {variable}"
+            "--classroom50 needs `{key}` in [assignment] of grader.toml, or the variable {ours}"
         ))
     })
 }

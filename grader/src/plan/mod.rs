@@ -5,6 +5,7 @@ pub(crate) mod embedded;
 mod failed;
 pub(crate) mod go;
 pub(crate) mod jobs;
+pub(crate) mod late;
 pub(crate) mod limits;
 pub(crate) mod marking;
 pub(crate) mod search;

@@ -13,6 +13,9 @@ const SOURCES: &str = "ci/grader.tar.gz";
 pub(super) const GITHUB: &str = include_str!("../../templates/ci/github-grader.yml");
 pub(super) const GITLAB: &str = include_str!("../../templates/ci/gitlab-grader.yml");
 
+/// The settings file of an autograder.
+pub(super) const SETTINGS: &str = include_str!("../../templates/ci/grader.toml");
+
 /// The template `text`, with the beginning of its jobs.
 pub(super) fn with_grader(text: &str, setup: &str) -> String {
     text.replace("{{ setup }}\n", setup)
@@ -37,5 +40,13 @@ pub(crate) fn files(service: Ci, draft: &Draft<'_>) -> Vec<File> {
             vec![File::new(".gitlab-ci.yml", pipeline), sources()]
         }
         Ci::Gradescope => vec![File::new("autograder.zip", gradescope::for_drafts(draft))],
+        Ci::Classroom50 => {
+            let script = include_str!("../../templates/ci/autograder.py");
+            vec![
+                File::new("classroom50/autograder.py", draft.render(script)),
+                File::new("classroom50/grader.toml", draft.render(SETTINGS)),
+                File::new("classroom50/toolkit.tar.gz", ARCHIVE),
+            ]
+        }
     }
 }

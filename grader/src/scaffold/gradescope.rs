@@ -8,6 +8,7 @@ use minijinja::context;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
+use super::ci::SETTINGS;
 use super::draft::{Draft, File};
 use super::template::render;
 use crate::plan::embedded::ARCHIVE;
@@ -37,7 +38,7 @@ pub(super) fn for_drafts(draft: &Draft<'_>) -> Vec<u8> {
     let files = vec![
         File::program("setup.sh", draft.render(SETUP)),
         File::program("run_autograder", render(RUN, context! { go => false })),
-        File::new(FILE, draft.render(include_str!("../../templates/ci/grader.toml"))),
+        File::new(FILE, draft.render(SETTINGS)),
         File::new("toolkit.tar.gz", ARCHIVE),
     ];
     zipped(&files).expect("memory takes what is written to it")

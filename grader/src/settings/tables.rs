@@ -134,7 +134,8 @@ impl FromStr for Points {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub(crate) struct LateSettings {
-    /// Time when the work is due: `2026-03-01 23:59`, with or without a time zone.
+    /// Time when the work is due: `2026-03-01 23:59`, with or without a time zone. On
+    /// Gradescope, the assignment's due date counts unless this has a time zone.
     #[serde(deserialize_with = "text")]
     pub(crate) due: Option<Moment>,
     /// Days after which nothing is accepted any more.

@@ -8,6 +8,7 @@ mod audit;
 mod build;
 mod ci;
 mod class;
+mod classroom50;
 mod cluster;
 mod explore;
 mod go;
@@ -159,6 +160,17 @@ fn versioned(fixture: &str) -> String {
 
 fn read_json(file: &Path) -> serde_json::Value {
     serde_json::from_slice(&fs::read(file).expect("a file")).expect("JSON")
+}
+
+/// The JSON in `file`, which must obey our schema of `format`.
+fn read_valid(file: &Path, format: &str) -> serde_json::Value {
+    let schemas = Path::new(env!("CARGO_MANIFEST_DIR")).join("../reports/schema");
+    let schema = read_json(&schemas.join(format!("{format}.schema.json")));
+    let schema = jsonschema::draft202012::new(&schema).expect("a schema");
+    let json = read_json(file);
+    let faults: Vec<String> = schema.iter_errors(&json).map(|error| error.to_string()).collect();
+    assert_eq!(faults, [""; 0], "{json}");
+    json
 }
 
 /// Names of the files in `folder`; none when it does not exist.

@@ -170,7 +170,7 @@ error: invalid value 'rafd' for '<LAB>': no lab has that name (did you mean `raf
         dir.bare("new raft my-raft --ci jenkins"),
         2,
         str![[r#"
-error: invalid value 'jenkins' for '--ci <WHERE>': expected one of github, gitlab, gradescope
+error: invalid value 'jenkins' for '--ci <WHERE>': expected one of github, gitlab, gradescope, classroom50
 
 "#]],
     );

@@ -1,0 +1,96 @@
+//! Classroom 50: the autograder that `grader new` writes, started as its runner starts it.
+
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::path::Path;
+use std::process::Output;
+
+use serde_json::Value;
+
+use crate::toolkit::{dir_with_toolkit, library, variables, write_submission};
+use crate::{TestDir, program, read, read_valid};
+
+/// The runner's variables, each with its key in the result and a value.
+const RUNNER: [[&str; 3]; 8] = [
+    ["CLASSROOM", "classroom", "cs350"],
+    ["ASSIGNMENT", "assignment", "raft"],
+    ["ASSIGNMENT_TYPE", "assignment_type", "group"],
+    ["OWNER", "owner", "ada"],
+    ["SUBMISSION_TAG", "submission", "submit/2026-03-01T12-00-00Z-0123abc"],
+    ["COMMIT_URL", "commit", "https://git.example/commit/0123abc"],
+    ["RELEASE_URL", "release", "https://git.example/releases/1"],
+    ["REVIEW_URL", "review", "https://git.example/compare/1...2"],
+];
+
+/// A folder with the autograder, a student's repository, and a grader that is installed.
+fn classroom() -> TestDir {
+    let dir = dir_with_toolkit();
+    dir.bare("new raft course --ci classroom50").assert().success();
+    write_submission(&dir.path("student"), "mine", &library("half"));
+    fs::create_dir(dir.path("bin")).expect("made");
+    symlink(program(), dir.path("bin/grader")).expect("linked");
+    dir
+}
+
+fn run_autograder(dir: &TestDir, settings: &str) -> Output {
+    dir.write("course/classroom50/grader.toml", settings);
+    let path = std::env::var("PATH").expect("a path");
+    dir.process(Path::new("python3"))
+        .arg(dir.path("course/classroom50/autograder.py"))
+        .current_dir(dir.path("student"))
+        .env("PATH", format!("{}:{path}", dir.path("bin").display()))
+        .env("CI", "true")
+        .envs(variables(dir))
+        .envs(RUNNER.map(|[name, _, value]| (name, value)))
+        .output()
+        .expect("Python")
+}
+
+fn result(dir: &TestDir, file: &str) -> Value {
+    read_valid(&dir.path(file), "classroom50")
+}
+
+#[test]
+fn failing_tests_give_exit_code_0_and_a_result_with_the_runners_values() {
+    let dir = classroom();
+    let settings = "[assignment]\nassignment = 'last-year'\n[points.suites]\ns = 40\n";
+    let ended = run_autograder(&dir, settings);
+    assert!(ended.status.success(), "{ended:?}");
+    assert!(String::from_utf8_lossy(&ended.stdout).contains("ended with code 100"), "{ended:?}");
+    let result = result(&dir, "student/result.json");
+    assert_eq!(result["score"], 30);
+    for [_, key, value] in RUNNER {
+        assert_eq!(result[key], value);
+    }
+}
+
+#[test]
+fn slow_labs_get_fewer_runs() {
+    let dir = TestDir::new();
+    for (lab, count) in [("raft a", 20), ("all b", 5), ("raft --language python c", 3)] {
+        dir.bare(&format!("new {lab} --ci classroom50")).assert().success();
+        let folder = dir.path(lab.rsplit(' ').next().expect("a folder"));
+        let settings = read(&folder.join("classroom50/grader.toml"));
+        assert!(settings.contains(&format!("\ncount = {count}\n")), "{settings}");
+    }
+}
+
+#[test]
+fn wrong_settings_are_an_error_and_a_committed_result_does_not_count() {
+    let dir = classroom();
+    let forged = dir.write("student/result.json", "{\"score\": 100}");
+    let ended = run_autograder(&dir, "cuont = 5\n");
+    assert_eq!(ended.status.code(), Some(2), "{ended:?}");
+    assert!(!forged.exists());
+}
+
+#[test]
+fn outside_the_runner_its_variables_do_not_count_and_review_is_the_commit() {
+    let dir = TestDir::new();
+    let settings = "[assignment]\nclassroom = 'c'\nassignment = 'a'\nowner = 'ada'\n\
+                    submission = 'submit/1'\ncommit = '0123abc'\nreview = ''\n";
+    dir.write("grader.toml", settings);
+    dir.grader("run steady --classroom50 result.json").env("OWNER", "root").assert().success();
+    let result = result(&dir, "result.json");
+    assert_eq!([&result["owner"], &result["review"]], ["ada", "0123abc"]);
+}
