@@ -25,6 +25,9 @@ pub fn render(report: &Report) -> String {
     let tests = report.tests().count();
     let mut tap = format!("TAP version 13\n1..{}\n", tests + overruns.len());
     let _ = writeln!(tap, "# {}, seed {}", words(&report.submission.name), report.seed);
+    if let Some(line) = report.unobserved() {
+        let _ = writeln!(tap, "# {}", words(&line));
+    }
     let all = report.suites.iter();
     let all = all.flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)));
     for (number, (suite, test)) in all.enumerate() {

@@ -19,7 +19,7 @@ result = submission / "result.json"
 os.chdir(here)
 
 
-def build_grader():
+def build_grader() -> Path:
     """Builds the grader from the sources beside this script, and returns its path."""
     if shutil.which("rustup"):
         parts = ["--profile", "minimal", "--component", "clippy", "--component", "rustfmt"]

@@ -27,7 +27,7 @@ enum NewTerm {
 pub const VOTES_STEPS: &[&str] = &[
     "1. Agree on five servers",
     "2. Crash two followers, and restart the leader, so that the other three elect a leader",
-    "3. Let one of the three enter a later term, and crash it after its first, second or third save",
+    "3. Let one of them enter a later term, and crash it after its first, second or third save",
     "4. Restart it with the two followers alone, which stand in the term in which it has voted",
     "5. Bring all servers back, and agree on five",
 ];
