@@ -80,6 +80,11 @@ static LANGUAGES: [Language; 3] = [
     },
 ];
 
+/// All languages.
+pub(crate) fn all() -> &'static [Language] {
+    &LANGUAGES
+}
+
 impl FromStr for &'static Language {
     type Err = anyhow::Error;
 

@@ -4,6 +4,8 @@
 //! A machine that has no compiler, no room or no descriptors left says nothing about a submission.
 //! A command that finds this ends with [`MACHINE`], and nobody's points depend on it.
 
+pub(crate) mod tools;
+
 use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, ErrorKind, Write};
@@ -37,8 +39,7 @@ const THREADS: usize = 16;
 const FREE_BYTES: u64 = 64 << 20;
 
 /// Messages of tools about the machine, and advice for each. Sources may contain the same words: a
-/// caller that asks because of a submission makes sure
-/// ([`RustBuilder`](crate::build::rust::RustBuilder)).
+/// caller that asks because of a submission makes sure by a [trial](crate::build::trial).
 const ADVICE: &[(&[&str], &str)] = &[
     (
         &["Too many open files"],

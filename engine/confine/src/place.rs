@@ -38,10 +38,7 @@ impl Placed {
         if is_open(program) {
             return Ok(Self::here(program));
         }
-        let folder = Builder::new()
-            .prefix("program-")
-            .permissions(Permissions::from_mode(0o755))
-            .tempdir_in(temp)?;
+        let folder = open_folder("program-", temp)?;
         let name = program.file_name().ok_or(io::ErrorKind::InvalidInput)?;
         let path = folder.path().join(name);
         if !allows(&program.metadata()?, FILE) || fs::hard_link(program, &path).is_err() {
@@ -52,6 +49,32 @@ impl Placed {
     }
 }
 
+/// Creates a temporary folder in `temp` that every user can read, whatever the umask is.
+///
+/// # Errors
+/// Those of creating it.
+pub fn open_folder(prefix: &str, temp: &Path) -> io::Result<TempDir> {
+    let folder = Builder::new().prefix(prefix).tempdir_in(temp)?;
+    fs::set_permissions(folder.path(), Permissions::from_mode(0o755))?;
+    Ok(folder)
+}
+
+/// Whether every user can read `path` and all below it. An open folder may hold files that were
+/// written under a stricter umask. Links are not followed.
+pub fn is_public(path: &Path) -> bool {
+    match path.symlink_metadata() {
+        Ok(of) if of.is_dir() => {
+            let mut entries = fs::read_dir(path).into_iter().flatten().flatten();
+            allows(&of, READ | FOLDER) && entries.all(|entry| is_public(&entry.path()))
+        }
+        Ok(of) => allows(&of, READ),
+        // It was removed meanwhile, so no job needs it.
+        Err(_) => true,
+    }
+}
+
+/// Permission that others need to read a file or list a folder.
+const READ: u32 = 0o4;
 /// Permissions that others need for a file that they are to start: to read it and to execute it.
 const FILE: u32 = 0o5;
 /// Permission that others need for a folder on the way to it: to pass.
@@ -132,7 +155,7 @@ mod tests {
 
     /// A program with this mode in a folder with that one, below a folder that is open.
     fn program(folder_mode: u32, mode: u32) -> (TempDir, PathBuf) {
-        let all = Builder::new().permissions(Permissions::from_mode(0o755)).tempdir().unwrap();
+        let all = open_folder("all-", &std::env::temp_dir()).unwrap();
         let folder = all.path().join("folder");
         fs::create_dir(&folder).unwrap();
         let program = folder.join("judge");
@@ -140,6 +163,16 @@ mod tests {
         with_mode(&program, mode);
         with_mode(&folder, folder_mode);
         (all, program)
+    }
+
+    #[test]
+    fn one_private_file_or_folder_makes_a_tree_private() {
+        for (folder_mode, mode, expected) in
+            [(0o755, 0o644, true), (0o755, 0o600, false), (0o711, 0o644, false)]
+        {
+            let (all, _) = program(folder_mode, mode);
+            assert_eq!(is_public(all.path()), expected, "{folder_mode:o} {mode:o}");
+        }
     }
 
     #[test]

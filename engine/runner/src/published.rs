@@ -18,9 +18,7 @@ pub(crate) struct Published {
 impl Published {
     /// In `temp`.
     pub(crate) fn new(temp: &Path) -> io::Result<Self> {
-        let open = Permissions::from_mode(0o755);
-        let folder =
-            tempfile::Builder::new().prefix("schedule-").permissions(open).tempdir_in(temp)?;
+        let folder = confine::place::open_folder("schedule-", temp)?;
         let file = folder.path().join("schedule.json");
         Ok(Self { folder, file })
     }
@@ -39,6 +37,9 @@ impl Published {
     pub(crate) fn write(&self, schedule: &Schedule) {
         let new = self.folder.path().join("new");
         let text = serde_json::to_vec(schedule).unwrap_or_default();
-        let _ = fs::write(&new, text).and_then(|()| fs::rename(&new, &self.file));
+        let _ = fs::write(&new, text)
+            // The run has another user id, which our umask may shut out.
+            .and_then(|()| fs::set_permissions(&new, Permissions::from_mode(0o644)))
+            .and_then(|()| fs::rename(&new, &self.file));
     }
 }

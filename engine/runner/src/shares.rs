@@ -159,6 +159,14 @@ impl Holder<'_> {
         self.take(load.share(self.of.count))
     }
 
+    /// Like [`take_for`](Self::take_for), but the time does not count as [used](Self::used). The
+    /// holder must have no other shares meanwhile.
+    pub fn take_untimed(&self, load: Load) -> Taken<'_> {
+        let taken = self.take_for(load);
+        self.of.ledger().holders.entry(self.number).or_default().since = None;
+        taken
+    }
+
     /// Waits until `shares` are free, and until this holder may have them, and takes them. Of those
     /// who may, who came first is first, so that what takes much is not overtaken for ever by what
     /// takes little.
@@ -315,6 +323,18 @@ mod tests {
             drop(held);
             assert!(all.join().is_ok() && little.join().is_ok());
         });
+    }
+
+    #[test]
+    fn untimed_shares_are_taken_but_stop_the_clock() {
+        let shares = Shares::new(1);
+        let holder = shares.join();
+        let held = holder.take_untimed(Load::Core);
+        assert_eq!(shares.ledger().free, 0);
+        assert_eq!(holder.used(), Duration::ZERO);
+        drop(held);
+        assert_eq!(shares.ledger().free, 1);
+        assert_eq!(holder.used(), Duration::ZERO);
     }
 
     #[test]

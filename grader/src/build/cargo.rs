@@ -83,6 +83,13 @@ impl Built {
         self.libraries.iter().filter(is_it).max_by_key(|library| library.optimized)
     }
 
+    /// The files of all libraries, wherever cargo has put them.
+    pub(super) fn files(&self) -> Vec<PathBuf> {
+        let mut files: Vec<_> = self.libraries.iter().map(|library| library.file.clone()).collect();
+        files.sort();
+        files
+    }
+
     /// The executable of this name.
     pub(super) fn executable(&self, name: &str) -> Option<&Path> {
         let mut executables = self.executables.iter();

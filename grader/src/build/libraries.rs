@@ -31,6 +31,20 @@ pub(super) fn lend(files: &[PathBuf], target: &Path) -> io::Result<PathBuf> {
     Ok(folder)
 }
 
+/// A folder that has all `files`. Cargo may keep them in one folder, or spread them over one for
+/// each package or platform; then they are linked into a folder below `target`.
+///
+/// # Errors
+/// Those of making it.
+pub(super) fn gather(files: &[PathBuf], target: &Path) -> io::Result<PathBuf> {
+    match files.first().and_then(|file| file.parent()) {
+        Some(folder) if files.iter().all(|file| file.parent() == Some(folder)) => {
+            Ok(folder.to_owned())
+        }
+        _ => lend(files, target),
+    }
+}
+
 /// A hash of the files' paths.
 fn name_for(files: &[PathBuf]) -> String {
     let mut hash = Sha256::new();

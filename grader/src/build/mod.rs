@@ -19,6 +19,7 @@
 //! | `style_check` | runs the toolchain's formatter and linter, for the suite `style` |
 //! | `list` | asks a program for its suites and tests |
 //! | [`servers`] | servers in other languages: builds them, and talks to one |
+//! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
 
 mod cache;
 pub(crate) mod cargo;
@@ -37,14 +38,16 @@ mod rustc;
 pub(crate) mod servers;
 pub(crate) mod sources;
 mod style_check;
+pub(crate) mod trial;
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
 use confine::{Limits, Placed, Sandbox, children};
-use protocol::{Catalogue, Contract, SuiteInfo, harmless};
+use protocol::{Catalogue, Contract, Request, SuiteInfo, harmless};
 use runner::{Judge, Program};
 use sha2::{Digest, Sha256};
 use xxhash_rust::xxh3::xxh3_64;
@@ -85,6 +88,8 @@ pub(crate) struct Harness {
     pub(crate) catalogue: Catalogue,
     /// Remarks on what it was built from, for reports.
     pub(crate) notes: Vec<String>,
+    /// Wall time that went into building the toolkit first, which is not the submission's.
+    pub(crate) toolkit_time: Duration,
 }
 
 impl Harness {
@@ -112,6 +117,7 @@ impl Harness {
             sandbox: sandbox.clone(),
             catalogue,
             notes: Vec::new(),
+            toolkit_time: Duration::ZERO,
         })
     }
 
@@ -136,6 +142,7 @@ impl Harness {
             sandbox: (*sandbox).clone(),
             catalogue,
             notes: Vec::new(),
+            toolkit_time: prebuilt.time,
         })
     }
 
@@ -233,8 +240,35 @@ fn place(program: &Path, sandbox: &Sandbox) -> Result<Placed> {
     })
 }
 
-/// Builds the submission, unless a harness is given, and asks it for its tests.
+/// A request for one run of `test` outside of a session.
+fn request(test: &str) -> Result<Request> {
+    let nonce = runner::secret::nonce()
+        .map_err(|error| Stop::new(SETUP, format!("cannot draw a nonce: {error}")))?;
+    Ok(Request::new(test, 0, nonce))
+}
+
+/// Builds the submission, unless a harness is given, and asks it for its tests. If that fails in a
+/// way that points at the machine, a [trial] decides who is to blame.
 pub(crate) fn harness(source: &Source, base: &Base, interrupt: &Interrupt) -> Result<Harness> {
+    build(source, base, interrupt).map_err(|stop| {
+        if !trial::is_suspect(&stop, source) {
+            return stop;
+        }
+        trial::blame(stop, |output| trial::of(source, output, base, interrupt))
+    })
+}
+
+/// Like [`harness`], where a failure would cost points: then the [trial] is always made.
+pub(crate) fn harness_for_points(
+    source: &Source,
+    base: &Base,
+    interrupt: &Interrupt,
+) -> Result<Harness> {
+    build(source, base, interrupt)
+        .map_err(|stop| trial::blame(stop, |output| trial::of(source, output, base, interrupt)))
+}
+
+fn build(source: &Source, base: &Base, interrupt: &Interrupt) -> Result<Harness> {
     match source {
         Source::Harness(program) => Harness::of(program, &base.sandbox, interrupt),
         Source::Command(servers) => {
@@ -273,7 +307,7 @@ pub(crate) fn look(
 }
 
 /// Does something for which the suites must be built.
-fn with_builder<T>(
+pub(crate) fn with_builder<T>(
     whose: BuildFor<'_>,
     base: &Base,
     interrupt: &Interrupt,
@@ -325,6 +359,7 @@ impl RustBuilder<'_> {
             sandbox: self.sandbox.clone(),
             catalogue: with_exploration(catalogue),
             notes: servers::not_apart(self.sandbox).into_iter().collect(),
+            toolkit_time: self.prebuilt.time,
         };
         servers::greet(&harness.program(), &servers.command, self.interrupt)?;
         Ok(harness)

@@ -1,12 +1,13 @@
 //! The libraries that submissions are linked to, and the program that judges them.
 //!
-//! Cargo builds them once, from the toolkit's own lock file, in the toolkit's target folder, and
-//! says where each of them is. A submission is then compiled against these files. So the suites are
-//! not rebuilt for a submission, and nothing of a submission is seen by cargo.
+//! Cargo builds them once, from the toolkit's own lock file, and says where each of them is: its
+//! settings and its version decide that. A submission is then compiled against these files. So the
+//! suites are not rebuilt for a submission, and nothing of a submission is seen by cargo.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::{Duration, Instant};
 
 use protocol::{cut, harmless};
 use semver::{Version, VersionReq};
@@ -15,7 +16,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::cargo::{Artifact, Built, Order};
 use super::extra_libraries;
-use super::libraries::lend;
+use super::libraries::{gather, lend};
 use super::manifest::{Dependency, Manifest, Refusal};
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
@@ -56,6 +57,8 @@ pub(crate) struct Prebuilt {
     /// The folder with the libraries that a submission may depend on and with their dependencies,
     /// which the compiler of a submission reads.
     pub(crate) library_folder: PathBuf,
+    /// Wall time that it took to bring them up to date.
+    pub(crate) time: Duration,
 }
 
 /// The owner of the programs that are to be built.
@@ -108,6 +111,7 @@ impl Prebuilt {
         settings: &BuildSettings,
         interrupt: &Interrupt,
     ) -> Result<Self> {
+        let start = Instant::now();
         let compiler = compiler(toolkit)?;
         let (first, own): (_, &[String]) = match whose {
             BuildFor::Submissions(own) => (SUBMISSION_DEPS, own),
@@ -147,16 +151,17 @@ impl Prebuilt {
             ![SUBMISSION_DEPS, HARNESS, REFERENCE].contains(&package.as_str())
         });
         let target = toolkit.target();
+        let not_copied = |error| {
+            let target = target.display();
+            Stop::new(SETUP, format!("cannot copy libraries to {target}: {error}"))
+        };
         let library_folder =
-            lend(&lock.files_of(&libraries, &built), &target).map_err(|error| {
-                let target = target.display();
-                Stop::new(SETUP, format!("cannot copy libraries to {target}: {error}"))
-            })?;
+            lend(&lock.files_of(&libraries, &built), &target).map_err(not_copied)?;
         for library in libraries.values_mut() {
             // There is a folder, and it has them all.
             library.file = library_folder.join(library.file.file_name().unwrap_or_default());
         }
-        let folder = target.join("release/deps");
+        let folder = gather(&built.files(), &target).map_err(not_copied)?;
         Ok(Self {
             compiler,
             node,
@@ -165,6 +170,7 @@ impl Prebuilt {
             libraries,
             folder,
             library_folder,
+            time: start.elapsed(),
         })
     }
 

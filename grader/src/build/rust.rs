@@ -20,6 +20,7 @@ use reports::github::Mistake;
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 
+use super::Harness;
 use super::cache::{prune, short_name, touch};
 use super::code::Code;
 use super::locks;
@@ -134,26 +135,18 @@ impl RustBuilder<'_> {
         Ok(Parts { name: "nothing".into(), sources: Some(sources), uses, library: None })
     }
 
-    /// Checks whether it is the machine's fault that a submission does not build: then nothing else
-    /// does, either. A source may imitate what the compiler says of the machine, so that is no more
-    /// than a reason to look.
-    fn check_machine(&self, error: &CompileError) -> Result<()> {
-        let (why, details) = error.told();
-        let is_suspect = matches!(error, CompileError::Other(_))
-            || [&why, &details].into_iter().any(|said| machine::advice(said).is_some());
-        if !is_suspect {
-            return Ok(());
-        }
+    /// Compiles, links and starts a submission that implements nothing. It is never taken from the
+    /// cache, which would say nothing about today's compiler and linker.
+    pub(super) fn try_sample(&self) -> Result<()> {
         let failed = |error: io::Error| machine::fault("cannot build", error);
         let all = self.toolkit.programs();
+        std::fs::create_dir_all(&all).map_err(failed)?;
         machine::check_folder(&all)?;
-        let stage = tempfile::Builder::new().prefix("checking-").tempdir_in(&all);
-        let stage = stage.map_err(failed)?;
-        let parts = self.nothing()?;
-        let folder = stage.path();
-        let quiet = RustBuilder { shows: false, ..*self };
-        let stage = Stage { builder: &quiet, parts: &parts, here: folder, folder };
-        stage.build().map_err(|why| why.stop(broken))
+        let stage = tempfile::Builder::new().prefix("trial-").tempdir_in(&all).map_err(failed)?;
+        let (parts, folder) = (self.nothing()?, stage.path());
+        let stage = Stage { builder: self, parts: &parts, here: folder, folder };
+        stage.build().map_err(|why| why.stop(broken))?;
+        Harness::built(&folder.join(PROGRAM), self).map(drop)
     }
 
     /// The program of the toolkit's own solutions.
@@ -203,12 +196,7 @@ impl RustBuilder<'_> {
         let stage =
             tempfile::Builder::new().prefix("building-").tempdir_in(&all).map_err(failed)?;
         let staged = Stage { builder: self, parts, here: stage.path(), folder: &folder };
-        if let Err(why) = staged.build() {
-            if let NotBuilt::Source(error) = &why {
-                self.check_machine(error)?;
-            }
-            return Err(why);
-        }
+        staged.build()?;
         keep(stage, &folder).map_err(failed)?;
         Ok(program)
     }

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
+use confine::place::is_public;
 use confine::{Job, Limits, Mode, Rules, Sandbox};
 use protocol::{cut, harmless};
 
@@ -182,7 +183,10 @@ impl Call<'_> {
     /// that it needs.
     fn job(&self) -> io::Result<Job> {
         let needs: [&Path; 3] = [&self.compiler.sysroot, self.libraries, self.output];
-        if !needs.into_iter().all(|folder| self.sandbox.is_open(folder)) {
+        let is_reached = self.sandbox.has_ids()
+            && needs.into_iter().all(|folder| self.sandbox.is_open(folder))
+            && [self.libraries, self.output].into_iter().all(is_public);
+        if !is_reached {
             return self.sandbox.own_job();
         }
         let job = self.sandbox.job()?;

@@ -7,6 +7,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use confine::place::{is_public, open_folder};
 use confine::protection::Kind;
 use confine::{Job, Protection, Rules, Sandbox, children};
 use protocol::{Clock, GREETING, NodeCommand, Request, harmless};
@@ -16,7 +17,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::TOOL_LIMITS;
 use super::cache::{prune, touch};
-use crate::exit::{BUILD_FAILED, Result, SETUP, Stop};
+use crate::exit::{BUILD_FAILED, Result, Stop};
 use crate::machine;
 use crate::package::SERVERS;
 use crate::plan::command::{self, Servers};
@@ -59,16 +60,15 @@ pub(super) fn prepare(
         let reads = command::folders(&command, text, servers.is_own);
         Ok(Ready { command, reads, stage })
     };
-    let is_in_place = servers.build.is_none()
-        && (!sandbox.has_ids() || (!servers.is_own && sandbox.is_open(&servers.folder)));
-    if is_in_place {
+    // A folder with links, or a very large one, cannot be copied and is used as it is.
+    let is_readable = || {
+        sandbox.is_open(&servers.folder)
+            && (is_public(&servers.folder) || servers.files().is_empty())
+    };
+    if servers.build.is_none() && (!sandbox.has_ids() || (!servers.is_own && is_readable())) {
         return in_folder(&servers.folder, None);
     }
-    let stage = tempfile::Builder::new()
-        .prefix("servers-")
-        .permissions(Permissions::from_mode(0o755))
-        .tempdir_in(sandbox.temp())
-        .map_err(no_room)?;
+    let stage = open_folder("servers-", sandbox.temp()).map_err(no_room)?;
     let folder = stage.path().join("submission");
     let Some(text) = &servers.build else {
         copy(&servers.folder, &folder)?;
@@ -117,7 +117,9 @@ fn wrong(servers: &Servers, why: anyhow::Error) -> Stop {
 }
 
 fn copy(from: &Path, to: &Path) -> Result<()> {
-    fs::create_dir(to).map_err(no_room)?;
+    fs::create_dir(to)
+        .and_then(|()| fs::set_permissions(to, Permissions::from_mode(0o755)))
+        .map_err(no_room)?;
     command::copy(from, to).map_err(|why| Stop::new(BUILD_FAILED, why))
 }
 
@@ -260,9 +262,7 @@ pub(crate) fn converse(
     trace: Option<PathBuf>,
     interrupt: &Interrupt,
 ) -> Result<RunResult> {
-    let nonce = runner::secret::nonce()
-        .map_err(|error| Stop::new(SETUP, format!("cannot draw a nonce: {error}")))?;
-    let request = Request { trace, ..Request::new(test, 0, nonce) };
+    let request = Request { trace, ..super::request(test)? };
     let allowance = Allowance::for_test(Clock::Sim, CONVERSATION_S);
     let allowance = Allowance { nodes: true, ..allowance };
     let result = run_once(program, &request, &allowance, interrupt.cancel());

@@ -34,7 +34,7 @@ impl SubmissionGrader<'_> {
     ///
     /// # Errors
     /// When something failed that says nothing about the submission: its reports cannot be written,
-    /// the toolkit is broken, or the command was interrupted.
+    /// the machine or the toolkit is broken, or the command was interrupted.
     pub(crate) fn grade(&self, entry: &Entry, turn: Turn<'_>) -> Result<Done> {
         let start = Instant::now();
         let mut done = Done {
@@ -42,6 +42,7 @@ impl SubmissionGrader<'_> {
             counts: Vec::new(),
             cause: None,
             is_exception: false,
+            is_verified: true,
             marked: String::new(),
             row: self.writer.blank(entry),
         };

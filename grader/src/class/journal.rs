@@ -59,6 +59,9 @@ pub(crate) struct Done {
     /// Whether the course made an exception for it.
     #[serde(default)]
     pub(crate) is_exception: bool,
+    /// Whether a zero is known not to be the machine's fault; earlier versions made no trial.
+    #[serde(default)]
+    pub(crate) is_verified: bool,
     /// A hash of all that its points and reports are made by: another one, and they are made again.
     pub(crate) marked: String,
     /// The submission's row in the summary.
@@ -224,6 +227,9 @@ impl Journal {
         let before = Content::read(&path)?;
         journal.file.set_len(before.end).map_err(|error| cannot("mend", error))?;
         (journal.end, journal.done) = (before.end, before.done);
+        if super::recheck::is_all_doubtful(journal.done.values()) {
+            journal.done.clear();
+        }
         match before.terms {
             Some(before) if !journal.done.is_empty() => {
                 before.agree(terms, seed_given, folder, "choose another --out")?;
@@ -355,6 +361,7 @@ mod tests {
             counts: Vec::new(),
             cause: None,
             is_exception: false,
+            is_verified: true,
             marked: String::new(),
             row,
         }

@@ -21,6 +21,7 @@
 //! | [`writer`] | its points, and its reports |
 //! | [`progress`] | the line that is shown for each when it is done |
 //! | [`summary`] | the summary of the class so far |
+//! | [`recheck`] | zeros of earlier versions, which the machine may have caused |
 //! | [`choice`] | which of them one call grades |
 //! | [`merge`] | grades that other machines gave |
 //! | [`exceptions`] | exceptions that a course makes for single students |
@@ -39,6 +40,7 @@ pub(crate) mod merge;
 pub(crate) mod names;
 pub(crate) mod plan;
 pub(crate) mod progress;
+pub(crate) mod recheck;
 pub(crate) mod rescore;
 pub(crate) mod roster;
 pub(crate) mod state;

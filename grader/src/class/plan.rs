@@ -56,7 +56,7 @@ pub(crate) struct ClassPlan {
     pub(crate) marking: Marking,
     /// Whether pages are written, too.
     pub(crate) html: bool,
-    /// Wall time for one submission, building included.
+    /// Wall time for the tests of one submission.
     pub(crate) submission_time: Duration,
     /// Wall time for all, after which none is begun.
     pub(crate) deadline: Option<Duration>,

@@ -8,6 +8,7 @@ use reports::class::Status;
 
 use super::journal::{Done, Journal};
 use super::names;
+use super::recheck::is_doubtful;
 use super::roster::Entry;
 use crate::build::manifest::Manifest;
 use crate::exit::{Result, Stop};
@@ -20,7 +21,7 @@ pub(crate) enum GradingState<'a> {
     Missing(&'a Done),
     /// It was graded, and other sources have been handed in since.
     Outdated(&'a Done),
-    /// It was never graded.
+    /// It was never graded, or has only a [doubtful zero](is_doubtful).
     Waiting,
 }
 
@@ -30,6 +31,7 @@ impl<'a> GradingState<'a> {
     pub(crate) fn of(entry: &Entry, journal: &'a Journal, accept_missing: bool) -> Self {
         match journal.get(&entry.id) {
             None => Self::Waiting,
+            Some(done) if done.digest == entry.digest && is_doubtful(done) => Self::Waiting,
             Some(done) if done.digest == entry.digest => Self::Graded(done),
             Some(done) if entry.package.is_err() && is_grade(done) && !accept_missing => {
                 Self::Missing(done)

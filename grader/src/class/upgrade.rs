@@ -47,7 +47,8 @@ pub(super) fn read_line(line: &[u8]) -> serde_json::Result<Done> {
     let Line { digest, mut row } = harmless::from_json(line, &["path"])?;
     row.id = names::plain(&row.id);
     let (counts, cause) = (Vec::new(), row.reason.clone());
-    Ok(Done { digest, counts, cause, is_exception: false, marked: String::new(), row })
+    let marked = String::new();
+    Ok(Done { digest, counts, cause, is_exception: false, is_verified: false, marked, row })
 }
 
 /// Links today's folder for the reports on `done` to the one that [`SCHEMA_1`] has in `out`, and

@@ -59,8 +59,8 @@ pub(crate) struct ClassArgs {
     #[arg(long, env = "GRADER_CLASS_HTML", hide_env_values = true)]
     #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
     pub(crate) html: Option<bool>,
-    /// Time limit for one submission, including its build: 90s, 10m, or a number of seconds. Tests
-    /// that have not run by then give no points [default: 10m]
+    /// Time limit for the tests of one submission: 90s, 10m, or a number of seconds. Tests that
+    /// have not run by then give no points [default: 10m]
     #[arg(long, env = "GRADER_SUBMISSION_TIME", value_name = "TIME", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
     pub(crate) submission_time: Option<Span>,

@@ -25,6 +25,7 @@ use crate::class::journal::{Journal, Terms};
 use crate::class::merge::OtherResults;
 use crate::class::plan::ClassPlan;
 use crate::class::progress;
+use crate::class::recheck;
 use crate::class::rescore;
 use crate::class::roster::{self, Entry, Lab};
 use crate::class::state::{self, GradingState};
@@ -71,12 +72,14 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     let (writer, rescored) =
         update_earlier_grades(&plan, &folders, of, &mut entries, &mut journal, others)?;
     choice.reopen(&mut journal)?;
+    let environment = Environment { base: &base, builder, interrupt: &interrupt };
+    let chosen = choice.among(&entries.iter().collect::<Vec<_>>());
+    recheck::all(&chosen, &plan, &environment, &mut journal)?;
 
     let open = ungraded(&plan, &entries, &journal);
     let waiting = upgrade::gradable(&journal, choice.among(&open));
     let numbers = Numbers { entries: entries.len(), open: open.len(), waiting: waiting.len() };
     Screen::Stdout.print(&heading(&plan, &numbers, rescored))?;
-    let environment = Environment { base: &base, builder, interrupt: &interrupt };
     let grader = SubmissionGrader { plan: &plan, environment, writer };
     let trouble = grade_all(&grader, &waiting, start, &mut journal);
 

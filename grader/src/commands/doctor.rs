@@ -11,12 +11,15 @@ use protocol::harmless;
 use reports::units::plural;
 use rustix::fs::{Access, access, statvfs};
 
-use crate::build::go::toolchain;
-use crate::build::prebuilt;
+use crate::build::go::{GoBuilder, toolchain};
+use crate::build::prebuilt::{self, BuildFor};
+use crate::build::{self, trial};
 use crate::exit::{MACHINE, PASSED, Result, Stop};
-use crate::machine;
+use crate::language;
+use crate::machine::{self, tools::Tool};
 use crate::plan::Base;
 use crate::session::about;
+use crate::signals::Interrupt;
 use crate::terminal::Screen;
 
 /// The state of one thing that grading uses.
@@ -33,24 +36,44 @@ use Finding::{Fine, Lacking, Missing};
 
 /// Looks at all that grading uses, and says how to get what is missing.
 pub(crate) fn doctor(base: &Base) -> Result<u8> {
-    let findings = [
-        ("machine", limits()),
-        ("toolkit", toolkit(base)),
-        ("compiler", compiler(base)),
-        ("linker", linker()),
-        ("style", style_tools(base)),
-        ("go", go(base)),
-        ("disk", disk(base)),
-        ("sandbox", sandbox(base)),
-        ("clock", clock()),
-        ("history", history(base)),
-    ];
-    Screen::Stdout.print(&findings.iter().map(line).collect::<String>())?;
-    let is_fatal = findings.iter().any(|(_, finding)| matches!(finding, Missing(_)));
-    Ok(if is_fatal { MACHINE } else { PASSED })
+    let interrupt = Interrupt::listen()?;
+    let mut code = PASSED;
+    // Each line is shown at once, since the trials take a while.
+    let mut show = |what: &str, finding: Finding| {
+        if interrupt.signal().is_some() {
+            return Err(interrupt.stop());
+        }
+        if matches!(finding, Missing(_)) {
+            code = MACHINE;
+        }
+        Screen::Stdout.print(&line(what, &finding))
+    };
+    show("machine", limits())?;
+    show("toolkit", toolkit(base))?;
+    show("compiler", compiler(base))?;
+    show("linker", linker())?;
+    show("style", style_tools(base))?;
+    show("disk", disk(base))?;
+    show("sandbox", sandbox(base))?;
+    show("clock", clock())?;
+    show("history", history(base))?;
+    let built = build::with_builder(BuildFor::Submissions(&[]), base, &interrupt, |builder| {
+        show("rust", tried(trial::rust(builder), true))?;
+        let used = base.settings.node.as_deref().and_then(Tool::started_by);
+        for language in language::all().iter().filter(|_| !base.settings.build.rust_only) {
+            let is_used = used.is_some_and(|tool| tool.language == Some(language.name));
+            show(language.name, tried(trial::servers(language, builder), is_used))?;
+        }
+        Ok(())
+    });
+    if let Err(stop) = built {
+        show("rust", Missing(stop.message))?;
+    }
+    show("go test", go_lab(base, &interrupt))?;
+    Ok(code)
 }
 
-fn line((what, finding): &(&str, Finding)) -> String {
+fn line(what: &str, finding: &Finding) -> String {
     let (color, mark, text) = match finding {
         Fine(text) => (AnsiColor::Green, "ok", text),
         Lacking(text) => (AnsiColor::Yellow, "lacking", text),
@@ -102,11 +125,21 @@ fn style_tools(base: &Base) -> Finding {
     }
 }
 
-/// The toolchain for labs in Go.
-fn go(base: &Base) -> Finding {
-    match toolchain::found(base) {
-        Ok(found) => Fine(found),
+/// The result of a trial. A failure is fatal if the course needs the language.
+fn tried(trial: Result<()>, is_needed: bool) -> Finding {
+    match trial {
+        Ok(()) => Fine("a known-good submission builds and runs".to_owned()),
+        Err(stop) if is_needed => Missing(stop.message),
         Err(stop) => Lacking(stop.message),
+    }
+}
+
+/// The toolchain for labs in Go, and a trial of it.
+fn go_lab(base: &Base, interrupt: &Interrupt) -> Finding {
+    let trial = GoBuilder::new(base, false, interrupt, true).and_then(|go| trial::go_lab(&go));
+    match (tried(trial, base.settings.go.tests.is_some()), toolchain::found(base)) {
+        (Fine(works), Ok(toolchain)) => Fine(format!("{works}, with {toolchain}")),
+        (finding, _) => finding,
     }
 }
 

@@ -9,7 +9,7 @@ use reports::{Report, Shard, Writer};
 use runner::shares::Shares;
 
 use super::next_step;
-use crate::build::{self, Harness};
+use crate::build::{self, Harness, trial};
 use crate::cli::values::Seed;
 use crate::cli::{NoTests, RunArgs};
 use crate::exit::{self, NO_TESTS, Result, Stop};
@@ -71,7 +71,10 @@ impl Call<'_> {
         })?;
         let interrupt = Interrupt::listen()?;
 
-        let mut harness = build::harness(&plan.source, base, &interrupt)?;
+        // The runs of a shard are given points when they are merged.
+        let is_graded = outputs.gives_points() || plan.part.is_some();
+        let build = if is_graded { build::harness_for_points } else { build::harness };
+        let mut harness = build(&plan.source, base, &interrupt)?;
         if outputs.gives_points() {
             harness = harness.checking_determinism();
         }
@@ -100,8 +103,16 @@ impl Call<'_> {
         grading.interim = Some(&write);
         grading.part = part.as_ref();
         grading.progress = base.progress;
-        grading.deadline = plan.session_time.map(|time| Deadline::new(time, start));
+        let deadline =
+            plan.session_time.map(|time| Deadline::new(time, start + harness.toolkit_time));
+        grading.deadline = deadline;
         let report = self.report(grading, about, logs, &interrupt);
+        let is_out_of_time = report.interrupted && deadline.is_some_and(Deadline::is_over);
+        let has_points = report.score.as_ref().is_some_and(|marks| marks.score.points > 0.0);
+        if is_graded && is_out_of_time && !has_points && interrupt.signal().is_none() {
+            // The deadline has cancelled the token of `interrupt`.
+            trial::of(&plan.source, "", base, &Interrupt::listen()?)?;
+        }
         self.deliver(&report, part, &harness, &interrupt)?;
         Ok(interrupt.signal().map_or_else(|| self.code(&report), exit::interrupted))
     }

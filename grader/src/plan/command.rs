@@ -9,8 +9,9 @@ use confine::Sandbox;
 use protocol::NodeCommand;
 use serde::Deserialize;
 
-use crate::exit::{Result, Stop};
+use crate::exit::{MACHINE, Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
+use crate::machine::tools::Tool;
 use crate::package::SERVERS;
 use crate::settings;
 
@@ -52,7 +53,10 @@ impl Servers {
         let folder = folder.canonicalize().ok().filter(|folder| folder.is_dir());
         let folder =
             folder.ok_or_else(|| Stop::usage("--node: the submission's folder does not exist"))?;
-        resolved(command, &folder, sandbox).map_err(|why| Stop::usage(why.context("--node")))?;
+        resolved(command, &folder, sandbox).map_err(|why| match Tool::started_by(command) {
+            Some(tool) => Stop::new(MACHINE, format!("--node: {why:#}; {}", tool.advice())),
+            None => Stop::usage(why.context("--node")),
+        })?;
         Ok(Self { command: command.to_owned(), build: None, folder, is_own: false })
     }
 
@@ -74,6 +78,11 @@ impl Servers {
             settings::parse(&text).map_err(|wrong| anyhow!("{shown}{wrong:#}"))?;
         let folder = folder.canonicalize().with_context(|| shown.to_string())?;
         Ok(Self { command, build, folder, is_own: true })
+    }
+
+    /// The paths of the submission's files; none if they cannot be copied.
+    pub(crate) fn files(&self) -> Vec<PathBuf> {
+        contents(&self.folder).unwrap_or_default().into_iter().map(|file| file.path).collect()
     }
 
     /// All that its runs depend on, for a hash.
@@ -138,7 +147,10 @@ pub(crate) fn copy(folder: &Path, to: &Path) -> anyhow::Result<()> {
     for File { path, bytes, is_program } in contents(folder)? {
         let place = to.join(&path);
         let mode = if is_program { 0o755 } else { 0o644 };
+        let mut folders = place.ancestors().skip(1).take_while(|folder| *folder != to);
+        let open = |folder| fs::set_permissions(folder, fs::Permissions::from_mode(0o755));
         let made = fs::create_dir_all(place.parent().unwrap_or(to))
+            .and_then(|()| folders.try_for_each(open))
             .and_then(|()| fs::write(&place, bytes))
             .and_then(|()| fs::set_permissions(&place, fs::Permissions::from_mode(mode)));
         made.with_context(|| format!("cannot copy {}", path.display()))?;

@@ -178,7 +178,7 @@ pub(crate) struct Plan {
     pub(crate) part: Option<PathBuf>,
     /// Folder for the logs of failing runs, if one was named.
     pub(crate) logs: Option<PathBuf>,
-    /// Wall time for all, building included; none for as long as it takes.
+    /// Wall time for all but the build of the toolkit; none for as long as it takes.
     pub(crate) session_time: Option<Duration>,
     /// Whether the session is kept in the history.
     pub(crate) is_kept: bool,

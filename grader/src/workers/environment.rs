@@ -9,7 +9,7 @@ use runner::shares::Load;
 use super::Turn;
 use crate::build::go::GoBuilder;
 use crate::build::rust::RustBuilder;
-use crate::build::{self, Harness};
+use crate::build::{self, Harness, trial};
 use crate::exit::Result;
 use crate::grading::Grading;
 use crate::plan::go::course::Course;
@@ -72,20 +72,31 @@ pub(crate) struct GradeOptions<'a> {
 }
 
 impl Environment<'_> {
-    /// Builds a submission.
+    /// Builds a submission. A failure is blamed on it only if the machine passes the [trial].
     pub(crate) fn build(&self, source: &Source) -> Result<Harness> {
-        match (source, &self.builder) {
+        let built = match (source, &self.builder) {
             (Source::Package(package), Builder::Rust(builder)) => builder.harness(package),
             (Source::Go(package), Builder::Go(builder, _)) => builder.harness(package),
             (Source::Command(servers), Builder::Rust(builder)) => {
                 builder.judge_of(servers).map(Harness::checking_determinism)
             }
             _ => build::harness(source, self.base, self.interrupt),
+        };
+        built.map_err(|stop| trial::blame(stop, |output| self.trial(source, output)))
+    }
+
+    /// Builds and runs a known-good submission in the language of `source`, whose failure has
+    /// printed `output`.
+    fn trial(&self, source: &Source, output: &str) -> Result<()> {
+        match &self.builder {
+            Builder::Rust(builder) => trial::with(builder, source, output),
+            Builder::Go(builder, _) => trial::go_lab(builder),
         }
     }
 
     /// Builds a submission and runs its tests, giving up those that hang. Logs of failing runs go
-    /// to the folder `logs`, and so do timelines.
+    /// to the folder `logs`, and so do timelines. A report that is cut short is returned only if
+    /// the machine passes the [trial].
     pub(crate) fn grade(
         &self,
         source: &Source,
@@ -95,7 +106,9 @@ impl Environment<'_> {
         turn: Turn<'_>,
     ) -> Result<Report> {
         let Turn { cancel, holder } = turn;
-        let core = holder.take_for(Load::Core);
+        // How long a build takes depends on what the machine has compiled before, such as Go's own
+        // library. Builds have time limits of their own.
+        let core = holder.take_untimed(Load::Core);
         let harness = self.build(source)?;
         drop(core);
         let mut grading = Grading::new(plan, source, &harness, self.base)?;
@@ -113,6 +126,10 @@ impl Environment<'_> {
         let about = grading.about(&logs, self.base);
         let folder = logs.folder().to_owned();
         let mut report = grading.report(&session, about, logs, holder, cancel, &mut Quiet);
+        if report.interrupted && self.interrupt.signal().is_none() {
+            let _core = holder.take_untimed(Load::Core);
+            self.trial(source, "")?;
+        }
         if options.pictures && source.has_traces() {
             let _core = holder.take_for(Load::Core);
             timelines::keep(&mut report, &session, &folder, cancel);

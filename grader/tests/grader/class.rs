@@ -352,8 +352,6 @@ fn after_the_deadline_nothing_is_begun() {
 #[test]
 fn a_submission_has_its_time() {
     let dir = class(&[("ann", "slow")]);
-    // So that its program is there already: building it also takes of the time.
-    grader(&dir, "class class --count 1 --out before").assert().success();
     grader(&dir, "class class --count 1000 --submission-time 4s").assert().success();
     let rows = journal(&dir);
     assert_eq!(rows[0]["row"]["status"], "out-of-time");

@@ -1,12 +1,13 @@
 //! A machine that cannot do the work is blamed, in words, and no submission is.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use snapbox::cmd::Command;
 
 use crate::toolkit::{dir_with_toolkit, grader, library, variables, write_submission};
-use crate::{TestDir, program, read_json};
+use crate::{TestDir, program, read, read_json};
 
 /// The errors of a command that ends with `code`.
 fn said(command: Command, code: i32) -> String {
@@ -131,6 +132,165 @@ fn a_linker_that_is_none_is_to_blame() {
     nobody_is_graded(&dir, &without, &["linker `cc` not found", advice]);
     let broken = path_with(&dir, &[("cc", "echo no memory for you >&2; exit 1")]);
     nobody_is_graded(&dir, &broken, &["the toolkit's suites do not link", advice]);
+}
+
+/// The summary of the class in the folder `class`.
+fn summary(dir: &TestDir) -> String {
+    read(&dir.path("class-grades/summary.csv"))
+}
+
+#[test]
+fn cargo_may_build_in_any_folder_and_layout() {
+    let dir = dir_with_toolkit();
+    write_submission(&dir.path("class/ann"), "ann", &library("good"));
+    grader(&dir, "run --reference")
+        .env("CARGO_BUILD_BUILD_DIR", dir.path("spread"))
+        .env("RUSTC_BOOTSTRAP", "1")
+        .env("CARGO_UNSTABLE_BUILD_DIR_NEW_LAYOUT", "true")
+        .assert()
+        .success();
+    assert!(dir.path("spread/release/build").is_dir() && !dir.path("spread/release/deps").exists());
+
+    fs::create_dir(dir.path(".cargo")).expect("a folder");
+    dir.write(".cargo/config.toml", "[build]\nbuild-dir = 'apart'\n");
+    grader(&dir, "class class").assert().success();
+    assert!(dir.path("apart/release").is_dir());
+    assert!(summary(&dir).contains("\nann,,graded,4,4,"), "{}", summary(&dir));
+}
+
+#[test]
+fn a_zero_needs_a_trial_and_nothing_else_does() {
+    let dir = ready("good");
+    write_submission(&dir.path("class/bob"), "bob", "fn wrong(");
+    let (calls, broken) = (dir.path("calls"), dir.path("broken"));
+    let (calls_text, broken_text) = (calls.display(), broken.display());
+    let cc = format!("echo >> {calls_text}; test ! -e {broken_text} || exit 1; {}", real("cc"));
+    let bin = path_with(&dir, &[("cc", &cc)]);
+    let path = format!("{}:{}", bin.display(), std::env::var("PATH").expect("a path"));
+    let with = |words: &str| grader(&dir, words).env("PATH", &path).env("GRADER_SANDBOX", "off");
+    with("class class --no-run").assert().success();
+
+    // One link for the submission that builds, and none after a student's compiler error.
+    dir.write("calls", "");
+    with("class class --only ann").assert().success();
+    with("run -S class/bob").assert().code(101);
+    assert_eq!(read(&calls).lines().count(), 1);
+
+    dir.write("broken", "");
+    let fault = "even a known-good submission in Rust fails on this machine";
+    for words in ["--gradescope results.json", "--shard 1/2 --seed 1"] {
+        let run = said(with(&format!("run -S class/bob {words}")), 97);
+        assert!(run.contains(fault), "{run}");
+    }
+    assert!(!dir.path("results.json").exists());
+    let class = said(with("class class"), 124);
+    assert!(class.contains(fault) && !summary(&dir).contains("bob"), "{class}");
+    let doctor = with("doctor").env("GRADER_GO", "none").env("PATH", only_rust(&dir));
+    let doctor =
+        String::from_utf8_lossy(&doctor.assert().code(97).get_output().stdout).into_owned();
+    assert!(doctor.contains(&format!("missing  rust      {fault}")), "{doctor}");
+    assert!(doctor.contains("lacking  python    even a known-good python server"), "{doctor}");
+
+    fs::remove_file(broken).expect("removed");
+    with("class class").assert().success();
+    assert!(summary(&dir).contains("\nbob,,does not build,0,"), "{}", summary(&dir));
+}
+
+/// A folder for PATH that has the Rust toolchain and no other language.
+fn only_rust(dir: &TestDir) -> PathBuf {
+    path_with(dir, &[("rustc", &real("rustc")), ("cargo", &real("cargo"))])
+}
+
+#[test]
+fn a_missing_interpreter_gives_no_row_and_no_result() {
+    let dir = ready("good");
+    let cases = [
+        ("go", "build = 'go build -o raft .'\ncommand = './raft'", "have `go` in PATH"),
+        ("python", "command = 'python3 raft.py'", "have `python3` in PATH"),
+        ("java", "build = 'javac Raft.java'\ncommand = 'java Raft'", "`java` and `javac` in PATH"),
+        ("ruby", "command = 'ruby raft.rb'", "install `ruby`"),
+        ("script", "build = '/bin/sh -c g++'\ncommand = './raft'", "install `g++`"),
+    ];
+    for (name, manifest, _) in cases {
+        fs::create_dir_all(dir.path("class").join(name)).expect("a folder");
+        dir.write(&format!("class/{name}/node.toml"), manifest);
+    }
+    fs::remove_dir_all(dir.path("class/ann")).expect("removed");
+    grader(&dir, "class class --no-run").assert().success();
+    let path = only_rust(&dir);
+    let with = |words: &str| grader(&dir, words).env("PATH", &path);
+    let class = said(with("class class"), 124);
+    for (name, _, advice) in cases {
+        let start = format!("not graded: {name}: even a known-good ");
+        let is_told = |line: &str| line.contains(&start) && line.contains(advice);
+        assert!(class.lines().any(is_told), "{name}: {class}");
+    }
+    assert_eq!(summary(&dir).lines().count(), 1, "{}", summary(&dir));
+    for words in ["-S class/go", "--node python3"] {
+        let run = said(with(&format!("run {words} --gradescope results.json")), 97);
+        assert!(run.contains("in PATH") && !dir.path("results.json").exists(), "{run}");
+    }
+}
+
+/// Rewrites the journal as an earlier version would have left it, with a zero for each of `ids`.
+fn with_earlier_zeros(dir: &TestDir, ids: &[&str]) {
+    let file = dir.path("class-grades/journal.jsonl");
+    let line = |line: &str| {
+        let mut done: serde_json::Value = serde_json::from_str(line).expect("JSON");
+        done.as_object_mut().expect("an object").remove("is_verified");
+        if ids.iter().any(|id| done["row"]["id"] == *id) {
+            done["counts"] = serde_json::json!([]);
+            done["row"]["status"] = "does-not-build".into();
+            done["row"]["runs"] = 0.into();
+            done["row"]["score"]["points"] = 0.into();
+        }
+        done.to_string() + "\n"
+    };
+    fs::write(&file, read(&file).lines().map(line).collect::<String>()).expect("written");
+}
+
+#[test]
+fn a_zero_of_an_earlier_version_counts_only_if_the_submission_fails_again() {
+    let dir = ready("good");
+    write_submission(&dir.path("class/bob"), "bob", "fn wrong(");
+    write_submission(&dir.path("class/cy"), "ann", &library("good"));
+    grader(&dir, "class class").assert().success();
+    let has_right_rows = || {
+        let rows = ["\nann,,graded,4,", "\nbob,,does not build,0,", "\ncy,,graded,4,"];
+        assert!(rows.iter().all(|row| summary(&dir).contains(row)), "{}", summary(&dir));
+    };
+
+    with_earlier_zeros(&dir, &["ann", "bob"]);
+    let done = grader(&dir, "class class").assert().success();
+    let warned = String::from_utf8_lossy(&done.get_output().stderr);
+    assert!(warned.contains("withdrawn: 1 zero that an earlier version gave"), "{warned}");
+    assert!(done.get_output().stdout.starts_with(b"3 submissions, 2 of them graded before"));
+    has_right_rows();
+
+    // A class of nothing but such zeros is begun anew, even on other terms.
+    with_earlier_zeros(&dir, &["ann", "bob", "cy"]);
+    grader(&dir, "class class --count 2").assert().success();
+    has_right_rows();
+}
+
+#[test]
+fn building_the_toolkit_takes_nothing_of_a_sessions_time() {
+    let dir = ready("good");
+    grader(&dir, "list -S mine").assert().success();
+    let slow = dir.write_program("slow-cargo", &format!("#!/bin/sh\nsleep 4; {}\n", real("cargo")));
+    grader(&dir, "run -S mine --session-time 4s").env("CARGO", slow).assert().success();
+}
+
+#[test]
+fn a_strict_umask_costs_no_points_and_keeps_grades_private() {
+    let dir = dir_with_toolkit();
+    write_submission(&dir.path("class/ann"), "ann", &library("good"));
+    let mut shell = dir.process(Path::new("sh"));
+    shell.args(["-c", "umask 077 && exec \"$0\" class class"]).arg(program()).envs(variables(&dir));
+    Command::from_std(shell).assert().success();
+    assert!(summary(&dir).contains("\nann,,graded,4,4,"), "{}", summary(&dir));
+    let grades = dir.path("class-grades").metadata().expect("a folder");
+    assert_eq!(grades.permissions().mode() & 0o777, 0o700);
 }
 
 #[test]

@@ -19,6 +19,7 @@
 //! | `errors` | what it says of a package that does not build |
 //! | `runtime` | changes Go's runtime, so that a run follows from its seed |
 //! | `judge` | the program that judges runs |
+//! | `sample` | a known-good lab, with which the machine is tried |
 //! | `harness/` | the part in Go: it judges a run, and runs the test in another process |
 
 mod command;
@@ -31,6 +32,7 @@ mod lab;
 mod reader;
 mod refusals;
 mod runtime;
+mod sample;
 mod stage;
 mod suites;
 pub(crate) mod toolchain;
@@ -154,6 +156,7 @@ impl<'a> GoBuilder<'a> {
         } else {
             Activity::unseen()
         };
+        let start = Instant::now();
         if let Some(course) = package.course.as_ref().filter(|_| lab.is_replaced) {
             self.check_course(course, &mut activity)?;
         }
@@ -168,32 +171,47 @@ impl<'a> GoBuilder<'a> {
                 ),
             ));
         }
-        let network = self.base.sandbox.network();
-        if let (Err(why), true) = (&network, lab.needs_network()) {
+        if let (Err(why), true) = (self.base.sandbox.network(), lab.needs_network()) {
             let advice = "use another machine, or --sandbox off if you trust the code";
             let what = "cannot grade a lab that uses the network";
             return Err(machine::fault(what, format!("{why}; {advice}")));
         }
         let judge = self.judge(&mut activity)?;
+        let toolkit_time = start.elapsed();
         activity.at("compiling");
-        let program = self.compile(&lab, folder, &judge)?;
+        let flags = &self.base.settings.go.flags;
+        Ok(Harness { toolkit_time, ..self.assemble(lab, folder, catalogue, flags, &judge)? })
+    }
+
+    /// Compiles `lab`, whose package lies in `folder` and whose tests get `flags`, and puts it
+    /// together with the `judge`.
+    fn assemble(
+        &self,
+        lab: Lab,
+        folder: &Path,
+        catalogue: Catalogue,
+        flags: &[String],
+        judge: &Path,
+    ) -> Result<Harness> {
+        let program = self.compile(&lab, folder, judge)?;
         let sandbox = self.base.sandbox.clone();
         let placed = place(&program, &sandbox)?;
         let judge = place(&judge.join(PROGRAM), &sandbox)?;
         adopt_orphans();
         let about =
-            serde_json::to_string(&About::new(&lab, &catalogue, self)).expect("always JSON");
+            serde_json::to_string(&About::new(&lab, &catalogue, flags, self)).expect("always JSON");
         let path = judge.path().to_owned();
         let how = Judge { path, locks: Locks::default(), anew: false, obeys: false };
         let mut program = Program::confined(placed.path(), &sandbox);
         program.args.push(about.into());
-        let network = network.is_ok() && lab.uses_network();
+        let network = sandbox.network().is_ok() && lab.uses_network();
         Ok(Harness {
             program: Program { judge: Some(how), network, ..program },
             _files: (vec![placed, judge], None),
             sandbox,
             catalogue,
             notes: lab.notes.into_iter().chain(self.race.then(|| RACES.to_owned())).collect(),
+            toolkit_time: Duration::ZERO,
         })
     }
 
@@ -325,11 +343,6 @@ impl<'a> GoBuilder<'a> {
         let answer = self.call_compiler(lab, stage.path(), judge)?;
         if !answer.is_ok {
             let diagnosis = errors::read(&answer.errors);
-            // What is wrong in a source has its place there. All else may be the machine's fault:
-            // then the judge does not build, either.
-            if diagnosis.mistakes_in(folder).is_empty() {
-                self.build_judge()?;
-            }
             let stop = does_not_build(folder, CompileError::Errors(diagnosis));
             return Err(with_notes(stop, &lab.notes));
         }
@@ -349,7 +362,12 @@ impl<'a> GoBuilder<'a> {
 }
 
 impl<'a> About<'a> {
-    fn new(lab: &'a Lab, catalogue: &'a Catalogue, builder: &'a GoBuilder<'_>) -> Self {
+    fn new(
+        lab: &'a Lab,
+        catalogue: &'a Catalogue,
+        flags: &'a [String],
+        builder: &GoBuilder<'_>,
+    ) -> Self {
         let tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
         Self {
             folders: lab.folders(),
@@ -357,7 +375,7 @@ impl<'a> About<'a> {
             seconds: suites::LIMIT_S,
             seeded: builder.runtime.is_some(),
             has_data: !lab.data.files.is_empty(),
-            flags: &builder.base.settings.go.flags,
+            flags,
             knows_level: lab.files.values().any(|file| file.text.contains("\"vlevel\"")),
         }
     }

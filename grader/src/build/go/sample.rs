@@ -1,0 +1,48 @@
+//! A known-good lab, with which the machine is [tried](crate::build::trial).
+
+use std::collections::BTreeMap;
+
+use protocol::Clock;
+use runner::{Allowance, Ending, run_once};
+
+use super::lab::Lab;
+use super::{GoBuilder, suites};
+use crate::build::{request, trial};
+use crate::exit::Result;
+use crate::machine;
+use crate::plan::submission::GoPackage;
+use crate::terminal::Activity;
+
+const FILES: [(&str, &str); 2] = [
+    ("sample/sample.go", "package sample\n\nfunc send(to chan int) { to <- 1 }\n"),
+    (
+        "sample/sample_test.go",
+        "package sample\n\nimport \"testing\"\n\nfunc TestSend(t *testing.T) {\n\tc := make(chan \
+         int)\n\tgo send(c)\n\t<-c\n}\n",
+    ),
+];
+
+impl GoBuilder<'_> {
+    /// Builds the sample and runs its test. The course's suites and flags are not for this test.
+    pub(in crate::build) fn try_sample(&self) -> Result<()> {
+        machine::check_folder(&self.programs()?)?;
+        let root = trial::write(&FILES)?;
+        let folder = root.path().join("sample");
+        let package = GoPackage { folder, root: None, course: None, race: self.race };
+        let lab =
+            Lab::read(&package).map_err(|why| machine::fault("cannot read the sample", why))?;
+        let catalogue = suites::catalogue(&lab.package, &lab.tests(), &BTreeMap::new())?;
+        let request = request(&catalogue.suites[0].tests[0].id)?;
+        let what = "trying a known-good lab in Go".to_owned();
+        let mut activity = if self.shows { Activity::new(what) } else { Activity::unseen() };
+        let judge = self.judge(&mut activity)?;
+        let harness = self.assemble(lab, &package.folder, catalogue, &[], &judge)?;
+        let allowance =
+            Allowance { processes: true, ..Allowance::for_test(Clock::Sim, suites::LIMIT_S) };
+        match run_once(&harness.program, &request, &allowance, self.interrupt.cancel()).ending {
+            Ending::Passed => Ok(()),
+            Ending::Cancelled => Err(self.interrupt.stop()),
+            Ending::Failed(failure) => Err(machine::fault("its test fails", failure.message)),
+        }
+    }
+}
