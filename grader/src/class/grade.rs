@@ -94,7 +94,12 @@ impl SubmissionGrader<'_> {
             let time = humantime::format_duration(self.plan.submission_time);
             return Some(format!("its tests had not finished after {time}"));
         }
-        let all: Vec<String> = report.given_up().into_iter().chain(report.overruns()).collect();
+        let all: Vec<String> = report
+            .given_up()
+            .into_iter()
+            .chain(report.overruns())
+            .chain(report.unobserved())
+            .collect();
         (!all.is_empty()).then(|| all.join("; "))
     }
 }

@@ -8,6 +8,7 @@
 use contracts::raft::{LogIndex, ServerId, Term};
 
 use super::State;
+use super::server::{Leader, Shown};
 use crate::raft::observe::Life;
 use crate::raft::traffic::Position;
 
@@ -113,7 +114,19 @@ impl State {
             let unseen = others.iter().filter(|server| reached[**server] >= index).count();
             unseen > 0 && seen.len() + unseen >= self.majority()
         };
-        self.excuses(self.reached.iter().any(has_majority))
+        self.excuses(self.reached.iter().any(has_majority) || self.has_unseen_entries(index))
+    }
+
+    /// Whether a majority has acknowledged `index` in its leader's term, and it cannot be committed
+    /// only because entries before that came in opaque messages and were never read.
+    fn has_unseen_entries(&self, index: LogIndex) -> bool {
+        let has_majority = |(term, leader): (&Term, &Leader)| {
+            let holds = |held: &&Shown| held.end.term == *term && held.end.index >= index;
+            leader.acknowledged.iter().filter(holds).count() + 1 >= self.majority()
+        };
+        index > self.commits.possible_to()
+            && self.servers.iter().any(|seen| seen.brought.newest.1 > 0)
+            && self.leaders.iter().any(has_majority)
     }
 
     /// Whether the log may live in opaque messages alone. Its indices need not be those that

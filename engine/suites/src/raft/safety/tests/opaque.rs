@@ -60,6 +60,19 @@ fn no_message_commits_an_entry_of_an_earlier_term() {
 }
 
 #[test]
+fn a_majority_may_hold_entries_that_were_never_read() {
+    let mut cluster = replicated();
+    cluster.starts_command(0, 3, 1);
+    cluster.starts_command(0, 4, 1);
+    cluster.elect(0, 1, 2, at(4, 1)).unwrap();
+    cluster.answer(1, &append(2, 0, at(3, 1), &[1], 2), false).unwrap();
+    cluster.opaque(0, 1);
+    cluster.answer(1, &append(2, 0, at(4, 1), &[2], 2), true).unwrap();
+    cluster.applies(0, 3).unwrap();
+    assert!(cluster.unobserved().contains(&"commit rule"));
+}
+
+#[test]
 fn only_a_message_since_the_candidacy_may_have_carried_votes() {
     let mut cluster = replicated();
     cluster.opaque(1, 2);
