@@ -26,9 +26,9 @@ def find(crate, id):
         return crate, crate["index"][str(id)]
     wanted = crate["paths"][str(id)]
     crate = crates.get(wanted["path"][0], {"paths": {}})
-    for id, known in crate["paths"].items():
+    for known_id, known in crate["paths"].items():
         if (known["path"], known["kind"]) == (wanted["path"], wanted["kind"]):
-            return crate, crate["index"][id]
+            return crate, crate["index"][known_id]
     return None, None
 
 
