@@ -444,8 +444,9 @@ mod tests {
             std::fs::create_dir_all(folder.path().join(reports)).expect("made");
             std::fs::write(folder.path().join(reports).join("report.txt"), text).expect("written");
         }
-        let row =
-            Row { reports: "ann".into(), status: Status::DoesNotBuild, ..done("ann", "").row };
+        // With a run, since a class of nothing but unverified zeros is graded anew.
+        let status = Status::DoesNotBuild;
+        let row = Row { reports: "ann".into(), status, runs: 1, ..done("ann", "").row };
         let head = Terms { schema: upgrade::SCHEMA_1.into(), ..terms(1, "20") };
         let (head, line) =
             (serde_json::json!(head), serde_json::json!({"digest": "1", "row": row}));

@@ -181,6 +181,11 @@ pub(crate) fn resolved(
     found.retain(|file| file.is_file());
     found.sort_by_key(|file| file.parent().is_some_and(|folder| folder.ends_with(SHIMS)));
     let first = found.first().with_context(|| format!("there is no program `{program}`"))?;
+    anyhow::ensure!(
+        !has_windows_shebang(first),
+        "`{program}` has Windows line ends (CRLF), so its `#!` line names no program; save it with \
+         LF line ends"
+    );
     let starts = |path: &&PathBuf| !sandbox.has_ids() || sandbox.is_open(path);
     let usable = found.iter().find(starts).with_context(|| {
         format!(
@@ -189,11 +194,6 @@ pub(crate) fn resolved(
             first.display()
         )
     })?;
-    anyhow::ensure!(
-        !has_windows_shebang(usable),
-        "`{program}` has Windows line ends (CRLF), so its `#!` line names no program; save it with \
-         LF line ends"
-    );
     Ok(NodeCommand {
         program: usable.clone(),
         arguments: arguments.to_vec(),

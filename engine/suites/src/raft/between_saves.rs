@@ -42,7 +42,9 @@ pub fn votes(cluster: &Cluster) -> Result {
         cluster.step(2);
         let leader = cluster.one_leader()?;
         let mut late = vec![cluster.after(leader, 1), cluster.after(leader, 2)];
-        late.iter().for_each(|server| cluster.crash(*server));
+        for server in &late {
+            cluster.crash(*server);
+        }
         cluster.restart(leader)?;
         let winner = cluster.one_leader()?;
 

@@ -91,7 +91,7 @@ impl GoBuilder<'_> {
 
     /// Builds the judge in a folder of its own. That works on every machine that can build
     /// submissions.
-    fn build_judge(&self) -> Result<TempDir> {
+    pub(super) fn build_judge(&self) -> Result<TempDir> {
         let stage = self.stage()?;
         let folder = stage.path();
         write(folder).map_err(|error| self.failed(&error))?;

@@ -36,7 +36,10 @@ impl GoBuilder<'_> {
         let what = "trying a known-good lab in Go".to_owned();
         let mut activity = if self.shows { Activity::new(what) } else { Activity::unseen() };
         let judge = self.judge(&mut activity)?;
-        let harness = self.assemble(lab, &package.folder, catalogue, &[], &judge)?;
+        // If the judge no longer builds either, its failure names the remedy.
+        let harness = self
+            .assemble(lab, &package.folder, catalogue, &[], &judge)
+            .or_else(|stop| self.build_judge().and(Err(stop)))?;
         let allowance =
             Allowance { processes: true, ..Allowance::for_test(Clock::Sim, suites::LIMIT_S) };
         match run_once(&harness.program, &request, &allowance, self.interrupt.cancel()).ending {
