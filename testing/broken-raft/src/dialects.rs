@@ -1,4 +1,4 @@
-//! Wraps any Raft so that it speaks in messages of its own, and decides all as before.
+//! Wraps any Raft so that it speaks in messages of its own, without changing its decisions.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -107,7 +107,7 @@ impl Cluster {
     fn enable_ends(&self, server: ServerId, connected: bool) {
         let network = self.ctx().network();
         let mut places = self.0.places.lock();
-        // What is left of a server that has crashed in a save stays cut off.
+        // An instance that has crashed after a save stays cut off until it is killed.
         let connected = connected && !matches!(places[server].save_crash, SaveCrash::Struck(_));
         places[server].connected = connected;
         for (peer, place) in places.iter().enumerate() {

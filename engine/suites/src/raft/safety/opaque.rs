@@ -15,7 +15,7 @@ use crate::raft::traffic::Position;
 /// An entry's term and index, which compare as voters compare logs (§5.4.1).
 pub(super) type Recency = (Term, LogIndex);
 
-/// What opaque messages may have brought to one server.
+/// The votes and entries that opaque messages may have brought to one server.
 #[derive(Debug, Default)]
 pub(super) struct Brought {
     /// The most recent entry.
@@ -39,7 +39,7 @@ impl State {
     /// An opaque message with this `hash` comes to `to`.
     pub(super) fn opaque_comes(&mut self, from: ServerId, to: ServerId, hash: u64) {
         let (newest, servers) = (self.newest_at(from), self.servers.len());
-        // The same bytes once more carry no entry that did not exist the first time.
+        // A repeated message carries no entry that did not exist the first time.
         let newest = *self.carried.entry(hash).or_insert(newest);
         let receiver = &mut self.servers[to];
         receiver.brought.newest = receiver.brought.newest.max(newest);
