@@ -45,6 +45,8 @@ pub struct Program {
     pub sandbox: Option<Sandbox>,
     /// Whether its runs may use a network, each one of its own.
     pub network: bool,
+    /// Folders with further programs that its runs may start; none if they start no others.
+    pub starts: Option<Vec<PathBuf>>,
 }
 
 impl Program {
@@ -59,6 +61,7 @@ impl Program {
             sources: Vec::new(),
             sandbox: None,
             network: false,
+            starts: None,
         }
     }
 

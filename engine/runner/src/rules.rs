@@ -71,6 +71,7 @@ pub(crate) fn of_run(
     if allowance.is_apart() {
         rules.execute.push(program.path.clone());
     }
+    rules.execute.extend(program.starts.iter().flatten().cloned());
     if allowance.nodes {
         // Each of its processes keeps its own entry only.
         rules.read.push("/proc".into());

@@ -139,7 +139,7 @@ fn attempt(
     let temp = program.sandbox.as_ref().map_or_else(std::env::temp_dir, temp);
     let scratch = Scratch::new(request.clock, allowance, &temp, job.as_ref())?;
     let mut request = request.clone();
-    let takes_turns = allowance.nodes && request.clock == Clock::Sim;
+    let takes_turns = (allowance.nodes || program.starts.is_some()) && request.clock == Clock::Sim;
     let core = if takes_turns { Core::take() } else { None };
     request.core = core.as_ref().map(Core::number);
     request.command = program.servers()?;

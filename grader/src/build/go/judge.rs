@@ -22,12 +22,13 @@ use crate::machine;
 use crate::terminal::Activity;
 
 /// The part of it that is also in the submissions' programs.
-const FILES: [(&str, &str); 10] = [
+const FILES: &[(&str, &str)] = &[
     ("bubble.go", include_str!("harness/bubble.go")),
     ("failure.go", include_str!("harness/failure.go")),
     ("goroutines.go", include_str!("harness/goroutines.go")),
     ("harness.go", include_str!("harness/harness.go")),
     ("judge.go", include_str!("harness/judge.go")),
+    ("lab.go", include_str!("harness/lab.go")),
     ("one.go", include_str!("harness/one.go")),
     ("output.go", include_str!("harness/output.go")),
     ("watchdog.go", include_str!("harness/watchdog.go")),

@@ -3,7 +3,6 @@
 package graderharness
 
 import (
-	"archive/zip"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -15,39 +14,16 @@ import (
 	"time"
 )
 
-// A lab is what the judge has to know of a submission. It is an argument of its program.
-type lab struct {
-	// Folders are those of its packages by their import paths, seen from the lab's own; that of the
-	// tested package is empty.
-	Folders map[string]string `json:"folders"`
-	// Functions are the names of the tests' functions, by the tests' ids.
-	Functions map[string]string `json:"functions"`
-	// Seconds are how long a test may take, on the clock in use, where nobody sets a limit.
-	Seconds float64 `json:"seconds"`
-	// Seeded tells whether its runtime has a clock of its own, and a run follows from its seed.
-	Seeded bool `json:"seeded"`
-	// HasData tells whether files for the tests are at the end of its program, as a zip file.
-	HasData bool `json:"has_data"`
-	// Flags are options that the tests get.
-	Flags []string `json:"flags"`
-	// KnowsLevel tells whether they have an option for the level of their log.
-	KnowsLevel bool `json:"knows_level"`
-}
-
-// tested is the lab that is judged.
-var tested lab
-
 // Judge reads the request, runs the test in a process of its own and writes the record.
 func Judge(about string) {
 	hideMemory()
-	must(json.Unmarshal([]byte(about), &tested))
 	asked := new(request)
 	must(json.NewDecoder(os.Stdin).Decode(asked))
-	must(json.NewEncoder(os.Stdout).Encode(asked.carryOut()))
+	must(json.NewEncoder(os.Stdout).Encode(asked.carryOut(asked.setUp(about))))
 }
 
 // carryOut makes the run.
-func (asked *request) carryOut() *record {
+func (asked *request) carryOut(at site) *record {
 	order := order{
 		Secret:  rand.Text(),
 		Test:    tested.Functions[asked.Test],
@@ -62,16 +38,13 @@ func (asked *request) carryOut() *record {
 	if asked.Level > 0 && tested.KnowsLevel {
 		tested.Flags = append(tested.Flags, fmt.Sprintf("-vlevel=%d", asked.Level))
 	}
-	if tested.HasData {
-		putData(asked.Node.Path)
-	}
 	begun := time.Now()
-	left := order.carryOut(asked.Node.Path)
+	left := order.carryOut(at)
 	if left.wantsSignals() {
 		// Where the runtime listens to signals, it notices no deadlock any more. So not every test
 		// does.
 		order.Signals = true
-		left = order.carryOut(asked.Node.Path)
+		left = order.carryOut(at)
 	}
 	told := &record{
 		Protocol:    protocol,
@@ -95,14 +68,6 @@ func (asked *request) carryOut() *record {
 	return told
 }
 
-// putData puts the files that are in program where its test starts.
-func putData(program string) {
-	data, err := zip.OpenReader(program)
-	must(err)
-	must(os.CopyFS(os.TempDir(), data))
-	must(data.Close())
-}
-
 // remains are what the process of a test leaves.
 type remains struct {
 	order   order
@@ -114,8 +79,8 @@ type remains struct {
 	stopped bool
 }
 
-// carryOut runs the test in a process of program.
-func (o order) carryOut(program string) remains {
+// carryOut runs the test in a process of its own.
+func (o order) carryOut(at site) remains {
 	left := remains{order: o, printed: newOutput()}
 	result, results, err := os.Pipe()
 	must(err)
@@ -123,10 +88,10 @@ func (o order) carryOut(program string) remains {
 	must(err)
 	// Without a time limit of the testing package's own, the runtime notices a deadlock.
 	flags := append([]string{"-test.paniconexit0", "-test.timeout=0"}, tested.Flags...)
-	command := exec.Command(program, flags...)
+	command := exec.Command(at.program, flags...)
 	command.ExtraFiles = []*os.File{results}
 	// A test may write files where it starts. Their names are the same in each run.
-	command.Dir = os.TempDir()
+	command.Dir = at.folder
 	command.Env = append(os.Environ(), roleMarker+"=test", "TMPDIR=.")
 	if o.needsBubble() {
 		command.Env = append(command.Env, "GODEBUG=asynctimerchan=0")
