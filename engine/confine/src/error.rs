@@ -35,6 +35,9 @@ pub enum Error {
     /// It would have the machine's network.
     #[error("this machine gives a program no network of its own: {0}")]
     Network(io::Error),
+    /// It would have the machine's `/tmp`.
+    #[error("this machine gives a program no /tmp of its own: {0}")]
+    Temp(io::Error),
     /// It would outlive whoever started it.
     #[error("cannot ask to end with whoever started it: {0}")]
     Parent(io::Error),

@@ -27,6 +27,8 @@ pub(crate) struct Order {
     pub(crate) landlock: bool,
     /// Whether seccomp is to be used.
     pub(crate) seccomp: bool,
+    /// Whether a program that may use a network gets one of its own.
+    pub(crate) own_network: bool,
     /// Rules for the program.
     pub(crate) rules: Rules,
 }
@@ -42,6 +44,8 @@ pub(crate) struct Found {
     pub(crate) clocks: Result<(), NotInForce>,
     /// A network of a program's own.
     pub(crate) network: Result<(), NotInForce>,
+    /// A `/tmp` of a program's own.
+    pub(crate) temp: Result<(), NotInForce>,
     /// To become another user; none where we have no privilege to begin with.
     pub(crate) id: Option<Result<(), NotInForce>>,
     /// Processes and threads of our user.
@@ -51,7 +55,7 @@ pub(crate) struct Found {
 impl Found {
     /// Nothing, for one reason.
     pub(crate) fn nothing(why: NotInForce) -> Self {
-        let [seccomp, clocks, network] = [(); 3].map(|()| Err(why.clone()));
-        Self { landlock: Err(why), seccomp, clocks, network, id: None, processes: 0 }
+        let [seccomp, clocks, network, temp] = [(); 4].map(|()| Err(why.clone()));
+        Self { landlock: Err(why), seccomp, clocks, network, temp, id: None, processes: 0 }
     }
 }

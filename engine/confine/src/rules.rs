@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 /// A folder stands for all that is below it. A path that does not exist is left out.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[expect(clippy::struct_excessive_bools, reason = "four permissions, all independent")]
+#[expect(clippy::struct_excessive_bools, reason = "five permissions, all independent")]
 pub struct Rules {
     /// Paths that may be read.
     #[serde(with = "lossless")]
@@ -27,12 +27,20 @@ pub struct Rules {
     /// Whether it may talk over local sockets, those with a path. Those of a pair, which lead
     /// nowhere else, need no permission. All other sockets are refused in any case.
     pub sockets: bool,
-    /// Whether it may use a network that has nothing in it but the program itself. It is not
-    /// started where the [machine gives it none](crate::Sandbox::network).
+    /// Whether it may use a network: one that has nothing in it but the program itself, where the
+    /// [machine gives it one](crate::Sandbox::own_network), and else the machine's.
     pub network: bool,
     /// Whether it may change modes and owners of files by path, as linkers do. Landlock does not
     /// watch over that, so such a program can do it wherever its user can.
     pub modes: bool,
+    /// Whether it may change modes and times of its own files by path. Only a user id of its own
+    /// tells these from others; without one, such calls succeed and change nothing.
+    pub own_modes: bool,
+    /// A folder that it finds at [`TEMP`] and at `/var/tmp`, and may change and execute. Other
+    /// paths of these rules stay where they are. It is not started where the
+    /// [machine cannot do that](crate::Sandbox::can_mount_temp).
+    #[serde(with = "lossless::optional")]
+    pub temp: Option<PathBuf>,
     /// Resource limits, which the kernel enforces.
     pub limits: Limits,
     /// Environment of the program, all of it.
@@ -57,6 +65,9 @@ pub struct Limits {
     /// Seconds of processor time; then it ends by SIGXCPU.
     pub cpu_s: Option<u64>,
 }
+
+/// Where a program finds its [own folder for temporary files](Rules::temp).
+pub const TEMP: &str = "/tmp";
 
 /// Programs and libraries of the system. Where they are links, what they lead to is meant.
 const SYSTEM: [&str; 7] = ["/usr", "/bin", "/lib", "/lib32", "/lib64", "/nix/store", "/gnu/store"];
@@ -141,6 +152,24 @@ mod lossless {
     ) -> Result<Vec<PathBuf>, D::Error> {
         let texts = Vec::<OsString>::deserialize(from)?;
         Ok(texts.into_iter().map(PathBuf::from).collect())
+    }
+
+    pub(super) mod optional {
+        use super::{Deserializer, PathBuf, Serializer};
+
+        #[expect(clippy::ref_option, reason = "serde calls it so")]
+        pub(crate) fn serialize<S: Serializer>(
+            path: &Option<PathBuf>,
+            to: S,
+        ) -> Result<S::Ok, S::Error> {
+            super::serialize(path.as_slice(), to)
+        }
+
+        pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
+            from: D,
+        ) -> Result<Option<PathBuf>, D::Error> {
+            Ok(super::deserialize(from)?.pop())
+        }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::io::{self, Read};
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
@@ -122,7 +122,24 @@ impl Sandbox {
     /// # Errors
     /// When the machine refuses it.
     pub fn network(&self) -> Result<(), NotInForce> {
-        if self.launches() { self.0.found.network.clone() } else { Ok(()) }
+        if self.launches() { self.own_network() } else { Ok(()) }
+    }
+
+    /// Whether jobs can have a network of their own.
+    ///
+    /// # Errors
+    /// When the machine refuses it, or nothing is confined.
+    pub fn own_network(&self) -> Result<(), NotInForce> {
+        self.0.found.network.clone()
+    }
+
+    /// Whether a job under `rules` can have [a `/tmp` of its own](Rules::temp).
+    pub fn can_mount_temp(&self, rules: &Rules) -> bool {
+        // A path with `..` may lead through folders that the mount hides.
+        let is_direct =
+            |path: &PathBuf| !path.components().any(|part| part == Component::ParentDir);
+        let mut paths = rules.read.iter().chain(&rules.execute).chain(&rules.write);
+        self.0.found.temp.is_ok() && paths.all(is_direct)
     }
 
     /// The folder for files of jobs and for programs that jobs start.
@@ -236,6 +253,7 @@ impl Job {
             id: self.id.as_ref().map(UserId::id),
             landlock: uses_landlock(found, &rules),
             seccomp: found.seccomp.is_ok(),
+            own_network: found.network.is_ok(),
             rules,
         };
         Some(serde_json::to_string(&order).expect("always JSON"))

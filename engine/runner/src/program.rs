@@ -43,9 +43,11 @@ pub struct Program {
     /// Sandbox that confines its runs. They then have no environment but what is added; without a
     /// sandbox, they have ours as well, and may do what we may.
     pub sandbox: Option<Sandbox>,
-    /// Whether its runs may use a network, each one of its own.
+    /// Whether its runs may use a network: each one of its own, or else
+    /// [the machine's](Self::shares_network).
     pub network: bool,
-    /// Folders with further programs that its runs may start; none if they start no others.
+    /// Folders with further programs that its runs may start; none if they start no others. A run
+    /// that does has its folder at `/tmp`, where the machine can mount it there.
     pub starts: Option<Vec<PathBuf>>,
 }
 
@@ -68,6 +70,12 @@ impl Program {
     /// The harness binary at `path`, [placed](Sandbox::place) where `sandbox` can start it.
     pub fn confined(path: impl Into<PathBuf>, sandbox: &Sandbox) -> Self {
         Self { sandbox: Some(sandbox.clone()), ..Self::new(path) }
+    }
+
+    /// Whether its runs use the machine's network. They are then made one at a time, since they
+    /// would take each other's ports.
+    pub fn shares_network(&self) -> bool {
+        self.network && self.sandbox.as_ref().is_none_or(|sandbox| sandbox.own_network().is_err())
     }
 
     /// A job for one run; none where runs are not confined.

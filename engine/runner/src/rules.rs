@@ -3,9 +3,11 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use confine::rules::TEMP;
 use confine::{Limits, Rules};
 use protocol::Clock;
 
+use crate::shares::cores;
 use crate::{Allowance, Program};
 
 /// Addresses that a run may reserve beyond the memory that it may use: the stacks of as many
@@ -20,6 +22,8 @@ const OWN_THREADS: u64 = 64;
 const REAL_THREADS: u64 = 16_000;
 /// Processes and their threads, where a run has several.
 const PROCESSES: u64 = 1_000;
+/// Programs that a test may have started at a time. Each may have a thread for every core.
+const STARTED: u64 = 100;
 
 /// Open files. A merge of many runs takes some.
 const OPEN_FILES: u64 = 1_000;
@@ -31,14 +35,11 @@ const OPEN_SOCKETS: u64 = 10_000;
 const TRACE_BYTES: u64 = 4 << 30;
 
 /// Files that say which address `localhost` has, and the like.
-const NAMES: [&str; 6] = [
-    "/etc/hosts",
-    "/etc/nsswitch.conf",
-    "/etc/protocols",
-    "/etc/resolv.conf",
-    "/etc/services",
-    "/proc/sys/net/core/somaxconn",
-];
+const NAMES: [&str; 5] =
+    ["/etc/hosts", "/etc/nsswitch.conf", "/etc/protocols", "/etc/resolv.conf", "/etc/services"];
+
+/// Says how many connections may wait at a socket, a local one too.
+const BACKLOG: &str = "/proc/sys/net/core/somaxconn";
 
 /// Variables of ours that say what a log shows, and change nothing else.
 const KEPT: [&str; 1] = ["RUST_BACKTRACE"];
@@ -79,12 +80,14 @@ pub(crate) fn of_run(
     rules.processes = allowance.is_apart();
     rules.sockets = allowance.processes;
     rules.network = allowance.processes && program.network;
+    rules.read.extend(rules.sockets.then(|| BACKLOG.into()));
     if rules.network {
         rules.read.extend(NAMES.map(PathBuf::from));
     }
     rules.limits = Limits {
         address_bytes: allowance.memory_bytes.map(|bytes| bytes.saturating_add(RESERVED_BYTES)),
         processes: Some(match clock {
+            _ if program.starts.is_some() => PROCESSES + STARTED * cores() as u64,
             _ if allowance.processes => PROCESSES,
             Clock::Sim if allowance.nodes => PROCESSES,
             Clock::Sim => OWN_THREADS,
@@ -98,7 +101,16 @@ pub(crate) fn of_run(
         open_files: Some(if allowance.processes { OPEN_SOCKETS } else { OPEN_FILES }),
         cpu_s: allowance.cpu.map(|cpu| cpu.as_secs().max(1)),
     };
-    rules.environment = environment(program, places.scratch);
+    if let (Some(scratch), Some(_)) = (places.scratch, &program.starts) {
+        // Its tests may write a script there, and start it.
+        rules.execute.push(scratch.to_owned());
+        rules.own_modes = true;
+        rules.execute.extend(program.judge.iter().map(|judge| judge.path.clone()));
+        let can_mount = program.sandbox.as_ref().is_some_and(|it| it.can_mount_temp(&rules));
+        rules.temp = can_mount.then(|| scratch.to_owned());
+    }
+    let temp = if rules.temp.is_some() { Some(Path::new(TEMP)) } else { places.scratch };
+    rules.environment = environment(program, temp);
     rules
 }
 

@@ -9,6 +9,7 @@ use confine::{Mode, Sandbox, children};
 use protocol::{Clock, Failure, FailureKind, Record, Request};
 
 use crate::cores::Core;
+use crate::ports::Ports;
 use crate::published::Published;
 use crate::rules::{self, Places};
 use crate::scratch::Scratch;
@@ -69,6 +70,7 @@ pub fn run_once(
     allowance: &Allowance,
     cancel: &CancelToken,
 ) -> RunResult {
+    let ports = program.shares_network().then(|| Ports::take(cancel)).transpose();
     let start = Instant::now();
     let mut allowance = allowance.clone();
     if program.command.as_ref().is_some_and(|command| command.check_determinism) {
@@ -76,7 +78,7 @@ pub fn run_once(
         allowance.wall = allowance.wall.saturating_mul(2);
     }
     let allowance = &allowance;
-    let attempt = attempt(program, request, allowance, cancel);
+    let attempt = ports.and_then(|_held| attempt(program, request, allowance, cancel));
     let wall_s = start.elapsed().as_secs_f64();
     match attempt {
         Ok((finished, full)) => {

@@ -7,10 +7,12 @@
 )]
 
 use std::fs;
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use confine::{Mode, Sandbox, children};
+use confine::place::open_folder;
+use confine::{Mode, Rules, Sandbox, children};
 use libtest_mimic::{Arguments, Trial};
 use protocol::{Clock, FailureKind, Request};
 use runner::{Allowance, CancelToken, Program, RunResult, run_once};
@@ -38,6 +40,8 @@ fn main() -> ExitCode {
         trial("a_trace_reaches_the_file_that_was_named", a_trace_reaches_the_file_that_was_named),
         trial("what_cannot_be_started_says_so", what_cannot_be_started_says_so),
         trial("daemons_do_not_stay", daemons_do_not_stay),
+        trial("started_programs_share_a_tmp", started_programs_share_a_tmp),
+        trial("tools_work_in_the_folder", tools_work_in_the_folder),
     ];
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }
@@ -176,4 +180,41 @@ fn daemons_do_not_stay() {
         assert!(start.elapsed() < Duration::from_secs(20), "still there: {pids:?}");
         children::end_orphans();
     }
+}
+
+/// Runs `script` as a test that may start the programs in `starts`, and returns its last line.
+fn starting(script: &str, starts: Vec<PathBuf>) -> String {
+    let program = Program { starts: Some(starts), ..shell(&format!("set -e; {script}")) };
+    let cancel = CancelToken::new().expect("a token");
+    let result = run_once(&program, &request(Clock::Real), &allowance(true), &cancel);
+    assert_eq!(result.exit, "status 0", "{result:?}");
+    result.log.last_lines(1).remove(0)
+}
+
+fn started_programs_share_a_tmp() {
+    let outer = open_folder("starts-", "/tmp".as_ref()).expect("a folder");
+    let programs = open_folder("programs-", outer.path()).expect("a folder");
+    let tool = programs.path().join("tool");
+    fs::copy("/bin/cat", &tool).expect("copied");
+    fs::write(outer.path().join("other"), "").expect("written");
+    let (starts, outer, tool) =
+        (vec![programs.path().into()], outer.path().display(), tool.display());
+    if !Sandbox::new(Mode::Auto).expect("nothing is required").can_mount_temp(&Rules::default()) {
+        assert!(starting("echo $TMPDIR >&2", starts).contains("/run-"));
+        return;
+    }
+    let script = format!(
+        "echo shared > {outer}.note
+         if cp {tool} {tool}.new || mv {outer} /tmp/moved || test -e {outer}/other; then exit 1; fi
+         cd /var/tmp; echo $TMPDIR $({tool} *.note) >&2"
+    );
+    assert_eq!(starting(&script, starts), "/tmp shared");
+    assert!(!fs::exists(format!("{outer}.note")).expect("a path"));
+}
+
+fn tools_work_in_the_folder() {
+    let script = r#"cd "$(mktemp -d)"; printf 'b\na\n' > list; cp -p list copy; touch copy . new
+        chmod +x copy; cp /bin/cat own; timeout 60 bash -c 'cmp <(./own copy) list'
+        echo $(sort list) $(find . -name 'n*') >&2"#;
+    assert_eq!(starting(script, Vec::new()), "a b ./new");
 }

@@ -5,6 +5,7 @@ use ::landlock::{
     RulesetCreated, RulesetCreatedAttr, RulesetError, RulesetStatus, Scope, path_beneath_rules,
 };
 
+use crate::rules::TEMP;
 use crate::{Error, Rules};
 
 /// The newest interface whose meaning for us is known. Of an older kernel's the crate takes what
@@ -25,13 +26,16 @@ fn try_prepare(rules: &Rules, entry: &[&str]) -> Result<RulesetCreated, RulesetE
     if !rules.network {
         ruleset = ruleset.handle_access(AccessNet::from_all(ABI_WANTED))?;
     }
+    // It is mounted there by now.
+    let temp = rules.temp.as_ref().map(|_| TEMP);
     ruleset
         .scope(Scope::from_all(ABI_WANTED))?
         .create()?
         .add_rules(path_beneath_rules(entry, read))?
         .add_rules(path_beneath_rules(&rules.read, read))?
         .add_rules(path_beneath_rules(&rules.execute, read | AccessFs::Execute))?
-        .add_rules(path_beneath_rules(&rules.write, write))
+        .add_rules(path_beneath_rules(&rules.write, write))?
+        .add_rules(path_beneath_rules(temp, write | AccessFs::Execute))
 }
 
 /// Enforces them on this thread, and so on all that it becomes or starts; the version of the

@@ -6,7 +6,9 @@
 //! | `seccomp` | filters of system calls |
 //! | `syscalls` | which system calls these refuse |
 //! | `clocks` | whether a process can give up the machine's clocks |
+//! | `namespace` | namespaces of a program's own |
 //! | `network` | a network of a program's own |
+//! | `temp` | a `/tmp` of a program's own |
 //! | `identity` | another user |
 //! | `limits` | resource limits of a process |
 
@@ -14,9 +16,11 @@ mod clocks;
 mod identity;
 mod landlock;
 mod limits;
+mod namespace;
 mod network;
 mod seccomp;
 mod syscalls;
+mod temp;
 
 use rustix::process::{Signal, geteuid, getpid, getppid, set_parent_process_death_signal};
 use rustix::thread::set_no_new_privs;
@@ -43,8 +47,11 @@ const ENTRY_OF_SEALED: &[&str] = &["/proc/self/maps"];
 pub(crate) fn confine(order: &Order) -> Result<(), Error> {
     forgo_privileges()?;
     limits::set(&order.rules.limits)?;
-    if order.rules.network {
+    if order.rules.network && order.own_network {
         network::take_own(order.id.is_some())?;
+    }
+    if let Some(folder) = &order.rules.temp {
+        temp::take_own(folder, &order.rules, order.id.is_some())?;
     }
     let stays_root = order.id.is_none() && geteuid().is_root();
     let entry = if stays_root { ENTRY_OF_ROOT } else { ENTRY };
@@ -97,6 +104,7 @@ fn forgo_privileges() -> Result<(), Error> {
 pub(crate) fn probe(id: Option<u32>) -> Found {
     let processes = limits::processes_of_user();
     let network = network::take_own(id.is_some());
+    let temp = temp::try_it(id.is_some());
     let files = forgo_privileges().and_then(|()| landlock::prepare(&Rules::default(), ENTRY));
     let clocks = clocks::try_to_close();
     let id = id.map(|id| refused(identity::take(Some(id))));
@@ -107,6 +115,7 @@ pub(crate) fn probe(id: Option<u32>) -> Found {
         seccomp: refused(seccomp),
         clocks: refused(clocks),
         network: refused(network),
+        temp: refused(temp),
         id,
         processes,
     }

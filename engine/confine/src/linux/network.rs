@@ -1,38 +1,20 @@
 //! A network of a program's own, with nothing in it but itself.
 
-use std::{fs, io};
+use std::io;
 
-use nix::sched::{CloneFlags, unshare};
-use nix::unistd::{getegid, geteuid};
+use nix::sched::CloneFlags;
 use rustix::io::{read, write};
 use rustix::net::{AddressFamily, SocketType, socket};
 
+use super::namespace;
 use crate::Error;
 
 /// Moves this process, which must have one thread, into such a network. Its addresses are those of
 /// the loopback interface; no other program has them, not even one that is confined in the same
 /// way.
-///
-/// Who is not root needs a user namespace for that, which some machines refuse. Rights that come
-/// with it end when this process becomes another program. In there, no process `changes` its user.
 pub(super) fn take_own(changes: bool) -> Result<(), Error> {
-    try_take(changes).map_err(Error::Network)
-}
-
-fn try_take(changes: bool) -> io::Result<()> {
-    let (user, group) = (geteuid(), getegid());
-    match unshare(CloneFlags::CLONE_NEWNET) {
-        Ok(()) => {}
-        Err(error) if changes => return Err(error.into()),
-        Err(_) => {
-            unshare(CloneFlags::CLONE_NEWUSER | CloneFlags::CLONE_NEWNET)?;
-            // Else it would be nobody in there.
-            fs::write("/proc/self/setgroups", "deny")?;
-            fs::write("/proc/self/uid_map", format!("{user} {user} 1"))?;
-            fs::write("/proc/self/gid_map", format!("{group} {group} 1"))?;
-        }
-    }
-    switch_on()
+    let entered = namespace::enter(CloneFlags::CLONE_NEWNET, changes);
+    entered.and_then(|()| switch_on()).map_err(Error::Network)
 }
 
 /// Switches the loopback interface on, which has the number 1 in every network (rtnetlink(7)).

@@ -18,7 +18,7 @@ use crate::order::Order;
 
 /// The process that makes the calls.
 #[derive(Clone, Copy, Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "seven permissions, all independent")]
+#[expect(clippy::struct_excessive_bools, reason = "eight permissions, all independent")]
 pub(super) struct Caller {
     /// Id of the process itself.
     pub(super) own: u32,
@@ -32,6 +32,8 @@ pub(super) struct Caller {
     pub(super) network: bool,
     /// See [`Rules::modes`](crate::Rules::modes).
     pub(super) modes: bool,
+    /// Whether it is told that modes have changed, where it may not change them.
+    pub(super) believes_modes: bool,
     /// Whether it must not learn anything of others, either.
     pub(super) alone: bool,
     /// Whether it may all the same look at files by their paths, as interpreters must.
@@ -48,7 +50,8 @@ impl Caller {
             processes: rules.processes,
             sockets: rules.sockets,
             network: rules.network,
-            modes: rules.modes,
+            modes: rules.modes || (rules.own_modes && order.id.is_some()),
+            believes_modes: rules.own_modes,
             ..Self::narrow(getpid(), order.parent)
         }
     }
@@ -64,6 +67,7 @@ impl Caller {
             sockets,
             network,
             modes,
+            believes_modes: false,
             alone: false,
             looks: true,
             only_computes: false,

@@ -318,6 +318,7 @@ pub(super) fn treatments(caller: &Caller) -> Vec<(u32, Treatment)> {
             // number. It does without if there is no such call, and fails if that is refused.
             _ if caller.alone && is_in(&[&[libc::SYS_sched_getaffinity]]) => Treatment::Own,
             _ if number > LAST_KNOWN || is_in(&[ABSENT]) => Treatment::Absent,
+            true if caller.believes_modes && is_in(&[MODES, MODES_HERE]) => Treatment::Ignored,
             true => Treatment::Refused,
             false if !caller.modes && is_in(&[OF_OPEN_FILES]) => Treatment::Ignored,
             false => Treatment::Made,
@@ -348,7 +349,7 @@ pub(super) fn conditions(caller: &Caller) -> Conditions {
         let by_path = |flags: u8| vec![all([masked(flags, libc::AT_EMPTY_PATH, 0)])];
         calls.extend([(libc::SYS_newfstatat, by_path(3)), (libc::SYS_statx, by_path(2))]);
     }
-    if !caller.modes {
+    if !caller.modes && !caller.believes_modes {
         // Without a path it is about an open file, and ignored.
         calls.insert(libc::SYS_utimensat, vec![all([Argument(1, Qword, Ne, 0)])]);
     }
@@ -505,7 +506,7 @@ fn processes(caller: &Caller) -> Conditions {
     ])
 }
 
-/// Sockets other than local ones, and those of a network of its own; without a permission, all but
+/// Sockets other than local ones, and those of the internet; without a permission, all but
 /// connected pairs.
 fn sockets(caller: &Caller) -> Conditions {
     let not_local = || all([is_not(0, libc::AF_UNIX as u64)]);
