@@ -134,7 +134,7 @@ impl<'a> Grading<'a> {
     /// The session: the runs to make.
     pub(crate) fn session(&self) -> Session {
         let plan = self.plan;
-        let tests = PlannedTest::of_suites(&self.suites, &plan.world);
+        let mut tests = PlannedTest::of_suites(&self.suites, &plan.world);
         let on_real_clock = match (self.source, plan.world.clock) {
             (Source::Go(_), Clock::Sim) => {
                 let world = World { clock: Clock::Real, ..plan.world.clone() };
@@ -142,6 +142,11 @@ impl<'a> Grading<'a> {
             }
             _ => Vec::new(),
         };
+        // A Go test may compute for as long as on the real clock, and its judge may start it twice.
+        for (test, real) in tests.iter_mut().zip(&on_real_clock) {
+            test.allowance.wall = test.allowance.wall.max(real.allowance.wall.saturating_mul(2));
+            test.allowance.cpu = test.allowance.cpu.max(real.allowance.cpu);
+        }
         Session {
             program: self.harness.program(),
             hang_tracker: HangTracker::new(tests.iter().map(|test| test.contract)),

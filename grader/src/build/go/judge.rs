@@ -24,6 +24,7 @@ use crate::terminal::Activity;
 /// The part of it that is also in the submissions' programs.
 const FILES: &[(&str, &str)] = &[
     ("bubble.go", include_str!("harness/bubble.go")),
+    ("clock.go", include_str!("harness/clock.go")),
     ("failure.go", include_str!("harness/failure.go")),
     ("goroutines.go", include_str!("harness/goroutines.go")),
     ("harness.go", include_str!("harness/harness.go")),
@@ -33,6 +34,7 @@ const FILES: &[(&str, &str)] = &[
     ("output.go", include_str!("harness/output.go")),
     ("watchdog.go", include_str!("harness/watchdog.go")),
     ("protocol.go", include_str!("harness/protocol.go")),
+    ("temp.go", include_str!("harness/temp.go")),
     ("trace.go", include_str!("harness/trace.go")),
 ];
 

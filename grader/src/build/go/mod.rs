@@ -15,6 +15,7 @@
 //! | `refusals` | what a submission may not have in it |
 //! | `suites` | the suites, by the names of the tests |
 //! | `stage` | the sources as `go` gets them |
+//! | `loops` | makes their loops count on the seeded clock |
 //! | `command` | one call of `go` |
 //! | `errors` | what it says of a package that does not build |
 //! | `runtime` | changes Go's runtime, so that a run follows from its seed |
@@ -29,6 +30,7 @@ mod imports;
 pub(crate) mod install;
 mod judge;
 mod lab;
+mod loops;
 mod reader;
 mod refusals;
 mod runtime;
@@ -323,7 +325,7 @@ impl<'a> GoBuilder<'a> {
 
     /// Has `go` compile `lab` in the folder `stage`.
     fn call_compiler(&self, lab: &Lab, stage: &Path, judge: &Path) -> Result<Answer> {
-        stage::write(lab, stage).map_err(|error| self.failed(&error))?;
+        stage::write(lab, stage, self.runtime.is_some()).map_err(|error| self.failed(&error))?;
         let folder = &stage.join(stage::SOURCES).join(&lab.package);
         let go = Go { builder: self, reads: Some(judge), folder, stage, timeout: TIMEOUT };
         // Without what only debuggers read, it takes a fifth less time.

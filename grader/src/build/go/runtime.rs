@@ -25,14 +25,26 @@ const MINORS: RangeInclusive<u32> = 25..=27;
 const FITS_MACHINE: bool =
     cfg!(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")));
 
+/// Go's name for this machine.
+const ARCH: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
+
 /// The changes, and the file of ours that stands in place of one of Go's.
 const CHANGES: &str = include_str!("runtime/changes.toml");
 const CLOCK: (&str, &str) = ("runtime/time_fake.go", include_str!("runtime/clock.go"));
 
-/// A file that is added to another package.
-const TEMP: (&str, &str) = ("syscall/grader_temp.go", include_str!("runtime/temp.go"));
+/// Files that are added.
+const ADDED: [(&str, &str); 8] = [
+    ("runtime/grader_kernel.go", include_str!("runtime/kernel.go")),
+    ("runtime/grader_pace.go", include_str!("runtime/pace.go")),
+    ("runtime/grader_process.go", include_str!("runtime/process.go")),
+    ("runtime/grader_watch.go", include_str!("runtime/watch.go")),
+    ("runtime/grader_work.go", include_str!("runtime/work.go")),
+    ("runtime/grader_world.go", include_str!("runtime/world.go")),
+    ("syscall/grader_process.go", include_str!("runtime/syscall_process.go")),
+    ("syscall/grader_temp.go", include_str!("runtime/syscall_temp.go")),
+];
 
-/// A file beside it with what differs from version to version: since 1.26, and before.
+/// Another, with what differs from version to version: since 1.26, and before.
 const CALLS: &str = "runtime/grader_calls.go";
 const CALLS_NOW: &str = include_str!("runtime/calls.go");
 const CALLS_1_25: &str = include_str!("runtime/calls_1_25.go");
@@ -89,7 +101,7 @@ impl Runtime {
             |file: &str| fs::read_to_string(source.join(file)).with_context(|| file.to_owned());
         let mut files = changed(CHANGES, read).map_err(|why| misfit(toolchain, why))?;
         let calls = if toolchain.minor() == Some(25) { CALLS_1_25 } else { CALLS_NOW };
-        for (file, text) in [(CALLS, calls), TEMP] {
+        for (file, text) in ADDED.into_iter().chain([(CALLS, calls)]) {
             files.insert(file.to_owned(), text.to_owned());
         }
         Ok(Some(Self { files }))
@@ -156,6 +168,7 @@ fn changed(
     let Changes { change } = toml::from_str(changes).expect("our own file");
     let mut files = BTreeMap::new();
     for Change { file, why, old, new } in change {
+        let file = file.replace("ARCH", ARCH);
         let text = match files.remove(&file) {
             Some(text) => text,
             None => read(&file)?,

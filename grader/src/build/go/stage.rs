@@ -25,7 +25,7 @@ const MAIN: &str = "TestMain";
 const OWN_MAIN: &str = "graderOwnMain";
 
 /// Writes the sources of `lab` to `stage`.
-pub(super) fn write(lab: &Lab, stage: &Path) -> io::Result<()> {
+pub(super) fn write(lab: &Lab, stage: &Path, is_seeded: bool) -> io::Result<()> {
     let mut files: BTreeMap<PathBuf, String> = BTreeMap::new();
     let mut entry = None;
     for (path, file) in &lab.files {
@@ -45,7 +45,10 @@ pub(super) fn write(lab: &Lab, stage: &Path) -> io::Result<()> {
                 format!("package {package}\n\nimport _ \"{HARNESS}\"\n"),
             );
         }
-        files.insert(path.clone(), text);
+        files.insert(
+            path.clone(),
+            if is_seeded { super::loops::counted(path, &text) } else { text },
+        );
     }
     let entry = entry.unwrap_or_else(|| plain_entry(&name_of(lab)));
     files.insert(Path::new(&lab.package).join(ENTRY), entry);

@@ -52,7 +52,7 @@ pub(crate) fn line_with(text: &str, word: &str) -> Option<usize> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
+pub(crate) enum Kind {
     /// A name or a keyword.
     Word,
     /// A text in quotation marks or backquotes.
@@ -66,16 +66,16 @@ enum Kind {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Token<'a> {
-    kind: Kind,
-    text: &'a str,
+pub(crate) struct Token<'a> {
+    pub(crate) kind: Kind,
+    pub(crate) text: &'a str,
     line: usize,
-    start: usize,
+    pub(crate) start: usize,
 }
 
 impl Token<'_> {
     /// Whether it is this word or mark.
-    fn is(&self, text: &str) -> bool {
+    pub(crate) fn is(&self, text: &str) -> bool {
         matches!(self.kind, Kind::Word | Kind::Mark) && self.text == text
     }
 
@@ -85,7 +85,7 @@ impl Token<'_> {
     }
 
     /// Whether a new line after it ends the statement.
-    fn may_end(&self) -> bool {
+    pub(crate) fn may_end(&self) -> bool {
         match self.kind {
             Kind::Word => !GOES_ON.contains(&self.text),
             Kind::Text | Kind::Value => true,
@@ -120,7 +120,7 @@ const GOES_ON: [&str; 21] = [
     "var",
 ];
 
-fn tokens(text: &str) -> Vec<Token<'_>> {
+pub(crate) fn tokens(text: &str) -> Vec<Token<'_>> {
     let mut tokens: Vec<Token<'_>> = Vec::new();
     let (mut start, mut line) = (0, 1);
     while let Some(first) = text[start..].chars().next() {

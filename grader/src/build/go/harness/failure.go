@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 )
 
 // complaint is how the testing package writes what a test logs: raft_test.go:42: no leader
@@ -38,8 +37,57 @@ var crashes = []crash{
 	{"panic: ", "panic", ""},
 }
 
-// failure says why the test did not pass; none if it did.
+// failure says why the test did not pass; none if it did. Of several reasons, the first to occur
+// is the headline, and the last is a detail.
 func (left remains) failure(limits limits) *failure {
+	last := left.ending(limits)
+	if last == nil {
+		return nil
+	}
+	first := left.cause(last)
+	if first != nil {
+		first.Details = append(first.Details, "then: "+last.Message)
+	}
+	if left.trace.SlowTool != 0 {
+		return undecided("the test waits for a program that is not the lab's and sleeps", nil)
+	}
+	return cmp.Or(first, last)
+}
+
+// cause returns what went wrong before a run came to its last failure, if that is known.
+func (left remains) cause(last *failure) *failure {
+	printed := left.printed
+	isOwn := printed.crashes == 1 && left.state.ExitCode() == crashStatus
+	switch {
+	case last.Kind == "data-race":
+		return nil
+	case tested.StartsPrograms && printed.crashes > 0 && !isOwn:
+		why := crashOf(printed.firstCrash)
+		why.Message = "a program that the test started crashed: " + why.Message
+		return why
+	case len(printed.fatal) > 0 && last.Kind != "check":
+		// A tester that gives up in another goroutine than the test's leaves the test waiting.
+		why := &failure{Kind: "check"}
+		left.quote(why)
+		return why
+	default:
+		return nil
+	}
+}
+
+// ending says how the process of a test that did not pass came to its end.
+func (left remains) ending(limits limits) *failure {
+	all := goroutines(left.printed.crash)
+	isLate := left.trace.Over == timeIsOver || left.trace.Over == processorIsOver
+	if place, found := left.trace.endlessLoop(); found && isLate {
+		const message = "busy loop: a goroutine goes on without ever sleeping or waiting, and the " +
+			"test makes no progress"
+		return &failure{Kind: "endless-loop", Message: message, Location: place, Details: waits(all)}
+	}
+	if why := left.cannotJudge(all); why != "" {
+		all = slices.DeleteFunc(all, func(one goroutine) bool { return one.durable })
+		return undecided(why, waits(all))
+	}
 	ended := left.outcome
 	switch {
 	case left.printed.unknown != "" && ended.Secret == "" && len(tested.Flags) > 0:
@@ -49,7 +97,7 @@ func (left remains) failure(limits limits) *failure {
 	case left.printed.race != nil && !left.state.Success():
 		return left.raced()
 	case left.state.ExitCode() == crashStatus && len(left.printed.crash) > 0:
-		return left.crashed()
+		return left.crashed(all)
 	case ended.Secret == "":
 		return left.exited()
 	case ended.Failed:
@@ -137,26 +185,21 @@ func (left remains) exited() *failure {
 }
 
 // crashed is the failure of a test whose process the runtime ended.
-func (left remains) crashed() *failure {
-	lines := left.printed.crash
-	all := goroutines(lines)
-	if why := left.cannotJudge(all); why != "" {
-		all = slices.DeleteFunc(all, func(one goroutine) bool { return one.durable })
-		message := "the simulated clock cannot judge this run: " + why
-		return &failure{Kind: "needs-real-clock", Message: message, Details: waits(all)}
+func (left remains) crashed(all []goroutine) *failure {
+	why := crashOf(left.printed.crash)
+	if left.trace.Over == timeIsOver || strings.HasPrefix(left.printed.crash[0], "SIGQUIT") {
+		why = left.late()
 	}
-	if left.trace.Over == processorIsOver {
-		return left.computed(all)
-	}
-	if left.trace.Over == timeIsOver || strings.HasPrefix(lines[0], "SIGQUIT") {
-		why := left.late()
+	if why.Kind == "deadlock" || why.Kind == "time-limit" {
 		why.Location, why.Details = placeOfTest(all), waits(all)
-		return why
 	}
+	return why
+}
+
+// crashOf is the failure that the runtime has printed in these lines.
+func crashOf(lines []string) *failure {
 	why := nameCrash(lines[0])
-	if why.Kind == "deadlock" {
-		why.Location, why.Details = placeOfTest(all), waits(all)
-	} else if len(all) > 0 {
+	if all := goroutines(lines); len(all) > 0 {
 		why.Location, why.Details = all[0].frames[0].place, calls(all[0])
 	}
 	return why
@@ -180,25 +223,6 @@ func (left remains) raced() *failure {
 	return why
 }
 
-// computed is the failure of a test that used too much processor time: in a loop that never waits,
-// if that is what kept the clock going. Otherwise it may only have much to do, for which the real
-// clock gives it time.
-func (left remains) computed(all []goroutine) *failure {
-	limit := left.order.processorTime()
-	message := fmt.Sprintf("used more than %v s of processor time", limit.Seconds())
-	if time.Duration(left.trace.Busy) < limit/2 {
-		message = "the simulated clock cannot judge this run: it " + message
-		return &failure{Kind: "needs-real-clock", Message: message, Details: waits(all)}
-	}
-	message = "busy loop: a goroutine goes on without ever sleeping or waiting, and " + message
-	why := &failure{Kind: "endless-loop", Message: message, Details: waits(all)}
-	// On a busy machine the runtime may have no time to say where it is.
-	if at := slices.IndexFunc(all, goroutine.isRunning); at >= 0 {
-		why.Location = all[at].frames[0].place
-	}
-	return why
-}
-
 // nameCrash returns what is known of a crash by its first line.
 func nameCrash(line string) *failure {
 	_, said, _ := strings.Cut(line, ": ")
@@ -209,27 +233,6 @@ func nameCrash(line string) *failure {
 		}
 	}
 	return &failure{Kind: "crash", Message: said}
-}
-
-// cannotJudge says why the simulated clock could not go on; nothing if it could.
-func (left remains) cannotJudge(all []goroutine) string {
-	first := left.printed.crash[0]
-	switch {
-	case left.order.Clock != simulated:
-		return ""
-	case left.stopped:
-		return "a goroutine computes without end, or waits for something outside of the test"
-	case left.order.Seeded && left.trace.Over == 0 && slices.ContainsFunc(all, goroutine.isOutside):
-		return "a goroutine waits for something outside of the test"
-	case left.order.Seeded:
-		return ""
-	case strings.Contains(first, "all goroutines are asleep"):
-		return "a goroutine waits for a lock, or for a channel that was made before the test"
-	case strings.Contains(first, "synctest"):
-		return nameCrash(first).Message
-	default:
-		return ""
-	}
 }
 
 // mostDetails is how many goroutines or calls are listed.

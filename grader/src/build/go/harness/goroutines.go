@@ -23,11 +23,6 @@ func (one goroutine) isOutside() bool {
 	return one.state == "IO wait"
 }
 
-// isRunning tells whether it had, or wanted, the processor.
-func (one goroutine) isRunning() bool {
-	return strings.HasPrefix(one.state, "run")
-}
-
 // lockRank is 1 if it waits for a lock, and 0 otherwise.
 func (one goroutine) lockRank() int {
 	if strings.HasPrefix(one.state, "sync.") && strings.HasSuffix(one.state, "Lock") {

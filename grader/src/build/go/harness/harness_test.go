@@ -3,6 +3,7 @@
 package graderharness
 
 import (
+	"io"
 	"reflect"
 	"strings"
 	"testing"
@@ -14,7 +15,7 @@ func TestATesterEndsWithItsFigures(t *testing.T) {
 		"  ... Passed --  time  3.1s #peers 3 #RPCs    58 #Ops    7": {3, 58, 0, 0},
 		"  ... Passed --": {},
 	} {
-		read := newOutput()
+		read := newOutput(io.Discard)
 		for _, piece := range []string{line[:8], line[8:], "\nPASS\n"} {
 			if _, err := read.Write([]byte(piece)); err != nil {
 				t.Fatal(err)
@@ -51,7 +52,7 @@ lab/raft.TestMain(0x1)
 }
 
 func TestWhoExitsIsQuotedFromTheLastMessageOn(t *testing.T) {
-	read := newOutput()
+	read := newOutput(io.Discard)
 	text := "2026/12/22 03:20:11 snapshot 0 is wrong:\n  N1: 4 tokens\n\npanic: over\nregisters\n"
 	if _, err := read.Write([]byte("started\n" + text)); err != nil {
 		t.Fatal(err)
@@ -75,7 +76,7 @@ func TestWhoWaitsForALockIsNamedFirst(t *testing.T) {
 
 func TestADataRaceIsToldByItsFirstReport(t *testing.T) {
 	tested.Folders = map[string]string{"lab/raft": ""}
-	read := newOutput()
+	read := newOutput(io.Discard)
 	report := `==================
 WARNING: DATA RACE
 Write at 0x00c000014128 by goroutine 7:

@@ -3,6 +3,7 @@
 package graderharness
 
 import (
+	"bytes"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -11,7 +12,9 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
+	"unsafe"
 )
 
 // Judge reads the request, runs the test in a process of its own and writes the record.
@@ -19,11 +22,12 @@ func Judge(about string) {
 	hideMemory()
 	asked := new(request)
 	must(json.NewDecoder(os.Stdin).Decode(asked))
-	must(json.NewEncoder(os.Stdout).Encode(asked.carryOut(asked.setUp(about))))
+	must(json.NewEncoder(os.Stdout).Encode(asked.carryOut(about)))
 }
 
 // carryOut makes the run.
-func (asked *request) carryOut(at site) *record {
+func (asked *request) carryOut(about string) *record {
+	at := asked.setUp(about)
 	order := order{
 		Secret:  rand.Text(),
 		Test:    tested.Functions[asked.Test],
@@ -31,41 +35,53 @@ func (asked *request) carryOut(at site) *record {
 		Seconds: tested.Seconds,
 		Seeded:  tested.Seeded && asked.Clock == simulated,
 		Seed:    asked.Seed,
+		core:    asked.Core,
 	}
 	if asked.Limits.Seconds != nil {
 		order.Seconds = *asked.Limits.Seconds
 	}
 	if asked.Level > 0 && tested.KnowsLevel {
-		tested.Flags = append(tested.Flags, fmt.Sprintf("-vlevel=%d", asked.Level))
+		order.flags = []string{fmt.Sprintf("-vlevel=%d", asked.Level)}
+	}
+	told := &record{
+		Protocol: protocol,
+		Nonce:    asked.Nonce,
+		Test:     asked.Test,
+		Seed:     asked.Seed,
+		Clock:    asked.Clock,
+		Verdict:  "fail",
+	}
+	if order.needsBubble() && tested.StartsPrograms {
+		told.Failure = undecided("only the clock `seeded` holds for several processes", nil)
+		return told
 	}
 	begun := time.Now()
 	left := order.carryOut(at)
-	if left.wantsSignals() {
-		// Where the runtime listens to signals, it notices no deadlock any more. So not every test
-		// does.
-		order.Signals = true
-		left = order.carryOut(at)
+	// Where the runtime listens to signals, it notices no deadlock any more. So not every test does.
+	order.Signals = left.wantsSignals()
+	order.unpaced = left.mayBlamePacing(left.failure(asked.Limits))
+	if order.Signals || order.unpaced {
+		fmt.Fprintln(os.Stderr, "\nthe test starts again:", order.secondAttempt())
+		clearTemp()
+		left = order.carryOut(asked.setUp(about))
 	}
-	told := &record{
-		Protocol:    protocol,
-		Nonce:       asked.Nonce,
-		Test:        asked.Test,
-		Seed:        asked.Seed,
-		Clock:       asked.Clock,
-		Verdict:     "pass",
-		Failure:     left.failure(asked.Limits),
-		Warnings:    left.warnings(),
-		WallSeconds: time.Since(begun).Seconds(),
-		CPUSeconds:  (left.state.UserTime() + left.state.SystemTime()).Seconds(),
-		figures:     left.printed.figures,
-		Steps:       left.trace.Switches,
-		TraceHash:   left.hash(),
-	}
-	told.VirtualSeconds = left.seconds()
-	if told.Failure != nil {
-		told.Verdict = "fail"
+	told.Failure = left.failure(asked.Limits)
+	told.WallSeconds, told.VirtualSeconds = time.Since(begun).Seconds(), left.seconds()
+	used := left.state.UserTime() + left.state.SystemTime()
+	told.CPUSeconds = max(used, left.trace.ProcessorTime).Seconds()
+	told.figures, told.Steps, told.TraceHash = left.printed.figures, left.trace.Switches, left.hash()
+	if told.Failure == nil {
+		told.Verdict = "pass"
 	}
 	return told
+}
+
+// secondAttempt says how it differs from the first.
+func (o order) secondAttempt() string {
+	if o.unpaced {
+		return "with its clients at full speed"
+	}
+	return "with signals"
 }
 
 // remains are what the process of a test leaves.
@@ -81,38 +97,41 @@ type remains struct {
 
 // carryOut runs the test in a process of its own.
 func (o order) carryOut(at site) remains {
-	left := remains{order: o, printed: newOutput()}
+	left := remains{order: o, printed: newOutput(os.Stderr)}
 	result, results, err := os.Pipe()
 	must(err)
 	text, err := json.Marshal(o)
 	must(err)
 	// Without a time limit of the testing package's own, the runtime notices a deadlock.
-	flags := append([]string{"-test.paniconexit0", "-test.timeout=0"}, tested.Flags...)
+	flags := slices.Concat([]string{"-test.paniconexit0", "-test.timeout=0"}, tested.Flags, o.flags)
 	command := exec.Command(at.program, flags...)
 	command.ExtraFiles = []*os.File{results}
-	// A test may write files where it starts. Their names are the same in each run.
-	command.Dir = at.folder
-	command.Env = append(os.Environ(), roleMarker+"=test", "TMPDIR=.")
+	command.Dir, command.Env = at.folder, os.Environ()
 	if o.needsBubble() {
 		command.Env = append(command.Env, "GODEBUG=asynctimerchan=0")
 	}
 	var notes *os.File
 	if o.Seeded {
-		notes = o.prepare(command)
+		notes = o.prepare(command, at)
 	}
+	command.Env = slices.Concat(command.Env, tempVariables(at), []string{roleMarker + "=test"})
 	input := filled(text)
 	defer input.Close()
-	command.Stdin = input
-	printed := io.MultiWriter(os.Stderr, left.printed)
-	command.Stdout, command.Stderr = printed, printed
-	// Whatever the test has started may still hold its streams open.
-	command.WaitDelay = time.Second
+	log, logs, err := os.Pipe()
+	must(err)
+	command.Stdin, command.Stdout, command.Stderr = input, logs, logs
 	must(command.Start())
 	ended, stopped := make(chan struct{}), make(chan bool)
 	go func() { stopped <- o.stopLate(command.Process, ended) }()
-	_ = command.Wait()
-	close(ended)
-	left.state, left.stopped = command.ProcessState, <-stopped
+	go func() {
+		_ = command.Wait()
+		close(ended)
+		_ = log.SetReadDeadline(time.Now())
+	}()
+	_, _ = io.Copy(left.printed, log)
+	left.stopped, left.state = <-stopped, command.ProcessState
+	_, _ = left.printed.Write(rest(log))
+	left.printed.end()
 	if len(left.printed.crash) > 0 && len(left.printed.last) > 0 {
 		// Reports quote the end of a log.
 		last := strings.Join(left.printed.last, "\n")
@@ -121,14 +140,28 @@ func (o order) carryOut(at site) remains {
 	if o.Seeded {
 		left.trace = readTrace(notes)
 	}
+	logs.Close()
 	results.Close()
-	must(result.SetReadDeadline(time.Now().Add(command.WaitDelay)))
 	// A test ends once. Whoever else has said so knew the secret, and had no right to it.
-	told, answers := outcome{}, json.NewDecoder(result)
+	told, answers := outcome{}, json.NewDecoder(bytes.NewReader(rest(result)))
 	if answers.Decode(&told) == nil && told.Secret == o.Secret && !answers.More() {
 		left.outcome = told
 	}
 	return left
+}
+
+// rest returns what is in a pipe now, and closes it. Programs that the test has started may still
+// hold its other end.
+func rest(pipe *os.File) []byte {
+	const waiting = 0x541b // FIONREAD
+	defer pipe.Close()
+	count := int32(0)
+	_, _, _ = syscall.Syscall(syscall.SYS_IOCTL, pipe.Fd(), waiting, uintptr(unsafe.Pointer(&count)))
+	text := make([]byte, count)
+	must(pipe.SetReadDeadline(time.Time{}))
+	_, err := io.ReadFull(pipe, text)
+	must(err)
+	return text
 }
 
 // filled returns the end of a pipe that text can be read from at once, however busy the machine is.

@@ -26,6 +26,13 @@ type order struct {
 	Seed   uint64
 	// Signals tells whether the test wants to be told of signals.
 	Signals bool
+
+	// flags are further options for the test.
+	flags []string
+	// core is the processor core for all processes of the run, if they share one.
+	core *int64
+	// unpaced tells whether clients run at full speed.
+	unpaced bool
 }
 
 // needsBubble tells whether the simulated clock is that of a bubble.
@@ -40,6 +47,12 @@ type outcome struct {
 	Skipped bool
 	// Seconds on the clock in use.
 	Seconds float64
+	// Undecided says why the test needs the real clock, if it does.
+	Undecided string
+}
+
+func (o outcome) tell() {
+	must(json.NewEncoder(os.NewFile(outcomes, "outcomes")).Encode(o))
 }
 
 // outcomes is the descriptor that the outcome goes to.
@@ -51,6 +64,8 @@ var given *order
 // takeOrder reads the order before any code of the submission runs.
 func takeOrder() {
 	syscall.CloseOnExec(outcomes)
+	// The programs that the test starts get no order.
+	must(os.Unsetenv(roleMarker))
 	given = new(order)
 	must(json.NewDecoder(os.Stdin).Decode(given))
 	nothing, err := os.Open(os.DevNull)
@@ -92,7 +107,7 @@ func observed(body func(*testing.T)) func(*testing.T) {
 	return func(t *testing.T) {
 		t.Cleanup(func() {
 			result.Failed = t.Failed()
-			must(json.NewEncoder(os.NewFile(outcomes, "outcomes")).Encode(result))
+			result.tell()
 		})
 		noting(t)
 	}

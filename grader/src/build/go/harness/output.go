@@ -3,9 +3,11 @@
 package graderharness
 
 import (
+	"bufio"
 	"hash"
 	"hash/fnv"
 	"io"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -15,6 +17,8 @@ import (
 // An output is what the process of a test prints, read line by line. It proves nothing; it says why
 // a test failed that did, and what one took that passed.
 type output struct {
+	// log gets each line, except those with registers.
+	log *bufio.Writer
 	// partial is a line whose end is still to come.
 	partial string
 	// complaints are what the testing package prints of a test that failed.
@@ -31,6 +35,9 @@ type output struct {
 	unknown string
 	// crash is what the runtime printed last, from the line that says why.
 	crash []string
+	// firstCrash is the first of several, since each process of a run may have one.
+	firstCrash []string
+	crashes    int
 	// race is the first data race, as the race detector tells it: two goroutines, each with how it
 	// uses the memory, and its calls. inRace tells whether the next line belongs to it.
 	race   []string
@@ -45,17 +52,19 @@ type output struct {
 	figures
 }
 
-func newOutput() *output {
-	return &output{hash: fnv.New64a()}
+func newOutput(log io.Writer) *output {
+	return &output{log: bufio.NewWriter(log), hash: fnv.New64a()}
 }
 
 // fatal begins a line with the reason why a test ends.
 const fatal = "Fatal: "
 
-// readFatal takes in a line if it is such a reason, or one of its places.
+// readFatal takes in a line if it is the first such reason, or one of its places.
 func (o *output) readFatal(line string) {
 	if strings.HasPrefix(line, fatal) {
-		o.fatal, o.inFatal = []string{line}, true
+		if o.inFatal = o.fatal == nil; o.inFatal {
+			o.fatal = []string{line}
+		}
 		return
 	}
 	o.inFatal = o.inFatal && justPlace.MatchString(line) && len(o.fatal) < mostDetails
@@ -67,6 +76,9 @@ func (o *output) readFatal(line string) {
 var (
 	logged    = regexp.MustCompile(`^ +\S+\.go:\d+: `)
 	justPlace = regexp.MustCompile(`^\s*\S+\.go:\d+$`)
+	// register and addresses are what a crash says for those who debug the runtime.
+	register  = regexp.MustCompile(`^(\w{2,6} +0x[0-9a-f]+|PC=0x.*)$`)
+	addresses = regexp.MustCompile(` fp=0x\w+ sp=0x\w+ pc=0x\w+$`)
 	// stamp is how the package log begins a message.
 	stamp = regexp.MustCompile(`^\d{4}/\d\d/\d\d \d\d:\d\d:\d\d(\.\d+)? `)
 )
@@ -88,7 +100,7 @@ func (o *output) Write(piece []byte) (int, error) {
 	for {
 		end := strings.IndexByte(o.partial, '\n')
 		if end < 0 && len(o.partial) < longestLine {
-			return len(piece), nil
+			return len(piece), o.log.Flush()
 		}
 		if end < 0 {
 			end = len(o.partial) - 1
@@ -98,8 +110,22 @@ func (o *output) Write(piece []byte) (int, error) {
 	}
 }
 
+// end takes in that nothing more comes.
+func (o *output) end() {
+	if o.partial != "" {
+		_, _ = o.Write([]byte("\n"))
+	}
+}
+
 // read takes in a line.
 func (o *output) read(line string) {
+	if o.crash != nil {
+		if register.MatchString(line) {
+			return
+		}
+		line = addresses.ReplaceAllString(line, "")
+	}
+	_, _ = o.log.WriteString(line + "\n")
 	o.readFatal(line)
 	switch {
 	case strings.HasPrefix(strings.TrimSpace(line), "--- FAIL: "):
@@ -111,15 +137,20 @@ func (o *output) read(line string) {
 	case strings.HasPrefix(line, "panic: "), strings.HasPrefix(line, "fatal error: "),
 		strings.HasPrefix(line, "SIGQUIT: "):
 		o.crash = []string{}
+		o.crashes++
 	}
 	if option, ok := strings.CutPrefix(line, "flag provided but not defined: "); ok {
 		o.unknown = option
 	}
 	o.readRace(line)
 	if o.crash == nil {
-		_, _ = io.WriteString(o.hash, line+"\n")
+		// The name of the run's folder is drawn by the machine.
+		_, _ = io.WriteString(o.hash, strings.ReplaceAll(line, os.TempDir(), "/tmp")+"\n")
 	} else if len(o.crash) < mostLines {
 		o.crash = append(o.crash, line)
+	}
+	if o.crashes == 1 {
+		o.firstCrash = o.crash
 	}
 	if o.crash == nil && strings.TrimSpace(line) != "" {
 		o.last = append(o.last, line)

@@ -21,6 +21,7 @@ type request struct {
 	Clock  string `json:"clock"`
 	Level  uint8  `json:"vlevel"`
 	Limits limits `json:"limits"`
+	Core   *int64 `json:"core"`
 	Node   struct {
 		Path string `json:"path"`
 	} `json:"node"`

@@ -3,63 +3,109 @@
 package graderharness
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"syscall"
 	"time"
 )
 
-// A trace is what the runtime notes of a run with a seed. Its layout is that of runTrace in the
-// runtime's clock.go.
+// terms are what the runtime is told of a run with a seed. They and the trace have the layout of
+// world in the runtime's world.go.
+type terms struct {
+	Magic, Seed uint64
+	// Limit is on the run's clock.
+	Limit         int64
+	ProcessorTime time.Duration
+	// Core is the one that all processes share, or -1.
+	Core int64
+	// Paces is 1 if busy clients may be paced.
+	Paces uint64
+	// Programs are device and inode of the executables that have the runtime.
+	Programs [128][2]uint64
+}
+
+// A trace is what the runtime notes of a run with a seed.
 type trace struct {
 	// Hash of the order in which goroutines ran, and when.
 	Hash     uint64
 	Switches uint64
-	// Nanoseconds that the run took on its clock.
-	Nanoseconds int64
-	// Forced is not 0 if the machine's own time has decided something.
-	Forced uint64
-	// Over says which limit has ended the run, if one did.
+	// Now is the last time on the run's clock, of which Work was charged for computing.
+	Now           int64
+	Work          time.Duration
+	ProcessorTime time.Duration
+	// Over says why the run was ended, if it was.
 	Over uint64
-	// Busy are the nanoseconds that passed only because a goroutine computed.
-	Busy int64
+	// SlowTool is 1 if a tool took its time without computing.
+	SlowTool uint64
+	// Paused is how long clients were held back, and PacedRest when the tester woke up after that.
+	Paused    time.Duration
+	PacedRest int64
+	// A goroutine has not waited from BusySince to BusyAt, when it was at this line and file. Progress
+	// is when a goroutine of the test last did something meanwhile.
+	Progress, BusySince, BusyAt, BusyLine int64
+	BusyFile                              [256]byte
 }
 
+// Why a run is over before its test is.
 const (
-	timeIsOver      = 1
-	processorIsOver = 2
+	timeIsOver = 1 + iota
+	processorIsOver
+	allAsleep
+	standsStill
+	toolGoesOn
+	toolStartsProgram
+	notSimulated
 )
 
-// traceBytes are what the runtime wants to have.
-const traceBytes = 1 << 12
+const (
+	worldBytes   = 32 << 10
+	worldMagic   = 0x646c726f7762616c
+	firstInstant = 1257894000000000000
+)
 
-// mostProcessorTime is what a run with a seed may use at most.
-const mostProcessorTime = 30 * time.Second
-
-// processorTime is what this run may use. Computing takes no time on its clock, but on the real
-// one, the test would be late.
+// processorTime is what a run with a seed may really use: more than its test would have on the real
+// clock.
 func (o order) processorTime() time.Duration {
-	return min(seconds(o.Seconds), mostProcessorTime)
+	return seconds(o.Seconds) + 5*time.Second
 }
 
 // prepare makes command one for a run with a seed, and returns the file that its trace goes to.
-func (o order) prepare(command *exec.Cmd) *os.File {
+func (o order) prepare(command *exec.Cmd, at site) *os.File {
+	told := terms{
+		Magic:         worldMagic,
+		Seed:          o.Seed,
+		Limit:         firstInstant + int64(seconds(o.Seconds)),
+		ProcessorTime: o.processorTime(),
+		Core:          -1,
+	}
+	if o.core != nil {
+		told.Core = *o.core
+	}
+	if !o.unpaced {
+		told.Paces = 1
+	}
+	// A program beyond these sends its run to the real clock.
+	programs := append([]string{at.program}, at.programs...)
+	for i, program := range programs[:min(len(programs), len(told.Programs))] {
+		var about syscall.Stat_t
+		must(syscall.Stat(program, &about))
+		told.Programs[i] = [2]uint64{uint64(about.Dev), about.Ino}
+	}
 	notes, err := os.CreateTemp("", "trace-")
 	must(err)
 	must(os.Remove(notes.Name()))
-	must(notes.Truncate(traceBytes))
+	must(notes.Truncate(worldBytes))
+	must(binary.Write(notes, binary.NativeEndian, &told))
 	command.ExtraFiles = append(command.ExtraFiles, notes)
 	// The testing package takes this from the number of processors, which is 1 here.
 	command.Args = append(command.Args, "-test.parallel=8")
 	// Whatever takes memory changes the run. So the environment is always the same.
-	command.Env = []string{
-		roleMarker + "=test",
-		"GOMAXPROCS=1",
-		fmt.Sprintf("GRADER_SEED=%d,%d,%d", o.Seed, seconds(o.Seconds), o.processorTime()),
-	}
-	for _, name := range []string{"HOME", "LANG", "PATH", "TMPDIR"} {
+	command.Env = nil
+	for _, name := range []string{"HOME", "LANG", "PATH"} {
 		command.Env = append(command.Env, name+"="+os.Getenv(name))
 	}
 	return notes
@@ -67,32 +113,54 @@ func (o order) prepare(command *exec.Cmd) *os.File {
 
 // readTrace reads what the runtime has written, and closes the file.
 func readTrace(notes *os.File) trace {
-	read := trace{}
-	must(binary.Read(io.NewSectionReader(notes, 0, traceBytes), binary.NativeEndian, &read))
+	read, begin := trace{}, int64(binary.Size(terms{}))
+	must(binary.Read(io.NewSectionReader(notes, begin, worldBytes), binary.NativeEndian, &read))
 	must(notes.Close())
 	return read
+}
+
+func (t trace) elapsed() time.Duration {
+	return time.Duration(max(t.Now-firstInstant, 0))
+}
+
+// endlessLoop returns the place of a loop that has not waited for the second half of the run, in
+// which the test has made no progress.
+func (t trace) endlessLoop() (place string, found bool) {
+	half := t.Now - int64(t.elapsed()/2)
+	if t.BusySince == 0 || t.BusySince > half || t.BusyAt < half || t.Progress > half {
+		return "", false
+	}
+	file, _ := ofSubmission(string(bytes.TrimRight(t.BusyFile[:], "\x00")))
+	return fmt.Sprintf("%s:%d", file, t.BusyLine), true
+}
+
+// aftermath is how long after a tester's sleep a failure may be one for too little work done.
+const aftermath = 50 * time.Millisecond
+
+// mayBlamePacing tells whether a run may have failed only because its clients were held back: the
+// tester complained as soon as it woke up, or the pauses made the test late.
+func (left remains) mayBlamePacing(why *failure) bool {
+	t := left.trace
+	if why == nil || t.Paused == 0 {
+		return false
+	}
+	if why.Kind == "time-limit" {
+		return t.Paused > t.elapsed()/4
+	}
+	return why.Kind == "check" && time.Duration(t.Now-t.PacedRest) < aftermath
 }
 
 // seconds that the run took on its clock, if that is known.
 func (left remains) seconds() float64 {
 	if left.order.Seeded {
-		return time.Duration(left.trace.Nanoseconds).Seconds()
+		return left.trace.elapsed().Seconds()
 	}
 	return left.outcome.Seconds
 }
 
-// warnings are what a person should know of a run that is no failure.
-func (left remains) warnings() []string {
-	if left.trace.Forced == 0 {
-		return nil
-	}
-	return []string{"the seed does not fix this run: the test computed, or was in a system " +
-		"call, for more than 0.2 s without a pause"}
-}
-
-// hash of a run: two runs are the same if it is. None if not even the seed fixes the run.
+// hash of a run: two runs are the same if it is. None if the machine's own time has ended the run.
 func (left remains) hash() string {
-	if !left.order.Seeded || left.trace.Forced != 0 {
+	if !left.order.Seeded || left.trace.Over == processorIsOver || left.trace.Over > allAsleep {
 		return ""
 	}
 	return fmt.Sprintf("%016x", left.trace.Hash^left.printed.hash.Sum64())

@@ -9,7 +9,7 @@ import (
 	"unsafe"
 )
 
-// A simulated clock stands still while a goroutine computes, or waits for something that is not of
+// The clock of a bubble stands still while a goroutine computes, or waits for something that is not of
 // the test's. These are how long it may do so.
 const (
 	longestComputing = 45 * time.Second
@@ -17,7 +17,7 @@ const (
 )
 
 const (
-	// lookEvery is how often we look at the process of a test on a simulated clock.
+	// lookEvery is how often we look at the process of a test in a bubble.
 	lookEvery = time.Second
 	// idle is the most processor time between two looks of a process that does little but wait.
 	// Whoever computes on a busy machine gets more.
@@ -27,6 +27,11 @@ const (
 // stopLate stops the process of a test whose time is over, and tells whether it did so. The process
 // then prints where all goroutines are. If the machine has no time for it, that does not count.
 func (o order) stopLate(process *os.Process, ended <-chan struct{}) bool {
+	if o.Seeded {
+		// The runtime has a watcher of its own.
+		<-ended
+		return false
+	}
 	if o.Clock != simulated {
 		select {
 		case <-ended:

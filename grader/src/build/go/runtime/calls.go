@@ -13,10 +13,4 @@ func systemCall(num, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2, errno uintptr) {
 	return linux.Syscall6(num, a1, a2, a3, a4, a5, a6)
 }
 
-// isInCall tells whether the goroutine that runs on pp is in a system call.
-//
-//go:nosplit
-func isInCall(pp *p) bool {
-	mp := pp.m.ptr()
-	return mp != nil && mp.curg != nil && readgstatus(mp.curg)&^_Gscan == _Gsyscall
-}
+type epollEvent = linux.EpollEvent

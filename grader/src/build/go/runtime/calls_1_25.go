@@ -13,7 +13,4 @@ func systemCall(num, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2, errno uintptr) {
 	return syscall.Syscall6(num, a1, a2, a3, a4, a5, a6)
 }
 
-// isInCall tells whether the goroutine that runs on pp is in a system call.
-//
-//go:nosplit
-func isInCall(pp *p) bool { return pp.status == _Psyscall }
+type epollEvent = syscall.EpollEvent

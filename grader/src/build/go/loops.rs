@@ -1,0 +1,127 @@
+//! Makes the loops of a lab count their rounds, so that computing takes time on the seeded clock.
+//!
+//! Each loop's body begins with a call into the runtime, on the line of its brace: all lines keep
+//! their numbers. A loop whose body cannot be told for certain stays as it is.
+
+use std::path::Path;
+
+use crate::plan::go::syntax::{Kind, Token, tokens};
+
+const IMPORT: &str = "; import graderRuntime \"runtime\"";
+const COUNT: &str = " graderRuntime.GraderLoop();";
+/// The call at which the runtime may pace a test's client; see `runtime/pace.go`.
+const PACE: &str = " graderRuntime.GraderOpenLoop();";
+
+/// How the names of a tester's files end: `kv_test.go`, `test.go`, `kvtest.go`.
+const TESTER: &str = "test.go";
+
+/// The `text` of `file`, with the calls.
+pub(super) fn counted(file: &Path, text: &str) -> String {
+    let tokens = tokens(text);
+    let is_tester = file.to_string_lossy().ends_with(TESTER);
+    let mut added = Vec::new();
+    for (at, _) in tokens.iter().enumerate().filter(|(_, token)| token.is("for")) {
+        let Some((header, brace)) = header(&tokens[at + 1..]) else { continue };
+        added.push((brace.start + 1, COUNT));
+        if is_tester && is_open(&header) {
+            added.push((brace.start + 1, PACE));
+        }
+    }
+    let name = tokens.get(1).filter(|_| tokens[0].is("package") && !added.is_empty());
+    let Some(name) = name else { return text.to_owned() };
+    added.push((name.start + name.text.len(), IMPORT));
+    added.sort_unstable();
+    let (mut counted, mut done) = (String::new(), 0);
+    for (at, words) in added {
+        counted.extend([&text[done..at], words]);
+        done = at;
+    }
+    counted + &text[done..]
+}
+
+/// Most tokens of a loop's header.
+const LONGEST_HEADER: usize = 2000;
+
+/// The tokens of a loop's header that are in no brackets, and the brace of its body. `rest` begins
+/// after `for`.
+///
+/// A brace in a header belongs to a type or a literal, and Go allows those only after `struct`,
+/// `interface`, `func` or `[…]` there, not after a type's name alone.
+fn header<'a>(rest: &[Token<'a>]) -> Option<(Vec<Token<'a>>, Token<'a>)> {
+    let (mut header, mut depth) = (Vec::<Token<'a>>::new(), 0_usize);
+    // Whether a type has begun whose literal, or a function whose body, is still to come.
+    let mut in_type = false;
+    for &token in rest.iter().take(LONGEST_HEADER) {
+        let last = header.last();
+        if depth == 0 && token.is("{") {
+            let is_of_type = last.is_some_and(|last| last.is("struct") || last.is("interface"));
+            if !is_of_type && !std::mem::take(&mut in_type) {
+                return Some((header, token));
+            }
+        } else if depth == 0 {
+            let is_index = last.is_some_and(Token::may_end);
+            let is_function = token.is("func") || token.is("map") || token.is("struct");
+            if is_function || (token.is("[") && !is_index) {
+                in_type = true;
+            } else if token.is("(") && last.is_some_and(|last| last.kind == Kind::Word) {
+                // A conversion, such as `[]byte(text)`.
+                in_type &= last.is_some_and(|last| last.is("func"));
+            } else if token.kind == Kind::End && (token.text == "\n" || in_type) {
+                return None;
+            }
+        }
+        let opens = ["(", "[", "{"].iter().any(|mark| token.is(mark));
+        let closes = [")", "]", "}"].iter().any(|mark| token.is(mark));
+        depth = if closes { depth.checked_sub(1)? } else { depth };
+        header.extend((depth == 0).then_some(token));
+        depth += usize::from(opens);
+    }
+    None
+}
+
+/// Whether a loop with this header goes on until something happens, and not for so many rounds.
+fn is_open(header: &[Token<'_>]) -> bool {
+    !header.iter().any(|token| token.is("range") || token.is("<") || token.is(">"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The function's `body` in a test, with `#` for each count and `!` for each place to pace.
+    fn marked(body: &str) -> String {
+        let text = counted(Path::new("a_test.go"), &format!("package a\nfunc f() {{ {body} }}"));
+        let text = text.replace(COUNT, "#").replace(PACE, "!").replace(IMPORT, "");
+        text["package a\nfunc f() { ".len()..text.len() - 2].to_owned()
+    }
+
+    #[test]
+    fn the_body_is_told_from_literals_in_the_header() {
+        for expected in [
+            "for {#!}",
+            "for ; !stop.Load(); n++ {#! for i := 0; i < n; i++ {#} }",
+            "for all[i] != m[T{1}] {#!}",
+            "for _, x := range []int{1, 2} {# f(x) }",
+            "for _, x := range [][2]a.T{{1, 2}} {#}",
+            "for _, x := range map[string][]*T{`{`: nil} {#}",
+            "for _, x := range []struct{ a int }{\n{1},\n} {#}",
+            "for _, x := range []interface{}{1} {#}",
+            "for _, x := range []byte(text) {#}",
+            "for _, x := range rf.log[1:] {#}",
+            "for _, x := range f()[1:] {#}",
+            "for x := range func(yield func(int) bool) { for {#!} } {#}",
+            "for func() bool { return true }() {#!}",
+            "x := `for {`; _ = \"for {\" /* for { */",
+        ] {
+            assert_eq!(marked(&expected.replace("{#!", "{").replace("{#", "{")), expected);
+        }
+    }
+
+    #[test]
+    fn a_file_gets_the_import_only_with_a_loop() {
+        let counted = |text| counted(Path::new("raft.go"), text);
+        assert_eq!(counted("package a // for\n"), "package a // for\n");
+        let expected = format!("package a{IMPORT}\nfunc f() {{ for {{{COUNT}}} }}");
+        assert_eq!(counted("package a\nfunc f() { for {} }"), expected);
+    }
+}

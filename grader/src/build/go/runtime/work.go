@@ -1,0 +1,195 @@
+//go:build faketime
+
+// The cost of computing. Switches, locks, allocations and rounds of loops move the clock and end a
+// goroutine's turn. They follow from the seed, so the machine's speed and load decide nothing.
+
+package runtime
+
+import (
+	"internal/runtime/sys"
+	"internal/stringslite"
+	_ "unsafe" // For go:linkname.
+)
+
+// The prices are at most those of a fast machine, so that nothing is late here that is in time
+// there.
+const (
+	switchNS = 100
+	lockNS   = 10
+	// pollingLockNS is the price of a lock for a goroutine that never waits. It most likely polls,
+	// and at the usual price its run would be slower than on the real clock.
+	pollingLockNS = 400
+	// Allocations are sampled, once in meanSample bytes on average. Beyond those, the bytes of a
+	// large object are only cleared.
+	meanSample   = 8 << 10
+	sampleNS     = 3000
+	clearedPerNS = 32
+	// Rounds of loops are counted in batches, of meanRounds on average.
+	meanRounds = 2048
+	roundsNS   = meanRounds / 2
+)
+
+const (
+	// A goroutine's first turn takes turnNS, or locksPerTurn locks, on average. Each further one
+	// without a wait between takes twice as long, up to mostDoublings times, so that whoever has a
+	// backlog catches up.
+	turnNS        = 4000
+	locksPerTurn  = 8
+	mostDoublings = 7
+	// busyNS without a wait make a goroutine one that runs only after the others.
+	busyNS = 50e6
+)
+
+// A stretch is a goroutine's time since it last waited for something other than a lock.
+type stretch struct {
+	goid  uint64 // The runtime uses a g again.
+	since int64
+	turns uint8
+	// isOver tells whether the goroutine waits, so that its next turn begins a new stretch.
+	isOver bool
+	// isClient tells whether the goroutine has been in an open loop of a test.
+	isClient bool
+	// news is the process's count of news when the goroutine began to wait for more.
+	news uint32
+}
+
+func (s *stretch) isBusy() bool {
+	return s.turns == mostDoublings && faketime-s.since > busyNS
+}
+
+// charge moves the clock by the price of some work.
+//
+//go:nosplit
+func charge(ns int64) {
+	faketime += ns
+	sim.work += ns
+}
+
+// noteSwitch takes in that gp runs now.
+func noteSwitch(gp *g) {
+	if s := &gp.stretch; s.goid != gp.goid {
+		*s = stretch{goid: gp.goid, since: faketime}
+	} else if s.isOver {
+		s.since, s.turns, s.isOver = faketime, 0, false
+	}
+	charge(switchNS)
+	sim.switches++
+	sim.hash = (sim.hash ^ gp.goid ^ uint64(faketime)) * 1099511628211
+	sim.now = faketime
+}
+
+// noteWait takes in that gp is about to wait.
+func noteWait(gp *g, reason waitReason) {
+	switch reason {
+	case waitReasonChanReceive, waitReasonChanSend, waitReasonSelect, waitReasonSleep,
+		waitReasonIOWait, waitReasonSyncCondWait, waitReasonSyncWaitGroupWait, waitReasonZero:
+		gp.stretch.isOver = true
+		if sim.busySince != 0 && isOfTest(gp) {
+			sim.progress = faketime
+		}
+	}
+}
+
+// isOfTest tells whether gp is a test's own goroutine, or one of its clients.
+func isOfTest(gp *g) bool {
+	return gp.stretch.isClient || funcname(findfunc(gp.startpc)) == "testing.tRunner"
+}
+
+// endsTurn draws whether gp's turn ends with this share of a first turn.
+func endsTurn(gp *g, share, of uint64) bool {
+	s := &gp.stretch
+	if seeded()%(of<<s.turns) >= share {
+		return false
+	}
+	s.turns = min(s.turns+1, mostDoublings)
+	return true
+}
+
+// endTurn lets the other goroutines run. The scheduler's global queue is served seldom, so only a
+// busy goroutine goes there.
+func endTurn(gp *g) {
+	if !canPreemptM(gp.m) {
+		return
+	}
+	if gp.stretch.isBusy() {
+		goschedguarded()
+	} else {
+		goyield()
+	}
+}
+
+// noteAllocation takes in a sample. A turn that ends with it ends at the next call of a function.
+func noteAllocation(mp *m, size uintptr) {
+	ns := sampleNS + uint64(size)/clearedPerNS
+	charge(int64(ns))
+	if gp := mp.curg; gp != nil && endsTurn(gp, ns, turnNS) {
+		gp.preempt = true
+		gp.stackguard0 = stackPreempt
+	}
+}
+
+// noteLock takes in that a goroutine is about to take a lock.
+//
+//go:linkname noteLock sync.runtime_noteLock
+func noteLock() {
+	if !hasSeed() {
+		return
+	}
+	gp := getg()
+	if gp.stretch.isBusy() {
+		charge(pollingLockNS)
+	} else {
+		charge(lockNS)
+	}
+	if endsTurn(gp, 1, locksPerTurn) {
+		endTurn(gp)
+	}
+}
+
+// roundsLeft of the current batch.
+var roundsLeft int32
+
+// GraderLoop stands at the top of each loop in a lab's sources. It is small enough to be inlined.
+func GraderLoop() {
+	if faketime != 0 {
+		roundsLeft--
+		if roundsLeft < 0 {
+			noteRounds()
+		}
+	}
+}
+
+// noteRounds takes in a batch.
+//
+//go:noinline
+func noteRounds() {
+	gp := getg()
+	roundsLeft = int32(seeded() % (2 * meanRounds))
+	charge(roundsNS)
+	if !endsTurn(gp, roundsNS, turnNS) {
+		return
+	}
+	if gp.stretch.isBusy() {
+		noteBusy(gp, sys.GetCallerPC())
+	}
+	endTurn(gp)
+}
+
+// noteBusy leaves the judge the place of the loop at pc, if no other goroutine that still runs has
+// done without a wait for longer than gp.
+func noteBusy(gp *g, pc uintptr) {
+	if gp.stretch.since > sim.busySince && faketime-sim.busyAt < busyNS {
+		return
+	}
+	sim.busySince, sim.busyAt = gp.stretch.since, faketime
+	inlined, frame := newInlineUnwinder(findfunc(pc), pc-1)
+	file, line := inlined.fileLine(frame)
+	for frame.valid() && stringslite.HasPrefix(file, "runtime/") {
+		if frame = inlined.next(frame); frame.valid() {
+			file, line = inlined.fileLine(frame)
+		}
+	}
+	clear(sim.busyFile[:])
+	copy(sim.busyFile[:], file)
+	sim.busyLine = int64(line)
+}
