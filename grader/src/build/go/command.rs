@@ -14,15 +14,23 @@ use crate::exit::Result;
 use crate::machine;
 use crate::process::{self, End, Line};
 
+/// Wall time for a call that also compiles Go's own library, which takes a minute.
+const TIMEOUT: Duration = Duration::from_mins(10);
+
 /// Lines of an answer that are kept.
 const MOST_LINES: usize = 1000;
 
 /// How `go` is called for one program.
+#[derive(Clone, Copy)]
 pub(super) struct Go<'a> {
     /// Toolchain, sandbox and settings.
     pub(super) builder: &'a GoBuilder<'a>,
-    /// A folder with more packages, which come before those in `stage`.
-    pub(super) reads: Option<&'a Path>,
+    /// Folders with more modules.
+    pub(super) reads: &'a [&'a Path],
+    /// The module cache, where it is needed.
+    pub(super) modules: Option<&'a Path>,
+    /// Whether a C compiler links the program, as the race detector and plugins need it.
+    pub(super) uses_c: bool,
     /// The folder that it starts in.
     pub(super) folder: &'a Path,
     /// The folder with the sources, and for what is made.
@@ -39,7 +47,18 @@ pub(super) struct Answer {
     pub(super) errors: Vec<String>,
 }
 
-impl Go<'_> {
+impl Answer {
+    /// That of a call without errors.
+    pub(super) const FINE: Self = Self { is_ok: true, errors: Vec::new() };
+}
+
+impl<'a> Go<'a> {
+    /// A call in `folder` that needs nothing but `stage`.
+    pub(super) fn new(builder: &'a GoBuilder<'a>, folder: &'a Path, stage: &'a Path) -> Self {
+        let (uses_c, timeout) = (builder.race, TIMEOUT);
+        Self { builder, reads: &[], modules: None, uses_c, folder, stage, timeout }
+    }
+
     /// Calls `go` with these arguments.
     pub(super) fn call(&self, arguments: impl IntoIterator<Item = OsString>) -> Result<Answer> {
         let failed = |why: String| machine::fault("cannot run go", why);
@@ -81,7 +100,7 @@ impl Go<'_> {
         std::fs::create_dir_all(&cache).map_err(|error| self.builder.failed(&error))?;
         let root = &self.builder.toolchain.root;
         let mut rules = Rules::of_system();
-        rules.read.extend(self.reads.map(Path::to_owned));
+        rules.read.extend(self.reads.iter().copied().chain(self.modules).map(Path::to_owned));
         rules.execute.push(root.clone());
         rules.write.extend([&*cache, self.stage].map(Path::to_owned));
         rules.processes = true;
@@ -92,26 +111,22 @@ impl Go<'_> {
         Ok(rules)
     }
 
-    /// Nothing is fetched, and no settings but these count. Packages are found by the names of
-    /// their folders, as before there were modules.
+    /// Nothing is fetched, and no settings but these count.
     fn environment(&self, root: &Path, cache: &Path) -> Vec<(OsString, OsString)> {
-        let mut packages = OsString::new();
-        if let Some(folder) = self.reads {
-            packages.push(folder);
-            packages.push(":");
-        }
-        packages.push(self.stage);
+        let packages = self.stage.join("gopath");
+        let modules = self.modules.map_or_else(|| packages.join("pkg/mod"), Path::to_owned);
         let folders = [
             ("GOROOT", root.into()),
             ("GOCACHE", cache.join("build").into()),
-            ("GOPATH", packages),
+            ("GOMODCACHE", modules.into()),
+            ("GOPATH", packages.into()),
             ("TMPDIR", self.stage.into()),
         ];
         let words = [
-            // The race detector is a library in C, so that a C compiler links the program.
-            ("CGO_ENABLED", if self.builder.race { "1" } else { "0" }),
+            ("CGO_ENABLED", if self.uses_c { "1" } else { "0" }),
             ("PATH", "/usr/local/bin:/usr/bin:/bin"),
-            ("GO111MODULE", "off"),
+            ("GOWORK", "off"),
+            ("GOSUMDB", "off"),
             ("GOENV", "off"),
             ("GOPROXY", "off"),
             ("GOTOOLCHAIN", "local"),

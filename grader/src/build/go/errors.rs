@@ -2,20 +2,40 @@
 
 use std::path::Path;
 
-use regex_lite::Regex;
+use regex_lite::{Captures, Regex};
 
+use super::imports::{PROGRAM_FOLDER, VENDOR};
 use super::lab::Lab;
 use crate::build::diagnosis::{Diagnosis, Diagnostic};
 use crate::plan::go::course::Course;
 
-/// Lines that belong to an error and are none: the package's name, where a missing one was looked
-/// for, and that there are more.
+/// Lines that belong to an error and are none: the package's name, advice that does not fit here,
+/// and that there are more.
 const HEADINGS: [&str; 4] = ["# ", "\t", "FAIL", "too many errors"];
-/// How the line before such places ends.
-const PLACES: &str = " in any of:";
+
+/// The words of `go` for a package that is nowhere.
+const MISSING: &str = concat!(
+    r"(?:(?:no required module provides|cannot find module providing) package ([^\s;:]+)",
+    r"|package (\S+) is not in std).*"
+);
 
 /// Words of the errors in functions that do nothing yet.
 const UNFINISHED: [&str; 2] = ["and not used", "missing return"];
+
+/// The `lines` of `go` without the names that only the stage has, and with one wording for a
+/// missing package.
+pub(super) fn plain(lines: &[String], has_course: bool) -> Vec<String> {
+    let missing = Regex::new(MISSING).expect("valid");
+    let program = Regex::new(&format!("{PROGRAM_FOLDER}[0-9a-f]+/")).expect("valid");
+    let plain = |line: &String| {
+        let line = missing.replace(line, |found: &Captures<'_>| {
+            let package = found.get(1).or(found.get(2)).map_or("", |it| it.as_str());
+            format!("cannot find package \"{package}\"{}", remedy(package, has_course))
+        });
+        program.replace_all(&line, "").replace(VENDOR, "vendor")
+    };
+    lines.iter().map(plain).collect()
+}
 
 /// Whether these are the errors of a package that is all there, with functions that do nothing yet.
 pub(super) fn are_of_a_skeleton(lines: &[String]) -> bool {
@@ -62,11 +82,9 @@ pub(super) fn read(lines: &[String]) -> Diagnosis {
     let place = Regex::new(r"^(?:\./)?(\S+\.go):(\d+)(?::\d+)?: (.*)$").expect("valid");
     let mut diagnosis = Diagnosis::default();
     for line in lines.iter().filter(|line| !HEADINGS.iter().any(|word| line.starts_with(word))) {
-        let line = line.strip_suffix(PLACES).unwrap_or(line);
         diagnosis.hear(match place.captures(line) {
             Some(found) => {
-                let why = format!("{}{}", &found[3], remedy(&found[3]));
-                Diagnostic::error(&why, line).at(&found[1], found[2].parse().unwrap_or(1))
+                Diagnostic::error(&found[3], line).at(&found[1], found[2].parse().unwrap_or(1))
             }
             None => Diagnostic::error(line, line),
         });
@@ -75,13 +93,15 @@ pub(super) fn read(lines: &[String]) -> Diagnosis {
 }
 
 /// Advice where a package of somebody else's is missing: those have a host in their names.
-fn remedy(message: &str) -> &'static str {
-    let package = message.strip_prefix("cannot find package \"").unwrap_or_default();
-    let host = package.split(['/', '"']).next().unwrap_or_default();
-    if host.contains('.') {
-        "; nothing is downloaded: `go mod vendor` puts it into the folder `vendor`"
-    } else {
-        ""
+fn remedy(package: &str, has_course: bool) -> &'static str {
+    let host = package.split('/').next().unwrap_or_default();
+    // MIT's modules are called like its courses: 6.5840.
+    let is_host =
+        host.rsplit_once('.').is_some_and(|(_, end)| end.starts_with(char::is_alphabetic));
+    match (is_host, has_course) {
+        (false, _) => "",
+        (true, true) => "; only modules that the course's go.mod requires can be used",
+        (true, false) => "; `go get` adds its module to go.mod",
     }
 }
 
@@ -108,8 +128,9 @@ mod tests {
         let places = diagnosis.mistakes_in(Path::new("/me"));
         let places: Vec<_> = places.iter().map(|it| (it.file.to_str(), it.line)).collect();
         assert_eq!(places, [(Some("/me/raft.go"), Some(12)), (Some("/me/net/a.go"), Some(1))]);
-        let missing = "raft.go:5:2: cannot find package \"example.org/lock\" in any of:";
-        let told = read(&[missing.to_owned()]);
-        assert!(told.first().is_some_and(|why| why.contains("`go mod vendor`")), "{told:?}");
+        let missing = "a.go:5:2: no required module provides package a.org/lock; to add it:";
+        let told = read(&plain(&[missing.to_owned()], false));
+        let why = "cannot find package \"a.org/lock\"; `go get` adds its module to go.mod";
+        assert_eq!(told.first(), Some(why));
     }
 }

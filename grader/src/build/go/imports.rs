@@ -5,14 +5,19 @@ use std::path::{Component, Path, PathBuf};
 /// The module of a lab that says nothing of it.
 pub(super) const UNNAMED: &str = "lab";
 
+/// The folder that `vendor` is staged as. Its packages count as the lab's own, so that it needs no
+/// `modules.txt`.
+pub(super) const VENDOR: &str = "grader-vendor";
+
+/// How the names of the folders begin that programs are staged in.
+pub(super) const PROGRAM_FOLDER: &str = "grader-program-";
+
 /// The import path of a folder of the lab.
 pub(super) fn import_path(module: &str, folder: &Path) -> String {
-    let folder = folder.to_string_lossy();
-    match (module, &*folder) {
-        ("", "") => UNNAMED.to_owned(),
-        (module, "") => module.to_owned(),
-        ("", folder) => folder.to_owned(),
-        (module, folder) => format!("{module}/{folder}"),
+    match folder.strip_prefix("vendor") {
+        Ok(below) => format!("{module}/{VENDOR}/{}", below.display()),
+        Err(_) if folder == Path::new("") => module.to_owned(),
+        Err(_) => format!("{module}/{}", folder.display()),
     }
 }
 
@@ -51,4 +56,4 @@ const LIBRARY: &str = "\
     C archive bufio bytes cmp compress container context crypto database debug embed encoding \
     errors expvar flag fmt go hash html image index internal io iter log maps math mime net os \
     path plugin reflect regexp runtime slices sort strconv strings structs sync syscall testing \
-    text time unicode unique unsafe";
+    text time unicode unique unsafe weak";

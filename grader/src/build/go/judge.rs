@@ -42,17 +42,13 @@ const FILES: &[(&str, &str)] = &[
 const MAIN: &str = "package main\n\nimport (\n\t\"os\"\n\n\t\"graderharness\"\n)\n\nfunc main() { \
                     graderharness.Judge(os.Args[2]) }\n";
 
-/// Wall time to build it. That also compiles Go's own library, which takes a minute; and once more
-/// on the runtime for submissions.
-const TIMEOUT: Duration = Duration::from_mins(10);
-
 /// How often to check whether another process has built it.
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// The argument of `go` with which a program gets the race detector, and where the C compiler is
 /// from that this needs.
 pub(super) const RACE: &str = "-race";
-const C_COMPILER: &str = "`apt-get install gcc libc6-dev` brings one";
+pub(super) const C_COMPILER: &str = "`apt-get install gcc libc6-dev` brings one";
 
 impl GoBuilder<'_> {
     /// The folder of the judge: its program, and the sources that submissions are built with.
@@ -101,7 +97,9 @@ impl GoBuilder<'_> {
         if let Some(runtime) = &self.runtime {
             runtime.write(folder).map_err(|error| self.failed(&error))?;
         }
-        let go = Go { builder: self, reads: None, folder, stage: folder, timeout: TIMEOUT };
+        let module = folder.join(SOURCES).join(HARNESS);
+        let go = Go::new(self, &module, folder);
+        let output = || ["-o".into(), OsString::from(folder.join(PROGRAM))];
         let build = |options: Vec<OsString>, package: &str| {
             let command = ["build", "-trimpath"].map(OsString::from);
             let answer = go.call(command.into_iter().chain(options).chain([package.into()]))?;
@@ -117,14 +115,14 @@ impl GoBuilder<'_> {
         }
         if self.race {
             // Not the judge, but a whole program, to see whether there is a C compiler.
-            build([RACE, "-o", PROGRAM].map(OsString::from).into(), "judge").map_err(|stop| {
-                Stop {
+            build([RACE.into()].into_iter().chain(output()).collect(), "./judge").map_err(
+                |stop| Stop {
                     message: format!("{}; --race needs a C compiler ({C_COMPILER})", stop.message),
                     ..stop
-                }
-            })?;
+                },
+            )?;
         }
-        build(["-o", PROGRAM].map(OsString::from).into(), "judge")?;
+        build(output().into(), "./judge")?;
         Ok(stage)
     }
 
@@ -145,11 +143,12 @@ impl GoBuilder<'_> {
 
 /// Writes the sources of the judge to `stage`.
 fn write(stage: &Path) -> std::io::Result<()> {
-    let sources = stage.join(SOURCES);
-    std::fs::create_dir_all(sources.join(HARNESS))?;
+    let sources = stage.join(SOURCES).join(HARNESS);
     std::fs::create_dir_all(sources.join("judge"))?;
     for (name, text) in FILES {
-        std::fs::write(sources.join(HARNESS).join(name), text)?;
+        std::fs::write(sources.join(name), text)?;
     }
+    // A lab may require no module that is newer than itself. Each file names its own version.
+    std::fs::write(sources.join("go.mod"), format!("module {HARNESS}\ngo 1.20\n"))?;
     std::fs::write(sources.join("judge/main.go"), MAIN)
 }

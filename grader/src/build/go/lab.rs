@@ -1,18 +1,21 @@
 //! The files that a Go package is built from: its own, those of the packages that it imports, and
 //! the course's.
-//!
-//! They are put where `go` looked for packages before there were modules. So it does not matter
-//! whether a submission has a `go.mod`, and nothing that is in one can lead to other packages.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use sha2::{Digest, Sha256};
 
 use super::data::Data;
+use super::imports::{PROGRAM_FOLDER, VENDOR, beside};
+use super::module::Module;
+use super::toolchain::Toolchain;
 use crate::plan::go::course::Course;
 use crate::plan::go::is_test;
 use crate::plan::go::syntax::GoFile;
+
+/// The folder of a run in which the lab's own lies.
+const RUN_FOLDER: &str = "course";
 
 /// A file of a lab.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,23 +26,66 @@ pub(super) struct File {
     pub(super) is_ours: bool,
 }
 
-/// All that a Go package is built from.
+/// A program or a plugin that tests need.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Wanted {
+    /// Its Go file or the folder of its package, in the lab: `main/mrworker.go`.
+    pub(super) source: PathBuf,
+    /// Its place in the lab once it is built: `main/mrworker`.
+    pub(super) output: PathBuf,
+    /// Whether it is a plugin.
+    pub(super) is_plugin: bool,
+}
+
+/// A program or a plugin whose files were taken.
 #[derive(Debug)]
+pub(super) struct Executable {
+    /// The import path under which it is staged.
+    pub(super) package: String,
+    /// Its place in the lab once it is built.
+    pub(super) output: PathBuf,
+    /// Whether it is a plugin.
+    pub(super) is_plugin: bool,
+}
+
+/// Tests of ours in place of a package's own files, as for a course's script.
+#[derive(Debug, Default)]
+pub(super) struct Generated {
+    /// The texts of their files, by name.
+    pub(super) files: BTreeMap<PathBuf, String>,
+    /// The programs that they start.
+    pub(super) programs: Vec<Wanted>,
+}
+
+/// All that a Go package is built from.
+#[derive(Debug, Default)]
 pub(super) struct Lab {
     /// The import path of the package: `lab/raft`.
     pub(super) package: String,
-    /// The import path of the lab's folder: `lab`; empty where packages are imported by the names
-    /// of their folders.
+    /// The import path of the lab's folder: `lab`.
     pub(super) module: String,
-    /// The version of the language, where that gives a meaning of its own to old loops: `go1.20`.
-    pub(super) language: Option<String>,
+    /// The `go.mod` that counts, and its folder.
+    pub(super) settings: Module,
+    pub(super) module_folder: PathBuf,
+    /// The submission's folder.
+    pub(super) root: PathBuf,
+    /// The name of the lab's folder in a run.
+    pub(super) top: PathBuf,
+    /// The imported packages of other modules.
+    pub(super) foreign: BTreeSet<String>,
+    /// A hash of the modules that `replace` takes from folders.
+    pub(super) local: String,
+    /// The programs and plugins that its tests need.
+    pub(super) programs: Vec<Executable>,
+    /// Whether its tests may start processes.
+    pub(super) starts_programs: bool,
     /// The files, by folders that are called like import paths.
     pub(super) files: BTreeMap<PathBuf, File>,
     /// The folders of its packages in the lab, by their import paths.
     pub(super) places: BTreeMap<PathBuf, PathBuf>,
-    /// What else lies beside the package's sources: the course's, where it has tests of its own.
+    /// The files that its tests find, by their places in the lab: the course's, where it has tests.
     pub(super) data: Data,
-    /// What other packages take into the program, by paths like those of `files`.
+    /// What packages take into the program, by paths like those of `files`.
     pub(super) embedded: BTreeMap<PathBuf, Vec<u8>>,
     /// Whether the course has a source of the package, no test, that the submission has, too, and
     /// another one.
@@ -110,29 +156,60 @@ impl Lab {
         folder.map_or(file.to_owned(), |folder| folder.join(name(file)))
     }
 
-    /// The flag that makes the compiler take the lab's packages for the old language.
-    pub(super) fn language(&self) -> Option<String> {
-        let version = self.language.as_ref().filter(|_| !self.module.is_empty())?;
-        Some(format!("-gcflags={}/...=-lang={version}", self.module))
+    /// The folder of the package in the lab.
+    pub(super) fn inside(&self) -> &Path {
+        self.folder_of(&self.package).unwrap_or(Path::new(""))
+    }
+
+    /// The place in the staged module of a file or a folder with this import path.
+    pub(super) fn staged<'a>(&self, path: &'a Path) -> &'a Path {
+        path.strip_prefix(&self.module).unwrap_or(path)
+    }
+
+    /// The place in a run's temporary folder of a `path` in the lab.
+    pub(super) fn in_run(&self, path: &Path) -> PathBuf {
+        let top = Path::new(RUN_FOLDER).join(&self.top);
+        beside(&top, &path.to_string_lossy()).unwrap_or(top)
+    }
+
+    /// Whether the file is that of a program, which shares no process with the tests.
+    pub(super) fn is_program(file: &Path) -> bool {
+        name(file.parent().unwrap_or(file)).to_string_lossy().starts_with(PROGRAM_FOLDER)
+    }
+
+    /// The flag that frees vendored packages from the lab's version of the language.
+    pub(super) fn vendor_language(&self, toolchain: &Toolchain) -> Option<String> {
+        let vendor = Path::new(&self.module).join(VENDOR);
+        let minor =
+            toolchain.minor().filter(|_| self.files.keys().any(|it| it.starts_with(&vendor)));
+        Some(format!("-gcflags={}/...=-lang=go1.{}", vendor.display(), minor?))
+    }
+
+    /// The import paths of `package` and of all that it imports, as far as the lab's files tell.
+    pub(super) fn closure(&self, package: &str) -> BTreeSet<String> {
+        let (mut found, mut open) = (BTreeSet::new(), vec![package.to_owned()]);
+        while let Some(next) = open.pop() {
+            if found.insert(next.clone()) {
+                let files = self.files.iter().filter(|(it, _)| it.parent() == Some(next.as_ref()));
+                let counted = files.filter(|(path, _)| next == package || !is_test(path));
+                let imports = counted.flat_map(|(_, file)| GoFile::read(&file.text).imports);
+                open.extend(imports.map(|import| import.text));
+            }
+        }
+        found
+    }
+
+    /// Whether `package` imports `other`, itself or through packages of the lab.
+    pub(super) fn imports(&self, package: &str, other: &str) -> bool {
+        self.closure(package).contains(other)
     }
 
     /// One with these files and nothing else.
     #[cfg(test)]
     pub(super) fn with(files: BTreeMap<PathBuf, File>) -> Self {
         let folders = files.keys().filter_map(|file| Some(file.parent()?.to_owned()));
-        let (package, module) = ("raft".to_owned(), String::new());
-        Self {
-            package,
-            module,
-            language: None,
-            places: folders.map(|folder| (folder.clone(), folder)).collect(),
-            files,
-            data: Data::default(),
-            embedded: BTreeMap::new(),
-            is_replaced: false,
-            has_course: false,
-            notes: Vec::new(),
-        }
+        let places = folders.map(|folder| (folder.clone(), folder)).collect();
+        Self { package: "raft".to_owned(), places, files, ..Self::default() }
     }
 
     /// The tests of the package.
@@ -155,22 +232,40 @@ impl Lab {
 
     /// Adds to `hash` all that somebody handed in.
     pub(super) fn hash(&self, hash: &mut Sha256) {
-        let mut add = |bytes: &[u8]| {
-            hash.update((bytes.len() as u64).to_le_bytes());
-            hash.update(bytes);
-        };
-        add(self.package.as_bytes());
-        add(self.language.as_deref().unwrap_or_default().as_bytes());
+        add(hash, self.package.as_ref(), self.settings.content().as_bytes());
+        add(hash, Path::new(""), self.local.as_bytes());
         for (path, file) in self.files.iter().filter(|(_, file)| !file.is_ours) {
-            add(path.as_os_str().as_encoded_bytes());
-            add(file.text.as_bytes());
+            add(hash, path, file.text.as_bytes());
         }
         for (path, bytes) in
             self.data.files.iter().filter(|_| !self.has_course).chain(&self.embedded)
         {
-            add(path.as_os_str().as_encoded_bytes());
-            add(bytes);
+            add(hash, path, bytes);
         }
+    }
+
+    /// Adds to `hash` all that the executable of `package` is made of.
+    pub(super) fn hash_of(&self, package: &str, hash: &mut Sha256) {
+        add(hash, package.as_ref(), self.settings.content().as_bytes());
+        add(hash, Path::new(""), self.local.as_bytes());
+        let closure = self.closure(package);
+        for (path, file) in &self.files {
+            if path.parent().and_then(Path::to_str).is_some_and(|folder| closure.contains(folder)) {
+                add(hash, path, file.text.as_bytes());
+                hash.update([u8::from(file.is_ours)]);
+            }
+        }
+        for (path, bytes) in &self.embedded {
+            add(hash, path, bytes);
+        }
+    }
+}
+
+/// Adds a file to `hash`.
+pub(super) fn add(hash: &mut Sha256, path: &Path, content: &[u8]) {
+    for bytes in [path.as_os_str().as_encoded_bytes(), content] {
+        hash.update((bytes.len() as u64).to_le_bytes());
+        hash.update(bytes);
     }
 }
 

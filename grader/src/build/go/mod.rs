@@ -1,7 +1,7 @@
 //! From a Go package to a program with its own tests, or the course's, and to what judges it.
 //!
 //! ```text
-//! package ─► lab ─► refusals? ─► stage ─► go test -c ─► kept
+//! package ─► lab ─► refusals? ─► stage ─► fetch ─► compile ─► layout
 //! ```
 //!
 //! | module | what |
@@ -10,12 +10,16 @@
 //! | `install` | downloads it |
 //! | `lab` | the files that a package is built from, the course's among them |
 //! | `reader` | finds these files, and says which of two counts |
+//! | `module` | its `go.mod` |
 //! | `imports` | import paths, and the folders that they mean |
 //! | `data` | the files that its tests read |
 //! | `refusals` | what a submission may not have in it |
 //! | `suites` | the suites, by the names of the tests |
 //! | `stage` | the sources as `go` gets them |
 //! | `loops` | makes their loops count on the seeded clock |
+//! | `fetch` | downloads the modules that it needs |
+//! | `compile` | builds its test binary, programs and plugins |
+//! | `layout` | puts them where runs reach them |
 //! | `command` | one call of `go` |
 //! | `errors` | what it says of a package that does not build |
 //! | `runtime` | changes Go's runtime, so that a run follows from its seed |
@@ -24,13 +28,17 @@
 //! | `harness/` | the part in Go: it judges a run, and runs the test in another process |
 
 mod command;
+mod compile;
 mod data;
 mod errors;
+mod fetch;
 mod imports;
 pub(crate) mod install;
 mod judge;
 mod lab;
+mod layout;
 mod loops;
+mod module;
 mod reader;
 mod refusals;
 mod runtime;
@@ -39,7 +47,6 @@ mod stage;
 mod suites;
 pub(crate) mod toolchain;
 
-use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fmt::Write;
 use std::io;
@@ -47,16 +54,14 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
-use protocol::{Catalogue, Locks};
-use runner::{Judge, Program};
-use serde::Serialize;
+use protocol::Catalogue;
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 
 use super::cache::{prune, short_name};
-use super::rust::{PROGRAM, keep, refused};
+use super::rust::refused;
 use super::rustc::CompileError;
-use super::{Harness, adopt_orphans, place};
+use super::{Harness, adopt_orphans};
 use crate::exit::{BUILD_FAILED, NO_TESTS, Result, Stop};
 use crate::machine;
 use crate::package::Package;
@@ -66,13 +71,9 @@ use crate::plan::submission::GoPackage;
 use crate::settings::GoClock;
 use crate::signals::Interrupt;
 use crate::terminal::Activity;
-use command::{Answer, Go};
 use lab::Lab;
 use runtime::Runtime;
 use toolchain::Toolchain;
-
-/// Wall time to compile a submission, once Go's own library is compiled.
-const TIMEOUT: Duration = Duration::from_mins(3);
 
 /// All that is needed to build Go packages.
 pub(crate) struct GoBuilder<'a> {
@@ -92,25 +93,6 @@ pub(crate) struct GoBuilder<'a> {
     shows: bool,
     /// Set once [`check_course`](Self::check_course) has found nothing wrong.
     course_is_fine: OnceLock<()>,
-}
-
-/// All that the judge has to know of a submission.
-#[derive(Serialize)]
-struct About<'a> {
-    /// Folders of the lab by their import paths, as reports name them.
-    folders: BTreeMap<&'a Path, &'a Path>,
-    /// The functions of the tests, by the tests' ids.
-    functions: BTreeMap<&'a str, &'a str>,
-    /// Seconds that a test may take where nobody sets a limit.
-    seconds: f64,
-    /// Whether its runtime has a clock of its own, and a run follows from its seed.
-    seeded: bool,
-    /// Whether files for the tests are at the end of its program.
-    has_data: bool,
-    /// Options that the tests get.
-    flags: &'a [String],
-    /// Whether they have an option for the level of their log.
-    knows_level: bool,
 }
 
 /// A remark for reports.
@@ -141,13 +123,18 @@ impl<'a> GoBuilder<'a> {
 
     /// The program of `package` with its tests, and the judge.
     pub(crate) fn harness(&self, package: &GoPackage) -> Result<Harness> {
+        let lab = Lab::read(package).map_err(|why| unreadable(&package.folder, &why))?;
+        let catalogue = self.catalogue(&lab)?;
+        self.harness_of(lab, package, catalogue)
+    }
+
+    /// The same for a `lab` that was read from `package`, and whose tests are in `catalogue`.
+    fn harness_of(&self, lab: Lab, package: &GoPackage, catalogue: Catalogue) -> Result<Harness> {
         let folder = &package.folder;
         let named = Package {
             name: folder.file_name().unwrap_or_default().to_string_lossy().into_owned(),
             path: folder.clone(),
         };
-        let lab = Lab::read(package)
-            .map_err(|why| does_not_build(folder, CompileError::Other(format!("{why:#}"))))?;
         let is_free = package.course.is_none() || self.base.settings.build.allow_unsafe;
         let refusals = if is_free { Vec::new() } else { refusals::of(&lab) };
         if !refusals.is_empty() {
@@ -162,7 +149,6 @@ impl<'a> GoBuilder<'a> {
         if let Some(course) = package.course.as_ref().filter(|_| lab.is_replaced) {
             self.check_course(course, &mut activity)?;
         }
-        let catalogue = self.catalogue(&lab)?;
         if catalogue.suites.is_empty() {
             let folder = folder.display();
             return Err(Stop::new(
@@ -195,22 +181,13 @@ impl<'a> GoBuilder<'a> {
         flags: &[String],
         judge: &Path,
     ) -> Result<Harness> {
-        let program = self.compile(&lab, folder, judge)?;
-        let sandbox = self.base.sandbox.clone();
-        let placed = place(&program, &sandbox)?;
-        let judge = place(&judge.join(PROGRAM), &sandbox)?;
+        let stage = self.build(&lab, folder, judge)?;
+        let (program, placed) = self.program(&lab, &catalogue, flags, (stage.path(), judge))?;
         adopt_orphans();
-        let about =
-            serde_json::to_string(&About::new(&lab, &catalogue, flags, self)).expect("always JSON");
-        let path = judge.path().to_owned();
-        let how = Judge { path, locks: Locks::default(), anew: false, obeys: false };
-        let mut program = Program::confined(placed.path(), &sandbox);
-        program.args.push(about.into());
-        let network = sandbox.network().is_ok() && lab.uses_network();
         Ok(Harness {
-            program: Program { judge: Some(how), network, ..program },
-            _files: (vec![placed, judge], None),
-            sandbox,
+            program,
+            _files: (placed, Some(stage)),
+            sandbox: self.base.sandbox.clone(),
             catalogue,
             notes: lab.notes.into_iter().chain(self.race.then(|| RACES.to_owned())).collect(),
             toolkit_time: Duration::ZERO,
@@ -225,7 +202,7 @@ impl<'a> GoBuilder<'a> {
         }
         let judge = self.judge(&mut Activity::unseen())?;
         let start = Instant::now();
-        self.compile(&lab, &package.folder, &judge)?;
+        self.build(&lab, &package.folder, &judge)?;
         Ok(start.elapsed().as_secs_f64())
     }
 
@@ -245,7 +222,8 @@ impl<'a> GoBuilder<'a> {
         let stage = self.stage()?;
         let judge = self.judge(activity)?;
         activity.at("compiling the course's tests");
-        let answer = self.call_compiler(&lab, stage.path(), &judge)?;
+        let mut answer = self.compile(&lab, stage.path(), &judge)?;
+        answer.errors = errors::plain(&answer.errors, true);
         let found = errors::of_course(&answer.errors, &lab, course);
         if let Some(why) = found.or_else(|| lab.is_complete(&answer.errors, course)) {
             let folder = course.folder.display();
@@ -268,6 +246,7 @@ impl<'a> GoBuilder<'a> {
     pub(crate) fn terms(&self, course: &Course) -> Result<Vec<(&'static str, String)>> {
         let mut hash = Sha256::new();
         let lab = lab_of(course)?;
+        hash.update(lab.settings.content());
         for (path, file) in &lab.files {
             hash.update(path.as_os_str().as_encoded_bytes());
             hash.update([0]);
@@ -323,63 +302,15 @@ impl<'a> GoBuilder<'a> {
         machine::fault(format_args!("cannot build in {}", self.target.display()), error)
     }
 
-    /// Has `go` compile `lab` in the folder `stage`.
-    fn call_compiler(&self, lab: &Lab, stage: &Path, judge: &Path) -> Result<Answer> {
-        stage::write(lab, stage, self.runtime.is_some()).map_err(|error| self.failed(&error))?;
-        let folder = &stage.join(stage::SOURCES).join(&lab.package);
-        let go = Go { builder: self, reads: Some(judge), folder, stage, timeout: TIMEOUT };
-        // Without what only debuggers read, it takes a fifth less time.
-        let mut arguments: Vec<OsString> =
-            ["test", "-c", "-trimpath", "-vet=off", "-ldflags=-w", "-o"].map(OsString::from).into();
-        arguments.push(stage.join(PROGRAM).into());
-        arguments.extend(self.on_runtime(judge, stage)?);
-        arguments.extend(lab.language().map(OsString::from));
-        arguments.extend(self.race.then(|| judge::RACE.into()));
-        go.call(arguments)
-    }
-
-    /// Compiles `lab`, whose package lies in `folder`, and returns the program.
-    fn compile(&self, lab: &Lab, folder: &Path, judge: &Path) -> Result<PathBuf> {
-        let failed = |error: io::Error| self.failed(&error);
+    /// Compiles `lab`, whose package lies in `folder`, and returns the folder with its executables.
+    fn build(&self, lab: &Lab, folder: &Path, judge: &Path) -> Result<TempDir> {
         let stage = self.stage()?;
-        let answer = self.call_compiler(lab, stage.path(), judge)?;
-        if !answer.is_ok {
-            let diagnosis = errors::read(&answer.errors);
-            let stop = does_not_build(folder, CompileError::Errors(diagnosis));
-            return Err(with_notes(stop, &lab.notes));
+        let answer = self.compile(lab, stage.path(), judge)?;
+        if answer.is_ok {
+            return Ok(stage);
         }
-        let mut program = std::fs::read(stage.path().join(PROGRAM)).map_err(failed)?;
-        if !lab.data.files.is_empty() {
-            // So the files are wherever the program is, and whoever may run it may read them.
-            program.extend(lab.data.packed().map_err(failed)?);
-            std::fs::write(stage.path().join(PROGRAM), &program).map_err(failed)?;
-        }
-        let name = folder.file_name().unwrap_or_default().to_string_lossy();
-        let kept = self
-            .programs()?
-            .join(format!("{name}-{}", short_name(Sha256::new_with_prefix(program))));
-        keep(stage, &kept).map_err(failed)?;
-        Ok(kept.join(PROGRAM))
-    }
-}
-
-impl<'a> About<'a> {
-    fn new(
-        lab: &'a Lab,
-        catalogue: &'a Catalogue,
-        flags: &'a [String],
-        builder: &GoBuilder<'_>,
-    ) -> Self {
-        let tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
-        Self {
-            folders: lab.folders(),
-            functions: tests.map(|test| (&*test.id, &*test.course_name)).collect(),
-            seconds: suites::LIMIT_S,
-            seeded: builder.runtime.is_some(),
-            has_data: !lab.data.files.is_empty(),
-            flags,
-            knows_level: lab.files.values().any(|file| file.text.contains("\"vlevel\"")),
-        }
+        let diagnosis = errors::read(&errors::plain(&answer.errors, lab.has_course));
+        Err(with_notes(does_not_build(folder, CompileError::Errors(diagnosis)), &lab.notes))
     }
 }
 
@@ -403,6 +334,11 @@ fn with_notes(stop: Stop, notes: &[String]) -> Stop {
     let notes = notes.iter().map(|note| format!("note: {note}\n"));
     let details = notes.fold(stop.details.clone(), |details, note| details + &note);
     stop.with_details(details)
+}
+
+/// The end of a command whose submission in `folder` cannot be read.
+fn unreadable(folder: &Path, why: &anyhow::Error) -> Stop {
+    does_not_build(folder, CompileError::Other(format!("{why:#}")))
 }
 
 /// The end of a command whose submission does not compile.

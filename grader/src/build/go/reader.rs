@@ -1,5 +1,8 @@
 //! Finds the files of a lab, and says which counts: the course's or the submission's.
 
+mod layout;
+mod programs;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::fs;
@@ -7,20 +10,22 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, anyhow, bail, ensure};
 
+use sha2::{Digest, Sha256};
+
 use super::data::{self, Data};
 use super::imports::{UNNAMED, beside, import_path, is_of_library, plain};
-use super::lab::{File, Lab, name};
+use super::lab::{self, Executable, File, Generated, Lab, name};
+use super::module::{MODULE, Module, SUMS};
+use crate::build::cache::short_name;
 use crate::files::{self, Links, SETTINGS_CAP};
-use crate::plan::go::syntax::GoFile;
+use crate::plan::go::syntax::{GoFile, line_with};
 use crate::plan::go::{is_source, is_test};
+use crate::plan::search;
 use crate::plan::submission::GoPackage;
 
 /// Most files of a lab, and most bytes of all of them.
 const MAX_FILES: usize = 1000;
 const MAX_BYTES: usize = 16 << 20;
-
-/// The module's file.
-const MODULE: &str = "go.mod";
 
 impl Lab {
     /// Reads the lab of `package`.
@@ -29,12 +34,36 @@ impl Lab {
     /// When it cannot be read, or has more files than a lab needs.
     pub(super) fn read(package: &GoPackage) -> Result<Self> {
         let mut reader = Reader::new(package)?;
-        reader.take_all()?;
+        let (inside, path) = (reader.inside.clone(), import_path(&reader.module, &reader.inside));
+        let files = reader.files_of(&inside);
+        reader.take(&inside, &path, files)?;
         reader.check_own()?;
-        let data = match &package.course {
-            Some(course) => Data::read(&course.folder.join(&course.package), data::MAX_BYTES),
-            None => Data::read(&package.folder, data::MAX_BYTES),
-        };
+        let starts_programs = reader.files.values().any(|file| starts_programs(&file.text));
+        if starts_programs {
+            reader.take_named_programs()?;
+        }
+        let data = reader.data(false);
+        Ok(Self::of(reader, data, starts_programs))
+    }
+
+    /// Reads the lab that has the `generated` tests in the folder of `package`, whose own Go files
+    /// count only as far as they are among the programs. The tests get all data of the lab.
+    ///
+    /// # Errors
+    /// When it cannot be read, has more files than a lab needs, or lacks one of the programs.
+    #[allow(dead_code, reason = "for labs with a script")]
+    pub(super) fn generated(package: &GoPackage, generated: Generated) -> Result<Self> {
+        let mut reader = Reader::new(package)?;
+        let (inside, path) = (reader.inside.clone(), import_path(&reader.module, &reader.inside));
+        let ours = |(name, text)| (name, File { text, is_ours: true });
+        reader.take(&inside, &path, generated.files.into_iter().map(ours).collect())?;
+        generated.programs.into_iter().try_for_each(|wanted| reader.take_program(wanted))?;
+        let data = reader.data(true);
+        Ok(Self::of(reader, data, true))
+    }
+
+    fn of(reader: Reader<'_>, data: Data, starts_programs: bool) -> Self {
+        let package = reader.package;
         let mut notes = reader.notes();
         let left_out = [&*data.left_out, &reader.not_embedded].concat();
         notes.extend(remark(&left_out, "files are too large for the tests to get them"));
@@ -44,20 +73,26 @@ impl Lab {
         };
         let mut changed = reader.changed.iter().map(Path::new).filter(|file| !is_test(file));
         let is_replaced = changed.any(|file| file.parent().is_some_and(is_written));
-        let Reader { inside, module, language, files, places, embedded, .. } = reader;
-        let (package, has_course) = (import_path(&module, &inside), package.course.is_some());
-        Ok(Self {
-            package,
-            module,
-            language,
-            files,
-            places,
+        let root = package.root.as_ref().unwrap_or(&package.folder);
+        Self {
+            package: import_path(&reader.module, &reader.inside),
+            module_folder: package.course.as_ref().map_or(root, |course| &course.folder).clone(),
+            root: root.clone(),
+            top: reader.top(),
+            local: hash_of_modules(&reader.settings.local),
+            module: reader.module,
+            settings: reader.settings,
+            foreign: reader.foreign,
+            programs: reader.programs,
+            starts_programs,
+            files: reader.files,
+            places: reader.places,
             data,
-            embedded,
+            embedded: reader.embedded,
             is_replaced,
-            has_course,
+            has_course: package.course.is_some(),
             notes,
-        })
+        }
     }
 }
 
@@ -71,7 +106,9 @@ struct Reader<'a> {
     module: String,
     /// The module's name in the submission's own `go.mod`.
     renamed: Option<String>,
-    language: Option<String>,
+    settings: Module,
+    foreign: BTreeSet<String>,
+    programs: Vec<Executable>,
     files: BTreeMap<PathBuf, File>,
     places: BTreeMap<PathBuf, PathBuf>,
     embedded: BTreeMap<PathBuf, Vec<u8>>,
@@ -79,9 +116,9 @@ struct Reader<'a> {
     not_embedded: Vec<String>,
     bytes: usize,
     /// Files of the submission in whose place the course's are used.
-    changed: Vec<String>,
+    changed: BTreeSet<String>,
     /// Files of the submission that are not used.
-    left_out: Vec<String>,
+    left_out: BTreeSet<String>,
 }
 
 impl<'a> Reader<'a> {
@@ -93,7 +130,7 @@ impl<'a> Reader<'a> {
                 let broken =
                     |why: &dyn Display| anyhow!("the course's tests cannot be read: {why}");
                 for file in course.files().map_err(|error| broken(&error))? {
-                    if is_source(&file) || file.ends_with(MODULE) {
+                    if is_source(&file) {
                         let place = course.folder.join(&file);
                         let text = files::text(&place, MAX_BYTES as u64, Links::Followed);
                         ours.insert(file, text.map_err(|why| broken(&why))?);
@@ -110,44 +147,42 @@ impl<'a> Reader<'a> {
             course: ours,
             module: String::new(),
             renamed: None,
-            language: None,
+            settings: Module::default(),
+            foreign: BTreeSet::new(),
+            programs: Vec::new(),
             files: BTreeMap::new(),
             places: BTreeMap::new(),
             embedded: BTreeMap::new(),
             not_embedded: Vec::new(),
             bytes: 0,
-            changed: Vec::new(),
-            left_out: Vec::new(),
+            changed: BTreeSet::new(),
+            left_out: BTreeSet::new(),
         };
         reader.find_module();
         Ok(reader)
     }
 
-    /// Finds out how the lab's packages are imported. A student's `go.mod` counts least: the
-    /// course's tests do not follow it.
+    /// Finds out how the lab's packages are imported, and which other modules it may use. With a
+    /// course, a student's `go.mod` says no more than the version, and only if the course has none.
     fn find_module(&mut self) {
-        let own = self.package.root.as_ref().map(|root| root.join(MODULE));
-        let own = own.and_then(|file| files::text(&file, SETTINGS_CAP, Links::Refused).ok());
-        let text = self.course.get(Path::new(MODULE)).or(own.as_ref());
-        let word = |text: Option<&String>, key: &str| {
-            let mut lines = text.into_iter().flat_map(|text| text.lines());
-            let value = |line: &str| Some(line.trim().strip_prefix(key)?.trim().to_owned());
-            lines.find_map(value)
+        let course = self.package.course.as_ref().map(|course| &course.folder);
+        let text = |root: &Path, file: &str, links| {
+            files::text(&root.join(file), SETTINGS_CAP, links).ok()
         };
-        let module = |text| {
-            let path = word(text, "module ")?.trim_matches(['"', '`']).to_owned();
-            plain(&path).map(|_| path)
-        };
-        let said = module(text);
-        self.renamed = module(own.as_ref());
-        let counts = self.package.course.is_none() || self.course.contains_key(Path::new(MODULE));
-        self.language = word(text, "go ").and_then(|version| old_language(&version));
-        self.module = said
-            .clone()
-            .filter(|_| counts)
-            .or_else(|| self.module_by_imports())
-            .or(said)
-            .unwrap_or_else(|| UNNAMED.to_owned());
+        let own = self.package.root.as_ref().and_then(|root| text(root, MODULE, Links::Refused));
+        let own = Module::read(&own.unwrap_or_default());
+        self.renamed = own.name();
+        let trusted = course.or(self.package.root.as_ref());
+        let found = trusted.and_then(|root| Some((root, text(root, MODULE, Links::Followed)?)));
+        self.settings = found.map_or(own.language_only(), |(root, said)| {
+            let mut module = Module::read(&said);
+            module.sums = text(root, SUMS, Links::Followed).unwrap_or_default();
+            module.find_local(root, course.is_some());
+            module
+        });
+        let name = self.settings.name().or_else(|| self.module_by_imports());
+        let name = name.or_else(|| self.renamed.clone()).filter(|name| !name.is_empty());
+        self.module = name.unwrap_or_else(|| UNNAMED.to_owned());
     }
 
     /// The words before a folder of the lab where the package imports it.
@@ -168,24 +203,26 @@ impl<'a> Reader<'a> {
         paths.find_map(module)
     }
 
-    /// Takes the package, and all that it imports of the lab.
-    fn take_all(&mut self) -> Result<()> {
-        let mut open = vec![(self.inside.clone(), import_path(&self.module, &self.inside))];
-        let mut seen = BTreeSet::new();
-        while let Some((folder, path)) = open.pop() {
-            if !seen.insert(folder.clone()) {
+    /// Takes the `files` of `folder` as the package `path`, and all that they import of the lab.
+    fn take(&mut self, folder: &Path, path: &str, files: BTreeMap<PathBuf, File>) -> Result<()> {
+        let mut open = vec![(folder.to_owned(), path.to_owned(), Some(files))];
+        while let Some((folder, path, files)) = open.pop() {
+            if self.places.insert(path.clone().into(), folder.clone()).is_some() {
                 continue;
             }
-            self.places.insert(path.clone().into(), folder.clone());
-            let files = self.files_of(&folder);
+            let files = files.unwrap_or_else(|| self.files_of(&folder));
             self.take_embedded(&folder, &path, &files);
             for (file, mut found) in files {
                 let imports = GoFile::read(&found.text).imports;
                 // From the last one, so that the places of the others stay right.
                 for import in imports.iter().rev() {
-                    let Some(target) = self.resolve(&folder, &import.text) else { continue };
-                    found.text.replace_range(import.at.clone(), &target.1);
-                    open.push(target);
+                    if let Some(target) = self.resolve(&folder, &import.text) {
+                        let path = import_path(&self.module, &target);
+                        found.text.replace_range(import.at.clone(), &path);
+                        open.push((target, path, None));
+                    } else if self.is_foreign(&import.text) {
+                        self.foreign.insert(import.text.clone());
+                    }
                 }
                 self.bytes += found.text.len();
                 self.files.insert(Path::new(&path).join(file), found);
@@ -199,20 +236,33 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// Takes what a package embeds, besides the tested one, whose data the tests get anyway.
+    /// Whether `import` may be a package of another module. It becomes an argument of `go list`, so
+    /// it must be neither an option nor a pattern nor a file.
+    fn is_foreign(&self, import: &str) -> bool {
+        let has_host = import.split('/').next().is_some_and(|host| host.contains('.'));
+        let is_other = has_host && !Path::new(import).starts_with(&self.module);
+        plain(import).is_some()
+            && import.starts_with(char::is_alphanumeric)
+            && !import.contains("...")
+            && (self.settings.requires(import) || (is_other && import.contains('/')))
+    }
+
+    /// Takes what a package embeds.
     fn take_embedded(&mut self, folder: &Path, path: &str, files: &BTreeMap<PathBuf, File>) {
-        if folder == self.inside || !files.values().any(|file| file.text.contains("//go:embed")) {
+        if !files.values().any(|file| file.text.contains("//go:embed")) {
             return;
         }
         let is_ours = files.values().any(|file| file.is_ours);
-        let course = self.package.course.as_ref().filter(|_| is_ours);
-        let root = course.map(|course| &course.folder).or(self.package.root.as_ref());
+        let place = match (self.package.course.as_ref().filter(|_| is_ours), &self.package.root) {
+            (Some(course), _) => course.folder.join(folder),
+            (None, Some(root)) if folder != self.inside => root.join(folder),
+            (None, _) => self.package.folder.clone(),
+        };
         let taken: usize = self.embedded.values().map(Vec::len).sum();
         let room = data::MAX_BYTES.saturating_sub(taken as u64);
-        let data = root.map(|root| Data::read(&root.join(folder), room)).unwrap_or_default();
-        let below = |file| Path::new(path).join(file);
-        self.embedded.extend(data.files.into_iter().map(|(file, bytes)| (below(file), bytes)));
-        let left_out = data.left_out.into_iter();
+        let data = Data::read(&place, room).below(path.as_ref());
+        self.embedded.extend(data.files);
+        let left_out = data.left_out.into_iter().filter(|_| folder != self.inside);
         self.not_embedded.extend(left_out.map(|file| folder.join(file).display().to_string()));
     }
 
@@ -237,44 +287,38 @@ impl<'a> Reader<'a> {
         )
     }
 
-    /// The folder in the lab that a file in `folder` means by `import`, and its import path; none
-    /// for what is not the lab's.
-    fn resolve(&self, folder: &Path, import: &str) -> Option<(PathBuf, String)> {
+    /// The folder in the lab that a file in `folder` means by `import`; none for what is not the
+    /// lab's.
+    fn resolve(&self, folder: &Path, import: &str) -> Option<PathBuf> {
         if import.starts_with('.') {
-            let target = beside(folder, import)?;
-            let path = import_path(&self.module, &target);
-            return self.has(&target).then_some((target, path));
+            return beside(folder, import).filter(|target| self.has(target));
         }
-        if is_of_library(import) {
-            return None;
+        let path = plain(import).filter(|_| !is_of_library(import))?;
+        let vendored = Path::new("vendor").join(&path);
+        if self.settings.requires(import) {
+            // No student decides what is in a module that the course requires.
+            let is_lent = self.package.course.is_none() || self.is_of_course(&vendored);
+            return Some(vendored).filter(|folder| is_lent && self.has(folder));
         }
+        let below = |module: &String| path.strip_prefix(module).ok().map(Path::to_owned);
+        let written = self.settings.written.iter();
+        let written = written.filter_map(|(module, folder)| {
+            Some(folder.join(below(module)?).components().collect())
+        });
         // A student may have called the module by another name.
-        let renamed = self.renamed.as_deref().filter(|renamed| *renamed != self.module);
-        let own = renamed.and_then(|module| import.strip_prefix(module)?.strip_prefix('/'));
-        if let Some(target) = own.and_then(plain).filter(|folder| self.has(folder)) {
-            let path = import_path(&self.module, &target);
-            return Some((target, path));
-        }
-        let below = match &*self.module {
-            "" => Some(import),
-            module if module == import => Some(""),
-            module => import.strip_prefix(module).and_then(|rest| rest.strip_prefix('/')),
-        };
-        let own = below.and_then(plain);
-        let lent = plain(import).map(|path| Path::new("vendor").join(path));
-        if let Some(target) = own.into_iter().chain(lent).find(|folder| self.has(folder)) {
-            return Some((target, import.to_owned()));
-        }
-        // As before there were modules: by the name of the folder.
-        let target = plain(import).filter(|folder| self.has(folder))?;
-        let path = import_path(&self.module, &target);
-        Some((target, path))
+        let own = self.renamed.iter().chain([&self.module]).filter_map(below);
+        // Before there were modules, packages were imported by the names of their folders.
+        written.chain(own).chain([vendored, path.clone()]).find(|folder| self.has(folder))
+    }
+
+    /// Whether the course has Go files in this folder of the lab.
+    fn is_of_course(&self, folder: &Path) -> bool {
+        self.course.keys().any(|file| file.parent() == Some(folder))
     }
 
     /// Whether there are Go files in this folder of the lab.
     fn has(&self, folder: &Path) -> bool {
-        let is_in = |file: &PathBuf| file.parent() == Some(folder) && is_source(file);
-        self.course.keys().any(is_in) || !self.own_files(folder).is_empty()
+        self.is_of_course(folder) || !self.own_files(folder).is_empty()
     }
 
     /// The files of a package that count. In the tested one, the tests are the course's, and so is
@@ -300,7 +344,7 @@ impl<'a> Reader<'a> {
             if let Some(our) = ours.get(&file) {
                 self.changed.extend((*our != text).then_some(shown));
             } else if is_left_out {
-                self.left_out.push(shown);
+                self.left_out.insert(shown);
             } else {
                 files.insert(file, File { text, is_ours: false });
             }
@@ -332,8 +376,14 @@ impl<'a> Reader<'a> {
 
     /// Remarks for the report.
     fn notes(&self) -> Vec<String> {
-        let changed = remark(&self.changed, "the course's files are used in place of changed ones");
-        let left_out = remark(&self.left_out, "files that are not the course's are left out");
+        let changed = remark(
+            &Vec::from_iter(self.changed.clone()),
+            "the course's files are used in place of changed ones",
+        );
+        let left_out = remark(
+            &Vec::from_iter(self.left_out.clone()),
+            "files that are not the course's are left out",
+        );
         changed.into_iter().chain(left_out).collect()
     }
 }
@@ -349,10 +399,25 @@ fn is_ignored(text: &str) -> bool {
     head.map(str::trim).any(|line| line == "//go:build ignore" || line == "// +build ignore")
 }
 
-/// The language of a `go.mod` with this version, if its loops have one variable for all rounds.
-fn old_language(version: &str) -> Option<String> {
-    let minor = version.strip_prefix("1.")?.split('.').next()?.parse::<u32>().ok()?;
-    (minor < 22).then(|| format!("go1.{minor}"))
+/// Whether a file with this `text` may start a process or load a plugin.
+fn starts_programs(text: &str) -> bool {
+    let imports = GoFile::read(text).imports;
+    imports.iter().any(|import| matches!(&*import.text, "os/exec" | "plugin"))
+        || ["StartProcess", "ForkExec"].iter().any(|word| line_with(text, word).is_some())
+}
+
+/// A hash of the files of the modules in these `folders`, which `go` reads where they are.
+fn hash_of_modules(folders: &[PathBuf]) -> String {
+    const DEPTH: usize = 16;
+    let mut hash = Sha256::new();
+    for folder in folders.iter().flat_map(|folder| search::below(folder, DEPTH)) {
+        let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+        for file in entries.map(|entry| entry.path()).collect::<BTreeSet<_>>() {
+            let bytes = files::bytes(&file, MAX_BYTES as u64, Links::Followed).unwrap_or_default();
+            lab::add(&mut hash, &name(&file), &bytes);
+        }
+    }
+    short_name(hash)
 }
 
 #[cfg(test)]
@@ -400,23 +465,22 @@ mod tests {
         ]);
         let lab = lab(&folder);
         let taken = [
+            "6.5840/grader-vendor/a.org/x/x.go",
             "6.5840/net/net.go",
             "6.5840/raft/raft.go",
             "6.5840/raft/raft_test.go",
-            "a.org/x/x.go",
         ];
         assert_eq!(paths(&lab), taken);
         assert_eq!(lab.tests(), ["TestA"]);
-        assert_eq!(lab.language().as_deref(), Some("-gcflags=6.5840/...=-lang=go1.21"));
-        assert_eq!(lab.shown(Path::new(taken[0])), Path::new("net/net.go"));
-        assert_eq!(lab.shown(Path::new(taken[1])), Path::new("raft.go"));
+        assert_eq!(lab.shown(Path::new(taken[1])), Path::new("net/net.go"));
+        assert_eq!(lab.shown(Path::new(taken[2])), Path::new("raft.go"));
     }
 
     #[test]
     fn without_a_module_the_imports_say_what_it_is() {
         for (import, path, written) in [
             ("6.824/labrpc", "6.824/labrpc/rpc.go", "6.824/labrpc"),
-            ("labrpc", "labrpc/rpc.go", "labrpc"),
+            ("labrpc", "lab/labrpc/rpc.go", "lab/labrpc"),
             ("../labrpc", "lab/labrpc/rpc.go", "lab/labrpc"),
         ] {
             let raft = format!("package raft\nimport \"net/rpc\"\nimport \"{import}\"\n");

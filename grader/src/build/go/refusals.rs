@@ -69,6 +69,9 @@ pub(super) fn of(lab: &Lab) -> Vec<Refusal> {
         };
         let file = GoFile::read(text);
         for Name { text: package, line, .. } in &file.imports {
+            if package == "plugin" && Lab::is_program(path) {
+                continue;
+            }
             // An escaped letter would make it another package than it seems to be.
             if PACKAGES.contains(&&**package) || package.contains('\\') {
                 refuse(*line, format!("imports `{package}`, which a submission may not use"));

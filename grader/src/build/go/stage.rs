@@ -6,13 +6,17 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use super::GoBuilder;
+use super::data::is_compiled;
 use super::lab::Lab;
+use super::loops;
+use super::module::{MODULE, SUMS};
 use crate::plan::go::syntax::GoFile;
 
 /// The Go package of ours that all packages of a submission import.
 pub(super) const HARNESS: &str = "graderharness";
 
-/// The folder with all packages, by their import paths.
+/// The folder with the module.
 pub(super) const SOURCES: &str = "src";
 
 /// The file in a package of a submission that makes Go initialize ours before it.
@@ -24,42 +28,56 @@ const ENTRY: &str = "grader_entry_test.go";
 const MAIN: &str = "TestMain";
 const OWN_MAIN: &str = "graderOwnMain";
 
-/// Writes the sources of `lab` to `stage`.
-pub(super) fn write(lab: &Lab, stage: &Path, is_seeded: bool) -> io::Result<()> {
-    let mut files: BTreeMap<PathBuf, String> = BTreeMap::new();
+/// Writes `lab` to `stage` as a module that finds our package in the folder of the `judge`.
+pub(super) fn write(
+    lab: &Lab,
+    builder: &GoBuilder<'_>,
+    stage: &Path,
+    judge: &Path,
+) -> io::Result<()> {
+    let write = |path: &Path, bytes: &[u8]| {
+        let path = stage.join(SOURCES).join(lab.staged(path));
+        fs::create_dir_all(path.parent().unwrap_or(stage))?;
+        fs::write(path, bytes)
+    };
+    for (path, bytes) in &lab.embedded {
+        // Data must not add code to a package below its own, nor make another module of it.
+        let is_in = |package: &PathBuf| path.parent().is_some_and(|it| package.starts_with(it));
+        if !((is_compiled(path) || path.ends_with(MODULE)) && lab.places.keys().any(is_in)) {
+            write(path, bytes)?;
+        }
+    }
     let mut entry = None;
     for (path, file) in &lab.files {
         let mut text = file.text.clone();
-        let read = GoFile::read(&text);
-        let folder = path.parent().unwrap_or(Path::new(""));
         if lab.has_test(path) {
-            let package = read.package.clone();
+            let read = GoFile::read(&text);
             if let Some(own) = read.functions.iter().find(|function| function.text == MAIN) {
                 text.replace_range(own.at.clone(), OWN_MAIN);
-                entry = Some(own_entry(&package));
+                entry = Some(own_entry(&read.package));
             }
-        } else if !file.is_ours {
-            let package = read.package;
-            files.insert(
-                folder.join(FIRST),
-                format!("package {package}\n\nimport _ \"{HARNESS}\"\n"),
-            );
         }
-        files.insert(
-            path.clone(),
-            if is_seeded { super::loops::counted(path, &text) } else { text },
-        );
+        let text = if builder.runtime.is_some() { loops::counted(path, &text) } else { text };
+        write(path, text.as_bytes())?;
     }
     let entry = entry.unwrap_or_else(|| plain_entry(&name_of(lab)));
-    files.insert(Path::new(&lab.package).join(ENTRY), entry);
-    let sources = files.iter().map(|(path, text)| (path.clone(), text.as_bytes()));
-    let data = lab.data.files.iter();
-    let data = data.map(|(path, bytes)| (Path::new(&lab.package).join(path), &**bytes));
-    let embedded = lab.embedded.iter().map(|(path, bytes)| (path.clone(), &**bytes));
-    for (path, bytes) in data.chain(embedded).chain(sources) {
-        let path = stage.join(SOURCES).join(path);
-        fs::create_dir_all(path.parent().unwrap_or(stage))?;
-        fs::write(path, bytes)?;
+    write(&Path::new(&lab.package).join(ENTRY), entry.as_bytes())?;
+    let (version, harness) = (&builder.toolchain.version, judge.join(SOURCES).join(HARNESS));
+    let module = lab.settings.text(&lab.module, version, &harness, !lab.foreign.is_empty());
+    write(&Path::new(&lab.module).join(MODULE), module.as_bytes())?;
+    write(&Path::new(&lab.module).join(SUMS), lab.settings.sums.as_bytes())
+}
+
+/// Makes each package of the submission in `stage` import ours, so that Go initializes ours first.
+/// Programs that the tests start know no secret, and start faster without it.
+pub(super) fn put_harness_first(lab: &Lab, stage: &Path) -> io::Result<()> {
+    let theirs = lab.files.iter().filter(|(path, file)| !file.is_ours && !lab.has_test(path));
+    let theirs: BTreeMap<_, _> =
+        theirs.map(|(path, it)| (path.with_file_name(FIRST), it)).collect();
+    for (path, file) in theirs {
+        let package = GoFile::read(&file.text).package;
+        let text = format!("package {package}\n\nimport _ \"{HARNESS}\"\n");
+        fs::write(stage.join(SOURCES).join(lab.staged(&path)), text)?;
     }
     Ok(())
 }

@@ -21,6 +21,12 @@ pub(crate) fn is_source(file: &Path) -> bool {
     file.extension().is_some_and(|kind| kind == "go") && !name.starts_with(b".") && name[0] != b'_'
 }
 
+/// Whether this folder of a lab is, or lies in, one in which `go` looks for none of its packages.
+pub(crate) fn is_foreign(folder: &Path) -> bool {
+    let is_hidden = |part: &[u8]| part.starts_with(b"_") || part.starts_with(b".");
+    folder.iter().any(|it| it == "testdata" || it == "vendor" || is_hidden(it.as_encoded_bytes()))
+}
+
 /// Whether the file has tests, by its name.
 pub(crate) fn is_test(file: &Path) -> bool {
     file.to_string_lossy().ends_with(TEST)

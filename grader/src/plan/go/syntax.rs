@@ -51,6 +51,13 @@ pub(crate) fn line_with(text: &str, word: &str) -> Option<usize> {
     tokens(text).iter().find(|token| token.is(word)).map(|token| token.line)
 }
 
+/// The string literals of `text` as they are written, except the paths that it imports.
+pub(crate) fn texts(text: &str) -> Vec<&str> {
+    let from = GoFile::read(text).imports.last().map_or(0, |import| import.at.end);
+    let texts = tokens(text).into_iter().filter(|it| it.kind == Kind::Text && it.start > from);
+    texts.map(|token| token.text.trim_matches(['"', '`'])).collect()
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     /// A name or a keyword.

@@ -5,7 +5,10 @@ package graderharness
 import (
 	"archive/zip"
 	"encoding/json"
+	"maps"
 	"os"
+	"path/filepath"
+	"slices"
 )
 
 // A lab is what the judge has to know of a submission. It is an argument of its program.
@@ -21,8 +24,14 @@ type lab struct {
 	Seeded bool `json:"seeded"`
 	// StartsPrograms tells whether its tests may start other processes.
 	StartsPrograms bool `json:"starts_programs"`
-	// HasData tells whether files for the tests are at the end of its program, as a zip file.
-	HasData bool `json:"has_data"`
+	// Folder is the working folder of its tests, seen from the run's temporary one.
+	Folder string `json:"folder"`
+	// Data is a zip file with the files that each run gets, if there are any.
+	Data string `json:"data"`
+	// Links are its programs and plugins, by their places in the run's temporary folder.
+	Links map[string]string `json:"links"`
+	// Programs are the executables among them that were built with the tests' runtime.
+	Programs []string `json:"programs"`
 	// Flags are options that the tests get.
 	Flags []string `json:"flags"`
 	// KnowsLevel tells whether they have an option for the level of their log.
@@ -45,11 +54,22 @@ type site struct {
 // setUp sets tested to the lab with the requested test, and lays out its files.
 func (asked *request) setUp(about string) site {
 	must(json.Unmarshal([]byte(about), &tested))
-	if tested.HasData {
-		data, err := zip.OpenReader(asked.Node.Path)
+	top := os.TempDir()
+	if tested.Data != "" {
+		data, err := zip.OpenReader(tested.Data)
 		must(err)
-		must(os.CopyFS(os.TempDir(), data))
+		must(os.CopyFS(top, data))
 		must(data.Close())
 	}
-	return site{program: asked.Node.Path, folder: os.TempDir()}
+	folder := filepath.Join(top, tested.Folder)
+	must(os.MkdirAll(folder, 0o777))
+	for _, place := range slices.Sorted(maps.Keys(tested.Links)) {
+		link := filepath.Join(top, place)
+		must(os.MkdirAll(filepath.Dir(link), 0o777))
+		// A guessed place may be taken by a folder.
+		if err := os.Symlink(tested.Links[place], link); !os.IsExist(err) {
+			must(err)
+		}
+	}
+	return site{program: asked.Node.Path, folder: folder, programs: tested.Programs}
 }

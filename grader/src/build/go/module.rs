@@ -1,0 +1,180 @@
+//! A lab's `go.mod`, and the one that is written for `go` in its place.
+//!
+//! Only directives that decide what is compiled are passed on: never `toolchain` or `tool`.
+
+use std::fmt::Write;
+use std::path::{Path, PathBuf};
+
+use super::imports::{beside, plain};
+use super::stage::HARNESS;
+
+/// The module's file, and the one with the checksums of its dependencies.
+pub(super) const MODULE: &str = "go.mod";
+pub(super) const SUMS: &str = "go.sum";
+
+/// The directives that are passed on as they are.
+const KEPT: [&str; 4] = ["exclude", "godebug", "replace", "require"];
+
+/// The directives of a `go.mod`.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Module {
+    /// The words of each directive, its verb first; those of a block one by one.
+    directives: Vec<Vec<String>>,
+    /// The text of `go.sum`.
+    pub(super) sums: String,
+    /// Folders that stand in for modules, absolute.
+    pub(super) local: Vec<PathBuf>,
+    /// Modules that students write themselves, and their folders in the lab.
+    pub(super) written: Vec<(String, PathBuf)>,
+}
+
+impl Module {
+    /// Reads `text`. What `go` would not understand is left for it to say.
+    pub(super) fn read(text: &str) -> Self {
+        let (mut directives, mut block) = (Vec::new(), None);
+        for line in text.trim_start_matches('\u{feff}').lines() {
+            match (&words(line)[..], &block) {
+                ([], _) => {}
+                ([end], Some(_)) if end == ")" => block = None,
+                ([verb, start], None) if start == "(" => block = Some(verb.clone()),
+                ([_, start, end], None) if start == "(" && end == ")" => {}
+                (words, _) => directives.push(block.iter().chain(words).cloned().collect()),
+            }
+        }
+        Self { directives, ..Self::default() }
+    }
+
+    fn first_words(&self, verb: &str) -> impl Iterator<Item = &str> {
+        let found = self.directives.iter().filter(move |words| words[0] == verb);
+        found.filter_map(|words| words.get(1)).map(String::as_str)
+    }
+
+    /// The module's path.
+    pub(super) fn name(&self) -> Option<String> {
+        self.first_words("module").next().filter(|path| plain(path).is_some()).map(str::to_owned)
+    }
+
+    /// The same with nothing but the version of the language: all that a student may decide.
+    pub(super) fn language_only(mut self) -> Self {
+        self.directives.retain(|words| words[0] == "go");
+        self
+    }
+
+    /// Whether the package `import` belongs to a module that this one requires.
+    pub(super) fn requires(&self, import: &str) -> bool {
+        self.first_words("require").any(|module| Path::new(import).starts_with(module))
+    }
+
+    /// Looks for the folders of `replace` directives from `root`, the folder of the `go.mod`. Where
+    /// a course lacks one within the lab, students write that module.
+    pub(super) fn find_local(&mut self, root: &Path, is_course: bool) {
+        for words in self.directives.iter_mut().filter(|words| words[0] == "replace") {
+            let [_, module, .., arrow, target] = &mut words[..] else { continue };
+            if arrow != "=>" || !target.starts_with(['.', '/']) {
+                continue;
+            }
+            let folder = root.join(&target).canonicalize().ok();
+            if let Some(folder) = folder.filter(|folder| folder.join(MODULE).is_file()) {
+                *target = folder.display().to_string();
+                self.local.push(folder);
+            } else if let Some(inside) = beside(Path::new(""), target).filter(|_| is_course) {
+                self.written.push((module.clone(), inside));
+            }
+        }
+        let is_written = |path: &String| self.written.iter().any(|(module, _)| module == path);
+        self.directives.retain(|words| !words.get(1).is_some_and(is_written));
+    }
+
+    /// The `go.mod` of the module `name` for the toolchain of this `version`, with our package in
+    /// the folder `harness`. Without `dependencies`, `go` need not know the modules that it names.
+    pub(super) fn text(
+        &self,
+        name: &str,
+        version: &str,
+        harness: &Path,
+        dependencies: bool,
+    ) -> String {
+        let own = numbers(version.split_once("go").map_or("", |(_, numbers)| numbers));
+        let said = self.first_words("go").next().map(numbers).filter(|said| said.len() > 1);
+        // No other toolchain is fetched, and most labs need nothing of a newer one.
+        let language = said.as_ref().map_or(&own, |said| said.min(&own));
+        let language: Vec<_> = language.iter().map(u32::to_string).collect();
+        let mut text = format!("module {name:?}\ngo {}\n", language.join("."));
+        if said.is_none() && self.first_words("godebug").next().is_none() {
+            // The defaults of `go test` for a lab that names no version.
+            text += "godebug default=go1.20\n";
+        }
+        let is_kept = |verb: &str| KEPT.contains(&verb) && (dependencies || verb == "godebug");
+        for words in self.directives.iter().filter(|words| is_kept(&words[0])) {
+            let words: Vec<_> = words.iter().map(|word| quoted(word)).collect();
+            let _ = writeln!(text, "{}", words.join(" "));
+        }
+        let harness = quoted(&harness.display().to_string());
+        let _ = writeln!(text, "require {HARNESS} v0.0.0\nreplace {HARNESS} => {harness}");
+        text
+    }
+
+    /// All that it says, for a hash.
+    pub(super) fn content(&self) -> String {
+        format!("{:?}{}", self.directives, self.sums)
+    }
+}
+
+/// The 1, 25 and 5 of `1.25.5`, and the 1 and 26 of `1.26rc1`.
+fn numbers(version: &str) -> Vec<u32> {
+    let mut parts = version.split(|letter: char| letter != '.' && !letter.is_ascii_digit());
+    parts.next().unwrap_or_default().split('.').take(3).map_while(|it| it.parse().ok()).collect()
+}
+
+/// The words of a line, without their quotation marks and without a comment.
+fn words(line: &str) -> Vec<String> {
+    let (mut words, mut rest) = (Vec::new(), line.trim_start());
+    while let Some(first) = rest.chars().next().filter(|_| !rest.starts_with("//")) {
+        let end = match first {
+            '"' | '`' => rest[1..].find(first).map(|end| end + 2),
+            '(' | ')' => Some(1),
+            _ => {
+                let end = rest.find(|letter: char| letter.is_whitespace() || "()".contains(letter));
+                end.into_iter().chain(rest.find("//")).min()
+            }
+        };
+        let (word, after) = rest.split_at(end.unwrap_or(rest.len()));
+        words.push(word.trim_matches(['"', '`']).to_owned());
+        rest = after.trim_start();
+    }
+    words
+}
+
+fn quoted(word: &str) -> String {
+    let is_plain =
+        !word.contains(|letter: char| letter.is_whitespace() || "()[]{},'".contains(letter));
+    if is_plain { word.to_owned() } else { format!("{word:?}") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn staged(text: &str) -> String {
+        let text = Module::read(text).text("lab", "go1.25.5", Path::new("/my judge"), true);
+        let ours = "require graderharness v0.0.0\nreplace graderharness => \"/my judge\"\n";
+        text.strip_prefix("module \"lab\"\n")
+            .and_then(|it| it.strip_suffix(ours))
+            .expect(&text)
+            .into()
+    }
+
+    #[test]
+    fn only_what_decides_the_build_is_passed_on() {
+        let text = "\u{feff}module x // y\r\ngo 1.22\r\ntoolchain go1.99\r\ntool a.org/t\r\n\
+                    require (\r\n\t\"a.org/b\" v1.0.0// indirect\r\n)\r\n\
+                    replace a.org/b => ../\r\n";
+        assert_eq!(staged(text), "go 1.22\nrequire a.org/b v1.0.0\nreplace a.org/b => ../\n");
+    }
+
+    #[test]
+    fn the_language_is_no_newer_than_the_toolchain() {
+        assert_eq!(staged("go 1.99.1"), "go 1.25.5\n");
+        assert_eq!(staged("go what"), "go 1.25.5\ngodebug default=go1.20\n");
+    }
+}
