@@ -10,6 +10,8 @@ use reports::{Aggregate, Report, SourceCheck, part};
 use runner::CancelToken;
 use runner::shares::Holder;
 
+use runner::shares::Load;
+
 use crate::build::{Harness, exploration};
 use crate::exit::{NO_TESTS, Result, Stop};
 use crate::explore::drawn::ExploreWorkers;
@@ -134,11 +136,19 @@ impl<'a> Grading<'a> {
     /// The session: the runs to make.
     pub(crate) fn session(&self) -> Session {
         let plan = self.plan;
-        let mut tests = PlannedTest::of_suites(&self.suites, &plan.world);
+        let program = self.harness.program();
+        let planned = |world: &World| {
+            let mut tests = PlannedTest::of_suites(&self.suites, world);
+            if program.shares_network() {
+                // A run that waits for its shares is not charged for that time.
+                tests.iter_mut().for_each(|test| test.load = Load::Alone);
+            }
+            tests
+        };
+        let mut tests = planned(&plan.world);
         let on_real_clock = match (self.source, plan.world.clock) {
             (Source::Go(_), Clock::Sim) => {
-                let world = World { clock: Clock::Real, ..plan.world.clone() };
-                PlannedTest::of_suites(&self.suites, &world)
+                planned(&World { clock: Clock::Real, ..plan.world.clone() })
             }
             _ => Vec::new(),
         };
@@ -148,7 +158,7 @@ impl<'a> Grading<'a> {
             test.allowance.cpu = test.allowance.cpu.max(real.allowance.cpu);
         }
         Session {
-            program: self.harness.program(),
+            program,
             hang_tracker: HangTracker::new(tests.iter().map(|test| test.contract)),
             tests,
             on_real_clock,

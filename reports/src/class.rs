@@ -23,12 +23,13 @@ use thiserror::Error;
 use crate::counts::SuiteCounts;
 use crate::json::READ_CAP;
 use crate::model::{Report, Seed, Tool};
+use crate::sandbox::Sandbox;
 use crate::score::{Flaky, Scheme, Score};
 use crate::verdict::TestVerdict;
 
 pub use csv::render as to_csv;
 pub use terminal::render as to_text;
-pub(crate) use terminal::{scores, statuses};
+pub(crate) use terminal::{confinements, scores, statuses};
 
 /// The schema of a class's summary.
 pub const SCHEMA: &str = "lab-class/1";
@@ -126,6 +127,9 @@ pub struct Row {
     pub failed_runs: u64,
     /// Tests that are flaky, the one that fails most often first.
     pub flaky: Vec<FlakyTest>,
+    /// How its runs were confined, in a line; none where all protections were in force.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub confinement: Option<String>,
     /// Wall seconds that it took, building included.
     pub wall_s: f64,
     /// The folder of its reports, relative to that of the class's.
@@ -192,6 +196,8 @@ impl Row {
             not_implemented: totals.not_implemented + totals.absent,
             undetermined: totals.undetermined,
         };
+        let partial = report.sandbox.as_ref().filter(|sandbox| !sandbox.is_whole());
+        self.confinement = partial.map(Sandbox::words);
         self.runs = totals.runs;
         self.failed_runs = totals.failed_runs;
         let flaky = report.tests().filter(|test| test.verdict == TestVerdict::Flaky);

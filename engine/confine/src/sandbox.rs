@@ -117,14 +117,6 @@ impl Sandbox {
         listed.collect()
     }
 
-    /// Whether jobs can have a network of their own. Who is not confined has ours.
-    ///
-    /// # Errors
-    /// When the machine refuses it.
-    pub fn network(&self) -> Result<(), NotInForce> {
-        if self.launches() { self.own_network() } else { Ok(()) }
-    }
-
     /// Whether jobs can have a network of their own.
     ///
     /// # Errors

@@ -353,6 +353,7 @@ mod tests {
             runs: 0,
             failed_runs: 0,
             flaky: Vec::new(),
+            confinement: None,
             wall_s: 0.0,
             reports: String::new(),
         };

@@ -63,6 +63,7 @@ impl ReportWriter<'_> {
             runs: 0,
             failed_runs: 0,
             flaky: Vec::new(),
+            confinement: None,
             wall_s: 0.0,
             reports: ReportFolders::place_of(&entry.id),
         }

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use anstyle::{AnsiColor, Style};
 use anyhow::ensure;
-use confine::children;
+use confine::{Mode, children};
 use protocol::harmless;
 use reports::units::plural;
 use rustix::fs::{Access, access, statvfs};
@@ -55,6 +55,7 @@ pub(crate) fn doctor(base: &Base) -> Result<u8> {
     show("style", style_tools(base))?;
     show("disk", disk(base))?;
     show("sandbox", sandbox(base))?;
+    show("network", network(base))?;
     show("clock", clock())?;
     show("history", history(base))?;
     let built = build::with_builder(BuildFor::Submissions(&[]), base, &interrupt, |builder| {
@@ -182,6 +183,17 @@ fn sandbox(base: &Base) -> Finding {
         return Fine(sandbox.words());
     }
     Lacking(format!("{}; docs/sandbox.md says what each needs", sandbox.words()))
+}
+
+fn network(base: &Base) -> Finding {
+    let Err(why) = base.sandbox.own_network() else {
+        return Fine("each run of a lab in Go can have a network of its own".to_owned());
+    };
+    let then = match base.sandbox.mode() {
+        Mode::Require => "are refused",
+        Mode::Auto | Mode::Off => "get the machine's network, one run at a time",
+    };
+    Lacking(format!("{why}; labs in Go that use TCP or UDP {then}"))
 }
 
 fn clock() -> Finding {

@@ -11,6 +11,7 @@ use zip::write::SimpleFileOptions;
 use super::ci::SETTINGS;
 use super::draft::{Draft, File};
 use super::template::render;
+use crate::build::go::network::uses_ports;
 use crate::plan::embedded::ARCHIVE;
 use crate::plan::go::course::Course;
 use crate::plan::go::is_source;
@@ -30,8 +31,14 @@ const CHECK: [(&str, &str); 3] = [
         "package check\n\nimport \"testing\"\n\nfunc TestMachine(t *testing.T) {}\n",
     ),
 ];
-/// Another file of it, where submissions need a network.
+/// Another file of it, where submissions open connections.
 const CONNECTS: (&str, &str) = ("check/net.go", "package check\n\nimport _ \"net\"\n");
+/// Another one, where they need TCP or UDP. The log of the setup then says which network they get.
+const LISTENS: (&str, &str) = (
+    "check/net_test.go",
+    "package check\n\nimport (\n\t\"net\"\n\t\"testing\"\n)\n\nfunc TestPort(t *testing.T) {\n\t\
+     if _, err := net.Listen(\"tcp\", \"127.0.0.1:0\"); err != nil {\n\t\tt.Fatal(err)\n\t}\n}\n",
+);
 
 /// The archive for submissions that are made like `draft`.
 pub(super) fn for_drafts(draft: &Draft<'_>) -> Vec<u8> {
@@ -71,13 +78,11 @@ pub(crate) fn for_go(course: &Course, settings: &Settings) -> io::Result<Vec<u8>
         let path = format!("course/{}", file.display());
         files.push(File::new(path, std::fs::read(course.folder.join(&file))?));
     }
-    let uses_network = |file: &File| {
-        let text = str::from_utf8(&file.contents).unwrap_or_default();
-        is_source(Path::new(&file.path)) && GoFile::read(text).uses_network()
-    };
-    if files.iter().any(uses_network) {
-        files.push(File::new(CONNECTS.0, CONNECTS.1));
-    }
+    let sources = files.iter().filter(|file| is_source(Path::new(&file.path)));
+    let mut texts = sources.filter_map(|file| str::from_utf8(&file.contents).ok());
+    let connects = texts.clone().any(|text| GoFile::read(text).uses_network()).then_some(CONNECTS);
+    let listens = texts.any(uses_ports).then_some(LISTENS);
+    files.extend(connects.into_iter().chain(listens).map(|(path, text)| File::new(path, text)));
     zipped(&files)
 }
 

@@ -1,7 +1,7 @@
 //! The parts of a report about its session, besides the runs.
 
 use confine::protection::{Kind, Protection};
-use confine::{Sandbox, children};
+use confine::{Mode, Sandbox, children};
 use protocol::Clock;
 use reports::sandbox::Protection as Reported;
 
@@ -23,6 +23,15 @@ pub(crate) fn confinement(harness: &Harness, clock: Clock) -> reports::Sandbox {
     if clock == Clock::Real || !harness.can_do_without_clocks() {
         let clocks = Kind::Clocks.to_string();
         sandbox.protections.retain(|protection| protection.name != clocks);
+    }
+    if harness.program().shares_network()
+        && let (Err(why), Mode::Auto) = (harness.sandbox.own_network(), harness.sandbox.mode())
+    {
+        let name = Kind::Network.to_string();
+        let why = format!("runs use the machine's, one at a time, since {why}");
+        for protection in sandbox.protections.iter_mut().filter(|found| found.name == name) {
+            *protection = Reported::new(&name, Err(&why));
+        }
     }
     sandbox
 }

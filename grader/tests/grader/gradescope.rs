@@ -5,6 +5,7 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use std::process::{Command, Output};
 
+use rustix::io::Errno;
 use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
 use serde_json::{Value, json};
 
@@ -211,10 +212,15 @@ fn a_mistake_in_the_settings_fails_the_autograder_and_is_no_zero() {
 /// Makes the kernel tell this thread, and all that it starts, that it has no landlock.
 fn hide_landlock() {
     const LANDLOCK_CREATE_RULESET: i64 = 444;
-    let absent = SeccompAction::Errno(rustix::io::Errno::NOSYS.raw_os_error().cast_unsigned());
-    let calls = [(LANDLOCK_CREATE_RULESET, Vec::new())].into();
+    refuse_call(LANDLOCK_CREATE_RULESET, Errno::NOSYS);
+}
+
+/// Makes the kernel answer a system call of this thread, and of all that it starts, with `error`.
+pub(crate) fn refuse_call(call: i64, error: Errno) {
+    let refused = SeccompAction::Errno(error.raw_os_error().cast_unsigned());
+    let calls = [(call, Vec::new())].into();
     let machine = std::env::consts::ARCH.try_into().expect("known");
-    let filter = SeccompFilter::new(calls, SeccompAction::Allow, absent, machine).expect("valid");
+    let filter = SeccompFilter::new(calls, SeccompAction::Allow, refused, machine).expect("valid");
     seccompiler::apply_filter(&BpfProgram::try_from(filter).expect("short")).expect("allowed");
 }
 

@@ -1,5 +1,6 @@
 //! A class as text: a line for each submission, and the totals.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use unicode_width::UnicodeWidthStr;
@@ -101,7 +102,20 @@ fn closing(class: &Class) -> String {
         let runs = plural(runs, "run");
         let _ = writeln!(text, "scores {least}/{median}/{most} (min/median/max), {runs} in all");
     }
+    for line in confinements(rows) {
+        let _ = writeln!(text, "{line}");
+    }
     text
+}
+
+/// A line for each way in which submissions were confined less than wholly.
+pub(crate) fn confinements(rows: &[Row]) -> Vec<String> {
+    let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
+    for words in rows.iter().filter_map(|row| row.confinement.as_deref()) {
+        *counts.entry(words).or_default() += 1;
+    }
+    let line = |(words, count)| format!("{} {}", plural(count, "submission"), plain(words));
+    counts.into_iter().map(line).collect()
 }
 
 /// `12 submissions: 10 graded, 2 do not build`

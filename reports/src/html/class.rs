@@ -7,7 +7,7 @@ use super::bundle::{self, Bundle};
 use super::head::{Count, FailedTests, Head, Remark, Verdict, Written};
 use crate::account::words;
 use crate::class::survey::{Common, Survey};
-use crate::class::{Class, FlakyTest, Row, Status, TestCounts, scores, statuses};
+use crate::class::{Class, FlakyTest, Row, Status, TestCounts, confinements, scores, statuses};
 use crate::score::Score;
 use crate::units::{count, percent, plural};
 
@@ -96,6 +96,7 @@ fn head(class: &Class, survey: &Survey) -> Head {
         false,
         "This page is for instructors: it shows hidden tests, and so do the pages it links to.",
     )];
+    remarks.extend(confinements(rows).iter().map(|line| Remark::new(true, line)));
     let submissions = |many| plural(many, "submission");
     if class.waiting > 0 {
         let waiting = format!("Still to be graded: {}", submissions(class.waiting));

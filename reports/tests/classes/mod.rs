@@ -35,6 +35,7 @@ pub(crate) fn row(id: &str, points: f64, status: Status, reason: Option<&str>) -
         runs: if graded { 660 } else { 0 },
         failed_runs: 0,
         flaky: Vec::new(),
+        confinement: None,
         wall_s: 12.345,
         reports: id.into(),
     }

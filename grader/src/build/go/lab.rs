@@ -115,17 +115,6 @@ impl Lab {
         self.places.values().map(PathBuf::as_path).find(|folder| folder.ends_with(name))
     }
 
-    /// Whether it may open connections.
-    pub(super) fn uses_network(&self) -> bool {
-        self.files.values().any(|file| GoFile::read(&file.text).uses_network())
-    }
-
-    /// Whether the course means it to open some, where the files are the course's.
-    pub(super) fn needs_network(&self) -> bool {
-        let mut files = self.files.values().filter(|file| file.is_ours || !self.has_course);
-        files.any(|file| GoFile::read(&file.text).uses_network())
-    }
-
     /// Whether the course's files make the whole of a package that students write besides the
     /// tested one: why that cannot be. The `errors` are those of a lab that has nothing else.
     pub(super) fn is_complete(&self, errors: &[String], course: &Course) -> Option<String> {

@@ -67,7 +67,6 @@ impl GoBuilder<'_> {
         let path = put(judge.join(PROGRAM))?;
         let program = Program {
             judge: Some(Judge { path, locks: Locks::default(), anew: false, obeys: false }),
-            network: sandbox.network().is_ok() && lab.uses_network(),
             sources: data.iter().cloned().collect(),
             starts: lab.starts_programs.then(|| links.values().cloned().collect()),
             ..Program::confined(put(made(stage, lab, &lab.package))?, sandbox)

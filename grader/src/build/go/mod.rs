@@ -20,6 +20,7 @@
 //! | `fetch` | downloads the modules that it needs |
 //! | `compile` | builds its test binary, programs and plugins |
 //! | `layout` | puts them where runs reach them |
+//! | `network` | the network that its runs get |
 //! | `command` | one call of `go` |
 //! | `errors` | what it says of a package that does not build |
 //! | `runtime` | changes Go's runtime, so that a run follows from its seed |
@@ -39,6 +40,7 @@ mod lab;
 mod layout;
 mod loops;
 mod module;
+pub(crate) mod network;
 mod reader;
 mod refusals;
 mod runtime;
@@ -55,6 +57,7 @@ use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use protocol::Catalogue;
+use runner::Program;
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 
@@ -72,6 +75,7 @@ use crate::settings::GoClock;
 use crate::signals::Interrupt;
 use crate::terminal::Activity;
 use lab::Lab;
+use network::Network;
 use runtime::Runtime;
 use toolchain::Toolchain;
 
@@ -159,11 +163,6 @@ impl<'a> GoBuilder<'a> {
                 ),
             ));
         }
-        if let (Err(why), true) = (self.base.sandbox.network(), lab.needs_network()) {
-            let advice = "use another machine, or --sandbox off if you trust the code";
-            let what = "cannot grade a lab that uses the network";
-            return Err(machine::fault(what, format!("{why}; {advice}")));
-        }
         let judge = self.judge(&mut activity)?;
         let toolkit_time = start.elapsed();
         activity.at("compiling");
@@ -181,15 +180,17 @@ impl<'a> GoBuilder<'a> {
         flags: &[String],
         judge: &Path,
     ) -> Result<Harness> {
+        let network = Network::of(&lab, &self.base.sandbox)?;
         let stage = self.build(&lab, folder, judge)?;
         let (program, placed) = self.program(&lab, &catalogue, flags, (stage.path(), judge))?;
         adopt_orphans();
+        let notes = lab.notes.into_iter().chain(network.note);
         Ok(Harness {
-            program,
+            program: Program { network: network.is_allowed, ..program },
             _files: (placed, Some(stage)),
             sandbox: self.base.sandbox.clone(),
             catalogue,
-            notes: lab.notes.into_iter().chain(self.race.then(|| RACES.to_owned())).collect(),
+            notes: notes.chain(self.race.then(|| RACES.to_owned())).collect(),
             toolkit_time: Duration::ZERO,
         })
     }

@@ -58,6 +58,12 @@ pub(crate) fn texts(text: &str) -> Vec<&str> {
     texts.map(|token| token.text.trim_matches(['"', '`'])).collect()
 }
 
+/// The names and the string literals in `text`, outside of comments.
+pub(crate) fn words(text: &str) -> impl Iterator<Item = &str> {
+    let words = tokens(text).into_iter();
+    words.filter(|token| matches!(token.kind, Kind::Word | Kind::Text)).map(|token| token.text)
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     /// A name or a keyword.
