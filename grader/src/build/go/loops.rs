@@ -9,8 +9,10 @@ use crate::plan::go::syntax::{Kind, Token, tokens};
 
 const IMPORT: &str = "; import graderRuntime \"runtime\"";
 const COUNT: &str = " graderRuntime.GraderLoop();";
-/// The call at which the runtime may pace a test's client; see `runtime/pace.go`.
-const PACE: &str = " graderRuntime.GraderOpenLoop();";
+/// The variable of a loop that does not count its rounds, and its first value. By it the runtime
+/// paces a test's clients; see `runtime/pace.go`.
+const ROUNDS: &str = "graderRounds";
+const NO_ROUNDS: &str = "(graderRuntime.GraderRounds{})";
 
 /// How the names of a tester's files end: `kv_test.go`, `test.go`, `kvtest.go`.
 const TESTER: &str = "test.go";
@@ -20,20 +22,28 @@ pub(super) fn counted(file: &Path, text: &str) -> String {
     let tokens = tokens(text);
     let is_tester = file.to_string_lossy().ends_with(TESTER);
     let mut added = Vec::new();
-    for (at, _) in tokens.iter().enumerate().filter(|(_, token)| token.is("for")) {
+    for (at, word) in tokens.iter().enumerate().filter(|(_, token)| token.is("for")) {
         let Some((header, brace)) = header(&tokens[at + 1..]) else { continue };
-        added.push((brace.start + 1, COUNT));
-        if is_tester && is_open(&header) {
-            added.push((brace.start + 1, PACE));
+        added.push((brace.start + 1, COUNT.to_owned()));
+        let has = |text| header.iter().any(|token| token.is(text));
+        let is_bounded = has("<") || has(">");
+        if !has("range")
+            && (!is_bounded || has("time"))
+            && let Some(declared) = declare_rounds(word.start + word.text.len(), &header, brace)
+        {
+            added.extend(declared);
+            // A pause would take from the time that a loop with a deadline has.
+            let rests = is_tester && !has("time");
+            added.push((brace.start + 1, format!(" {ROUNDS}.Next({rests});")));
         }
     }
     let name = tokens.get(1).filter(|_| tokens[0].is("package") && !added.is_empty());
     let Some(name) = name else { return text.to_owned() };
-    added.push((name.start + name.text.len(), IMPORT));
-    added.sort_unstable();
+    added.push((name.start + name.text.len(), IMPORT.to_owned()));
+    added.sort_by_key(|(at, _)| *at);
     let (mut counted, mut done) = (String::new(), 0);
     for (at, words) in added {
-        counted.extend([&text[done..at], words]);
+        counted.extend([&text[done..at], &words]);
         done = at;
     }
     counted + &text[done..]
@@ -79,28 +89,42 @@ fn header<'a>(rest: &[Token<'a>]) -> Option<(Vec<Token<'a>>, Token<'a>)> {
     None
 }
 
-/// Whether a loop with this header goes on until something happens, and not for so many rounds.
-fn is_open(header: &[Token<'_>]) -> bool {
-    !header.iter().any(|token| token.is("range") || token.is("<") || token.is(">"))
+/// The words that give a loop the variable [`ROUNDS`], and their places. Its `header` begins at
+/// `start`.
+fn declare_rounds(
+    start: usize,
+    header: &[Token<'_>],
+    brace: Token<'_>,
+) -> Option<Vec<(usize, String)>> {
+    let alone = format!(" {ROUNDS} := {NO_ROUNDS}");
+    let Some(end) = header.iter().position(|token| token.kind == Kind::End) else {
+        return Some(vec![(start, alone + ";"), (brace.start, ";".to_owned())]);
+    };
+    if end == 0 {
+        return Some(vec![(start, alone)]);
+    }
+    let (names, values) = header[..end].split_at(header[..end].iter().position(|it| it.is(":"))?);
+    let commas = |tokens: &[Token<'_>]| tokens.iter().filter(|token| token.is(",")).count();
+    let value = (values[0].start + ":=".len(), format!(" {NO_ROUNDS},"));
+    (commas(names) == commas(values)).then(|| vec![(start, format!(" {ROUNDS},")), value])
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// The function's `body` in a test, with `#` for each count and `!` for each place to pace.
-    fn marked(body: &str) -> String {
-        let text = counted(Path::new("a_test.go"), &format!("package a\nfunc f() {{ {body} }}"));
-        let text = text.replace(COUNT, "#").replace(PACE, "!").replace(IMPORT, "");
-        text["package a\nfunc f() { ".len()..text.len() - 2].to_owned()
+    /// `body` as it is compiled in `file`, in short: `#` counts, `R` is the variable and `0R` its
+    /// first value.
+    fn short(file: &str, body: &str) -> String {
+        let text = counted(Path::new(file), &format!("package a\n{body}"));
+        let text = text.replace(COUNT, "#").replace(NO_ROUNDS, "0R").replace(ROUNDS, "R");
+        text.replace(IMPORT, "")["package a\n".len()..].to_owned()
     }
 
     #[test]
     fn the_body_is_told_from_literals_in_the_header() {
         for expected in [
-            "for {#!}",
-            "for ; !stop.Load(); n++ {#! for i := 0; i < n; i++ {#} }",
-            "for all[i] != m[T{1}] {#!}",
+            "for i := 0; i < n; i++ {# for all[i] < m[T{1}] {#} }",
             "for _, x := range []int{1, 2} {# f(x) }",
             "for _, x := range [][2]a.T{{1, 2}} {#}",
             "for _, x := range map[string][]*T{`{`: nil} {#}",
@@ -109,11 +133,26 @@ mod tests {
             "for _, x := range []byte(text) {#}",
             "for _, x := range rf.log[1:] {#}",
             "for _, x := range f()[1:] {#}",
-            "for x := range func(yield func(int) bool) { for {#!} } {#}",
-            "for func() bool { return true }() {#!}",
+            "for x := range func(yield func(int) bool) { for range 2 {#} } {#}",
+            "for func() int { return 1 }() < n {#}",
             "x := `for {`; _ = \"for {\" /* for { */",
         ] {
-            assert_eq!(marked(&expected.replace("{#!", "{").replace("{#", "{")), expected);
+            assert_eq!(short("a.go", &expected.replace('#', "")), expected);
+        }
+    }
+
+    #[test]
+    fn a_loop_that_does_not_count_its_rounds_gets_a_variable() {
+        for (file, header, expected) in [
+            ("a.go", "for {", "for R := 0R; ;{# R.Next(false);"),
+            ("kvtest.go", "for !done() {", "for R := 0R; !done() ;{# R.Next(true);"),
+            ("a_test.go", "for ; ok; n++ {", "for R := 0R ; ok; n++ {# R.Next(true);"),
+            ("a.go", "for i, j := 0, 1; ; {", "for R, i, j := 0R, 0, 1; ; {# R.Next(false);"),
+            ("test.go", "for time.F() < d {", "for R := 0R; time.F() < d ;{# R.Next(false);"),
+            ("a.go", "for x, ok := next(); ok; {", "for x, ok := next(); ok; {#"),
+            ("a.go", "for x = 0; ; {", "for x = 0; ; {#"),
+        ] {
+            assert_eq!(short(file, header), expected);
         }
     }
 
@@ -121,7 +160,7 @@ mod tests {
     fn a_file_gets_the_import_only_with_a_loop() {
         let counted = |text| counted(Path::new("raft.go"), text);
         assert_eq!(counted("package a // for\n"), "package a // for\n");
-        let expected = format!("package a{IMPORT}\nfunc f() {{ for {{{COUNT}}} }}");
-        assert_eq!(counted("package a\nfunc f() { for {} }"), expected);
+        let expected = format!("package a{IMPORT}\nfunc f() {{ for range 2 {{{COUNT}}} }}");
+        assert_eq!(counted("package a\nfunc f() { for range 2 {} }"), expected);
     }
 }

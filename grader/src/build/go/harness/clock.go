@@ -31,7 +31,7 @@ var beyondSimulation = map[uint64]string{
 	standsStill:       "a goroutine is stuck in a system call, or computes outside of the lab",
 	toolGoesOn:        "the test starts a program that is not the lab's and keeps running",
 	toolStartsProgram: "a program that is not the lab's starts one that is",
-	notSimulated:      "a process is stopped, a tool gets a signal, or there are too many processes",
+	notSimulated:      "a process is stopped, a tool gets a signal, or processes are too many",
 }
 
 // cannotJudge says why the simulated clock could not go on; nothing if it could.

@@ -80,9 +80,9 @@ func (left remains) ending(limits limits) *failure {
 	all := goroutines(left.printed.crash)
 	isLate := left.trace.Over == timeIsOver || left.trace.Over == processorIsOver
 	if place, found := left.trace.endlessLoop(); found && isLate {
-		const message = "busy loop: a goroutine goes on without ever sleeping or waiting, and the " +
+		const why = "busy loop: a goroutine goes on without ever sleeping or waiting, and the " +
 			"test makes no progress"
-		return &failure{Kind: "endless-loop", Message: message, Location: place, Details: waits(all)}
+		return &failure{Kind: "endless-loop", Message: why, Location: place, Details: waits(all)}
 	}
 	if why := left.cannotJudge(all); why != "" {
 		all = slices.DeleteFunc(all, func(one goroutine) bool { return one.durable })

@@ -4,6 +4,7 @@ package graderharness
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -57,11 +58,13 @@ func (asked *request) carryOut(about string) *record {
 	}
 	begun := time.Now()
 	left := order.carryOut(at)
-	// Where the runtime listens to signals, it notices no deadlock any more. So not every test does.
+	// Where the runtime listens to signals, it notices no deadlock any more. So not every test
+	// does.
 	order.Signals = left.wantsSignals()
-	order.unpaced = left.mayBlamePacing(left.failure(asked.Limits))
+	first := left.failure(asked.Limits)
+	order.unpaced = left.mayBlamePacing(first)
 	if order.Signals || order.unpaced {
-		fmt.Fprintln(os.Stderr, "\nthe test starts again:", order.secondAttempt())
+		fmt.Fprintln(os.Stderr, "\nthe test starts again,", order.secondAttempt())
 		clearTemp()
 		left = order.carryOut(asked.setUp(about))
 	}
@@ -69,9 +72,14 @@ func (asked *request) carryOut(about string) *record {
 	told.WallSeconds, told.VirtualSeconds = time.Since(begun).Seconds(), left.seconds()
 	used := left.state.UserTime() + left.state.SystemTime()
 	told.CPUSeconds = max(used, left.trace.ProcessorTime).Seconds()
-	told.figures, told.Steps, told.TraceHash = left.printed.figures, left.trace.Switches, left.hash()
+	told.figures = left.printed.figures
+	told.Steps, told.TraceHash = left.trace.Switches, left.hash()
 	if told.Failure == nil {
 		told.Verdict = "pass"
+	}
+	if told.Failure == nil && order.unpaced {
+		told.Warnings = []string{"the test passed with its clients at full speed, but failed " +
+			"while they were paced, at " + cmp.Or(first.Location, "its time limit")}
 	}
 	return told
 }
@@ -153,10 +161,10 @@ func (o order) carryOut(at site) remains {
 // rest returns what is in a pipe now, and closes it. Programs that the test has started may still
 // hold its other end.
 func rest(pipe *os.File) []byte {
-	const waiting = 0x541b // FIONREAD
+	const ioctl, waiting = syscall.SYS_IOCTL, syscall.TIOCINQ
 	defer pipe.Close()
 	count := int32(0)
-	_, _, _ = syscall.Syscall(syscall.SYS_IOCTL, pipe.Fd(), waiting, uintptr(unsafe.Pointer(&count)))
+	_, _, _ = syscall.Syscall(ioctl, pipe.Fd(), waiting, uintptr(unsafe.Pointer(&count)))
 	text := make([]byte, count)
 	must(pipe.SetReadDeadline(time.Time{}))
 	_, err := io.ReadFull(pipe, text)

@@ -41,11 +41,11 @@ type trace struct {
 	Over uint64
 	// SlowTool is 1 if a tool took its time without computing.
 	SlowTool uint64
-	// Paused is how long clients were held back, and PacedRest when the tester woke up after that.
-	Paused    time.Duration
-	PacedRest int64
-	// A goroutine has not waited from BusySince to BusyAt, when it was at this line and file. Progress
-	// is when a goroutine of the test last did something meanwhile.
+	// Paused is how long clients were held back, and PausedUntil the end of the last pause.
+	Paused      time.Duration
+	PausedUntil int64
+	// A goroutine has not waited from BusySince to BusyAt, when it was at this line and file.
+	// Progress is when a goroutine of the test last did something meanwhile.
 	Progress, BusySince, BusyAt, BusyLine int64
 	BusyFile                              [256]byte
 }
@@ -134,11 +134,11 @@ func (t trace) endlessLoop() (place string, found bool) {
 	return fmt.Sprintf("%s:%d", file, t.BusyLine), true
 }
 
-// aftermath is how long after a tester's sleep a failure may be one for too little work done.
+// aftermath is how long after a pause a failure may be one for work that was too slow.
 const aftermath = 50 * time.Millisecond
 
 // mayBlamePacing tells whether a run may have failed only because its clients were held back: the
-// tester complained as soon as it woke up, or the pauses made the test late.
+// tester complained during a pause or just after, or the pauses made the test late.
 func (left remains) mayBlamePacing(why *failure) bool {
 	t := left.trace
 	if why == nil || t.Paused == 0 {
@@ -147,7 +147,7 @@ func (left remains) mayBlamePacing(why *failure) bool {
 	if why.Kind == "time-limit" {
 		return t.Paused > t.elapsed()/4
 	}
-	return why.Kind == "check" && time.Duration(t.Now-t.PacedRest) < aftermath
+	return why.Kind == "check" && time.Duration(t.Now-t.PausedUntil) < aftermath
 }
 
 // seconds that the run took on its clock, if that is known.

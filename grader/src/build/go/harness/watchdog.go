@@ -9,8 +9,8 @@ import (
 	"unsafe"
 )
 
-// The clock of a bubble stands still while a goroutine computes, or waits for something that is not of
-// the test's. These are how long it may do so.
+// The clock of a bubble stands still while a goroutine computes, or waits for something that is
+// not of the test's. These are how long it may do so.
 const (
 	longestComputing = 45 * time.Second
 	longestWaiting   = 15 * time.Second

@@ -1,8 +1,8 @@
 //go:build faketime
 
-// Pacing of busy clients. While a tester sleeps, its clients often make as many requests as the
-// machine allows, so that the run would take as long as on the real clock. Here they work in bursts
-// and pause between. Servers keep their speed, and no tester can expect a client to be fast.
+// Pacing of busy clients. A tester's clients often make as many requests as the machine allows,
+// until the tester wakes up or a server's timer fires. Such a run would take as long as on the real
+// clock, so here they work in bursts and pause between. Servers keep their speed.
 
 package runtime
 
@@ -14,13 +14,15 @@ const (
 	longestRestNS  = 60e9
 	// Clients pause so that the work of the run takes slowdown times as long, and each of their
 	// rounds roundNS more.
-	slowdown = 100
+	slowdown = 200
 	roundNS  = 1e6
 	// A pause takes between these.
 	shortestPauseNS = 50e6
 	longestPauseNS  = 500e6
 	// leadNS before a rest ends nobody pauses, so that the tester's next fault hits busy servers.
-	leadNS = 1.5e6
+	leadNS = 1.2e6
+	// A loop is hot after so many rounds that each waited for others while the run was never idle.
+	hotRounds = 30
 )
 
 var pace struct {
@@ -28,20 +30,33 @@ var pace struct {
 	rests [16]int64
 	// work is the run's when a client last began a round, and due the time that it has paid for.
 	work, due int64
-	// until is the end of the current pause.
+	// until is the end of the current pause, or else when a client last began a round.
 	until int64
+}
+
+// isInTester tells whether pc is in a file such as kv_test.go, test.go or kvtest.go.
+func isInTester(pc uintptr) bool {
+	file, _ := funcline1(findfunc(pc), pc, false)
+	return stringslite.HasSuffix(file, "test.go")
+}
+
+// isOfTest tells whether gp is a test's own goroutine, or one that a tester has started.
+func isOfTest(gp *g) bool {
+	s := &gp.stretch
+	if !s.isKnown {
+		s.isKnown = true
+		s.isOfTest = isInTester(gp.startpc) || funcname(findfunc(gp.startpc)) == "testing.tRunner"
+	}
+	return s.isOfTest
 }
 
 // noteSleep takes in that the code at pc sleeps for ns.
 func noteSleep(pc uintptr, ns int64) {
-	if ns < shortestRestNS || ns > longestRestNS || sim.paces == 0 {
+	if ns < shortestRestNS || ns > longestRestNS {
 		return
 	}
-	if file, _ := funcline1(findfunc(pc), pc-1, false); !stringslite.HasSuffix(file, "test.go") {
+	if !isInTester(pc - 1) {
 		return
-	}
-	if nextRest() == maxWhen {
-		pace.work, pace.due = sim.work, faketime
 	}
 	for i, end := range pace.rests {
 		if end <= faketime {
@@ -62,27 +77,55 @@ func nextRest() int64 {
 	return next
 }
 
-// GraderOpenLoop stands at the top of each loop in a test that does not count its rounds.
-func GraderOpenLoop() {
-	if faketime == 0 {
-		return
+// GraderRounds is a variable of each loop in a lab's sources that does not count its rounds.
+type GraderRounds struct {
+	heat int32
+	// waits of the goroutine, and jumps of the clock, when the last round began.
+	waits uint32
+	jumps uint64
+}
+
+// Next stands at the top of such a loop. A tester's own loop is paced during all rests.
+func (r *GraderRounds) Next(inTester bool) {
+	if faketime != 0 {
+		r.next(inTester)
 	}
-	getg().stretch.isClient = true
-	rest := nextRest()
+}
+
+func (r *GraderRounds) next(inTester bool) {
+	gp := getg()
+	// A loop that takes from a queue goes round without waiting as soon as it falls behind.
+	if gp.stretch.waits != r.waits && sim.jumps == r.jumps {
+		r.heat = min(r.heat+1, 2*hotRounds)
+	} else {
+		r.heat = max(r.heat-3, 0)
+	}
+	if inTester && nextRest() != maxWhen || r.heat >= hotRounds && isOfTest(gp) {
+		holdBack()
+	}
+	r.waits, r.jumps = gp.stretch.waits, sim.jumps
+}
+
+// holdBack makes a client pause if the run has worked more than its time allows.
+func holdBack() {
 	// Pauses must not be why a test is late.
-	if rest == maxWhen || faketime > (firstInstant+sim.limit)/2 {
+	if sim.paces == 0 || faketime > (firstInstant+sim.limit)/2 {
 		return
 	}
 	if faketime >= pace.until {
+		if faketime-pace.until > longestPauseNS {
+			pace.work = sim.work
+		}
 		pace.due = max(pace.due+(sim.work-pace.work)*slowdown+roundNS, faketime)
-		pace.work = sim.work
+		pace.work, pace.until = sim.work, faketime
+		rest := nextRest()
 		if pace.due-faketime < shortestPauseNS || rest-leadNS <= faketime {
 			return
 		}
 		pace.until = min(pace.due, faketime+longestPauseNS, rest-leadNS)
 		pace.due = pace.until
 		sim.paused += pace.until - faketime
-		sim.pacedRest = rest
+		sim.pausedUntil = pace.until
 	}
 	timeSleep(pace.until - faketime)
 }

@@ -237,7 +237,7 @@ func leave() {
 }
 
 // reap waits for the end of the child with this id, or of any if it is below 1. It returns the real
-// id, and the one that the run sees: 0 if it would have to wait and may not, -1 without such a child.
+// id, and the one that the run sees: 0 if it may not wait for it, -1 without such a child.
 //
 //go:linkname reap syscall.runtime_reap
 func reap(id int, mayWait bool) (pid, found int) {

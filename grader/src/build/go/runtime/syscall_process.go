@@ -17,8 +17,8 @@ func isSimulated() bool {
 	return id != 0
 }
 
-// A program that waits in the kernel for a pipe of another would keep the turn for ever. The pipe of
-// the judge, which the variable names, stays as it is.
+// A program that waits in the kernel for a pipe of another would keep the turn for ever. The pipe
+// of the judge, which the variable names, stays as it is.
 func init() {
 	log, _ := Getenv(logVariable)
 	for file := range 3 {

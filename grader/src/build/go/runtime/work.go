@@ -22,7 +22,7 @@ const (
 	// Allocations are sampled, once in meanSample bytes on average. Beyond those, the bytes of a
 	// large object are only cleared.
 	meanSample   = 8 << 10
-	sampleNS     = 3000
+	sampleNS     = 6000
 	clearedPerNS = 32
 	// Rounds of loops are counted in batches, of meanRounds on average.
 	meanRounds = 2048
@@ -33,7 +33,7 @@ const (
 	// A goroutine's first turn takes turnNS, or locksPerTurn locks, on average. Each further one
 	// without a wait between takes twice as long, up to mostDoublings times, so that whoever has a
 	// backlog catches up.
-	turnNS        = 4000
+	turnNS        = 8000
 	locksPerTurn  = 8
 	mostDoublings = 7
 	// busyNS without a wait make a goroutine one that runs only after the others.
@@ -47,8 +47,9 @@ type stretch struct {
 	turns uint8
 	// isOver tells whether the goroutine waits, so that its next turn begins a new stretch.
 	isOver bool
-	// isClient tells whether the goroutine has been in an open loop of a test.
-	isClient bool
+	// isOfTest is valid if isKnown.
+	isOfTest, isKnown bool
+	waits             uint32
 	// news is the process's count of news when the goroutine began to wait for more.
 	news uint32
 }
@@ -84,15 +85,11 @@ func noteWait(gp *g, reason waitReason) {
 	case waitReasonChanReceive, waitReasonChanSend, waitReasonSelect, waitReasonSleep,
 		waitReasonIOWait, waitReasonSyncCondWait, waitReasonSyncWaitGroupWait, waitReasonZero:
 		gp.stretch.isOver = true
+		gp.stretch.waits++
 		if sim.busySince != 0 && isOfTest(gp) {
 			sim.progress = faketime
 		}
 	}
-}
-
-// isOfTest tells whether gp is a test's own goroutine, or one of its clients.
-func isOfTest(gp *g) bool {
-	return gp.stretch.isClient || funcname(findfunc(gp.startpc)) == "testing.tRunner"
 }
 
 // endsTurn draws whether gp's turn ends with this share of a first turn.

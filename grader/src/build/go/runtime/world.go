@@ -47,13 +47,15 @@ type world struct {
 	over     uint64
 	// slowTool is 1 if a tool took its time without computing.
 	slowTool uint64
-	// paused is the length of all pauses of clients, and pacedRest the end of the last rest with one.
-	paused, pacedRest int64
+	// paused is the length of all pauses of clients, and pausedUntil the end of the last.
+	paused, pausedUntil int64
 	// progress is when a goroutine of the test last began to wait while another was busy. That one
 	// has not waited from busySince to busyAt, when it was in a loop at this place.
 	progress, busySince, busyAt, busyLine int64
 	busyFile                              [256]byte
 
+	// jumps counts how often the whole run was idle.
+	jumps uint64
 	// holder is the index of the process whose turn it is.
 	holder uint32
 	// alarm wakes the watcher.
@@ -202,6 +204,7 @@ func handOn() {
 	case wake > sim.limit:
 		sim.now, sim.over = sim.limit, timeIsOver
 	default:
+		sim.jumps++
 		sim.now = wake + int64(seeded()%oversleptNS)
 		next, _ = drawProcess()
 	}
