@@ -45,7 +45,8 @@ func isOfTest(gp *g) bool {
 	s := &gp.stretch
 	if !s.isKnown {
 		s.isKnown = true
-		s.isOfTest = isInTester(gp.startpc) || funcname(findfunc(gp.startpc)) == "testing.tRunner"
+		s.isOfTest = isInTester(gp.startpc) ||
+			stringslite.HasPrefix(funcname(findfunc(gp.startpc)), "testing.")
 	}
 	return s.isOfTest
 }
