@@ -136,12 +136,14 @@ impl<'a> Grading<'a> {
     /// The session: the runs to make.
     pub(crate) fn session(&self) -> Session {
         let plan = self.plan;
-        let program = self.harness.program();
+        let (program, programs) = (self.harness.program(), self.harness.programs());
         let planned = |world: &World| {
             let mut tests = PlannedTest::of_suites(&self.suites, world);
-            if program.shares_network() {
-                // A run that waits for its shares is not charged for that time.
-                tests.iter_mut().for_each(|test| test.load = Load::Alone);
+            for test in &mut tests {
+                if programs.get(&test.id).unwrap_or(&program).shares_network() {
+                    // A run that waits for its shares is not charged for that time.
+                    test.load = Load::Alone;
+                }
             }
             tests
         };
@@ -159,6 +161,7 @@ impl<'a> Grading<'a> {
         }
         Session {
             program,
+            programs,
             hang_tracker: HangTracker::new(tests.iter().map(|test| test.contract)),
             tests,
             on_real_clock,

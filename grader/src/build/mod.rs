@@ -75,11 +75,22 @@ const TOOL_LIMITS: Limits = Limits {
     cpu_s: Some(600),
 };
 
+/// Gives the ids of the suites of a catalogue that will be run. Of a whole course in Go, only their
+/// labs are built.
+pub(crate) type Wanted<'a> = &'a dyn Fn(&Catalogue) -> Vec<String>;
+
+/// The ids of all suites.
+pub(crate) fn all(catalogue: &Catalogue) -> Vec<String> {
+    catalogue.suites.iter().map(|suite| suite.id.clone()).collect()
+}
+
 /// A submission that is built, and what judges it.
 #[derive(Debug)]
 pub(crate) struct Harness {
     /// The program that makes its runs.
     program: Program,
+    /// Those of the labs of a whole course, which make the runs of their own tests.
+    parts: Vec<Harness>,
     /// The files that this is started from. They are gone when it is dropped.
     _files: (Vec<Placed>, Option<TempDir>),
     /// The sandbox that confines its processes.
@@ -113,6 +124,7 @@ impl Harness {
         let sources = catalogue.sources.clone();
         Ok(Self {
             program: Program { sources, ..Program::confined(placed.path(), sandbox) },
+            parts: Vec::new(),
             _files: (vec![placed], None),
             sandbox: sandbox.clone(),
             catalogue,
@@ -138,6 +150,7 @@ impl Harness {
         let how = Some(Judge { path, locks, anew, obeys: true });
         Ok(Self {
             program: Program { judge: how, ..Program::confined(placed.path(), sandbox) },
+            parts: Vec::new(),
             _files: (vec![placed, judge], None),
             sandbox: (*sandbox).clone(),
             catalogue,
@@ -184,6 +197,15 @@ impl Harness {
     /// Returns the program that makes its runs.
     pub(crate) fn program(&self) -> Program {
         self.program.clone()
+    }
+
+    /// Returns the programs that make the runs of some tests in its place, by the tests' ids.
+    pub(crate) fn programs(&self) -> BTreeMap<String, Program> {
+        let of = |part: &Self| {
+            let tests = part.catalogue.suites.iter().flat_map(|suite| &suite.tests);
+            tests.map(|test| (test.id.clone(), part.program())).collect::<Vec<_>>()
+        };
+        self.parts.iter().flat_map(of).collect()
     }
 }
 
@@ -250,7 +272,17 @@ fn request(test: &str) -> Result<Request> {
 /// Builds the submission, unless a harness is given, and asks it for its tests. If that fails in a
 /// way that points at the machine, a [trial] decides who is to blame.
 pub(crate) fn harness(source: &Source, base: &Base, interrupt: &Interrupt) -> Result<Harness> {
-    build(source, base, interrupt).map_err(|stop| {
+    harness_for(source, &all, base, interrupt)
+}
+
+/// Like [`harness`], where only some suites are `wanted`.
+pub(crate) fn harness_for(
+    source: &Source,
+    wanted: Wanted<'_>,
+    base: &Base,
+    interrupt: &Interrupt,
+) -> Result<Harness> {
+    build(source, wanted, base, interrupt).map_err(|stop| {
         if !trial::is_suspect(&stop, source) {
             return stop;
         }
@@ -258,17 +290,23 @@ pub(crate) fn harness(source: &Source, base: &Base, interrupt: &Interrupt) -> Re
     })
 }
 
-/// Like [`harness`], where a failure would cost points: then the [trial] is always made.
+/// Like [`harness_for`], where a failure would cost points: then the [trial] is always made.
 pub(crate) fn harness_for_points(
     source: &Source,
+    wanted: Wanted<'_>,
     base: &Base,
     interrupt: &Interrupt,
 ) -> Result<Harness> {
-    build(source, base, interrupt)
+    build(source, wanted, base, interrupt)
         .map_err(|stop| trial::blame(stop, |output| trial::of(source, output, base, interrupt)))
 }
 
-fn build(source: &Source, base: &Base, interrupt: &Interrupt) -> Result<Harness> {
+fn build(
+    source: &Source,
+    wanted: Wanted<'_>,
+    base: &Base,
+    interrupt: &Interrupt,
+) -> Result<Harness> {
     match source {
         Source::Harness(program) => Harness::of(program, &base.sandbox, interrupt),
         Source::Command(servers) => {
@@ -277,7 +315,7 @@ fn build(source: &Source, base: &Base, interrupt: &Interrupt) -> Result<Harness>
             })
         }
         Source::Go(package) => {
-            GoBuilder::new(base, package.race, interrupt, true)?.harness(package)
+            GoBuilder::new(base, package.race, interrupt, true)?.harness(package, wanted)
         }
         Source::Package(package) if is_reference(package, base)? => {
             with_builder(BuildFor::Reference, base, interrupt, |builder| {
@@ -355,6 +393,7 @@ impl RustBuilder<'_> {
         let program = Program::confined(placed.path(), self.sandbox);
         let harness = Harness {
             program: Program { sources: reads, command: Some(command), ..program },
+            parts: Vec::new(),
             _files: (vec![placed], stage),
             sandbox: self.sandbox.clone(),
             catalogue: with_exploration(catalogue),

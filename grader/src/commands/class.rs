@@ -108,6 +108,7 @@ fn builder<'a>(
     interrupt: &'a Interrupt,
 ) -> Result<Builder<'a>> {
     if let Lab::Go(course) = lab {
+        course.remark().iter().for_each(|remark| crate::terminal::warn(remark));
         return Ok(Builder::Go(GoBuilder::new(base, false, interrupt, false)?, course));
     }
     let settings = &base.settings.build;

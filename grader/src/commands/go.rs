@@ -11,7 +11,7 @@ use crate::plan::marking::Marking;
 use crate::plan::{Base, TestPlan};
 use crate::scaffold::gradescope;
 use crate::signals::Interrupt;
-use crate::terminal::{Activity, Screen};
+use crate::terminal::{self, Activity, Screen};
 
 /// Installs Go and says where it is.
 pub(crate) fn install() -> Result<u8> {
@@ -47,8 +47,10 @@ pub(crate) fn gradescope(args: &GradescopeArgs, base: &Base) -> Result<u8> {
     let interrupt = Interrupt::listen()?;
     let mut activity = Activity::new("checking the course's tests".into());
     activity.at("compiling");
-    let catalogue = GoBuilder::new(base, false, &interrupt, false)?.suites(&course)?;
+    let builder = GoBuilder::new(base, false, &interrupt, false)?;
+    let (catalogue, carried) = (builder.suites(&course)?, builder.carried(&course)?);
     drop(activity);
+    course.remark().iter().for_each(|remark| terminal::warn(remark));
     let plan = TestPlan::new(TestArgs::default(), settings)?;
     plan.check_whole()?;
     let marking = Marking::new(settings)?;
@@ -57,15 +59,16 @@ pub(crate) fn gradescope(args: &GradescopeArgs, base: &Base) -> Result<u8> {
     let suites = plan.selection.apply(&catalogue)?;
     let tests: usize = suites.iter().map(|suite| suite.tests.len()).sum();
 
+    let labs: Vec<_> = course.each().iter().map(|it| it.package.display().to_string()).collect();
     let out = args.out.display();
     let failed = |error| Stop::new(WRITE_FAILED, format!("cannot write {out}: {error}"));
-    let zip = gradescope::for_go(&course, settings).map_err(failed)?;
+    let zip = gradescope::for_go(&course, carried, settings).map_err(failed)?;
     write_if_changed(&args.out, &zip).map_err(failed)?;
     Screen::Stdout.print(&format!(
         "wrote {out} ({}), which grades `{}` with {}\n\nOn Gradescope, upload it under Configure \
          Autograder, with Ubuntu 22.04 or later as the base image.\n",
         units::bytes(zip.len() as u64),
-        course.package.display(),
+        labs.join("`, `"),
         units::plural(tests as u64, "test"),
     ))?;
     Ok(PASSED)

@@ -17,7 +17,7 @@ use crate::terminal::Screen;
 pub(crate) fn list(args: ListArgs, base: &Base) -> Result<u8> {
     let source = base.source(&args.submission)?;
     let selection = Selection { names: args.names, ..Selection::new(args.suites, None)? };
-    let harness = build::harness(&source, base, &Interrupt::listen()?)?;
+    let harness = build::harness_for(&source, &|_| Vec::new(), base, &Interrupt::listen()?)?;
     Marking::new(&base.settings)?.check(&harness.catalogue)?;
     let suites = selection.apply(&harness.catalogue)?;
     let catalogue = Catalogue { suites, ..harness.catalogue };

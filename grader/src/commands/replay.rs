@@ -35,7 +35,11 @@ pub(crate) fn replay(args: ReplayArgs, base: &Base) -> Result<u8> {
     let source = base.source(&args.submission)?;
 
     let interrupt = Interrupt::listen()?;
-    let harness = build::harness(&source, base, &interrupt)?.checking_determinism();
+    let wanted = |all: &protocol::Catalogue| {
+        let found = find(all, args.test.as_deref().unwrap_or_default());
+        found.into_iter().map(|(suite, _)| suite.id.clone()).collect()
+    };
+    let harness = build::harness_for(&source, &wanted, base, &interrupt)?.checking_determinism();
     warn_of_missing_protections(&harness, world.clock);
     fix_addresses();
 
@@ -80,7 +84,8 @@ fn run(
     interrupt: &Interrupt,
 ) -> Result<RunResult> {
     let allowance = runner::Allowance { live_log: true, ..planned.allowance };
-    let result = run_once(&harness.program(), request, &allowance, interrupt.cancel());
+    let program = harness.programs().remove(&planned.id).unwrap_or_else(|| harness.program());
+    let result = run_once(&program, request, &allowance, interrupt.cancel());
     if result.ending == Ending::Cancelled { Err(interrupt.stop()) } else { Ok(result) }
 }
 
@@ -136,9 +141,12 @@ fn warn_of_missing_protections(harness: &Harness, clock: Clock) {
 }
 
 /// The test with this id, or with this name in its course.
-fn find<'a>(harness: &'a Harness, name: &str) -> Result<(&'a SuiteInfo, &'a TestInfo)> {
+fn find<'a>(
+    catalogue: &'a protocol::Catalogue,
+    name: &str,
+) -> Result<(&'a SuiteInfo, &'a TestInfo)> {
     let tests = || {
-        let suites = harness.catalogue.suites.iter();
+        let suites = catalogue.suites.iter();
         suites.flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)))
     };
     tests().find(|(_, test)| test.id == name || test.course_name == name).ok_or_else(|| {
@@ -153,7 +161,7 @@ fn planned(harness: &Harness, args: &ReplayArgs, world: &World) -> Result<Planne
     if let Some(scenario) = &args.scenario {
         return Ok(PlannedTest::of_scenario(scenario, world));
     }
-    let (suite, test) = find(harness, args.test.as_deref().unwrap_or_default())?;
+    let (suite, test) = find(&harness.catalogue, args.test.as_deref().unwrap_or_default())?;
     if suite.kind != SuiteKind::Runs {
         let id = &test.id;
         return Err(Stop::usage(format!(

@@ -73,8 +73,9 @@ impl Call<'_> {
 
         // The runs of a shard are given points when they are merged.
         let is_graded = outputs.gives_points() || plan.part.is_some();
-        let build = if is_graded { build::harness_for_points } else { build::harness };
-        let mut harness = build(&plan.source, base, &interrupt)?;
+        let build = if is_graded { build::harness_for_points } else { build::harness_for };
+        let mut harness =
+            build(&plan.source, &|all| plan.tests.selection.ids(all), base, &interrupt)?;
         if outputs.gives_points() {
             harness = harness.checking_determinism();
         }

@@ -157,7 +157,7 @@ where
         self.workers.jobs.share(Load::Core)
     }
 
-    fn program(&self) -> &Program {
+    fn program(&self, _: &Self::Job) -> &Program {
         &self.workers.program
     }
 

@@ -88,10 +88,53 @@ impl Selection {
 
     /// The selected suites of `catalogue`, in its order, and in each the selected tests.
     pub(crate) fn apply(&self, catalogue: &Catalogue) -> Result<Vec<SuiteInfo>> {
-        self.check_suites(catalogue)?;
-        self.check_names(catalogue)?;
-        self.check_only(catalogue)?;
-        let suites: Vec<SuiteInfo> = catalogue
+        let meant = self.with_ids(catalogue)?;
+        meant.check_suites(catalogue)?;
+        meant.check_names(catalogue)?;
+        meant.check_only(catalogue)?;
+        let suites = meant.select(catalogue);
+        if suites.is_empty() { Err(meant.nothing(catalogue)) } else { Ok(suites) }
+    }
+
+    /// The ids of the selected suites. What is wrong with the selection shows when it is applied.
+    pub(crate) fn ids(&self, catalogue: &Catalogue) -> Vec<String> {
+        let suites = self.with_ids(catalogue).map(|meant| meant.select(catalogue));
+        suites.unwrap_or_default().into_iter().map(|suite| suite.id).collect()
+    }
+
+    /// The same with the ids of suites in place of the names that a whole course in Go has for
+    /// them: `raft1` for all suites of that lab, and `3a` for `raft1-3a`.
+    fn with_ids(&self, catalogue: &Catalogue) -> Result<Self> {
+        let parts: Vec<_> = catalogue.suites.iter().filter_map(go_parts).collect();
+        if parts.iter().all(|(lab, ..)| *lab == parts[0].0) {
+            return Ok(self.clone());
+        }
+        let ids = |name: &String, of_lab: bool| {
+            let is_meant =
+                |lab: &str, own: &str| name.eq_ignore_ascii_case(if of_lab { lab } else { own });
+            let meant = parts.iter().filter(|(lab, own, _)| is_meant(lab, own));
+            Some(meant.map(|(.., id)| (*id).to_owned()).collect::<Vec<_>>())
+                .filter(|it| !it.is_empty())
+        };
+        let mut suites = Vec::new();
+        for name in &self.suites {
+            match (ids(name, true), ids(name, false)) {
+                (None, Some(ids)) if ids.len() > 1 => {
+                    let ids = ids.join(", ");
+                    return Err(Stop::usage(format!("several labs have a suite `{name}`: {ids}")));
+                }
+                (of_lab, own) => {
+                    suites.extend(of_lab.or(own).unwrap_or_else(|| vec![name.clone()]))
+                }
+            }
+        }
+        let names =
+            self.names.iter().flat_map(|it| ids(it, true).unwrap_or_else(|| vec![it.clone()]));
+        Ok(Self { suites, names: names.collect(), ..self.clone() })
+    }
+
+    fn select(&self, catalogue: &Catalogue) -> Vec<SuiteInfo> {
+        catalogue
             .suites
             .iter()
             .filter(|suite| self.takes_suite(suite))
@@ -109,8 +152,7 @@ impl Selection {
                 ..suite.clone()
             })
             .filter(|suite| !suite.tests.is_empty())
-            .collect();
-        if suites.is_empty() { Err(self.nothing(catalogue)) } else { Ok(suites) }
+            .collect()
     }
 
     /// Refuses names of suites that do not exist.
@@ -205,6 +247,17 @@ impl Selection {
             format!("no test matches `{regex}`{}; {}", hint(regex.as_str(), names), listed(&ids)),
         )
     }
+}
+
+/// The lab, the suite's own name and its id, where the id begins with the name of its Go package:
+/// `raft1`, `3a` and `raft1-3a`.
+fn go_parts(suite: &SuiteInfo) -> Option<(&str, &str, &str)> {
+    suite.course.match_indices('/').find_map(|(at, _)| {
+        let lab = suite.course[at + 1..].replace('/', "-");
+        let rest = suite.id.strip_prefix(&lab)?;
+        let own = if rest.is_empty() { rest } else { rest.strip_prefix('-')? };
+        Some((&suite.id[..lab.len()], own, &*suite.id))
+    })
 }
 
 /// Whether `name` is the id of `suite`, in capitals or not: many courses write `2A`.

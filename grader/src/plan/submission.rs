@@ -9,9 +9,8 @@ use reports::{remarks, replay};
 use crate::exit::{Result, Stop};
 use crate::package::Package;
 use crate::plan::command::Servers;
-use crate::plan::go::TEST;
 use crate::plan::go::course::Course;
-use crate::plan::go::handed_in;
+use crate::plan::go::{TEST, handed_in, tested_folders};
 use crate::plan::search;
 use crate::plan::toolkit::{self, Toolkit};
 use crate::settings::GoSettings;
@@ -41,6 +40,44 @@ pub(crate) struct GoPackage {
     pub(crate) course: Option<Course>,
     /// See `--race`.
     pub(crate) race: bool,
+    /// The packages of its labs, where it is a whole course; `folder` is the one above them then.
+    pub(crate) labs: Vec<GoPackage>,
+}
+
+impl GoPackage {
+    /// One package, without the race detector.
+    pub(crate) fn new(folder: PathBuf, root: Option<PathBuf>, course: Option<Course>) -> Self {
+        Self { folder, root, course, race: false, labs: Vec::new() }
+    }
+
+    /// All labs of the course whose top folder is `folder`: the one with the `go.mod`, or the one
+    /// above `src`. A package with tests there is meant alone.
+    fn of_course(folder: &Path) -> Option<Self> {
+        let folder = folder.canonicalize().ok().filter(|it| !it.join("Cargo.toml").exists())?;
+        let root =
+            if folder.join("go.mod").is_file() { folder.clone() } else { folder.join("src") };
+        let tested = tested_folders(&root);
+        if root == folder && tested.contains(Path::new("")) {
+            return None;
+        }
+        let lab = |inside: &PathBuf| {
+            Self::new(root.join(inside).components().collect(), Some(root.clone()), None)
+        };
+        let mut labs: Vec<Self> = tested.iter().map(lab).collect();
+        if labs.len() < 2 {
+            return labs.pop();
+        }
+        Some(Self { labs, ..Self::new(folder, Some(root), None) })
+    }
+
+    /// The package's folder in its lab.
+    pub(crate) fn inside(&self) -> PathBuf {
+        match (&self.course, &self.root) {
+            (Some(course), _) => course.package.clone(),
+            (None, Some(root)) => self.folder.strip_prefix(root).unwrap_or(Path::new("")).into(),
+            (None, None) => PathBuf::new(),
+        }
+    }
 }
 
 impl Source {
@@ -48,10 +85,14 @@ impl Source {
     /// for its reference solutions. Anywhere else nobody asked for those: a student in the wrong
     /// folder would be told that everything passes.
     pub(crate) fn find(given: Option<&Path>, folder: &Path, toolkit: &Toolkit) -> Result<Self> {
-        if let Some(folder) = go_package(&folder.join(given.unwrap_or(Path::new("")))) {
+        let place = folder.join(given.unwrap_or(Path::new("")));
+        if let Some(course) = GoPackage::of_course(&place) {
+            return Ok(Self::Go(course));
+        }
+        if let Some(folder) = go_package(&place) {
             let module = folder.ancestors().find(|up| up.join("go.mod").is_file());
             let root = module.or(folder.parent()).map(Path::to_owned);
-            return Ok(Self::Go(GoPackage { folder, root, course: None, race: false }));
+            return Ok(Self::Go(GoPackage::new(folder, root, None)));
         }
         let below = || among_go_packages(&given.map_or(folder.to_owned(), |it| folder.join(it)));
         let package = match (given, toolkit.reference()) {
@@ -108,7 +149,7 @@ impl Source {
         let mut package = search::only(&folder, handed_in::all(&folder, &folder, &course))
             .package
             .map_err(Stop::usage)?;
-        if package.folder == folder {
+        if package.folder == folder && package.labs.is_empty() {
             // Whoever names the package in its place has the rest of the lab around it.
             let is_place = course.is_place(&folder, Path::new("/"));
             package.root = is_place.then(|| course.root_of(&folder, Path::new("/"))).flatten();

@@ -1,7 +1,7 @@
 //! The archive from which Gradescope makes an autograder.
 
 use std::io::{self, Cursor, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
 use minijinja::context;
@@ -11,6 +11,7 @@ use zip::write::SimpleFileOptions;
 use super::ci::SETTINGS;
 use super::draft::{Draft, File};
 use super::template::render;
+use crate::build::go::carried::Carried;
 use crate::build::go::network::uses_ports;
 use crate::plan::embedded::ARCHIVE;
 use crate::plan::go::course::Course;
@@ -40,6 +41,19 @@ const LISTENS: (&str, &str) = (
      if _, err := net.Listen(\"tcp\", \"127.0.0.1:0\"); err != nil {\n\t\tt.Fatal(err)\n\t}\n}\n",
 );
 
+/// More files of it, where submissions need plugins: Go compiles its library anew for those.
+const PLUGS_IN: [(&str, &str); 3] = [
+    (
+        "check/start.go",
+        "package check\n\nimport _ \"os/exec\"\n\nconst _, _ = \"host\", \"app.so\"\n",
+    ),
+    (
+        "check/host/host.go",
+        "package main\n\nimport (\n\t_ \"net/rpc\"\n\t_ \"plugin\"\n)\n\nfunc main() {}\n",
+    ),
+    ("check/apps/app.go", "package main\n\nimport _ \"net/rpc\"\n"),
+];
+
 /// The archive for submissions that are made like `draft`.
 pub(super) fn for_drafts(draft: &Draft<'_>) -> Vec<u8> {
     let files = vec![
@@ -55,7 +69,11 @@ pub(super) fn for_drafts(draft: &Draft<'_>) -> Vec<u8> {
 ///
 /// # Errors
 /// When a file of the course or the settings cannot be read.
-pub(crate) fn for_go(course: &Course, settings: &Settings) -> io::Result<Vec<u8>> {
+pub(crate) fn for_go(
+    course: &Course,
+    carried: Carried,
+    settings: &Settings,
+) -> io::Result<Vec<u8>> {
     let about = context! {
         go => true,
         rust_version => env!("CARGO_PKG_RUST_VERSION"),
@@ -74,8 +92,14 @@ pub(crate) fn for_go(course: &Course, settings: &Settings) -> io::Result<Vec<u8>
         File::new(format!("check/{FILE}"), as_in(&settings.go)),
     ];
     files.extend(CHECK.map(|(path, text)| File::new(path, text)));
+    let top = if carried.beside.is_empty() { "course" } else { "course/src" };
+    for (folder, more) in [("course", carried.beside), ("modules", carried.modules)] {
+        let file =
+            |(path, bytes): (PathBuf, _)| File::new(format!("{folder}/{}", path.display()), bytes);
+        files.extend(more.into_iter().map(file));
+    }
     for file in course.files()? {
-        let path = format!("course/{}", file.display());
+        let path = format!("{top}/{}", file.display());
         files.push(File::new(path, std::fs::read(course.folder.join(&file))?));
     }
     let sources = files.iter().filter(|file| is_source(Path::new(&file.path)));
@@ -83,6 +107,13 @@ pub(crate) fn for_go(course: &Course, settings: &Settings) -> io::Result<Vec<u8>
     let connects = texts.clone().any(|text| GoFile::read(text).uses_network()).then_some(CONNECTS);
     let listens = texts.any(uses_ports).then_some(LISTENS);
     files.extend(connects.into_iter().chain(listens).map(|(path, text)| File::new(path, text)));
+    let loads_plugins = |file: &File| {
+        let imports = || GoFile::read(&String::from_utf8_lossy(&file.contents)).imports;
+        is_source(Path::new(&file.path)) && imports().iter().any(|import| import.text == "plugin")
+    };
+    if files.iter().any(loads_plugins) {
+        files.extend(PLUGS_IN.map(|(path, text)| File::new(path, text)));
+    }
     zipped(&files)
 }
 

@@ -46,6 +46,8 @@ use queue::{Job, Order, Queue};
 pub(crate) struct Session {
     /// The harness.
     pub(crate) program: Program,
+    /// Programs in its place for the labs of a whole course, by the ids of their tests.
+    pub(crate) programs: std::collections::BTreeMap<String, Program>,
     /// The tests, in the order in which each iteration starts them.
     pub(crate) tests: Vec<PlannedTest>,
     /// The same tests on the real clock, for runs that the simulated one cannot judge; empty where
@@ -251,8 +253,9 @@ impl pool::Work for Runs<'_> {
         self.session.jobs.share(self.session.tests[job.test].load)
     }
 
-    fn program(&self) -> &Program {
-        &self.session.program
+    fn program(&self, job: &Job) -> &Program {
+        let Session { program, programs, tests, .. } = self.session;
+        programs.get(&tests[job.test].id).unwrap_or(program)
     }
 
     fn request(&self, job: &Job, nonce: String) -> Request {

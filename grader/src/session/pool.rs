@@ -17,8 +17,8 @@ pub(crate) trait Work: Sync {
     fn take(&self) -> Option<Self::Job>;
     /// Shares of the machine that a run takes.
     fn share(&self, job: &Self::Job) -> usize;
-    /// The program that makes the runs.
-    fn program(&self) -> &Program;
+    /// The program that makes a run.
+    fn program(&self, job: &Self::Job) -> &Program;
     /// The request to the program for a run.
     fn request(&self, job: &Self::Job, nonce: String) -> Request;
     /// Resources of the machine that the run's process may use.
@@ -101,14 +101,14 @@ fn run_worker<W: Work>(
         // The receiver outlives us: it reads until the last worker has ended.
         let _ = to.send(Message::Started(job.clone()));
         let request = |nonce| work.request(&job, nonce);
-        let result = run_judged(work.program(), request, work.allowance(&job), cancel);
+        let result = run_judged(work.program(&job), request, work.allowance(&job), cancel);
         let (result, _taken) = match work.on_next_clock(&job, &result) {
             None => (result, taken),
             Some(next) => {
                 drop(taken);
                 let taken = holder.take(next.share);
                 let request = |nonce| Request { clock: next.clock, ..work.request(&job, nonce) };
-                let again = run_judged(work.program(), request, next.allowance, cancel);
+                let again = run_judged(work.program(&job), request, next.allowance, cancel);
                 (explained(again, &result), taken)
             }
         };

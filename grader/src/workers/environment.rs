@@ -74,9 +74,13 @@ pub(crate) struct GradeOptions<'a> {
 impl Environment<'_> {
     /// Builds a submission. A failure is blamed on it only if the machine passes the [trial].
     pub(crate) fn build(&self, source: &Source) -> Result<Harness> {
+        self.build_for(source, &build::all)
+    }
+
+    fn build_for(&self, source: &Source, wanted: build::Wanted<'_>) -> Result<Harness> {
         let built = match (source, &self.builder) {
             (Source::Package(package), Builder::Rust(builder)) => builder.harness(package),
-            (Source::Go(package), Builder::Go(builder, _)) => builder.harness(package),
+            (Source::Go(package), Builder::Go(builder, _)) => builder.harness(package, wanted),
             (Source::Command(servers), Builder::Rust(builder)) => {
                 builder.judge_of(servers).map(Harness::checking_determinism)
             }
@@ -109,7 +113,7 @@ impl Environment<'_> {
         // How long a build takes depends on what the machine has compiled before, such as Go's own
         // library. Builds have time limits of their own.
         let core = holder.take_untimed(Load::Core);
-        let harness = self.build(source)?;
+        let harness = self.build_for(source, &|all| plan.selection.ids(all))?;
         drop(core);
         let mut grading = Grading::new(plan, source, &harness, self.base)?;
         grading.enough = options.enough;

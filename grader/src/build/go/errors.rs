@@ -19,6 +19,15 @@ const MISSING: &str = concat!(
     r"|package (\S+) is not in std).*"
 );
 
+/// Words of the errors in a `go.mod` or a `go.sum`.
+const OF_MODULE: [&str; 5] = [
+    "checksum mismatch",
+    "errors parsing go.mod",
+    "missing go.sum entry",
+    "replacement directory",
+    "updates to go.mod needed",
+];
+
 /// Words of the errors in functions that do nothing yet.
 const UNFINISHED: [&str; 2] = ["and not used", "missing return"];
 
@@ -50,6 +59,9 @@ pub(super) fn of_course(lines: &[String], lab: &Lab, course: &Course) -> Option<
     let is_alone = course.package == Path::new("") && !course.folder.join("go.mod").exists();
     let mut package = "";
     for line in lines {
+        if OF_MODULE.iter().any(|words| line.contains(words)) {
+            return Some(format!("need `go mod tidy`, or their go.sum: {}", line.trim()));
+        }
         if let Some(heading) = line.strip_prefix("# ") {
             package = heading.split(' ').next().unwrap_or_default();
         }

@@ -25,6 +25,12 @@ const TIMEOUT: Duration = Duration::from_mins(5);
 const MISSING: &str = "disabled by GOPROXY=off";
 const MISMATCH: &str = "checksum mismatch";
 
+/// How the lines of `go` begin that are no errors.
+pub(super) const DOWNLOADING: &str = "go: downloading ";
+
+/// The module cache in our own folder, for a user without a home.
+const CACHE: &str = "go/modules";
+
 /// The outcome of fetching.
 pub(super) enum Fetched {
     /// All modules are in this folder, the module cache.
@@ -51,22 +57,13 @@ impl GoBuilder<'_> {
         };
         let is_missing = || Ok::<_, Stop>(list(false)?.iter().any(|line| line.contains(MISSING)));
         if is_missing()? {
-            let mut errors = list(true)?;
-            errors.retain(|line| !line.starts_with("go: downloading "));
+            let errors = list(true)?;
             if let Some(line) = errors.iter().find(|line| line.contains(MISMATCH)) {
                 let errors = vec![format!("{line}: go.sum does not fit the module")];
                 return Ok(Fetched::Refused(Answer { is_ok: false, errors }));
             }
             if is_missing()? {
-                let why = cut(&harmless::line(errors.first().map_or("no answer", String::as_str)));
-                let folder = lab.module_folder.display();
-                return Err(Stop::new(
-                    MACHINE,
-                    format!(
-                        "cannot download the lab's Go modules ({why}); with a network, run `go mod \
-                         download` in {folder}, or set GOPROXY"
-                    ),
-                ));
+                return Err(offline(&errors, lab));
             }
         }
         let cache = self.lines(self.own_go(sources).args(["env", "GOMODCACHE"]))?;
@@ -102,5 +99,11 @@ impl GoBuilder<'_> {
     }
 }
 
-/// The module cache in our own folder, for a user without a home.
-const CACHE: &str = "go/modules";
+/// The end of a command that cannot download the modules of `lab`, as the `errors` of `go` say.
+pub(super) fn offline(errors: &[String], lab: &Lab) -> Stop {
+    let why = errors.iter().find(|line| !line.starts_with(DOWNLOADING));
+    let why = cut(&harmless::line(why.map_or("no answer", String::as_str)));
+    let folder = lab.module_folder.display();
+    let remedy = format!("with a network, run `go mod download` in {folder}, or set GOPROXY");
+    Stop::new(MACHINE, format!("cannot download the lab's Go modules ({why}); {remedy}"))
+}

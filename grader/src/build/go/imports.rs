@@ -44,16 +44,3 @@ pub(super) fn beside(folder: &Path, import: &str) -> Option<PathBuf> {
     }
     Some(target)
 }
-
-/// Whether a package belongs to Go's own library, which has no labs.
-pub(super) fn is_of_library(path: &str) -> bool {
-    let first = path.split('/').next();
-    LIBRARY.split_whitespace().any(|known| first == Some(known))
-}
-
-/// Where the import paths of Go's own library begin.
-const LIBRARY: &str = "\
-    C archive bufio bytes cmp compress container context crypto database debug embed encoding \
-    errors expvar flag fmt go hash html image index internal io iter log maps math mime net os \
-    path plugin reflect regexp runtime slices sort strconv strings structs sync syscall testing \
-    text time unicode unique unsafe weak";

@@ -128,7 +128,7 @@ impl Lab {
             let mut imports = files.flat_map(|(_, file)| GoFile::read(&file.text).imports);
             !imports.any(|import| is_broken(Path::new(&import.text)))
         };
-        let mut written = self.places.iter().filter(|(_, folder)| course.is_written(folder));
+        let mut written = self.places.iter().filter(|(_, folder)| course.written.contains(folder));
         let (_, folder) =
             written.find(|(package, _)| !is_broken(package) && is_compiled(package))?;
         let folder = folder.display();

@@ -6,7 +6,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use confine::Placed;
-use protocol::{Catalogue, Locks};
+use protocol::{Catalogue, Failure, Locks};
 use runner::{Judge, Program};
 use serde::Serialize;
 
@@ -88,6 +88,20 @@ impl GoBuilder<'_> {
         let about = serde_json::to_string(&about).map_err(|error| self.failed(&error.into()))?;
         let args = program.args.iter().cloned().chain([about.into()]).collect();
         Ok((Program { args, ..program }, placed.into_values().collect()))
+    }
+
+    /// A program whose runs all end with `failure`: the judge alone. And the judge's file.
+    pub(super) fn failing_program(
+        &self,
+        failure: &Failure,
+        judge: &Path,
+    ) -> Result<(Program, Placed)> {
+        let placed = place(&judge.join(PROGRAM), &self.base.sandbox)?;
+        let path = placed.path().to_owned();
+        let mut program = Program::confined(&path, &self.base.sandbox);
+        program.judge = Some(Judge { path, locks: Locks::default(), anew: false, obeys: false });
+        program.args.push(serde_json::json!({ "unbuilt": failure }).to_string().into());
+        Ok((program, placed))
     }
 }
 

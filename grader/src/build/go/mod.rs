@@ -15,6 +15,8 @@
 //! | `data` | the files that its tests read |
 //! | `refusals` | what a submission may not have in it |
 //! | `suites` | the suites, by the names of the tests |
+//! | `labs` | a whole course: several labs in one catalogue |
+//! | `carried` | what an autograder needs besides the course's folder |
 //! | `stage` | the sources as `go` gets them |
 //! | `loops` | makes their loops count on the seeded clock |
 //! | `fetch` | downloads the modules that it needs |
@@ -28,6 +30,7 @@
 //! | `sample` | a known-good lab, with which the machine is tried |
 //! | `harness/` | the part in Go: it judges a run, and runs the test in another process |
 
+pub(crate) mod carried;
 mod command;
 mod compile;
 mod data;
@@ -37,6 +40,7 @@ mod imports;
 pub(crate) mod install;
 mod judge;
 mod lab;
+mod labs;
 mod layout;
 mod loops;
 mod module;
@@ -53,7 +57,7 @@ use std::ffi::OsString;
 use std::fmt::Write;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use protocol::Catalogue;
@@ -64,7 +68,7 @@ use tempfile::TempDir;
 use super::cache::{prune, short_name};
 use super::rust::refused;
 use super::rustc::CompileError;
-use super::{Harness, adopt_orphans};
+use super::{Harness, Wanted, adopt_orphans};
 use crate::exit::{BUILD_FAILED, NO_TESTS, Result, Stop};
 use crate::machine;
 use crate::package::Package;
@@ -95,8 +99,8 @@ pub(crate) struct GoBuilder<'a> {
     interrupt: &'a Interrupt,
     /// Whether to show what is being done.
     shows: bool,
-    /// Set once [`check_course`](Self::check_course) has found nothing wrong.
-    course_is_fine: OnceLock<()>,
+    /// The packages in which [`check_course`](Self::check_course) has found nothing wrong.
+    checked: Mutex<Vec<PathBuf>>,
 }
 
 /// A remark for reports.
@@ -121,15 +125,26 @@ impl<'a> GoBuilder<'a> {
         let clock = if race { Some(GoClock::Synctest) } else { base.settings.go.clock };
         let runtime = Runtime::of(&toolchain, clock)?;
         let target = base.toolkit()?.target().join("grader");
-        let course_is_fine = OnceLock::new();
-        Ok(Self { toolchain, runtime, race, target, base, interrupt, shows, course_is_fine })
+        let checked = Mutex::default();
+        Ok(Self { toolchain, runtime, race, target, base, interrupt, shows, checked })
     }
 
-    /// The program of `package` with its tests, and the judge.
-    pub(crate) fn harness(&self, package: &GoPackage) -> Result<Harness> {
+    /// The program of `package` with its tests, and the judge. Of a whole course, those of the labs
+    /// with `wanted` suites.
+    pub(crate) fn harness(&self, package: &GoPackage, wanted: Wanted<'_>) -> Result<Harness> {
+        if !package.labs.is_empty() {
+            return self.harness_of_labs(package, wanted);
+        }
         let lab = Lab::read(package).map_err(|why| unreadable(&package.folder, &why))?;
         let catalogue = self.catalogue(&lab)?;
-        self.harness_of(lab, package, catalogue)
+        let mut harness = self.harness_of(lab, package, catalogue)?;
+        harness.notes.extend(package.course.as_ref().and_then(Course::remark));
+        Ok(harness)
+    }
+
+    /// The line that shows that `name` is being built.
+    fn activity(&self, name: &str) -> Activity {
+        if self.shows { Activity::new(format!("building `{name}`")) } else { Activity::unseen() }
     }
 
     /// The same for a `lab` that was read from `package`, and whose tests are in `catalogue`.
@@ -144,11 +159,7 @@ impl<'a> GoBuilder<'a> {
         if !refusals.is_empty() {
             return Err(refused(&named, &refusals));
         }
-        let mut activity = if self.shows {
-            Activity::new(format!("building `{}`", named.name))
-        } else {
-            Activity::unseen()
-        };
+        let mut activity = self.activity(&named.name);
         let start = Instant::now();
         if let Some(course) = package.course.as_ref().filter(|_| lab.is_replaced) {
             self.check_course(course, &mut activity)?;
@@ -187,6 +198,7 @@ impl<'a> GoBuilder<'a> {
         let notes = lab.notes.into_iter().chain(network.note);
         Ok(Harness {
             program: Program { network: network.is_allowed, ..program },
+            parts: Vec::new(),
             _files: (placed, Some(stage)),
             sandbox: self.base.sandbox.clone(),
             catalogue,
@@ -197,6 +209,7 @@ impl<'a> GoBuilder<'a> {
 
     /// Seconds to compile `package` after a change, which `number` makes another than the last.
     pub(crate) fn build_s(&self, package: &GoPackage, number: usize) -> Result<f64> {
+        let package = package.labs.first().unwrap_or(package);
         let mut lab = Lab::read(package).map_err(Stop::usage)?;
         for file in lab.files.values_mut() {
             let _ = write!(file.text, "\n// {number}, {}\n", std::process::id());
@@ -209,14 +222,19 @@ impl<'a> GoBuilder<'a> {
 
     /// The suites of the course's own tests.
     pub(crate) fn suites(&self, course: &Course) -> Result<Catalogue> {
-        self.check_course(course, &mut Activity::unseen())?;
-        self.catalogue(&lab_of(course)?)
+        course.each().iter().try_for_each(|lab| self.check_course(lab, &mut Activity::unseen()))?;
+        if course.labs.is_empty() {
+            self.catalogue(&lab_of(course)?)
+        } else {
+            self.suites_of_labs(course)
+        }
     }
 
     /// Refuses a course's files that make a whole package without a submission, as a handout does
     /// with its skeleton. They would count in place of what students have written.
     fn check_course(&self, course: &Course, activity: &mut Activity) -> Result<()> {
-        if self.course_is_fine.get().is_some() {
+        let checked = || self.checked.lock().unwrap_or_else(PoisonError::into_inner);
+        if checked().contains(&course.package) {
             return Ok(());
         }
         let lab = lab_of(course)?;
@@ -239,24 +257,18 @@ impl<'a> GoBuilder<'a> {
                 course.folder.display()
             )));
         }
-        self.course_is_fine.get_or_init(|| ());
+        checked().push(course.package.clone());
         Ok(())
     }
 
     /// All that a result depends on besides submission, plan and seed, in words.
     pub(crate) fn terms(&self, course: &Course) -> Result<Vec<(&'static str, String)>> {
         let mut hash = Sha256::new();
-        let lab = lab_of(course)?;
-        hash.update(lab.settings.content());
-        for (path, file) in &lab.files {
-            hash.update(path.as_os_str().as_encoded_bytes());
-            hash.update([0]);
-            hash.update(&file.text);
-        }
-        for (path, bytes) in &lab.data.files {
-            hash.update(path.as_os_str().as_encoded_bytes());
-            hash.update([0]);
-            hash.update(bytes);
+        for one in course.each() {
+            let lab = lab_of(&one)?;
+            lab.hash_of(&lab.package, &mut hash);
+            lab.programs.iter().for_each(|program| lab.hash_of(&program.package, &mut hash));
+            lab.data.files.iter().for_each(|(path, bytes)| lab::add(&mut hash, path, bytes));
         }
         let settings = &self.base.settings;
         Ok(vec![
@@ -272,7 +284,7 @@ impl<'a> GoBuilder<'a> {
     }
 
     fn catalogue(&self, lab: &Lab) -> Result<Catalogue> {
-        suites::catalogue(&lab.package, &lab.tests(), &self.base.settings.go.suites)
+        labs::catalogue(lab, &self.base.settings.go.suites)
     }
 
     /// The folder with all programs.
@@ -318,12 +330,15 @@ impl<'a> GoBuilder<'a> {
 /// The lab that has nothing but the course's files.
 fn lab_of(course: &Course) -> Result<Lab> {
     let (folder, course) = (PathBuf::new(), Some(course.clone()));
-    let nothing = GoPackage { folder, root: None, course, race: false };
+    let nothing = GoPackage::new(folder, None, course);
     Lab::read(&nothing).map_err(Stop::usage)
 }
 
 /// A hash of all that is taken of the submission `package`; or of why nothing is.
 pub(crate) fn hash(package: &GoPackage, hash: &mut Sha256) {
+    if !package.labs.is_empty() {
+        return package.labs.iter().for_each(|lab| self::hash(lab, hash));
+    }
     match Lab::read(package) {
         Ok(lab) => lab.hash(hash),
         Err(why) => hash.update(format!("{why:#}")),

@@ -65,6 +65,11 @@ impl Module {
         self.first_words("require").any(|module| Path::new(import).starts_with(module))
     }
 
+    /// Whether it requires any module.
+    pub(super) fn requires_any(&self) -> bool {
+        self.first_words("require").next().is_some()
+    }
+
     /// Looks for the folders of `replace` directives from `root`, the folder of the `go.mod`. Where
     /// a course lacks one within the lab, students write that module.
     pub(super) fn find_local(&mut self, root: &Path, is_course: bool) {

@@ -4,7 +4,6 @@ mod layout;
 mod programs;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Display;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -13,13 +12,14 @@ use anyhow::{Result, anyhow, bail, ensure};
 use sha2::{Digest, Sha256};
 
 use super::data::{self, Data};
-use super::imports::{UNNAMED, beside, import_path, is_of_library, plain};
+use super::imports::{UNNAMED, beside, import_path, plain};
 use super::lab::{self, Executable, File, Generated, Lab, name};
 use super::module::{MODULE, Module, SUMS};
 use crate::build::cache::short_name;
 use crate::files::{self, Links, SETTINGS_CAP};
+use crate::plan::go::course::Course;
 use crate::plan::go::syntax::{GoFile, line_with};
-use crate::plan::go::{is_source, is_test};
+use crate::plan::go::{is_of_library, is_source, is_test};
 use crate::plan::search;
 use crate::plan::submission::GoPackage;
 
@@ -123,28 +123,13 @@ struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     fn new(package: &'a GoPackage) -> Result<Self> {
-        let GoPackage { folder, root, course, .. } = package;
-        let mut ours = BTreeMap::new();
-        let inside = match (course, root) {
-            (Some(course), _) => {
-                let broken =
-                    |why: &dyn Display| anyhow!("the course's tests cannot be read: {why}");
-                for file in course.files().map_err(|error| broken(&error))? {
-                    if is_source(&file) {
-                        let place = course.folder.join(&file);
-                        let text = files::text(&place, MAX_BYTES as u64, Links::Followed);
-                        ours.insert(file, text.map_err(|why| broken(&why))?);
-                    }
-                }
-                course.package.clone()
-            }
-            (None, Some(root)) => folder.strip_prefix(root).unwrap_or(Path::new("")).to_owned(),
-            (None, None) => PathBuf::new(),
-        };
+        let ours = package.course.as_ref().map(Course::sources).transpose();
+        let ours = ours.map_err(|why| anyhow!("the course's tests cannot be read: {why}"))?;
+        let inside = package.inside();
         let mut reader = Self {
             package,
             inside,
-            course: ours,
+            course: ours.unwrap_or_default(),
             module: String::new(),
             renamed: None,
             settings: Module::default(),
@@ -425,7 +410,6 @@ mod tests {
     use std::os::unix::fs::symlink;
 
     use super::*;
-    use crate::plan::go::course::Course;
 
     /// A folder with these files.
     fn folder(files: &[(&str, &str)]) -> tempfile::TempDir {
@@ -442,7 +426,7 @@ mod tests {
     fn lab(folder: &tempfile::TempDir) -> Lab {
         let root = folder.path().canonicalize().expect("a folder");
         let (folder, root) = (root.join("raft"), Some(root));
-        let package = GoPackage { folder, root, course: None, race: false };
+        let package = GoPackage::new(folder, root, None);
         Lab::read(&package).expect("a lab")
     }
 
@@ -503,9 +487,9 @@ mod tests {
             let own = folder(files);
             let root = own.path().canonicalize().expect("a folder");
             let folder = course.path().to_owned();
-            let course = Course { folder, package: "raft".into(), written: Vec::new() };
+            let course = Course { folder, package: "raft".into(), ..Course::default() };
             let (folder, root) = (root.join("raft"), Some(root));
-            Lab::read(&GoPackage { folder, root, course: Some(course), race: false })
+            Lab::read(&GoPackage::new(folder, root, Some(course)))
         };
         for import in ["6.5840/labrpc", "ann.org/lab/labrpc", "labrpc"] {
             let raft = format!("package raft\nimport \"{import}\"\n");

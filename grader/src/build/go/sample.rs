@@ -28,7 +28,7 @@ impl GoBuilder<'_> {
         machine::check_folder(&self.programs()?)?;
         let root = trial::write(&FILES)?;
         let folder = root.path().join("sample");
-        let package = GoPackage { folder, root: None, course: None, race: self.race };
+        let package = GoPackage::new(folder, None, None);
         let lab =
             Lab::read(&package).map_err(|why| machine::fault("cannot read the sample", why))?;
         let catalogue = suites::catalogue(&lab.package, &lab.tests(), &BTreeMap::new())?;

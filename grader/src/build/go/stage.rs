@@ -62,10 +62,25 @@ pub(super) fn write(
     }
     let entry = entry.unwrap_or_else(|| plain_entry(&name_of(lab)));
     write(&Path::new(&lab.package).join(ENTRY), entry.as_bytes())?;
+    write_module(lab, builder, stage, judge, !lab.foreign.is_empty())
+}
+
+/// Writes the `go.mod` and the `go.sum` of `lab` to `stage`, with or without its `dependencies`.
+pub(super) fn write_module(
+    lab: &Lab,
+    builder: &GoBuilder<'_>,
+    stage: &Path,
+    judge: &Path,
+    dependencies: bool,
+) -> io::Result<()> {
     let (version, harness) = (&builder.toolchain.version, judge.join(SOURCES).join(HARNESS));
-    let module = lab.settings.text(&lab.module, version, &harness, !lab.foreign.is_empty());
-    write(&Path::new(&lab.module).join(MODULE), module.as_bytes())?;
-    write(&Path::new(&lab.module).join(SUMS), lab.settings.sums.as_bytes())
+    let sources = stage.join(SOURCES);
+    fs::create_dir_all(&sources)?;
+    fs::write(
+        sources.join(MODULE),
+        lab.settings.text(&lab.module, version, &harness, dependencies),
+    )?;
+    fs::write(sources.join(SUMS), &lab.settings.sums)
 }
 
 /// Makes each package of the submission in `stage` import ours, so that Go initializes ours first.

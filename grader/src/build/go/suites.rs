@@ -64,7 +64,7 @@ pub(super) fn catalogue(
 }
 
 /// The course's own suites, each of which has a test.
-fn patterns<'a>(
+pub(super) fn patterns<'a>(
     functions: &[String],
     named: &'a BTreeMap<String, String>,
 ) -> Result<Vec<(&'a String, Regex)>> {

@@ -1,6 +1,7 @@
 //! Finds the package that a course grades in what somebody handed in: in its place in the lab, or
 //! alone, wherever it lies.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -47,31 +48,78 @@ pub(crate) fn all(folder: &Path, root: &Path, course: &Course) -> Vec<Found<GoPa
     let below = below(folder, MAX_DEPTH).into_iter().filter(is_theirs);
     let mut candidates: Vec<Candidate> = below.filter_map(|folder| candidate(&folder)).collect();
     candidates.retain(|one| !is_outside(&one.folder));
-    let is_named = !course.package.as_os_str().is_empty();
-    let is_in_place = |one: &&Candidate| is_named && course.is_place(&one.folder, folder);
-    let mut found: Vec<&Candidate> = candidates.iter().filter(is_in_place).collect();
-    let name = package_of(course);
-    if found.is_empty() {
-        found.extend(candidates.iter().filter(|one| one.package == name));
+    let labs = course.each();
+    let mut packages: Vec<_> =
+        labs.iter().flat_map(|lab| in_place(&candidates, folder, lab)).collect();
+    if packages.is_empty() {
+        packages.extend(labs.iter().flat_map(|lab| by_name(&candidates, folder, lab)));
     }
+    if labs.len() > 1 {
+        packages = together(packages, folder, course);
+    }
+    if packages.is_empty() {
+        let packed = packed_in(folder);
+        let folder = folder.display();
+        let why = packed.map_or_else(String::new, |file| format!(", but {file}, which is packed"));
+        let names = labs.iter().map(package_of).collect::<Vec<_>>().join("` or `");
+        return none(format!("no submission in {folder}: there is no Go package `{names}`{why}"));
+    }
+    let found = |package: GoPackage| Found { path: package.folder.clone(), package: Ok(package) };
+    packages.into_iter().map(found).collect()
+}
+
+/// The packages among `candidates` in `folder` that lie where that of `course` belongs.
+fn in_place(candidates: &[Candidate], folder: &Path, course: &Course) -> Vec<GoPackage> {
+    let is_named = !course.package.as_os_str().is_empty();
+    let found = candidates.iter().filter(|one| is_named && course.is_place(&one.folder, folder));
+    packages(found, folder, course)
+}
+
+/// The packages among `candidates` in `folder` that are called like that of `course`.
+fn by_name(candidates: &[Candidate], folder: &Path, course: &Course) -> Vec<GoPackage> {
+    let name = package_of(course);
+    packages(candidates.iter().filter(|one| one.package == name), folder, course)
+}
+
+fn packages<'a>(
+    found: impl Iterator<Item = &'a Candidate>,
+    folder: &Path,
+    course: &Course,
+) -> Vec<GoPackage> {
     let mut packages: Vec<GoPackage> = Vec::new();
     for Candidate { folder: place, .. } in found {
         // What lies in a package that was found is a part of it.
         if !packages.iter().any(|package| place.starts_with(&package.folder)) {
             let place = place.canonicalize().unwrap_or_else(|_| place.clone());
             let root = course.root_of(&place, &folder.canonicalize().unwrap_or_default());
-            let course = Some(course.clone());
-            packages.push(GoPackage { folder: place, root, course, race: false });
+            packages.push(GoPackage::new(place, root, Some(course.clone())));
         }
     }
-    if packages.is_empty() {
-        let packed = packed_in(folder);
-        let folder = folder.display();
-        let why = packed.map_or_else(String::new, |file| format!(", but {file}, which is packed"));
-        return none(format!("no submission in {folder}: there is no Go package `{name}`{why}"));
+    packages
+}
+
+/// The submissions for the whole `course` that the `labs` in `folder` make: one, unless a lab is
+/// there twice. Then each copy of the course is one, except a copy within another.
+fn together(mut labs: Vec<GoPackage>, folder: &Path, course: &Course) -> Vec<GoPackage> {
+    let folder = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
+    let root = |lab: &GoPackage| lab.root.clone().unwrap_or_else(|| folder.clone());
+    let all = labs.clone();
+    let twins = |lab: &GoPackage| {
+        let is_twin = |it: &&GoPackage| it.inside() == lab.inside() && it.folder != lab.folder;
+        all.iter().filter(is_twin).map(root).collect::<Vec<_>>()
+    };
+    labs.retain(|lab| !twins(lab).iter().any(|it| *it != root(lab) && root(lab).starts_with(it)));
+    let roots: BTreeSet<PathBuf> = labs.iter().map(root).collect();
+    let different: BTreeSet<PathBuf> = labs.iter().map(GoPackage::inside).collect();
+    let whole = |place: PathBuf, labs| GoPackage {
+        labs,
+        ..GoPackage::new(place.clone(), Some(place), Some(course.clone()))
+    };
+    if roots.len() > 1 && different.len() == labs.len() {
+        return vec![whole(folder.clone(), labs)];
     }
-    let found = |package: GoPackage| Found { path: package.folder.clone(), package: Ok(package) };
-    packages.into_iter().map(found).collect()
+    let of = |place: &PathBuf| labs.iter().filter(|lab| root(lab) == *place).cloned().collect();
+    roots.iter().map(|place| whole(place.clone(), of(place))).collect()
 }
 
 /// The name of an archive in `folder`, if there is one.

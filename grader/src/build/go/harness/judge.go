@@ -52,6 +52,9 @@ func (asked *request) carryOut(about string) *record {
 		Clock:    asked.Clock,
 		Verdict:  "fail",
 	}
+	if told.Failure = tested.Unbuilt; told.Failure != nil {
+		return told
+	}
 	if order.needsBubble() && tested.StartsPrograms {
 		told.Failure = undecided("only the clock `seeded` holds for several processes", nil)
 		return told

@@ -32,6 +32,8 @@ type lab struct {
 	Links map[string]string `json:"links"`
 	// Programs are the executables among them that were built with the tests' runtime.
 	Programs []string `json:"programs"`
+	// Unbuilt is the failure of all its tests, where there is no test binary.
+	Unbuilt *failure `json:"unbuilt"`
 	// Flags are options that the tests get.
 	Flags []string `json:"flags"`
 	// KnowsLevel tells whether they have an option for the level of their log.
