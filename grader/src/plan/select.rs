@@ -53,7 +53,9 @@ impl Selection {
     /// Whether tests of `suite` may be meant. Sources are read, scenarios explored, and the toolkit
     /// itself is tested only where somebody asks for it.
     fn takes_suite(&self, suite: &SuiteInfo) -> bool {
-        let is_usual = suite.kind == SuiteKind::Runs && suite.id != OF_TOOLKIT;
+        // A course in Go may have a package of that name.
+        let is_ours = suite.id == OF_TOOLKIT && go_parts(suite).is_none();
+        let is_usual = suite.kind == SuiteKind::Runs && !is_ours;
         match self.suites.as_slice() {
             _ if self.must_explore(suite) => true,
             [] => is_usual || self.test.is_some() || !self.names.is_empty(),

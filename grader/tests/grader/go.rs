@@ -8,6 +8,8 @@ mod faults;
 mod forgeries;
 mod gradescope;
 mod install;
+mod labs;
+mod modules;
 mod network;
 mod race;
 mod seeds;
@@ -439,6 +441,7 @@ fn a_suite_is_found_in_capitals_too() {
 fn a_folder_of_packages_is_answered_with_their_names() {
     let dir = TestDir::new();
     copy(&fixture("go"), &dir.path("lab"));
+    fs::remove_file(dir.path("lab/go.mod")).expect("removed");
     for command in [
         grader(&dir, "list").arg("-S").arg(dir.path("lab")),
         grader(&dir, "list").env_remove("GRADER_SUBMISSION").current_dir(dir.path("lab")),
@@ -448,7 +451,7 @@ fn a_folder_of_packages_is_answered_with_their_names() {
         let failed = command.assert().code(2);
         let said = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
         assert!(said.contains("lab has no Go files itself; name one"), "{said}");
-        assert!(said.contains("lab/raft") && !said.contains("lab/network"), "{said}");
+        assert!(said.contains("lab/bank") && !said.contains("lab/network"), "{said}");
     }
 }
 

@@ -14,7 +14,12 @@ use crate::{TestDir, program, read, read_json};
 /// Unpacks the archive that is made with `words`, as Gradescope does, with our grader in place of
 /// the one that it builds.
 fn autograder(dir: &TestDir, words: &str) {
-    grader(dir, &format!("go gradescope {words}")).assert().success();
+    autograder_of(dir, grader(dir, &format!("go gradescope {words}")));
+}
+
+/// Unpacks the archive that `command` makes.
+pub(super) fn autograder_of(dir: &TestDir, command: Command) {
+    command.assert().success();
     let zip = fs::File::open(dir.path("autograder.zip")).expect("a file");
     let mut zip = zip::ZipArchive::new(zip).expect("a zip");
     zip.extract(dir.path("autograder/source")).expect("extracted");
@@ -25,7 +30,7 @@ fn autograder(dir: &TestDir, words: &str) {
 }
 
 /// Grades what is in the folder for the submission.
-fn graded(dir: &TestDir) -> (Output, Value) {
+pub(super) fn graded(dir: &TestDir) -> (Output, Value) {
     let mut command = dir.process(&dir.path("autograder/source/run_autograder"));
     command.env("AUTOGRADER_ROOT", dir.path("autograder")).env("CARGO_TARGET_DIR", target());
     let ended = command.output().expect("a shell");

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::{BUILD_FAILED, USAGE, dir, grader, reported};
+use super::{USAGE, dir, grader, reported};
 use crate::TestDir;
 
 /// What the course hands out, and does not let anybody change.
@@ -23,7 +23,7 @@ const SUBMISSION: [(&str, &str); 4] = [
     ("kv/kv.go", "package kv\n\nimport \"lab/raft\"\n\nfunc Get() int { return raft.Make() }\n"),
 ];
 
-fn write(dir: &TestDir, folder: &str, files: &[(&str, &str)]) {
+pub(super) fn write(dir: &TestDir, folder: &str, files: &[(&str, &str)]) {
     for (file, text) in files {
         let path = dir.path(folder).join(file);
         fs::create_dir_all(path.parent().expect("a folder")).expect("made");
@@ -36,16 +36,22 @@ fn students_may_write_several_packages() {
     let Some(dir) = dir() else { return };
     write(&dir, "course", &COURSE);
     write(&dir, "mine", &SUBMISSION);
-    // Without a word about it, nobody's submission would build. That is said before it is tried.
+    // The course's `raft` lacks `Make`, so students write that package, too.
     dir.write("grader.toml", "[go]\ntests = 'course'\n");
-    let failed = grader(&dir, "class . --out grades").assert().code(USAGE);
-    let said = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-    assert!(said.contains("add `written = [\"raft\"]` to [go]"), "{said}");
-    grader(&dir, "run -S mine").assert().code(BUILD_FAILED);
-    dir.write("grader.toml", "[go]\ntests = 'course'\nwritten = ['raft']\n");
     let report = reported(&dir, "-S mine", 0);
     let note = "the course's files are used in place of changed ones: raft/config.go";
     assert_eq!(report["notes"][0], note, "{report:#}");
+    // That a variable is missing does not show before the compiler is asked.
+    write(
+        &dir,
+        "course",
+        &[("raft/config.go", "package raft\nfunc Started() int { return (n) }\n")],
+    );
+    let failed = grader(&dir, "class . --out grades").assert().code(USAGE);
+    let said = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
+    assert!(said.contains("add `written = [\"raft\"]` to [go]"), "{said}");
+    write(&dir, "course", &COURSE);
+    dir.write("grader.toml", "[go]\ntests = 'course'\nwritten = ['raft']\n");
     // What was handed out to begin with would count in place of what became of it.
     write(&dir, "course", &[("raft/raft.go", "package raft\n\nfunc Make() int { return 0 }\n")]);
     let failed = grader(&dir, "class . --out grades").assert().code(USAGE);
