@@ -44,10 +44,10 @@ pub(crate) struct GoSettings {
     pub(crate) toolchain: Option<PathBuf>,
     /// See `--tests`; with it, `grader class` takes submissions in Go.
     pub(crate) tests: Option<PathBuf>,
-    /// Folder in `tests` of the package that is graded, if there are tests of several: `raft`.
+    /// Folder in `tests` of the package that is graded alone: `raft`. Without it, all labs are.
     pub(crate) package: Option<PathBuf>,
-    /// Folders in `tests` of other packages that students write, too: `["raft"]` for a key/value
-    /// service on their own Raft.
+    /// Folders in `tests` of other packages that students write, too: `["raft"]`. A package that
+    /// lacks a function or a type which the course's files use need not be named.
     pub(crate) written: Vec<PathBuf>,
     /// Suites of the course's own: for the id of each, a regular expression for the names of its
     /// tests. Other tests are grouped by what their names end with.

@@ -106,7 +106,17 @@ fn a_class_and_gradescope_grade_all_labs_that_students_write() {
     let done = grader(&dir, "class class --seed 1").assert().success();
     let said = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
     assert!(said.contains("so their tests are not graded: wire"), "{said}");
-    snapbox::assert_data_eq!(summary(&dir), str![]);
+    snapbox::assert_data_eq!(
+        summary(&dir),
+        str![[r#"
+id|name|status|score|of|lock|vote-1a|vote-1b|pass|flaky|fail|not_implemented|undetermined|runs|failed_runs|flaky_tests|wall_s|reports|reason
+ann||graded|3|3|1|1|1|3|0|0|0|0|3|0||…|reports/ann|
+bob||graded|2|3|0|1|1|2|0|1|0|0|3|1||…|reports/bob|
+cy||graded|2|3|0|1|1|2|0|0|1|0|3|1||…|reports/cy|
+dee||no submission|0|3||||0|0|0|0|0|0|0||…|reports/dee|no submission in class/dee: there is no Go package `lock` or `vote`
+
+"#]]
+    );
 
     autograder_of(&dir, grader(&dir, "go gradescope"));
     write(&dir, "autograder/submission", &[VOTE]);
