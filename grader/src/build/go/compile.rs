@@ -29,6 +29,8 @@ const TIMEOUT_WITH_C: Duration = Duration::from_mins(10);
 
 /// The folder of a stage with the executables.
 const MADE: &str = "made";
+/// The one with copies of other modules.
+const DEPENDENCIES: &str = "dependencies";
 
 /// Kinds of executables, in the order in which they are built.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -75,6 +77,9 @@ impl GoBuilder<'_> {
                 Fetched::Refused(answer) => return Ok(answer),
             },
         };
+        if modules.is_some() && self.runtime.is_some() {
+            self.count_in_dependencies(lab, &sources, &stage.join(DEPENDENCIES))?;
+        }
         let reads: Vec<&Path> = lab.settings.local.iter().map(|it| &**it).chain([judge]).collect();
         let folder = &sources.join(lab.staged(lab.package.as_ref()));
         let go = Go { reads: &reads, modules: modules.as_deref(), ..Go::new(self, folder, stage) };
@@ -102,7 +107,7 @@ impl GoBuilder<'_> {
                 let _ = kept.as_ref().map(|kept| keep(&made(stage, lab, package), kept));
             }
         }
-        let _ = fs::remove_dir_all(sources);
+        let _ = [sources, stage.join(DEPENDENCIES)].map(fs::remove_dir_all);
         Ok(Answer::FINE)
     }
 

@@ -23,6 +23,7 @@
 //! | `compile` | builds its test binary, programs and plugins |
 //! | `layout` | puts them where runs reach them |
 //! | `network` | the network that its runs get |
+//! | `dependencies` | does so in copies of other modules |
 //! | `command` | one call of `go` |
 //! | `errors` | what it says of a package that does not build |
 //! | `runtime` | changes Go's runtime, so that a run follows from its seed |
@@ -34,6 +35,7 @@ pub(crate) mod carried;
 mod command;
 mod compile;
 mod data;
+mod dependencies;
 mod errors;
 mod fetch;
 mod imports;

@@ -109,6 +109,8 @@ impl Runtime {
 
     /// Adds to a hash all that it consists of.
     pub(super) fn hash(&self, hash: &mut Sha256) {
+        // Programs that were kept have the calls into it that this file put there.
+        hash.update(include_str!("loops.rs"));
         for (file, text) in &self.files {
             hash.update(file);
             hash.update(text);

@@ -14,13 +14,13 @@ const (
 	longestRestNS  = 60e9
 	// Clients pause so that the work of the run takes slowdown times as long, and each of their
 	// rounds roundNS more.
-	slowdown = 200
+	slowdown = 60
 	roundNS  = 1e6
 	// A pause takes between these.
 	shortestPauseNS = 50e6
 	longestPauseNS  = 500e6
 	// leadNS before a rest ends nobody pauses, so that the tester's next fault hits busy servers.
-	leadNS = 1.2e6
+	leadNS = 2e6
 	// A loop is hot after so many rounds that each waited for others while the run was never idle.
 	hotRounds = 30
 )
@@ -49,6 +49,12 @@ func isOfTest(gp *g) bool {
 			stringslite.HasPrefix(funcname(findfunc(gp.startpc)), "testing.")
 	}
 	return s.isOfTest
+}
+
+// isClient tells whether gp drives work, and does not serve it. A program's main goroutine does if
+// it waits for other goroutines, as a worker does that asks for a task, and not for a socket.
+func isClient(gp *g) bool {
+	return isOfTest(gp) || gp.goid == 1 && gp.stretch.waitedFor != waitReasonIOWait
 }
 
 // noteSleep takes in that the code at pc sleeps for ns.
@@ -101,7 +107,7 @@ func (r *GraderRounds) next(inTester bool) {
 	} else {
 		r.heat = max(r.heat-3, 0)
 	}
-	if inTester && nextRest() != maxWhen || r.heat >= hotRounds && isOfTest(gp) {
+	if inTester && nextRest() != maxWhen || r.heat >= hotRounds && isClient(gp) {
 		holdBack()
 	}
 	r.waits, r.jumps = gp.stretch.waits, sim.jumps

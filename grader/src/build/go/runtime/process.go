@@ -13,8 +13,10 @@ import (
 const (
 	// firstID is beyond Linux's process ids, so that one of ours never means a real process.
 	firstID = 5_000_000
-	// A program begins to run between startNS and twice that after it was started.
-	startNS = 1e6
+	// A program gets its first turn between loadNS and twice that after it was started, so that
+	// its parent goes on first. Then it pays startNS.
+	loadNS  = 1e6
+	startNS = 4e6
 	// A tool that does not compute for slowToolNS is slow, and after toolPatienceNS it is no tool.
 	slowToolNS     = 200e6
 	toolPatienceNS = 2e9
@@ -42,6 +44,7 @@ type process struct {
 	wake     int64
 	cpu      int64
 	hasInput bool
+	hasRun   bool
 }
 
 func (p *process) index() uint32 {
@@ -117,7 +120,7 @@ func adopt(pid int, file [2]uint64, readsPipe bool) int {
 	child := newProcess()
 	sim.started++
 	*child = process{pid: int32(pid), id: firstID + sim.started, parent: self.id}
-	child.wake = faketime + startNS + int64(seeded()%startNS)
+	child.wake = faketime + loadNS + int64(seeded()%loadNS)
 	if isProgram(file) {
 		atomic.Store(&child.state, starting)
 		// Until then it has copies of this process's sockets.

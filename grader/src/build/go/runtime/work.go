@@ -11,31 +11,31 @@ import (
 	_ "unsafe" // For go:linkname.
 )
 
-// The prices are at most those of a fast machine, so that nothing is late here that is in time
-// there.
+// The prices are about those of one core of a small server. A slower one would make solutions late.
+// A faster one fails those that do something every 100 ms, such as trimming a log.
 const (
-	switchNS = 100
+	switchNS = 200
 	lockNS   = 10
 	// pollingLockNS is the price of a lock for a goroutine that never waits. It most likely polls,
 	// and at the usual price its run would be slower than on the real clock.
 	pollingLockNS = 400
-	// Allocations are sampled, once in meanSample bytes on average. Beyond those, the bytes of a
-	// large object are only cleared.
-	meanSample   = 8 << 10
-	sampleNS     = 6000
-	clearedPerNS = 32
+	// Allocations are sampled, once in meanSample bytes on average. The price of an object stands
+	// for the library's work with it, too.
+	meanSample = 8 << 10
+	objectNS   = 120
+	bytesPerNS = 8
 	// Rounds of loops are counted in batches, of meanRounds on average.
-	meanRounds = 2048
-	roundsNS   = meanRounds / 2
+	meanRounds = 4096
+	roundsNS   = meanRounds
 )
 
 const (
 	// A goroutine's first turn takes turnNS, or locksPerTurn locks, on average. Each further one
 	// without a wait between takes twice as long, up to mostDoublings times, so that whoever has a
 	// backlog catches up.
-	turnNS        = 8000
+	turnNS        = 20e3
 	locksPerTurn  = 8
-	mostDoublings = 7
+	mostDoublings = 6
 	// busyNS without a wait make a goroutine one that runs only after the others.
 	busyNS = 50e6
 )
@@ -50,6 +50,7 @@ type stretch struct {
 	// isOfTest is valid if isKnown.
 	isOfTest, isKnown bool
 	waits             uint32
+	waitedFor         waitReason
 	// news is the process's count of news when the goroutine began to wait for more.
 	news uint32
 }
@@ -86,6 +87,7 @@ func noteWait(gp *g, reason waitReason) {
 		waitReasonIOWait, waitReasonSyncCondWait, waitReasonSyncWaitGroupWait, waitReasonZero:
 		gp.stretch.isOver = true
 		gp.stretch.waits++
+		gp.stretch.waitedFor = reason
 		if sim.busySince != 0 && isOfTest(gp) {
 			sim.progress = faketime
 		}
@@ -117,7 +119,9 @@ func endTurn(gp *g) {
 
 // noteAllocation takes in a sample. A turn that ends with it ends at the next call of a function.
 func noteAllocation(mp *m, size uintptr) {
-	ns := sampleNS + uint64(size)/clearedPerNS
+	// The sample stands for as many objects of its size as it has room for.
+	bytes := uint64(size) + meanSample
+	ns := bytes/uint64(max(size, 16))*objectNS + bytes/bytesPerNS
 	charge(int64(ns))
 	if gp := mp.curg; gp != nil && endsTurn(gp, ns, turnNS) {
 		gp.preempt = true

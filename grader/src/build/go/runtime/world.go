@@ -24,7 +24,7 @@ const (
 	// quantumNS is how long a process computes before it polls, and lets others run.
 	quantumNS = 500e3
 	// handOverNS is the price of a switch between processes.
-	handOverNS = 2000
+	handOverNS = 15e3
 )
 
 // A world begins with what the judge writes and reads: the fields up to busyFile are those of
@@ -105,7 +105,11 @@ func joinWorld() bool {
 	default:
 		return false
 	}
-	faketime = sim.now
+	faketime, self.hasRun = sim.now, true
+	if !isRoot() {
+		charge(startNS)
+	}
+	polled = faketime
 	return true
 }
 
@@ -204,9 +208,11 @@ func handOn() {
 	case wake > sim.limit:
 		sim.now, sim.over = sim.limit, timeIsOver
 	default:
-		sim.jumps++
 		sim.now = wake + int64(seeded()%oversleptNS)
-		next, _ = drawProcess()
+		// A run that waits for a program to start is not idle.
+		if next, _ = drawProcess(); next.hasRun {
+			sim.jumps++
+		}
 	}
 	if sim.over != 0 {
 		next = &sim.processes[0]
