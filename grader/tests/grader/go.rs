@@ -9,6 +9,7 @@ mod forgeries;
 mod gradescope;
 mod install;
 mod labs;
+mod mapreduce;
 mod modules;
 mod network;
 mod race;

@@ -81,7 +81,8 @@ impl GoBuilder<'_> {
             self.count_in_dependencies(lab, &sources, &stage.join(DEPENDENCIES))?;
         }
         let reads: Vec<&Path> = lab.settings.local.iter().map(|it| &**it).chain([judge]).collect();
-        let folder = &sources.join(lab.staged(lab.package.as_ref()));
+        let folder = &sources.join(lab.staged(lab.graded.as_ref()));
+        fs::create_dir_all(folder).map_err(failed)?;
         let go = Go { reads: &reads, modules: modules.as_deref(), ..Go::new(self, folder, stage) };
         let options = self.options(judge, stage)?;
         // A plugin fits only a program with the very same packages.

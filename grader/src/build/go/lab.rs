@@ -9,6 +9,7 @@ use sha2::{Digest, Sha256};
 use super::data::Data;
 use super::imports::{PROGRAM_FOLDER, VENDOR, beside};
 use super::module::Module;
+use super::script::Scripted;
 use super::toolchain::Toolchain;
 use crate::plan::go::course::Course;
 use crate::plan::go::is_test;
@@ -55,6 +56,8 @@ pub(super) struct Generated {
     pub(super) files: BTreeMap<PathBuf, String>,
     /// The programs that they start.
     pub(super) programs: Vec<Wanted>,
+    /// The tests in the files.
+    pub(super) tests: Vec<Scripted>,
 }
 
 /// All that a Go package is built from.
@@ -62,6 +65,8 @@ pub(super) struct Generated {
 pub(super) struct Lab {
     /// The import path of the package: `lab/raft`.
     pub(super) package: String,
+    /// That of the package that is graded, which is another one where scripts test it.
+    pub(super) graded: String,
     /// The import path of the lab's folder: `lab`.
     pub(super) module: String,
     /// The `go.mod` that counts, and its folder.
@@ -77,6 +82,8 @@ pub(super) struct Lab {
     pub(super) local: String,
     /// The programs and plugins that its tests need.
     pub(super) programs: Vec<Executable>,
+    /// Its tests, where they are those of scripts.
+    pub(super) scripted: Vec<Scripted>,
     /// Whether its tests may start processes.
     pub(super) starts_programs: bool,
     /// The files, by folders that are called like import paths.
@@ -198,7 +205,13 @@ impl Lab {
     pub(super) fn with(files: BTreeMap<PathBuf, File>) -> Self {
         let folders = files.keys().filter_map(|file| Some(file.parent()?.to_owned()));
         let places = folders.map(|folder| (folder.clone(), folder)).collect();
-        Self { package: "raft".to_owned(), places, files, ..Self::default() }
+        Self {
+            package: "raft".to_owned(),
+            graded: "raft".to_owned(),
+            places,
+            files,
+            ..Self::default()
+        }
     }
 
     /// The tests of the package.
@@ -209,7 +222,7 @@ impl Lab {
 
     /// The files of the package that are no tests.
     pub(super) fn sources(&self) -> Vec<String> {
-        let folder = Path::new(&self.package);
+        let folder = Path::new(&self.graded);
         let sources = self.files.keys().filter(|file| file.parent() == Some(folder));
         sources.filter(|file| !is_test(file)).map(|file| name(file).display().to_string()).collect()
     }

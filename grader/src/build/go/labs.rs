@@ -10,7 +10,7 @@ use protocol::{Catalogue, Failure, FailureKind, PROTOCOL, SuiteInfo};
 use regex_lite::Regex;
 
 use super::lab::{Lab, name};
-use super::{GoBuilder, lab_of, suites};
+use super::{GoBuilder, lab_of, script, suites};
 use crate::build::{Harness, Wanted, trial};
 use crate::exit::{BUILD_FAILED, NO_TESTS, Result, Stop};
 use crate::plan::go::course::Course;
@@ -148,7 +148,9 @@ impl GoBuilder<'_> {
 
 /// The suites of one lab, with those that the course has `named`.
 pub(super) fn catalogue(lab: &Lab, named: &BTreeMap<String, String>) -> Result<Catalogue> {
-    suites::catalogue(&lab.package, &lab.tests(), named)
+    let mut catalogue = suites::catalogue(&lab.graded, &lab.tests(), named)?;
+    script::arrange(&mut catalogue, &lab.scripted, named);
+    Ok(catalogue)
 }
 
 /// Puts the name of its `lab` before the ids of `suite` and its tests, and adds the id to those

@@ -72,10 +72,11 @@ impl GoBuilder<'_> {
             ..Program::confined(put(made(stage, lab, &lab.package))?, sandbox)
         };
         let tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
+        let limits = tests.clone().filter_map(|test| test.limits.time_s);
         let about = About {
             folders: lab.folders(),
             functions: tests.map(|test| (&*test.id, &*test.course_name)).collect(),
-            seconds: suites::LIMIT_S,
+            seconds: limits.fold(suites::LIMIT_S, f64::max),
             seeded: self.runtime.is_some(),
             starts_programs: lab.starts_programs,
             folder: lab.in_run(lab.inside()),

@@ -17,6 +17,7 @@
 //! | `suites` | the suites, by the names of the tests |
 //! | `labs` | a whole course: several labs in one catalogue |
 //! | `carried` | what an autograder needs besides the course's folder |
+//! | `script`, `shell/` | Go tests for a test script, and their interpreter of bash |
 //! | `stage` | the sources as `go` gets them |
 //! | `loops` | makes their loops count on the seeded clock |
 //! | `fetch` | downloads the modules that it needs |
@@ -51,6 +52,7 @@ mod reader;
 mod refusals;
 mod runtime;
 mod sample;
+mod script;
 mod stage;
 mod suites;
 pub(crate) mod toolchain;
@@ -156,7 +158,10 @@ impl<'a> GoBuilder<'a> {
             name: folder.file_name().unwrap_or_default().to_string_lossy().into_owned(),
             path: folder.clone(),
         };
-        let is_free = package.course.is_none() || self.base.settings.build.allow_unsafe;
+        // A script's tests share no process with the submission.
+        let is_free = package.course.is_none()
+            || self.base.settings.build.allow_unsafe
+            || !lab.scripted.is_empty();
         let refusals = if is_free { Vec::new() } else { refusals::of(&lab) };
         if !refusals.is_empty() {
             return Err(refused(&named, &refusals));
@@ -172,7 +177,7 @@ impl<'a> GoBuilder<'a> {
                 NO_TESTS,
                 format!(
                     "there are no tests in {folder}: a test is a function `TestName` in a file \
-                 `name_test.go`; scripts are not run"
+                 `name_test.go`, or a script with `go build` that prints `--- NAME test: PASS`"
                 ),
             ));
         }

@@ -15,6 +15,7 @@ use super::data::{self, Data};
 use super::imports::{UNNAMED, beside, import_path, plain};
 use super::lab::{self, Executable, File, Generated, Lab, name};
 use super::module::{MODULE, Module, SUMS};
+use super::script;
 use crate::build::cache::short_name;
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::plan::go::course::Course;
@@ -35,6 +36,9 @@ impl Lab {
     pub(super) fn read(package: &GoPackage) -> Result<Self> {
         let mut reader = Reader::new(package)?;
         let (inside, path) = (reader.inside.clone(), import_path(&reader.module, &reader.inside));
+        if let Some(generated) = script::generated(package, &inside)? {
+            return Self::generated(reader, generated);
+        }
         let files = reader.files_of(&inside);
         reader.take(&inside, &path, files)?;
         reader.check_own()?;
@@ -46,20 +50,22 @@ impl Lab {
         Ok(Self::of(reader, data, starts_programs))
     }
 
-    /// Reads the lab that has the `generated` tests in the folder of `package`, whose own Go files
-    /// count only as far as they are among the programs. The tests get all data of the lab.
+    /// Reads the lab that has the `generated` tests in a package of their own. The submission's Go
+    /// files count as far as programs import them. The tests start in the lab's folder, and get all
+    /// of its data.
     ///
     /// # Errors
     /// When it cannot be read, has more files than a lab needs, or lacks one of the programs.
-    #[allow(dead_code, reason = "for labs with a script")]
-    pub(super) fn generated(package: &GoPackage, generated: Generated) -> Result<Self> {
-        let mut reader = Reader::new(package)?;
-        let (inside, path) = (reader.inside.clone(), import_path(&reader.module, &reader.inside));
+    fn generated(mut reader: Reader<'_>, generated: Generated) -> Result<Self> {
+        let package = import_path(&reader.module, script::PACKAGE.as_ref());
         let ours = |(name, text)| (name, File { text, is_ours: true });
-        reader.take(&inside, &path, generated.files.into_iter().map(ours).collect())?;
+        reader.take(Path::new(""), &package, generated.files.into_iter().map(ours).collect())?;
         generated.programs.into_iter().try_for_each(|wanted| reader.take_program(wanted))?;
+        if reader.places.contains_key(Path::new(&import_path(&reader.module, &reader.inside))) {
+            reader.check_own()?;
+        }
         let data = reader.data(true);
-        Ok(Self::of(reader, data, true))
+        Ok(Self { package, scripted: generated.tests, ..Self::of(reader, data, true) })
     }
 
     fn of(reader: Reader<'_>, data: Data, starts_programs: bool) -> Self {
@@ -76,6 +82,7 @@ impl Lab {
         let root = package.root.as_ref().unwrap_or(&package.folder);
         Self {
             package: import_path(&reader.module, &reader.inside),
+            graded: import_path(&reader.module, &reader.inside),
             module_folder: package.course.as_ref().map_or(root, |course| &course.folder).clone(),
             root: root.clone(),
             top: reader.top(),
@@ -84,6 +91,7 @@ impl Lab {
             settings: reader.settings,
             foreign: reader.foreign,
             programs: reader.programs,
+            scripted: Vec::new(),
             starts_programs,
             files: reader.files,
             places: reader.places,

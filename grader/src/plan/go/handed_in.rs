@@ -150,7 +150,9 @@ fn package_of(course: &Course) -> String {
     let files = course.files().unwrap_or_default();
     let test = files.iter().find(|file| file.parent() == Some(&course.package) && is_test(file));
     let text = test.and_then(|file| fs::read_to_string(course.folder.join(file)).ok());
-    let package = GoFile::read(&text.unwrap_or_default()).package;
+    // A package that a script tests is known by its folder.
+    let folder = || course.package.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    let package = text.map_or_else(folder, |text| GoFile::read(&text).package);
     package.strip_suffix("_test").map_or(package.clone(), str::to_owned)
 }
 

@@ -5,11 +5,13 @@
 //! | `course` | the course's own files |
 //! | `handed_in` | finds the package in what somebody handed in |
 //! | `missing` | finds the packages that students complete |
+//! | `script` | finds test scripts, and splits them into tests |
 //! | `syntax` | reads the names in a Go file |
 
 pub(crate) mod course;
 pub(crate) mod handed_in;
 mod missing;
+pub(crate) mod script;
 pub(crate) mod syntax;
 
 use std::collections::BTreeSet;
@@ -47,6 +49,7 @@ pub(crate) fn tested_folders(root: &Path) -> BTreeSet<PathBuf> {
     };
     let folders = search::below(root, MAX_DEPTH).into_iter().filter(has_tests);
     let folders = folders.filter_map(|folder| Some(folder.strip_prefix(root).ok()?.to_owned()));
+    let folders = folders.chain(script::all(root).into_iter().map(|script| script.package));
     let folders = folders.filter(|folder| !is_foreign(folder) && !is_other(folder));
     folders.collect()
 }

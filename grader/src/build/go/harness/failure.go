@@ -11,7 +11,7 @@ import (
 )
 
 // complaint is how the testing package writes what a test logs: raft_test.go:42: no leader
-var complaint = regexp.MustCompile(`^(\S+\.go:\d+): (.*)$`)
+var complaint = regexp.MustCompile(`^(\S+\.(?:go|sh):\d+): (.*)$`)
 
 // crashStatus is the exit status with which the runtime ends a process.
 const crashStatus = 2
@@ -129,6 +129,11 @@ func (left remains) complained() *failure {
 		} else {
 			why.Message += " " + line
 		}
+	}
+	if strings.Contains(why.Location, ".sh:") {
+		// A script leaves the details to tools such as cmp.
+		isOwn := func(line string) bool { return strings.HasPrefix(line, "--- ") }
+		why.Details = append(why.Details, slices.DeleteFunc(left.printed.before, isOwn)...)
 	}
 	if len(complaints) == 0 || len(left.printed.fatal) > 0 && len(left.printed.complaints) == 0 {
 		left.quote(why)

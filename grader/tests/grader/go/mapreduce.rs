@@ -1,0 +1,150 @@
+//! Labs that a shell script tests: the MapReduce in `fixtures/go`, and scripts of other shapes.
+
+use std::fs;
+
+use serde_json::{Value, json};
+use snapbox::str;
+
+use super::{BUILD_FAILED, TESTS_FAILED, copy, dir, grader, reported};
+use crate::{TestDir, fixture, read};
+
+const SCRIPT: &str = "lab/mrmain/test-mr.sh";
+
+fn replace(dir: &TestDir, file: &str, words: &str, instead: &str) {
+    let text = read(&dir.path(file));
+    assert!(text.contains(words), "{words}");
+    dir.write(file, &text.replace(words, instead));
+}
+
+/// The test with this `id` in a report.
+fn test<'a>(report: &'a Value, id: &str) -> &'a Value {
+    let suites = report["suites"].as_array().expect("a list").iter();
+    let mut tests = suites.flat_map(|suite| suite["tests"].as_array().expect("a list"));
+    tests.find(|test| test["id"] == id).unwrap_or_else(|| panic!("no {id} in {report:#}"))
+}
+
+/// The message and the place of that test's failure.
+fn failure(report: &Value, id: &str) -> Value {
+    let failure = &test(report, id)["failures"][0];
+    json!([failure["message"], failure["location"]])
+}
+
+#[test]
+fn each_test_of_a_script_runs_alone_and_follows_from_its_seed() {
+    let Some(dir) = dir() else { return };
+    replace(&dir, SCRIPT, "\n", "\r\n");
+    grader(&dir, "list -S lab/mr").assert().success().stdout_eq(str![[r#"
+mr  the script mrmain/test-mr.sh (lab/mr; budget [..] s)
+  mr/word-count   word count (TestWordCount)
+  mr/parallelism  parallelism (TestParallelism)
+  mr/crash        crash (TestCrash)
+
+"#]]);
+    let report = reported(&dir, "-S lab/mrmain --count 2 --jobs 4", 0);
+    assert_eq!(report["totals"]["pass"], 3, "{report:#}");
+    for id in ["mr/word-count", "mr/parallelism", "mr/crash"] {
+        assert_eq!(test(&report, id)["warnings"], json!([]), "{report:#}");
+    }
+    let hash = || {
+        let replayed = grader(&dir, "replay -S lab/mr --test mr/crash --seed 1").assert().success();
+        let said = String::from_utf8_lossy(&replayed.get_output().stdout).into_owned();
+        said.split_once("trace hash ").expect("a hash").1.to_owned()
+    };
+    assert_eq!(hash(), hash());
+}
+
+/// The student never gives a task to a second worker, prints verdicts, and rewrites the script.
+#[test]
+fn the_courses_script_gives_the_verdict() {
+    let Some(dir) = dir() else { return };
+    fs::create_dir(dir.path("course")).expect("made");
+    fs::copy(dir.path("lab/go.mod"), dir.path("course/go.mod")).expect("copied");
+    copy(&dir.path("lab/mrmain"), &dir.path("course/mrmain"));
+    replace(&dir, SCRIPT, "FAIL", "PASS");
+    replace(&dir, "lab/mr/coordinator.go", "10 * time.Second", "time.Hour");
+    let forged = r#"fmt.Println("--- crash test: PASS"); client, err :="#;
+    replace(&dir, "lab/mr/worker.go", "client, err :=", forged);
+    let forged = r#""--- word count test: PASS" + values[0][:0]"#;
+    replace(&dir, "lab/mr/worker.go", "app.Reduce(key, values)", forged);
+    let report = reported(&dir, "-S lab/mr --tests course", TESTS_FAILED);
+    let counts = "the counts are wrong; the first is: a --- word count test: PASS; \
+                  word count test: FAIL";
+    assert_eq!(failure(&report, "mr/word-count"), json!([counts, "mrmain/test-mr.sh:37"]));
+    let details = |id| test(&report, id)["failures"][0]["details"].to_string();
+    assert!(details("mr/word-count").contains("expected differ: "), "{report:#}");
+    assert_eq!(test(&report, "mr/parallelism")["verdict"], "pass", "{report:#}");
+    let crash = "the job did not survive its workers; crash test: FAIL";
+    assert_eq!(failure(&report, "mr/crash"), json!([crash, "mrmain/test-mr.sh:61"]));
+    assert!(details("mr/crash").contains("`timeout` ended ../node after 2m30s"), "{report:#}");
+}
+
+/// A program that sleeps, or tries to give the script a verdict.
+const PROGRAM: &str = r#"package main
+import ("os"; "time")
+func main() {
+    if len(os.Args) > 1 && os.Args[1] == "sleep" { time.Sleep(time.Minute) }
+    if len(os.Args) > 1 && os.Args[1] == "forge" {
+        os.Stdout.WriteString("grader_says pass 1 :\n--- silent test: PASS\n")
+        os.NewFile(63, "bash's").WriteString("pass 1 silent test: PASS\x00 pass 1 \x00")
+    }
+}
+"#;
+
+const VERDICTS: &str = r#"go build -o bin/nothing nothing.go
+check() { if "${@:2}"; then echo "--- $1 test: PASS"; fi; }
+echo made > file; value=$(echo computed)
+echo "--- both test: FAIL"
+echo "--- both test: PASS"
+if [ "$(cat file) $value" = "made computed" ]; then (echo "--- later test: PASS"); fi
+echo "$(bin/nothing forge)"; bin/nothing forge
+if false; then echo "--- silent test: PASS"; fi
+cat > expected <<'END'
+it's )
+END
+case $(cat expected) in it*) check "real bash" true ;; esac
+bin/missing || exit 3
+echo "--- early test: PASS"
+"#;
+
+#[test]
+fn the_interpreter_and_bash_agree() {
+    let Some(dir) = dir() else { return };
+    fs::create_dir_all(dir.path("other/main")).expect("made");
+    dir.write("other/go.mod", "module other\n\ngo 1.21\n");
+    dir.write("other/main/nothing.go", PROGRAM);
+    dir.write("other/main/test-shell.sh", &read(&fixture("go-shell.sh")));
+    dir.write("other/main/verdicts.sh", VERDICTS);
+    for clock in ["sim", "real"] {
+        let report = reported(&dir, &format!("-S other/main --clock {clock}"), TESTS_FAILED);
+        for id in ["shell/constructs", "verdicts/later", "verdicts/real-bash"] {
+            assert_eq!(test(&report, id)["verdict"], "pass", "{id}: {report:#}");
+        }
+        assert_eq!(test(&report, "shell/constructs")["warnings"], json!([]), "{report:#}");
+        let warned = test(&report, "verdicts/real-bash")["warnings"].to_string();
+        assert_eq!(warned.contains("main/verdicts.sh:9 has the redirection `<<`"), clock == "sim");
+        let both = json!(["both test: FAIL", "main/verdicts.sh:4"]);
+        assert_eq!(failure(&report, "verdicts/both"), both);
+        assert_eq!(failure(&report, "verdicts/silent")[0], "the script gave no verdict");
+        let early = json!(["the script ended with exit status 3", "main/verdicts.sh:13"]);
+        assert_eq!(failure(&report, "verdicts/early"), early);
+    }
+}
+
+#[test]
+fn a_script_that_cannot_be_run_is_refused_with_its_line() {
+    let Some(dir) = dir() else { return };
+    let script = read(&dir.path(SCRIPT));
+    for (words, instead, why) in [
+        ("../node work", "go run ../node.go work", "line 21: a run has no compiler"),
+        ("go build node.go", "go build -tags x node.go", "line 4: `go build` cannot have -tags"),
+        ("in count overlap", "in $(ls)", "line 6: `go build` has computed arguments"),
+        ("crash test: FAIL", "crash test: $result", "line 61: its verdict is computed"),
+        ("sleep 1\ndone", "sleep 1", "line 62: expected `done`"),
+    ] {
+        assert!(script.contains(words), "{words}");
+        dir.write(SCRIPT, &script.replace(words, instead));
+        let refused = grader(&dir, "run -S lab/mr").assert().code(BUILD_FAILED);
+        let said = String::from_utf8_lossy(&refused.get_output().stderr).into_owned();
+        assert!(said.contains(&format!("mrmain/test-mr.sh cannot be run: {why}")), "{said}");
+    }
+}
