@@ -497,5 +497,6 @@ fn the_harness_in_go_passes_its_tests() {
     let mut test = process::Command::new("go");
     test.args(["test", "-trimpath", "."]).current_dir(folder).env("GO111MODULE", "off");
     test.env("GOCACHE", target().join("grader/go/build")).env("CGO_ENABLED", "0");
+    test.env("GOFLAGS", "-gcflags=all=-dwarf=false");
     Command::from_std(test).assert().success();
 }

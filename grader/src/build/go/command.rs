@@ -130,6 +130,10 @@ impl<'a> Go<'a> {
             ("GOENV", "off"),
             ("GOPROXY", "off"),
             ("GOTOOLCHAIN", "local"),
+            // Without data for debuggers and with fewer collections, it compiles a third faster.
+            ("GOFLAGS", "-gcflags=all=-dwarf=false"),
+            ("GOGC", "400"),
+            ("GOMEMLIMIT", "512MiB"),
         ];
         let words = words.map(|(name, value)| (name, OsString::from(value)));
         let compiler = std::env::var_os("CC").map(|named| ("CC", named));
