@@ -5,6 +5,7 @@ use std::fs;
 use serde_json::{Value, json};
 use snapbox::str;
 
+use super::network::refuse_namespaces;
 use super::{BUILD_FAILED, TESTS_FAILED, copy, dir, grader, reported};
 use crate::{TestDir, fixture, read};
 
@@ -78,11 +79,14 @@ fn the_courses_script_gives_the_verdict() {
     assert!(details("mr/crash").contains("`timeout` ended ../node after 2m30s"), "{report:#}");
 }
 
-/// A program that sleeps, or tries to give the script a verdict.
+/// A program that sleeps, writes to /var/tmp, or tries to give the script a verdict.
 const PROGRAM: &str = r#"package main
 import ("os"; "time")
 func main() {
     if len(os.Args) > 1 && os.Args[1] == "sleep" { time.Sleep(time.Minute) }
+    if len(os.Args) > 1 && os.Args[1] == "write" {
+        os.WriteFile("/var/tmp/shared", []byte("x"), 0o600)
+    }
     if len(os.Args) > 1 && os.Args[1] == "forge" {
         os.Stdout.WriteString("grader_says pass 1 :\n--- silent test: PASS\n")
         os.NewFile(63, "bash's").WriteString("pass 1 silent test: PASS\x00 pass 1 \x00")
@@ -127,6 +131,12 @@ fn the_interpreter_and_bash_agree() {
         assert_eq!(failure(&report, "verdicts/silent")[0], "the script gave no verdict");
         let early = json!(["the script ended with exit status 3", "main/verdicts.sh:13"]);
         assert_eq!(failure(&report, "verdicts/early"), early);
+    }
+    // No mount gives the run its /var/tmp then.
+    refuse_namespaces();
+    for clock in ["sim", "real"] {
+        let report = reported(&dir, &format!("-S other/main --suite shell --clock {clock}"), 0);
+        assert_eq!(test(&report, "shell/constructs")["warnings"], json!([]), "{report:#}");
     }
 }
 

@@ -42,7 +42,7 @@ fn runs_reach_themselves_and_nobody_else() {
 }
 
 /// Makes the kernel refuse namespaces to this thread and all that it starts, as Docker does.
-fn refuse_namespaces() {
+pub(super) fn refuse_namespaces() {
     refuse_call(if cfg!(target_arch = "x86_64") { 272 } else { 97 }, Errno::PERM);
 }
 
