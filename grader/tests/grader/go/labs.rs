@@ -26,7 +26,8 @@ const COURSE: [(&str, &str); 6] = [
     ),
     (
         "store/lock/lock_test.go",
-        "package lock\nimport \"testing\"\nfunc TestHeld(t *testing.T) { if !Held() { t.Fail() } }\n",
+        "package lock\nimport \"testing\"\n\
+         func TestHeld(t *testing.T) { if !Held() { t.Fail() } }\n",
     ),
 ];
 
