@@ -126,7 +126,7 @@ impl Selection {
                     return Err(Stop::usage(format!("several labs have a suite `{name}`: {ids}")));
                 }
                 (of_lab, own) => {
-                    suites.extend(of_lab.or(own).unwrap_or_else(|| vec![name.clone()]))
+                    suites.extend(of_lab.or(own).unwrap_or_else(|| vec![name.clone()]));
                 }
             }
         }

@@ -70,12 +70,11 @@ impl GoBuilder<'_> {
         }
         let sources = stage.join(stage::SOURCES);
         stage::write(lab, self, stage, judge).map_err(failed)?;
-        let modules = match lab.foreign.is_empty() {
-            true => None,
-            false => match self.fetch(lab, &sources)? {
-                Fetched::Into(cache) => Some(cache),
-                Fetched::Refused(answer) => return Ok(answer),
-            },
+        let fetched = (!lab.foreign.is_empty()).then(|| self.fetch(lab, &sources)).transpose()?;
+        let modules = match fetched {
+            None => None,
+            Some(Fetched::Into(cache)) => Some(cache),
+            Some(Fetched::Refused(answer)) => return Ok(answer),
         };
         if modules.is_some() && self.runtime.is_some() {
             self.count_in_dependencies(lab, &sources, &stage.join(DEPENDENCIES))?;
