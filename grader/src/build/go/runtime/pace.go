@@ -14,7 +14,7 @@ const (
 	longestRestNS  = 60e9
 	// Clients pause so that the work of the run takes slowdown times as long, and each of their
 	// rounds roundNS more.
-	slowdown = 60
+	slowdown = 40
 	roundNS  = 1e6
 	// A pause takes between these.
 	shortestPauseNS = 50e6

@@ -22,7 +22,7 @@ const (
 	// Allocations are sampled, once in meanSample bytes on average. The price of an object stands
 	// for the library's work with it, too.
 	meanSample = 8 << 10
-	objectNS   = 120
+	objectNS   = 240
 	bytesPerNS = 8
 	// Rounds of loops are counted in batches, of meanRounds on average.
 	meanRounds = 4096
