@@ -4,6 +4,7 @@
 //! Without Go these tests are skipped, and say so; `LAB_GO=require` makes that an error.
 
 mod class;
+mod clock;
 mod faults;
 mod forgeries;
 mod gradescope;

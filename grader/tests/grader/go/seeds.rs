@@ -7,7 +7,7 @@ use super::{TESTS_FAILED, UNDETERMINED, change, dir, failure, grader, reported};
 use crate::TestDir;
 
 /// A folder with the course; none where Go is another version.
-fn seeded_dir() -> Option<TestDir> {
+pub(super) fn seeded_dir() -> Option<TestDir> {
     let dir = dir()?;
     let version = process::Command::new("go").arg("version").output().expect("it is there").stdout;
     let fits = String::from_utf8_lossy(&version).contains("go1.25.");
@@ -72,20 +72,9 @@ fn what_synctest_cannot_judge_is_judged_on_the_real_clock() {
     assert!(said.contains("there is a verdict with --clock real"), "{said}");
 }
 
-const BUSY: &str = "busy loop: a goroutine goes on without ever sleeping or waiting, and used more \
-                    than 1 s of processor time";
-
 #[test]
 fn what_never_ends_is_ended_and_told() {
     let faults = [
-        ("", "for {}", "endless-loop", BUSY),
-        (
-            "time",
-            "go func() { for { select { case <-time.After(time.Hour): default: } } }()
-             time.Sleep(time.Minute)",
-            "endless-loop",
-            BUSY,
-        ),
         (
             "time",
             "for { time.Sleep(time.Second) }",

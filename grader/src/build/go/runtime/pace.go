@@ -26,8 +26,9 @@ const (
 )
 
 var pace struct {
-	// rests are the times at which testers wake up.
-	rests [16]int64
+	// rests are the times at which testers wake up, and lastRest the latest of them.
+	rests    [16]int64
+	lastRest int64
 	// work is the run's when a client last began a round, and due the time that it has paid for.
 	work, due int64
 	// until is the end of the current pause, or else when a client last began a round.
@@ -68,6 +69,7 @@ func noteSleep(pc uintptr, ns int64) {
 	for i, end := range pace.rests {
 		if end <= faketime {
 			pace.rests[i] = faketime + ns
+			pace.lastRest = max(pace.lastRest, faketime+ns)
 			return
 		}
 	}
@@ -101,13 +103,15 @@ func (r *GraderRounds) Next(inTester bool) {
 
 func (r *GraderRounds) next(inTester bool) {
 	gp := getg()
+	// This call takes as long as a few empty rounds.
+	roundsLeft -= 4
 	// A loop that takes from a queue goes round without waiting as soon as it falls behind.
 	if gp.stretch.waits != r.waits && sim.jumps == r.jumps {
 		r.heat = min(r.heat+1, 2*hotRounds)
 	} else {
 		r.heat = max(r.heat-3, 0)
 	}
-	if inTester && nextRest() != maxWhen || r.heat >= hotRounds && isClient(gp) {
+	if inTester && pace.lastRest > faketime || r.heat >= hotRounds && isClient(gp) {
 		holdBack()
 	}
 	r.waits, r.jumps = gp.stretch.waits, sim.jumps

@@ -1,0 +1,89 @@
+//! Computing and several processes on the clock with seeds, with the tests in `fixtures/go-clock`.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::seeds::seeded_dir;
+use super::{TESTS_FAILED, copy, grader, reported};
+use crate::{TestDir, fixture, read};
+
+fn dir() -> Option<TestDir> {
+    let dir = seeded_dir()?;
+    copy(&fixture("go-clock"), &dir.path("clock"));
+    Some(dir)
+}
+
+/// The record of one run of each test that passes, by the tests' ids.
+fn records(dir: &TestDir, options: &str) -> BTreeMap<String, Value> {
+    let words = format!("run -S clock/passes --seed 1 --shard 1/1 --part part.jsonl {options}");
+    grader(dir, &words).assert().success();
+    let part = read(&dir.path("part.jsonl"));
+    std::fs::remove_file(dir.path("part.jsonl")).expect("removed");
+    let lines = part.lines().map(|line| serde_json::from_str::<Value>(line).expect("JSON"));
+    let records = lines.map(|line| line["run"]["record"].clone());
+    records.filter_map(|record| Some((record["test"].as_str()?.to_owned(), record))).collect()
+}
+
+#[test]
+fn what_passes_under_go_test_passes_with_the_same_hash_twice() {
+    let Some(dir) = dir() else { return };
+    let (first, second) = (records(&dir, ""), records(&dir, "--jobs 1"));
+    assert_eq!(first.len(), 11, "{first:#?}");
+    for (test, record) in &first {
+        assert_eq!(record["clock"], "sim", "{record:#}");
+        assert_ne!(record["trace_hash"], "", "{test}");
+        assert_eq!(record["trace_hash"], second[test]["trace_hash"], "{test}");
+        let is_warned = record["warnings"][0].as_str().is_some_and(|it| it.contains("full speed"));
+        assert_eq!(is_warned, test == "go/client-must-be-fast", "{record:#}");
+    }
+    // Without pauses, these take a hundred million steps.
+    for test in ["go/busy-client", "go/retries-until-timer-fires"] {
+        assert!(first[test]["steps"].as_u64() < Some(500_000), "{:#}", first[test]);
+    }
+}
+
+/// Without a sandbox nothing is mounted, as on a machine without namespaces.
+#[test]
+fn processes_share_their_tmp_without_a_mount() {
+    let Some(dir) = dir() else { return };
+    assert_eq!(records(&dir, "--sandbox off share-tmp over-pipes").len(), 2);
+    assert_eq!(records(&dir, "--sandbox off --clock real share-tmp").len(), 1);
+}
+
+#[test]
+fn the_first_thing_that_went_wrong_is_the_headline() {
+    let Some(dir) = dir() else { return };
+    let report = reported(&dir, "-S clock/fails --time-limit 1", TESTS_FAILED);
+    let tests = report["suites"][0]["tests"].as_array().expect("tests");
+    let told = |test: &Value| {
+        let failure = &test["failures"][0];
+        let parts = [&test["id"], &failure["location"], &failure["message"]];
+        let parts = parts.into_iter().chain([&test["warnings"][0]["message"]]);
+        parts.filter_map(Value::as_str).collect::<Vec<_>>().join(": ")
+    };
+    let busy = "busy loop: a goroutine goes on without ever sleeping or waiting, and the test \
+                makes no progress";
+    let expected = [
+        &*format!("go/spins: fails_test.go:23: {busy}"),
+        &*format!("go/child-spins: fails_test.go:23: {busy}"),
+        "go/child-panics: fails_test.go:15: a program that the test started crashed: no log",
+        "go/is-slow-beside-spinner: fails_test.go:42: still running after 1 s on the simulated \
+         clock",
+        "go/gives-up-in-goroutine: history is not linearizable",
+        "go/tool-starts-our-program: the simulated clock cannot judge this run: a program that is \
+         not the lab's starts one that is; so it was made again on the real clock",
+    ];
+    assert_eq!(tests.iter().map(told).collect::<Vec<_>>(), expected);
+}
+
+#[test]
+fn a_log_has_no_registers() {
+    let Some(dir) = dir() else { return };
+    let words = "replay -S clock/fails --test go/spins --seed 1 --clock real --time-limit 0.5";
+    let replayed = grader(&dir, words).assert().code(TESTS_FAILED);
+    let output = replayed.get_output();
+    let said = String::from_utf8_lossy(&[&*output.stdout, &output.stderr].concat()).into_owned();
+    let is_register = |line: &str| line.split_whitespace().nth(1) == Some("0x0");
+    assert!(said.contains("SIGQUIT") && !said.lines().any(is_register), "{said}");
+}
