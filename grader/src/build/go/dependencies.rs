@@ -38,7 +38,7 @@ impl GoBuilder<'_> {
     }
 }
 
-/// Copies the `packages`, a line of [`FORMAT`] each, and names the copies in the `go.mod` at `main`.
+/// Copies the `packages`, a line of [`FORMAT`] each, and names them in the `go.mod` at `main`.
 fn replace(packages: &[String], main: &Path, copies: &Path) -> io::Result<()> {
     let original = fs::read_to_string(main)?;
     let mut text = original.clone();
