@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use reports::model::Totals;
+use reports::units::plural;
 use reports::{Shard, Writer};
 use runner::shares::Shares;
 use scenario::{Millis, Options};
@@ -30,6 +31,7 @@ use crate::plan::submission::Source;
 use crate::plan::world::World;
 use crate::plan::{Base, TestPlan};
 use crate::process::{self, End, Line};
+use crate::session::event::Reporter;
 use crate::session::logs::Logs;
 use crate::session::progress;
 use crate::settings::Settings;
@@ -69,7 +71,13 @@ mr_wc_vs_sequential >= 1.5 MapReduce's word count of 100 MB by 2 workers, agains
     runner
 mr_wc_mb_s >= 40 the same in megabytes a second
 go_4b_speedup >= 60 virtual seconds per wall second of 4b in Go, one run at a time
-go_runs_per_s >= 8 runs of 4a's tests in Go a second, all cores
+go_speedup >= 15 virtual seconds per wall second of all tests of the lab in Go, two runs at a time
+go_raft_speedup >= 100 virtual seconds per wall second of a Raft lab in Go, two runs at a time
+go_daemons_speedup >= 20 the same for a lab whose servers are processes
+go_kv_speedup >= 15 the same for a key/value lab with busy clients
+go_mr_speedup >= 5 the same for MapReduce
+go_same_hash_percent >= 95 per cent of the tests in Go that have the same trace hash twice
+go_runs_per_s >= 8 runs of the first suite's tests in Go a second, all cores
 go_build_s <= 5 seconds to build a submission in Go when another was built before";
 
 /// The figures, by key.
@@ -108,7 +116,8 @@ fn measure(
     let harness = build::harness(source, base, interrupt)?;
     let mapreduce = mapreduce.map_or_else(|| build::mapreduce(base, interrupt), Ok)?;
     let mut figures = inside(&harness, interrupt)?;
-    let totals = graded(SUITE, Jobs::new(None)?, &harness, source, base, interrupt)?;
+    let runs = Runs { suite: Some(SUITE), count: COUNT, jobs: Jobs::new(None)? };
+    let totals = graded(runs, &harness, source, base, interrupt, &mut progress::Quiet)?;
     figures.insert("runs_per_s_part2".to_owned(), totals.runs as f64 / totals.wall_s);
     figures.insert("explore_runs_per_s".to_owned(), explore_runs_per_s(&harness, interrupt)?);
     figures.extend(submissions::measure(base, interrupt)?);
@@ -152,18 +161,28 @@ fn not_measured(who: &str, why: String) -> Stop {
     Stop::new(SETUP, format!("{who} could not measure: {why}"))
 }
 
-/// The totals of many runs of the tests of `suite`.
-fn graded(
-    suite: &str,
+/// The runs that are measured.
+#[derive(Clone, Copy)]
+struct Runs<'a> {
+    /// The suite of their tests; none for all.
+    suite: Option<&'a str>,
+    /// Runs of each test.
+    count: u64,
     jobs: Jobs,
+}
+
+/// Makes the runs and returns their totals.
+fn graded(
+    Runs { suite, count, jobs }: Runs<'_>,
     harness: &Harness,
     source: &Source,
     base: &Base,
     interrupt: &Interrupt,
+    reporter: &mut dyn Reporter,
 ) -> Result<Totals> {
     let plan = TestPlan {
-        selection: Selection::new(vec![suite.to_owned()], None)?,
-        count: COUNT,
+        selection: Selection::new(suite.into_iter().map(str::to_owned).collect(), None)?,
+        count,
         explore: None,
         fail_fast: false,
         jobs,
@@ -175,11 +194,11 @@ fn graded(
     let session = grading.session();
     let logs = Logs::prepare(None, std::env::temp_dir)?;
     let about = grading.about(&logs, base);
-    let activity = Activity::new(format!("running {suite} {COUNT} times"));
+    let tests = suite.unwrap_or(&harness.catalogue.submission);
+    let activity = Activity::new(format!("running {tests} {}", plural(count, "time")));
     let shares = Shares::new(session.jobs.shares());
     let cancel = interrupt.cancel();
-    let report =
-        grading.report(&session, about, logs, &shares.join(), cancel, &mut progress::Quiet);
+    let report = grading.report(&session, about, logs, &shares.join(), cancel, reporter);
     drop(activity);
     if interrupt.signal().is_some() {
         return Err(interrupt.stop());
