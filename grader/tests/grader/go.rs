@@ -5,16 +5,19 @@
 
 mod class;
 mod clock;
+mod daemons;
 mod faults;
 mod forgeries;
 mod gradescope;
 mod install;
+mod kv;
 mod labs;
 mod mapreduce;
 mod modules;
 mod network;
 mod race;
 mod seeds;
+mod verdicts;
 mod written;
 
 use std::fs;
@@ -460,11 +463,26 @@ fn a_folder_of_packages_is_answered_with_their_names() {
 #[test]
 fn bench_measures_a_lab_in_go() {
     let Some(dir) = dir() else { return };
-    let done = grader(&dir, "bench --json -").assert().success();
+    // No suite is called 4a, and the seed does not fix one of the four tests.
+    let tests = r#"package naps
+import ("syscall"; "testing"; "time")
+func TestShort1A(t *testing.T) { time.Sleep(time.Second) }
+func TestLong1A(t *testing.T) { time.Sleep(time.Minute) }
+func TestLong4B(t *testing.T) { time.Sleep(time.Minute) }
+func TestAny1B(t *testing.T) {
+    var now syscall.Timeval
+    syscall.Gettimeofday(&now)
+    time.Sleep(time.Duration(now.Usec) * time.Microsecond)
+}
+"#;
+    fs::create_dir(dir.path("lab/naps")).expect("made");
+    dir.write("lab/naps/naps_test.go", tests);
+    let done = grader(&dir, "bench -S lab/naps --json -").assert().success();
     let figures: Value = serde_json::from_slice(&done.get_output().stdout).expect("only JSON");
-    for key in ["go_4b_speedup", "go_runs_per_s", "go_build_s"] {
+    for key in ["go_speedup", "go_4b_speedup", "go_runs_per_s", "go_build_s"] {
         assert!(figures[key].as_f64() > Some(0.0), "{figures:#}");
     }
+    assert_eq!(figures["go_same_hash_percent"], 75.0, "{figures:#}");
 }
 
 #[test]

@@ -19,12 +19,8 @@ use crate::terminal;
 /// The course, in a clone of the toolkit: a folder of the package `grader`.
 const COURSE: &str = "tests/fixtures/go";
 /// The course's labs, each with the key of its speed-up. The first one is measured in detail.
-const LABS: [(&str, &str); 4] = [
-    ("raft", "go_raft_speedup"),
-    ("gossip", "go_daemons_speedup"),
-    ("kv", "go_kv_speedup"),
-    ("mr", "go_mr_speedup"),
-];
+const LABS: [(&str, &str); 3] =
+    [("raft", "go_raft_speedup"), ("gossip", "go_daemons_speedup"), ("kv", "go_kv_speedup")];
 /// The suite that has a figure of its own, in a lab that has it.
 const LONG_SUITE: &str = "4b";
 /// Submissions that are built to see how long it takes.
@@ -118,8 +114,9 @@ impl<'a> Lab<'a> {
         Ok(sample)
     }
 
-    /// The time of a build, and the figures of single suites.
+    /// The time to build a package, in a whole course the first, and the figures of single suites.
     fn details(&self, package: &GoPackage) -> Result<Figures> {
+        let package = package.labs.first().unwrap_or(package);
         let builder = GoBuilder::new(self.base, package.race, self.interrupt, false)?;
         let seconds = (0..BUILT).map(|number| builder.build_s(package, number));
         let mut seconds = seconds.collect::<Result<Vec<f64>>>()?;

@@ -1,0 +1,52 @@
+//! The lab `gossip` of `fixtures/go`: each life of a server is a process.
+
+use super::verdicts::{Mistake, passes_alike_twice};
+
+const LAB: &str = "gossip";
+
+#[test]
+fn daemons_share_the_clock_and_the_seed_fixes_the_run() {
+    passes_alike_twice(LAB, 4);
+}
+
+#[test]
+fn a_reply_before_persisting_is_caught() {
+    Mistake {
+        changes: &[[
+            "board.go",
+            "return b.save()",
+            "time.AfterFunc(interval, func() { b.save() }); return nil",
+        ]],
+        test: "persist",
+        kind: "check",
+        message: "server 0 lost a notice that it had confirmed",
+        location: "gossip_test.go:39",
+    }
+    .is_caught_in(LAB);
+}
+
+/// The tester sees only a closed connection.
+#[test]
+fn the_panic_of_a_daemon_is_the_headline() {
+    Mistake {
+        changes: &[["board.go", "b.notices = all", "b.notices[0] = all[0]"]],
+        test: "spread",
+        kind: "panic",
+        message: "a program that the test started crashed: runtime error: index out of range [0]",
+        location: "board.go:75",
+    }
+    .is_caught_in(LAB);
+}
+
+/// The time is up before the tester gives up on its call.
+#[test]
+fn a_daemon_that_spins_is_caught() {
+    Mistake {
+        changes: &[["board.go", "*view = ", "for len(b.known()) == 0 {}; *view = "]],
+        test: "new-life --time-limit 2",
+        kind: "endless-loop",
+        message: "busy loop: a goroutine goes on without ever sleeping or waiting",
+        location: "board.go:81",
+    }
+    .is_caught_in(LAB);
+}

@@ -1,0 +1,59 @@
+//! The key/value lab of `fixtures/go`: clients that never sleep, on a network without latency.
+
+use super::verdicts::{Mistake, passes_alike_twice};
+
+const LAB: &str = "kv";
+
+#[test]
+fn busy_clients_move_the_clock_and_the_seed_fixes_the_run() {
+    passes_alike_twice(LAB, 6);
+}
+
+/// The client that notices it ends with the tester's `Fatal:`, and the test waits for it in vain.
+#[test]
+fn an_append_that_a_retry_repeats_is_caught() {
+    Mistake {
+        changes: &[
+            ["server.go", "request.Number <= next", "request.Number < next"],
+            ["config_test.go", "defer running.Done()", ""],
+            [
+                "config_test.go",
+                "rounds\", key, number)\n\t\t}",
+                "rounds\", key, number)}\nrunning.Done()",
+            ],
+        ],
+        test: "unreliable",
+        kind: "check",
+        message: "the value of key",
+        location: "config_test.go:74",
+    }
+    .is_caught_in(LAB);
+}
+
+#[test]
+fn a_stale_read_from_a_deposed_leader_is_caught() {
+    Mistake {
+        changes: &[[
+            "server.go",
+            "done := ",
+            "done := request.Key != `` && request.Kind == get || ",
+        ]],
+        test: "deposed-leader",
+        kind: "check",
+        message: "a client read \"old\" after another had written \"new\"",
+        location: "kv_test.go:44",
+    }
+    .is_caught_in(LAB);
+}
+
+#[test]
+fn a_request_that_waits_for_a_heartbeat_is_too_slow() {
+    Mistake {
+        changes: &[["server.go", "\tdone := ", "time.Sleep(heartbeat / 2); done := "]],
+        test: "speed",
+        kind: "check",
+        message: "a request took ",
+        location: "kv_test.go:20",
+    }
+    .is_caught_in(LAB);
+}
