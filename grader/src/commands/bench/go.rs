@@ -19,8 +19,12 @@ use crate::terminal;
 /// The course, in a clone of the toolkit: a folder of the package `grader`.
 const COURSE: &str = "tests/fixtures/go";
 /// The course's labs, each with the key of its speed-up. The first one is measured in detail.
-const LABS: [(&str, &str); 3] =
-    [("raft", "go_raft_speedup"), ("gossip", "go_daemons_speedup"), ("kv", "go_kv_speedup")];
+const LABS: [(&str, &str); 4] = [
+    ("raft", "go_raft_speedup"),
+    ("gossip", "go_daemons_speedup"),
+    ("kv", "go_kv_speedup"),
+    ("mr", "go_mr_speedup"),
+];
 /// The suite that has a figure of its own, in a lab that has it.
 const LONG_SUITE: &str = "4b";
 /// Submissions that are built to see how long it takes.
