@@ -26,6 +26,7 @@ const FILES: &[(&str, &str)] = &[
     ("bubble.go", include_str!("harness/bubble.go")),
     ("clock.go", include_str!("harness/clock.go")),
     ("failure.go", include_str!("harness/failure.go")),
+    ("gobuild.go", include_str!("harness/gobuild.go")),
     ("goroutines.go", include_str!("harness/goroutines.go")),
     ("harness.go", include_str!("harness/harness.go")),
     ("judge.go", include_str!("harness/judge.go")),
@@ -40,7 +41,7 @@ const FILES: &[(&str, &str)] = &[
 
 /// The program itself: its second argument is what it has to know of a submission.
 const MAIN: &str = "package main\n\nimport (\n\t\"os\"\n\n\t\"graderharness\"\n)\n\nfunc main() { \
-                    graderharness.Judge(os.Args[2]) }\n";
+                    graderharness.StandIn(); graderharness.Judge(os.Args[2]) }\n";
 
 /// How often to check whether another process has built it.
 const PAUSE: Duration = Duration::from_millis(50);

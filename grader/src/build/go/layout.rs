@@ -16,6 +16,7 @@ use super::{GoBuilder, suites};
 use crate::build::place;
 use crate::build::rust::PROGRAM;
 use crate::exit::Result;
+use crate::plan::go::syntax::texts;
 
 /// The argument of the judge: `lab` in `harness/lab.go`, which explains the fields.
 #[derive(Serialize)]
@@ -25,6 +26,7 @@ struct About<'a> {
     seconds: f64,
     seeded: bool,
     starts_programs: bool,
+    runs_go: bool,
     folder: PathBuf,
     data: Option<PathBuf>,
     links: BTreeMap<PathBuf, PathBuf>,
@@ -79,6 +81,7 @@ impl GoBuilder<'_> {
             seconds: limits.fold(suites::LIMIT_S, f64::max),
             seeded: self.runtime.is_some(),
             starts_programs: lab.starts_programs,
+            runs_go: runs_go(lab),
             folder: lab.in_run(lab.inside()),
             data,
             links,
@@ -104,6 +107,16 @@ impl GoBuilder<'_> {
         program.args.push(serde_json::json!({ "unbuilt": failure }).to_string().into());
         Ok((program, placed))
     }
+}
+
+/// Whether the tests of `lab` may call `go`. With a course, a submission's files do not count: its
+/// failure could pass for a refusal.
+fn runs_go(lab: &Lab) -> bool {
+    let mut testers = lab.files.values().filter(|file| file.is_ours || !lab.has_course);
+    let is_command = |text: &&str| *text == "go" || text.contains("go build");
+    lab.starts_programs
+        && lab.scripted.is_empty()
+        && testers.any(|file| texts(&file.text).iter().any(is_command))
 }
 
 /// Writes a file with the mode that it needs to be placed like a program.

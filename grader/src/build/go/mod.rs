@@ -20,11 +20,11 @@
 //! | `script`, `shell/` | Go tests for a test script, and their interpreter of bash |
 //! | `stage` | the sources as `go` gets them |
 //! | `loops` | makes their loops count on the seeded clock |
+//! | `dependencies` | does so in copies of other modules |
 //! | `fetch` | downloads the modules that it needs |
 //! | `compile` | builds its test binary, programs and plugins |
 //! | `layout` | puts them where runs reach them |
 //! | `network` | the network that its runs get |
-//! | `dependencies` | does so in copies of other modules |
 //! | `command` | one call of `go` |
 //! | `errors` | what it says of a package that does not build |
 //! | `runtime` | changes Go's runtime, so that a run follows from its seed |

@@ -29,7 +29,7 @@ fn records(dir: &TestDir, options: &str) -> BTreeMap<String, Value> {
 fn what_passes_under_go_test_passes_with_the_same_hash_twice() {
     let Some(dir) = dir() else { return };
     let (first, second) = (records(&dir, ""), records(&dir, "--jobs 1"));
-    assert_eq!(first.len(), 11, "{first:#?}");
+    assert_eq!(first.len(), 13, "{first:#?}");
     for (test, record) in &first {
         assert_eq!(record["clock"], "sim", "{record:#}");
         assert_ne!(record["trace_hash"], "", "{test}");
@@ -73,8 +73,12 @@ fn the_first_thing_that_went_wrong_is_the_headline() {
         "go/gives-up-in-goroutine: history is not linearizable",
         "go/tool-starts-our-program: the simulated clock cannot judge this run: a program that is \
          not the lab's starts one that is; so it was made again on the real clock",
+        "go/vets",
     ];
     assert_eq!(tests.iter().map(told).collect::<Vec<_>>(), expected);
+    let vets = tests.last().expect("a test");
+    assert_eq!(vets["verdict"], "undetermined", "{vets:#}");
+    assert!(report.to_string().contains("the tests call `go vet`"), "{report:#}");
 }
 
 #[test]

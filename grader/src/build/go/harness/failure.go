@@ -44,6 +44,9 @@ func (left remains) failure(limits limits) *failure {
 	if last == nil {
 		return nil
 	}
+	if refused := refusedGo(); refused != nil {
+		return refused
+	}
 	first := left.cause(last)
 	if first != nil {
 		first.Details = append(first.Details, "then: "+last.Message)
@@ -78,8 +81,7 @@ func (left remains) cause(last *failure) *failure {
 // ending says how the process of a test that did not pass came to its end.
 func (left remains) ending(limits limits) *failure {
 	all := goroutines(left.printed.crash)
-	isLate := left.trace.Over == timeIsOver || left.trace.Over == processorIsOver
-	if place, found := left.trace.endlessLoop(); found && isLate {
+	if place, found := left.trace.endlessLoop(); found && left.trace.Over == timeIsOver {
 		const why = "busy loop: a goroutine goes on without ever sleeping or waiting, and the " +
 			"test makes no progress"
 		return &failure{Kind: "endless-loop", Message: why, Location: place, Details: waits(all)}

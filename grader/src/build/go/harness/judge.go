@@ -126,6 +126,9 @@ func (o order) carryOut(at site) remains {
 		notes = o.prepare(command, at)
 	}
 	command.Env = slices.Concat(command.Env, tempVariables(at), []string{roleMarker + "=test"})
+	if tested.RunsGo {
+		command.Env = append(command.Env, offerGo())
+	}
 	input := filled(text)
 	defer input.Close()
 	log, logs, err := os.Pipe()

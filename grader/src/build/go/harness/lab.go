@@ -24,6 +24,8 @@ type lab struct {
 	Seeded bool `json:"seeded"`
 	// StartsPrograms tells whether its tests may start other processes.
 	StartsPrograms bool `json:"starts_programs"`
+	// RunsGo tells whether they may call `go`.
+	RunsGo bool `json:"runs_go"`
 	// Folder is the working folder of its tests, seen from the run's temporary one.
 	Folder string `json:"folder"`
 	// Data is a zip file with the files that each run gets, if there are any.

@@ -46,7 +46,8 @@ impl Reader<'_> {
         let is_joined = one.is_plugin && paths.iter().any(|path| name(path.as_ref()) == *".so");
         let is_named = |path: &&String| {
             let last = name(path.as_ref());
-            last == called || (is_joined && last == called.with_extension(""))
+            let is_source = last == name(&one.source) && last == called.with_extension("go");
+            last == called || is_source || (is_joined && last == called.with_extension(""))
         };
         let mut places = BTreeSet::new();
         for path in paths.iter().filter(is_named) {

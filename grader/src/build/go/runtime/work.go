@@ -15,10 +15,10 @@ import (
 // A faster one fails those that do something every 100 ms, such as trimming a log.
 const (
 	switchNS = 200
-	lockNS   = 10
-	// pollingLockNS is the price of a lock for a goroutine that never waits. It most likely polls,
-	// and at the usual price its run would be slower than on the real clock.
-	pollingLockNS = 400
+	// syncNS is the price of a lock or a select, and pollingNS that for a goroutine that never
+	// waits. It most likely polls, and at the usual price would be slower than on the real clock.
+	syncNS    = 10
+	pollingNS = 400
 	// Allocations are sampled, once in meanSample bytes on average. The price of an object stands
 	// for the library's work with it, too.
 	meanSample = 8 << 10
@@ -137,13 +137,18 @@ func noteLock() {
 		return
 	}
 	gp := getg()
-	if gp.stretch.isBusy() {
-		charge(pollingLockNS)
-	} else {
-		charge(lockNS)
-	}
+	noteSync()
 	if endsTurn(gp, 1, locksPerTurn) {
 		endTurn(gp)
+	}
+}
+
+// noteSync charges for a lock or a select.
+func noteSync() {
+	if getg().stretch.isBusy() {
+		charge(pollingNS)
+	} else {
+		charge(syncNS)
 	}
 }
 
