@@ -73,12 +73,13 @@ fn the_first_thing_that_went_wrong_is_the_headline() {
         "go/gives-up-in-goroutine: history is not linearizable",
         "go/tool-starts-our-program: the simulated clock cannot judge this run: a program that is \
          not the lab's starts one that is; so it was made again on the real clock",
-        "go/vets",
+        "go/vets: the tests call `go vet`, and a run can only `go build` a program that a string \
+         in their sources names; name it, or leave this test out",
+        "go/file-is-new: the simulated clock cannot judge this run: the test reads the time of a \
+         file; so it was made again on the real clock",
     ];
     assert_eq!(tests.iter().map(told).collect::<Vec<_>>(), expected);
-    let vets = tests.last().expect("a test");
-    assert_eq!(vets["verdict"], "undetermined", "{vets:#}");
-    assert!(report.to_string().contains("the tests call `go vet`"), "{report:#}");
+    assert_eq!(report["totals"]["undetermined"], 1, "{report:#}");
 }
 
 #[test]

@@ -34,6 +34,12 @@ var beyondSimulation = map[uint64]string{
 	notSimulated:      "a process is stopped, a tool gets a signal, or processes are too many",
 }
 
+// doubts are the reasons why a run that fails is made again on the real clock.
+var doubts = map[uint64]string{
+	1: "the test waits for a program that is not the lab's and sleeps",
+	2: "the test reads the time of a file",
+}
+
 // cannotJudge says why the simulated clock could not go on; nothing if it could.
 func (left remains) cannotJudge(all []goroutine) string {
 	first := ""

@@ -51,8 +51,11 @@ func (left remains) failure(limits limits) *failure {
 	if first != nil {
 		first.Details = append(first.Details, "then: "+last.Message)
 	}
-	if left.trace.SlowTool != 0 {
-		return undecided("the test waits for a program that is not the lab's and sleeps", nil)
+	if why, ok := doubts[left.trace.Doubt]; ok {
+		return undecided(why, nil)
+	}
+	if place, found := left.trace.busyLoop(); found && last.Kind == "check" {
+		last.Details = append(last.Details, "meanwhile, a loop at "+place+" never waited")
 	}
 	return cmp.Or(first, last)
 }
@@ -81,7 +84,8 @@ func (left remains) cause(last *failure) *failure {
 // ending says how the process of a test that did not pass came to its end.
 func (left remains) ending(limits limits) *failure {
 	all := goroutines(left.printed.crash)
-	if place, found := left.trace.endlessLoop(); found && left.trace.Over == timeIsOver {
+	isStuck := left.trace.Over == timeIsOver && left.trace.Progress <= left.trace.half()
+	if place, found := left.trace.busyLoop(); found && isStuck {
 		const why = "busy loop: a goroutine goes on without ever sleeping or waiting, and the " +
 			"test makes no progress"
 		return &failure{Kind: "endless-loop", Message: why, Location: place, Details: waits(all)}

@@ -39,8 +39,8 @@ type trace struct {
 	ProcessorTime time.Duration
 	// Over says why the run was ended, if it was.
 	Over uint64
-	// SlowTool is 1 if a tool took its time without computing.
-	SlowTool uint64
+	// Doubt says why a failure of this run may be the simulation's, if it may.
+	Doubt uint64
 	// Paused is how long clients were held back, and PausedUntil the end of the last pause.
 	Paused      time.Duration
 	PausedUntil int64
@@ -123,15 +123,18 @@ func (t trace) elapsed() time.Duration {
 	return time.Duration(max(t.Now-firstInstant, 0))
 }
 
-// endlessLoop returns the place of a loop that has not waited for the second half of the run, in
-// which the test has made no progress.
-func (t trace) endlessLoop() (place string, found bool) {
-	half := t.Now - int64(t.elapsed()/2)
-	if t.BusySince == 0 || t.BusySince > half || t.BusyAt < half || t.Progress > half {
+// busyLoop returns the place of a loop that has not waited for the second half of the run.
+func (t trace) busyLoop() (place string, found bool) {
+	if t.BusySince == 0 || t.BusySince > t.half() || t.BusyAt < t.half() {
 		return "", false
 	}
 	file, _ := ofSubmission(string(bytes.TrimRight(t.BusyFile[:], "\x00")))
 	return fmt.Sprintf("%s:%d", file, t.BusyLine), true
+}
+
+// half is the middle of the run on its clock.
+func (t trace) half() int64 {
+	return t.Now - int64(t.elapsed()/2)
 }
 
 // aftermath is how long after a pause a failure may be one for work that was too slow.

@@ -85,6 +85,15 @@ func fillSeeded(b []byte) bool {
 	return true
 }
 
+// noteFileTime takes in that somebody reads when a file was changed, which is by the real clock.
+//
+//go:linkname noteFileTime os.runtime_noteFileTime
+func noteFileTime() {
+	if faketime != 0 {
+		sim.doubt = fileTime
+	}
+}
+
 // late returns when a sleep or a timer ends that should end at when. A ticker keeps its period.
 func late(when, period int64) int64 {
 	isOurs := hasSeed() && period == 0 && getg().bubble == nil && when < maxWhen-delayNS

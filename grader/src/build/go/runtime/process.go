@@ -180,7 +180,7 @@ func awaitTool(child *process) {
 			idle += lookNS
 		}
 		if idle > slowToolNS {
-			sim.slowTool = 1
+			sim.doubt = slowTool
 		}
 		if idle > toolPatienceNS {
 			endRun(toolGoesOn)

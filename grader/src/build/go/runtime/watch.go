@@ -10,6 +10,8 @@ import "internal/runtime/atomic"
 const (
 	// lookNS is the real time between two looks.
 	lookNS = 10e6
+	// ownNS is the most processor time that a look itself takes.
+	ownNS = lookNS / 20
 	// A run stands still if nothing is charged while it is blocked, or computes, for so long.
 	blockedNS   = 5e9
 	uncountedNS = 20e9
@@ -33,7 +35,7 @@ func watch() {
 		used := max(cpuOf(holder.pid)-holder.cpu, 0)
 		holder.cpu += used
 		sim.cpu += used
-		if uncounted += used; used == 0 {
+		if uncounted += used; used < ownNS {
 			blocked += lookNS
 		}
 		if holder != self && hasDied(holder) {

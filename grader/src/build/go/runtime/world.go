@@ -45,8 +45,8 @@ type world struct {
 	work     int64 // The part of the time that was charged for computing.
 	cpu      int64 // The processor time that was really used.
 	over     uint64
-	// slowTool is 1 if a tool took its time without computing.
-	slowTool uint64
+	// doubt says why a failure of this run may be the simulation's, if it may.
+	doubt uint64
 	// paused is the length of all pauses of clients, and pausedUntil the end of the last.
 	paused, pausedUntil int64
 	// progress is when a goroutine of the test last began to wait while another was busy. That one
@@ -74,6 +74,12 @@ const (
 	toolGoesOn
 	toolStartsProgram
 	notSimulated
+)
+
+// Reasons for doubt.
+const (
+	slowTool = 1 + iota
+	fileTime
 )
 
 var (
