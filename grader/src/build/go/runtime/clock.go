@@ -6,7 +6,10 @@
 
 package runtime
 
-import "unsafe"
+import (
+	"internal/stringslite"
+	"unsafe"
+)
 
 const (
 	// firstInstant is when the clock begins, in nanoseconds since 1970: 2009-11-10 23:00 UTC.
@@ -89,7 +92,11 @@ func fillSeeded(b []byte) bool {
 //
 //go:linkname noteFileTime os.runtime_noteFileTime
 func noteFileTime() {
-	if faketime != 0 {
+	if faketime == 0 {
+		return
+	}
+	// The package net only looks whether /etc/hosts has changed.
+	if _, file, _, _ := Caller(2); !stringslite.HasPrefix(file, "net/") {
 		sim.doubt = fileTime
 	}
 }
