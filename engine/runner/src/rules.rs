@@ -102,7 +102,7 @@ pub(crate) fn of_run(
         cpu_s: allowance.cpu.map(|cpu| cpu.as_secs().max(1)),
     };
     if let (Some(scratch), Some(_)) = (places.scratch, &program.starts) {
-        // Its tests may write a script there, and start it.
+        // A run's tests may write a script there, and start it.
         rules.execute.push(scratch.to_owned());
         rules.own_modes = true;
         rules.execute.extend(program.judge.iter().map(|judge| judge.path.clone()));

@@ -89,7 +89,7 @@ pub(crate) fn all(catalogue: &Catalogue) -> Vec<String> {
 pub(crate) struct Harness {
     /// The program that makes its runs.
     program: Program,
-    /// Those of the labs of a whole course, which make the runs of their own tests.
+    /// The harnesses of a whole course's labs, which make the runs of their own tests.
     parts: Vec<Harness>,
     /// The files that this is started from. They are gone when it is dropped.
     _files: (Vec<Placed>, Option<TempDir>),

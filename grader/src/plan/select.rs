@@ -104,7 +104,7 @@ impl Selection {
         suites.unwrap_or_default().into_iter().map(|suite| suite.id).collect()
     }
 
-    /// The same with the ids of suites in place of the names that a whole course in Go has for
+    /// The selection with the ids of suites in place of the names that a whole course in Go has for
     /// them: `raft1` for all suites of that lab, and `3a` for `raft1-3a`.
     fn with_ids(&self, catalogue: &Catalogue) -> Result<Self> {
         let parts: Vec<_> = catalogue.suites.iter().filter_map(go_parts).collect();

@@ -48,7 +48,7 @@ pub(super) struct Answer {
 }
 
 impl Answer {
-    /// That of a call without errors.
+    /// The answer to a call without errors.
     pub(super) const FINE: Self = Self { is_ok: true, errors: Vec::new() };
 }
 

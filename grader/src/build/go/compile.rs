@@ -138,7 +138,7 @@ impl GoBuilder<'_> {
             let mut content = Sha256::new();
             lab.hash_of(package, &mut content);
             let slot = self.target.join(format!("programs/go-{}", short_name(slot)));
-            // Those of a whole class would fill a disk.
+            // The executables of a whole class would fill a disk.
             Target { kind, package, kept: self.shows.then(|| slot.join(short_name(content))) }
         };
         let mut targets: Vec<_> = kinds.into_iter().map(target).collect();

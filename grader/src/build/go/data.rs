@@ -48,7 +48,7 @@ impl Data {
         data
     }
 
-    /// The same files, seen from where their package is in `folder`.
+    /// The files, seen from where their package is in `folder`.
     pub(super) fn below(self, folder: &Path) -> Self {
         let files = self.files.into_iter().map(|(path, bytes)| (folder.join(path), bytes));
         Self { files: files.collect(), ..self }

@@ -30,9 +30,9 @@ pub(super) struct File {
 /// A program or a plugin that tests need.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Wanted {
-    /// Its Go file or the folder of its package, in the lab: `main/mrworker.go`.
+    /// The program's Go file or the folder of its package, in the lab: `main/mrworker.go`.
     pub(super) source: PathBuf,
-    /// Its place in the lab once it is built: `main/mrworker`.
+    /// The program's place in the lab once it is built: `main/mrworker`.
     pub(super) output: PathBuf,
     /// Whether it is a plugin.
     pub(super) is_plugin: bool,
@@ -43,7 +43,7 @@ pub(super) struct Wanted {
 pub(super) struct Executable {
     /// The import path under which it is staged.
     pub(super) package: String,
-    /// Its place in the lab once it is built.
+    /// The program's place in the lab once it is built.
     pub(super) output: PathBuf,
     /// Whether it is a plugin.
     pub(super) is_plugin: bool,
@@ -65,7 +65,7 @@ pub(super) struct Generated {
 pub(super) struct Lab {
     /// The import path of the package: `lab/raft`.
     pub(super) package: String,
-    /// That of the package that is graded, which is another one where scripts test it.
+    /// The import path of the graded package, which is another one where scripts test it.
     pub(super) graded: String,
     /// The import path of the lab's folder: `lab`.
     pub(super) module: String,
@@ -82,7 +82,7 @@ pub(super) struct Lab {
     pub(super) local: String,
     /// The programs and plugins that its tests need.
     pub(super) programs: Vec<Executable>,
-    /// Its tests, where they are those of scripts.
+    /// The lab's tests, where they are those of scripts.
     pub(super) scripted: Vec<Scripted>,
     /// Whether its tests may start processes.
     pub(super) starts_programs: bool,
@@ -92,7 +92,7 @@ pub(super) struct Lab {
     pub(super) places: BTreeMap<PathBuf, PathBuf>,
     /// The files that its tests find, by their places in the lab: the course's, where it has tests.
     pub(super) data: Data,
-    /// What packages take into the program, by paths like those of `files`.
+    /// Files that packages take into the program, by paths like those of `files`.
     pub(super) embedded: BTreeMap<PathBuf, Vec<u8>>,
     /// Whether the course has a source of the package, no test, that the submission has, too, and
     /// another one.

@@ -21,7 +21,7 @@ const MOST_LINES: usize = 20;
 
 /// One lab of a course.
 struct Part {
-    /// Its folder in the course.
+    /// The lab's folder in the course.
     folder: PathBuf,
     catalogue: Catalogue,
 }

@@ -151,7 +151,7 @@ impl<'a> GoBuilder<'a> {
         if self.shows { Activity::new(format!("building `{name}`")) } else { Activity::unseen() }
     }
 
-    /// The same for a `lab` that was read from `package`, and whose tests are in `catalogue`.
+    /// The harness of a `lab` that was read from `package`, and whose tests are in `catalogue`.
     fn harness_of(&self, lab: Lab, package: &GoPackage, catalogue: Catalogue) -> Result<Harness> {
         let folder = &package.folder;
         let named = Package {

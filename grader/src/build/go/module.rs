@@ -54,7 +54,7 @@ impl Module {
         self.first_words("module").next().filter(|path| plain(path).is_some()).map(str::to_owned)
     }
 
-    /// The same with nothing but the version of the language: all that a student may decide.
+    /// The module with nothing but the version of the language: all that a student may decide.
     pub(super) fn language_only(mut self) -> Self {
         self.directives.retain(|words| words[0] == "go");
         self

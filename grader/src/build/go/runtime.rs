@@ -44,7 +44,7 @@ const ADDED: [(&str, &str); 8] = [
     ("syscall/grader_temp.go", include_str!("runtime/syscall_temp.go")),
 ];
 
-/// Another, with what differs from version to version: since 1.26, and before.
+/// A further file, with what differs from version to version: since 1.26, and before.
 const CALLS: &str = "runtime/grader_calls.go";
 const CALLS_NOW: &str = include_str!("runtime/calls.go");
 const CALLS_1_25: &str = include_str!("runtime/calls_1_25.go");

@@ -38,7 +38,7 @@ pub(super) struct Scripted {
     function: String,
     suite: String,
     name: String,
-    /// Its time limit, in which all of its `timeout` can run out.
+    /// The test's time limit, in which all of its `timeout` can run out.
     seconds: f64,
 }
 

@@ -90,7 +90,7 @@ impl Course {
         }
     }
 
-    /// The same course for each of its labs alone.
+    /// The course for each of its labs alone.
     pub(crate) fn each(&self) -> Vec<Self> {
         let one = |package: &PathBuf| Self {
             package: package.clone(),

@@ -37,9 +37,9 @@ const IGNORED: [&str; 6] = ["-a", "-race", "-trimpath", "-v", "-x", "-buildmode=
 /// A program or a plugin that a script builds.
 #[derive(Debug)]
 pub(crate) struct Program {
-    /// Its Go file or the folder of its package, in the lab.
+    /// The program's Go file or the folder of its package, in the lab.
     pub(crate) source: PathBuf,
-    /// Its place in the lab once it is built.
+    /// The program's place in the lab once it is built.
     pub(crate) output: PathBuf,
     pub(crate) is_plugin: bool,
     /// The line of its `go build`.
@@ -49,12 +49,12 @@ pub(crate) struct Program {
 /// A test script.
 #[derive(Debug)]
 pub(crate) struct Script {
-    /// Its file in the lab: `main/test-mr.sh`.
+    /// The script's file in the lab: `main/test-mr.sh`.
     pub(crate) file: PathBuf,
     /// The folder in the lab that stands for it: that of the package that it tests, or its own if
     /// that package has tests in Go.
     pub(crate) package: PathBuf,
-    /// Its programs and tests, or the line that cannot be run and why.
+    /// The script's programs and tests, or the line that cannot be run and why.
     pub(crate) content: Parsed<(Vec<Program>, Vec<Test>)>,
 }
 
@@ -67,7 +67,8 @@ pub(crate) fn all(root: &Path) -> Vec<Script> {
     scripts.filter_map(|file| Script::read(root, file)).collect()
 }
 
-/// Those that grade the package in the folder `inside` of the lab; none if it has tests in Go.
+/// The scripts that grade the package in the folder `inside` of the lab; none if it has tests in
+/// Go.
 pub(crate) fn of_package(root: &Path, inside: &Path) -> Vec<Script> {
     let mut scripts = if has_tests(root, inside) { Vec::new() } else { all(root) };
     scripts.retain(|script| script.package == inside || script.folder() == inside);
@@ -97,7 +98,7 @@ impl Script {
         Some(script)
     }
 
-    /// Its folder in the lab.
+    /// The script's folder in the lab.
     pub(crate) fn folder(&self) -> &Path {
         self.file.parent().unwrap_or(Path::new(""))
     }

@@ -20,7 +20,7 @@ const MAX_DEPTH: usize = 200;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Build {
     pub(super) line: usize,
-    /// Its working folder, seen from the script's.
+    /// The statement's working folder, seen from the script's.
     pub(super) folder: PathBuf,
     pub(super) arguments: Vec<String>,
 }

@@ -58,7 +58,7 @@ pub(super) struct Node {
     pub(super) text: String,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) parts: Vec<Node>,
-    /// Its bytes in the script. A statement of a list has its `;` or line end, too.
+    /// The statement's bytes in the script. A statement of a list has its `;` or line end, too.
     #[serde(skip)]
     pub(super) at: Range<usize>,
 }
