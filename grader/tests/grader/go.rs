@@ -370,7 +370,8 @@ func TestStations(t *testing.T) {
         if _, err := listener.Accept(); err != nil { t.Fatal(err) }
     }
     time.Sleep(time.Second)
-    if files, err := os.ReadDir("/tmp"); err != nil || len(files) != 2 { t.Fatal(files, err) }
+    // The third is the lab's folder.
+    if files, err := os.ReadDir("/tmp"); err != nil || len(files) != 3 { t.Fatal(files, err) }
     if err := os.RemoveAll("/tmp/station.sock"); err != nil { t.Fatal(err) }
 }
 "#;

@@ -131,7 +131,8 @@ impl<'a> Go<'a> {
             ("GOPROXY", "off"),
             ("GOTOOLCHAIN", "local"),
             // Without data for debuggers and with fewer collections, it compiles a third faster.
-            ("GOFLAGS", "-gcflags=all=-dwarf=false"),
+            // Our folder may lie in a repository, which the sandbox hides from git.
+            ("GOFLAGS", "-gcflags=all=-dwarf=false -buildvcs=false"),
             ("GOGC", "400"),
             ("GOMEMLIMIT", "512MiB"),
         ];
