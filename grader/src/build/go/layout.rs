@@ -20,6 +20,7 @@ use crate::plan::go::syntax::texts;
 
 /// The argument of the judge: `lab` in `harness/lab.go`, which explains the fields.
 #[derive(Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, as the judge reads them")]
 struct About<'a> {
     folders: BTreeMap<&'a Path, &'a Path>,
     functions: BTreeMap<&'a str, &'a str>,
