@@ -60,18 +60,19 @@ func (asked *request) carryOut(about string) *record {
 		return told
 	}
 	begun := time.Now()
-	left := order.carryOut(at)
+	left := order.carryOut(at, os.Stderr)
 	// Where the runtime listens to signals, it notices no deadlock any more. So not every test
 	// does.
 	order.Signals = left.wantsSignals()
 	first := left.failure(asked.Limits)
-	order.unpaced = left.mayBlamePacing(first)
+	told.Failure = first
+	order.unpaced = left.mayBlamePacing(first) && asked.failsAgain(order, about, first)
 	if order.Signals || order.unpaced {
 		fmt.Fprintln(os.Stderr, "\nthe test starts again,", order.secondAttempt())
 		clearTemp()
-		left = order.carryOut(asked.setUp(about))
+		left = order.carryOut(asked.setUp(about), os.Stderr)
+		told.Failure = left.failure(asked.Limits)
 	}
-	told.Failure = left.failure(asked.Limits)
 	told.WallSeconds, told.VirtualSeconds = time.Since(begun).Seconds(), left.seconds()
 	used := left.state.UserTime() + left.state.SystemTime()
 	told.CPUSeconds = max(used, left.trace.ProcessorTime).Seconds()
@@ -85,6 +86,15 @@ func (asked *request) carryOut(about string) *record {
 			"while they were paced, at " + cmp.Or(first.Location, "its time limit")}
 	}
 	return told
+}
+
+// failsAgain tells whether the test fails at the same place with another seed. A test that needs
+// fast clients always does. A rare bug does not, and a run without pacing would hide it.
+func (asked *request) failsAgain(other order, about string, first *failure) bool {
+	other.Seed = ^other.Seed
+	clearTemp()
+	again := other.carryOut(asked.setUp(about), io.Discard).failure(asked.Limits)
+	return again != nil && again.Kind == first.Kind && again.Location == first.Location
 }
 
 // secondAttempt says how it differs from the first.
@@ -107,8 +117,8 @@ type remains struct {
 }
 
 // carryOut runs the test in a process of its own.
-func (o order) carryOut(at site) remains {
-	left := remains{order: o, printed: newOutput(os.Stderr)}
+func (o order) carryOut(at site, shown io.Writer) remains {
+	left := remains{order: o, printed: newOutput(shown)}
 	result, results, err := os.Pipe()
 	must(err)
 	text, err := json.Marshal(o)
@@ -149,7 +159,7 @@ func (o order) carryOut(at site) remains {
 	if len(left.printed.crash) > 0 && len(left.printed.last) > 0 {
 		// Reports quote the end of a log.
 		last := strings.Join(left.printed.last, "\n")
-		fmt.Fprintf(os.Stderr, "\nbefore the list of goroutines, it printed:\n%s\n", last)
+		fmt.Fprintf(shown, "\nbefore the list of goroutines, it printed:\n%s\n", last)
 	}
 	if o.Seeded {
 		left.trace = readTrace(notes)
