@@ -144,6 +144,11 @@ impl Labs {
     /// All of them.
     pub(crate) const ALL: Self = Self(&LABS);
 
+    /// Each lab by itself.
+    pub(crate) fn singly() -> impl DoubleEndedIterator<Item = Self> {
+        LABS.chunks(1).map(Self)
+    }
+
     /// Each of them.
     pub(crate) fn each(self) -> impl Iterator<Item = &'static Lab> + Clone {
         self.0.iter()

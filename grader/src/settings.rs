@@ -43,6 +43,8 @@ pub(crate) const FILE: &str = "grader.toml";
 pub(crate) struct Settings {
     /// See `--submission`.
     pub(crate) submission: Option<PathBuf>,
+    /// See `--starter`.
+    pub(crate) starter: Option<PathBuf>,
     /// See `--node`.
     pub(crate) node: Option<String>,
     /// See `--toolkit`.
@@ -200,8 +202,9 @@ impl Settings {
     ) -> Result<Self> {
         let shown = path.display();
         let links = if package.is_some() { Links::Refused } else { Links::Followed };
-        let text = files::text(path, SETTINGS_CAP, links)
+        let bytes = files::bytes(path, SETTINGS_CAP, links)
             .map_err(|why| Stop::usage(format!("the settings file {shown} {why}")))?;
+        let text = files::decoded(&bytes).0.replace("\r\n", "\n").replace('\r', "\n");
         let mut settings: Self =
             parse(&text).map_err(|wrong| Stop::usage(format!("{shown}{wrong:#}")))?;
         if let Some(package) = package {
@@ -235,6 +238,7 @@ impl Settings {
         let class = &mut self.class;
         let paths = [
             &mut self.submission,
+            &mut self.starter,
             &mut self.toolkit,
             &mut self.logs,
             &mut self.history.folder,

@@ -4,11 +4,13 @@
 //! | --- | --- |
 //! | [`compare`] | two gradings of a class, compared |
 //! | `csv` | for a spreadsheet or a course platform |
+//! | `intake` | facts from the download and the list |
 //! | [`survey`] | what many submissions have trouble with |
 //! | `terminal` | for a person |
 
 pub mod compare;
 mod csv;
+mod intake;
 pub mod survey;
 mod terminal;
 
@@ -28,6 +30,7 @@ use crate::score::{Flaky, Scheme, Score};
 use crate::verdict::TestVerdict;
 
 pub use csv::render as to_csv;
+pub use intake::{HandedIn, Line, List, Platform};
 pub use terminal::render as to_text;
 pub(crate) use terminal::{confinements, scores, statuses};
 
@@ -52,6 +55,15 @@ pub struct Class {
     pub count: u64,
     /// Rule for the points of flaky tests.
     pub flaky: Flaky,
+    /// The time zone in which times without one were read, where anything is due.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
+    /// The assignment on the platform to which grades are exported.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub assignment: Option<String>,
+    /// The list of the class, if one was given.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub list: Option<List>,
     /// Submissions that were not graded yet.
     pub waiting: u64,
     /// A row for each submission that was, in the order of the roster.
@@ -104,6 +116,9 @@ pub struct Row {
     pub columns: BTreeMap<String, String>,
     /// Folder of the submission.
     pub path: String,
+    /// How it was handed in.
+    #[serde(default, skip_serializing_if = "HandedIn::is_unknown")]
+    pub handed_in: HandedIn,
     /// How far its grading came.
     pub status: Status,
     /// Reason for the status, in one line; `None` when all went well.
@@ -257,7 +272,7 @@ impl Class {
     }
 
     /// Ids of the suites that some submission was graded with, in their order.
-    pub(crate) fn suites(&self) -> Vec<&str> {
+    pub fn suites(&self) -> Vec<&str> {
         let mut suites: Vec<&str> = Vec::new();
         for score in self.submissions.iter().flat_map(|row| &row.suites) {
             if !suites.contains(&score.suite.as_str()) {

@@ -112,7 +112,7 @@ const FORMULA: [char; 8] = ['=', '+', '-', '@', '\u{ff1d}', '\u{ff0b}', '\u{ff0d
 
 /// `text` as a cell that a spreadsheet takes for text: one that begins like a formula would be
 /// computed, and students choose some of these texts.
-pub(crate) fn safe(text: &str) -> String {
+pub fn safe(text: &str) -> String {
     let text = bounded(text, CELL_CHARS);
     if text.trim_start().starts_with(FORMULA) { format!("'{text}") } else { text }
 }

@@ -1,13 +1,13 @@
 //! Which submissions of a class one call grades.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use reports::Shard;
 
+use super::entry::Entry;
 use super::journal::Journal;
 use super::names;
 use super::plan::ClassPlan;
-use super::roster::Entry;
 use crate::exit::{Result, Stop};
 use crate::suggest::hint;
 
@@ -26,7 +26,13 @@ impl Choice {
     /// # Errors
     /// When no submission in the class has such a name.
     pub(crate) fn new(plan: &ClassPlan, entries: &[Entry]) -> Result<Self> {
-        let again = named("--again", &plan.again, entries)?;
+        let mut again = named("--again", &plan.again, entries)?;
+        // Partners have one result.
+        let leaders = leaders(entries);
+        let groups = entries.iter().zip(&leaders).filter(|(entry, _)| again.contains(&entry.id));
+        let groups: BTreeSet<usize> = groups.map(|(_, leader)| *leader).collect();
+        let partners = entries.iter().zip(&leaders).filter(|(_, leader)| groups.contains(leader));
+        again.extend(partners.map(|(entry, _)| entry.id.clone()));
         let mut only = named("--only", &plan.only, entries)?;
         if !only.is_empty() {
             only.extend(again.iter().cloned());
@@ -36,7 +42,7 @@ impl Choice {
             shard => {
                 let costs = entries.iter().map(|entry| plan.costs.get(&entry.id).copied());
                 let own = shard.share(&costs.collect::<Vec<_>>());
-                let own = entries.iter().zip(own).filter(|(_, own)| *own);
+                let own = entries.iter().zip(&leaders).filter(|(_, leader)| own[**leader]);
                 Some(own.map(|(entry, _)| entry.id.clone()).collect())
             }
         };
@@ -53,6 +59,14 @@ impl Choice {
     pub(crate) fn reopen(&self, journal: &mut Journal) -> Result<()> {
         self.again.iter().try_for_each(|id| journal.reopen(id))
     }
+}
+
+/// For each of `entries`, the place of the first one of its group.
+fn leaders(entries: &[Entry]) -> Vec<usize> {
+    let mut first = BTreeMap::new();
+    let leader =
+        |(at, entry)| Entry::work(entry).map_or(at, |work| *first.entry(work).or_insert(at));
+    entries.iter().enumerate().map(leader).collect()
 }
 
 /// The submissions that `words` name, each of which is a name or some between commas.

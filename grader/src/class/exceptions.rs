@@ -1,60 +1,231 @@
-//! Exceptions that a course grants or decides for single students: a CSV file with a line for each.
+//! Exceptions that a course grants or decides for single students: a table with a line for each.
 
-use std::collections::BTreeMap;
-use std::fmt::Display;
-use std::path::Path;
-use std::str::FromStr;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 
-use anyhow::{Error, anyhow};
+use anyhow::{Context, anyhow, bail, ensure};
+use jiff::Zoned;
 use protocol::{cut, harmless};
 
-use super::names;
-use super::table::{Row, Table};
-use crate::cli::values::Moment;
+use super::entry::Entry;
+use super::matching::{key, name_keys};
+use super::{list, names};
 use crate::exit::{Result, Stop};
 use crate::settings::Points;
 use crate::suggest::hint;
+use crate::table::column::{self, Column};
+use crate::table::{Row, Table};
+use crate::time::{Calendar, Meaning};
 
 /// The exception for one submission.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Exception {
     /// When it was handed in.
-    pub(crate) submitted: Option<Moment>,
+    pub(crate) submitted: Option<Zoned>,
     /// When it was due, instead of when all others were.
-    pub(crate) due: Option<Moment>,
+    pub(crate) due: Option<Zoned>,
     /// The points, whatever the tests gave.
-    pub(crate) points: Option<Points>,
+    pub(crate) points: Option<f64>,
+    /// Points that are added, or taken off.
+    pub(crate) bonus: Option<f64>,
     /// Why, in the course's words.
     pub(crate) reason: Option<String>,
 }
 
-/// The column that says whose it is, as the summary does.
-const ID: &str = "id";
-/// The columns of which one at least must be there.
-const COLUMNS: [&str; 3] = ["submitted", "due", "points"];
+/// The table of exceptions, read.
+#[derive(Debug, Default)]
+pub(crate) struct Exceptions {
+    file: PathBuf,
+    lines: Vec<Line>,
+    /// Sentences on what was not used.
+    pub(crate) remarks: Vec<String>,
+}
 
-/// Reads the exceptions in `file`, by the names of the submissions.
+#[derive(Debug)]
+struct Line {
+    number: u64,
+    /// The first cell that says whose it is.
+    name: String,
+    /// The keys by which it names its student.
+    keys: Vec<String>,
+    exception: Exception,
+}
+
+/// The columns of which one at least must be there.
+const COLUMNS: [Column; 4] = [Column::Submitted, Column::Due, Column::Points, Column::Bonus];
+
+/// Parts of a heading whose author expects the column to change a grade.
+const WEIGHTY: [&str; 9] =
+    ["due", "deadline", "exten", "days", "point", "score", "bonus", "penalt", "submit"];
+
+impl Exceptions {
+    /// Reads the exceptions in `file`.
+    ///
+    /// # Errors
+    /// One line that names the file, the line and what is wrong.
+    pub(crate) fn read(file: &Path, calendar: &Calendar) -> Result<Self> {
+        let read = Table::read(file).and_then(|table| Self::of(&table, calendar));
+        let shown = file.display();
+        let read = read.with_context(|| format!("cannot read the exceptions in {shown}"));
+        let mut this = read.map_err(Stop::usage)?;
+        this.remarks.iter_mut().for_each(|remark| *remark = format!("{shown}: {remark}"));
+        Ok(Self { file: file.to_owned(), ..this })
+    }
+
+    fn of(table: &Table, calendar: &Calendar) -> anyhow::Result<Self> {
+        // In a copy of the summary, `score` is ours, and only the standard headings count.
+        let is_summary =
+            ["status", "score", "of"].iter().all(|it| table.headings.iter().any(|own| own == it));
+        let place = |column| if is_summary { table.exactly(column) } else { table.first(column) };
+        let [submitted, due, points, bonus] = COLUMNS.map(place);
+        let reason = place(Column::Reason);
+        let used = [submitted, due, points, bonus, reason];
+        let mut remarks = table.remarks.clone();
+        remarks.extend(unused(table, &used, is_summary)?);
+        let standard = COLUMNS.map(Column::heading).join("`, `");
+        ensure!(used[..4].iter().any(Option::is_some), "it has none of the columns `{standard}`");
+        let times = |at: Option<usize>, meaning| {
+            let cells: Vec<_> = table.rows.iter().map(|row| cell(table, row, at)).collect();
+            column::times(&cells, calendar, meaning)
+        };
+        let times =
+            times(submitted, Meaning::Submitted)?.into_iter().zip(times(due, Meaning::Due)?);
+        let line = |(row, (submitted, due)): (&Row, _)| {
+            let (set, added) =
+                (number(cell(table, row, points))?, number(cell(table, row, bonus))?);
+            let (points, bonus) = match (set, added) {
+                (Some((_, true)), Some(_)) => {
+                    bail!("line {} has a bonus twice; keep one", row.line)
+                }
+                (Some((..0.0, _)), _) => bail!(
+                    "line {}: expected a number of points, 0 or more; a column `bonus` takes some off",
+                    row.line
+                ),
+                (Some((bonus, true)), None) => (None, Some(bonus)),
+                _ => (set.map(|it| it.0), added.map(|it| it.0)),
+            };
+            let reason =
+                Some(harmless::line(cell(table, row, reason).1)).filter(|it| !it.is_empty());
+            let (name, keys) = whose(table, row);
+            let exception = Exception { submitted, due, points, bonus, reason };
+            Ok(Line { number: row.line, name, keys, exception })
+        };
+        let lines = table.rows.iter().zip(times).map(line).collect::<anyhow::Result<_>>()?;
+        Ok(Self { file: PathBuf::new(), lines, remarks })
+    }
+
+    /// The exceptions by the ids of the submissions or the students that they are for. `ids` are
+    /// those of all rows, `entries` or not.
+    ///
+    /// # Errors
+    /// When one is for nobody, for several, or for somebody who has one already.
+    pub(crate) fn by_id(
+        &self,
+        entries: &[Entry],
+        ids: &[String],
+    ) -> Result<BTreeMap<String, Exception>> {
+        let mut known = BTreeMap::<String, Vec<&Entry>>::new();
+        for entry in entries.iter().filter(|_| !self.lines.is_empty()) {
+            for alias in entry.aliases.iter().cloned().chain([key(&entry.student)]) {
+                known.entry(alias).or_default().push(entry);
+            }
+        }
+        let mut all = BTreeMap::new();
+        for Line { number, name, keys, exception } in &self.lines {
+            let wrong = |why: String| Stop::usage(format!("an exception is for `{name}`: {why}"));
+            let meant = keys.iter().find_map(|key| known.get(key)).map_or(&[][..], Vec::as_slice);
+            let students: BTreeSet<&String> = meant.iter().map(|entry| &entry.student).collect();
+            let students = match meant {
+                _ if ids.iter().any(|id| names::means(name, id)) => [name].into(),
+                [] => {
+                    let hint = hint(name, ids.iter().map(String::as_str));
+                    let why = "the class has no such submission";
+                    return Err(wrong(format!("{why}{hint}; use an id from the summary")));
+                }
+                [first, ..]
+                    if students.len() > 1 && meant.iter().any(|it| it.path != first.path) =>
+                {
+                    return Err(wrong("that fits several; use an id from the summary".to_owned()));
+                }
+                _ => students,
+            };
+            for student in students {
+                if all.insert(student.clone(), exception.clone()).is_some() {
+                    let (file, why) =
+                        (self.file.display(), format!("line {number} names `{name}` again"));
+                    return Err(Stop::usage(format!(
+                        "cannot read the exceptions in {file}: {why}"
+                    )));
+                }
+            }
+        }
+        Ok(all)
+    }
+}
+
+/// A remark on the columns that are not `used`.
 ///
 /// # Errors
-/// One line that names the file, the line and what is wrong.
-pub(crate) fn read(file: &Path) -> Result<BTreeMap<String, Exception>> {
-    let wrong = |why: Error| {
-        Stop::usage(why.context(format!("cannot read the exceptions in {}", file.display())))
-    };
-    let table = Table::read(file, ID).map_err(wrong)?;
-    if COLUMNS.iter().all(|column| table.column(column).is_none()) {
-        let columns = COLUMNS.join("`, `");
-        return Err(wrong(anyhow!("its first line has none of the columns `{columns}`")));
+/// When one of them looks as if it should change a grade.
+fn unused(
+    table: &Table,
+    used: &[Option<usize>],
+    is_summary: bool,
+) -> anyhow::Result<Option<String>> {
+    let identifying: Vec<usize> = table.identifying().collect();
+    let is_unused = |at: &usize| !used.contains(&Some(*at)) && !identifying.contains(at);
+    let is_filled = |at: &usize| table.rows.iter().any(|row| !column::is_blank(&row.cells[*at]));
+    let standard = COLUMNS.map(Column::heading);
+    let mut names = Vec::new();
+    for at in (0..table.headings.len()).filter(is_unused) {
+        let (heading, lower) = (&table.headings[at], table.headings[at].to_lowercase());
+        let is_weighty = WEIGHTY.iter().any(|part| lower.contains(part))
+            || standard
+                .iter()
+                .any(|it| it.len() > 3 && strsim::damerau_levenshtein(it, &lower) < 2);
+        // Beside a column with the standard heading, one that means as much is a note.
+        let is_spare = Column::of(heading).is_some_and(|column| table.exactly(column).is_some());
+        ensure!(
+            !is_weighty || is_summary || is_spare || !is_filled(&at),
+            "the column `{heading}` would not be used; call it one of `{}`, or remove it",
+            standard.join("`, `")
+        );
+        names.push(format!("`{heading}`"));
     }
-    let mut exceptions = BTreeMap::new();
-    for row in &table.rows {
-        let id = names::plain(cell(&table, row, ID));
-        let exception = exception(&table, row).map_err(wrong)?;
-        if exceptions.insert(id.clone(), exception).is_some() {
-            return Err(wrong(anyhow!("line {} names `{id}` again", row.line)));
-        }
+    Ok((!names.is_empty()).then(|| format!("columns that are not used: {}", names.join(", "))))
+}
+
+/// The cell of `row` in the column `at`, with the words that say where it stands.
+fn cell<'a>(table: &Table, row: &'a Row, at: Option<usize>) -> (String, &'a str) {
+    let place = |at: usize| format!("line {}, `{}`", row.line, table.headings[at]);
+    at.map_or((String::new(), ""), |at| (place(at), &row.cells[at]))
+}
+
+/// The points in a cell, and whether they have a plus sign.
+fn number((place, text): (String, &str)) -> anyhow::Result<Option<(f64, bool)>> {
+    if column::is_blank(text) {
+        return Ok(None);
     }
-    Ok(exceptions)
+    let signed = text.trim_start_matches('\'');
+    let digits = signed.strip_prefix(['+', '-', '\u{2212}']).unwrap_or(signed);
+    let points = digits.trim_start().parse().map_err(|why| anyhow!("{place}: {why}, not {text:?}"));
+    let Points(points) = points?;
+    let is_negative = signed.starts_with(['-', '\u{2212}']);
+    Ok(Some((if is_negative { -points } else { points }, signed.starts_with('+'))))
+}
+
+/// The name by which `row` calls its student, and its keys. A person's name counts only where
+/// there is no id.
+fn whose(table: &Table, row: &Row) -> (String, Vec<String>) {
+    let person = table.name(row).unwrap_or_default();
+    let (mut keys, of_name) = (list::aliases(table, row), name_keys(&person));
+    keys.truncate(keys.len() - of_name.iter().filter(|key| !key.is_empty()).count());
+    let ids = table.exactly(Column::Id).into_iter().chain(table.identifying());
+    let id = ids.map(|at| &row.cells[at]).find(|cell| !cell.is_empty() && !person.contains(*cell));
+    let name = id.map_or(person.clone(), |id| names::plain(id));
+    // An `id` may hold a name as well.
+    keys.extend(if keys.is_empty() { of_name } else { name_keys(&name) });
+    (table.cell(row, Column::Id).map_or(name, names::plain), keys)
 }
 
 /// The exception for the submission `id`: its own, or else that for the nearest folder around it.
@@ -64,15 +235,6 @@ pub(crate) fn of<'a>(
 ) -> Option<&'a Exception> {
     let meant = exceptions.iter().filter(|(name, _)| names::means(name, id));
     meant.max_by_key(|(name, _)| name.len()).map(|(_, exception)| exception)
-}
-
-/// Refuses an exception for none of the submissions `ids`.
-pub(crate) fn check_known(exceptions: &BTreeMap<String, Exception>, ids: &[String]) -> Result<()> {
-    let is_unknown = |name: &&String| !ids.iter().any(|id| names::means(name, id));
-    let Some(name) = exceptions.keys().find(is_unknown) else { return Ok(()) };
-    let hint = hint(name, ids.iter().map(String::as_str));
-    let why = format!("the class has no such submission{hint}; use an id from the summary");
-    Err(Stop::usage(format!("an exception is for `{name}`: {why}")))
 }
 
 /// Refuses to forget the exceptions for the submissions `before`: their points would change, and
@@ -91,35 +253,6 @@ pub(crate) fn check_kept(
         "earlier exceptions are missing, and without them points would change: {names}; name their \
          file with --exceptions; a line with nothing but the id takes an exception back"
     )))
-}
-
-fn exception(table: &Table, row: &Row) -> anyhow::Result<Exception> {
-    let reason = harmless::line(cell(table, row, "reason"));
-    Ok(Exception {
-        submitted: value(table, row, "submitted")?,
-        due: value(table, row, "due")?,
-        points: value(table, row, "points")?,
-        reason: (!reason.is_empty()).then_some(reason),
-    })
-}
-
-/// The cell under `heading`; empty where there is no such column.
-fn cell<'a>(table: &Table, row: &'a Row, heading: &str) -> &'a str {
-    table.column(heading).map_or("", |at| &row.cells[at])
-}
-
-/// The value of the cell under `heading`, unless it is empty.
-fn value<T: FromStr<Err: Display>>(
-    table: &Table,
-    row: &Row,
-    heading: &str,
-) -> anyhow::Result<Option<T>> {
-    let text = cell(table, row, heading);
-    if text.is_empty() {
-        return Ok(None);
-    }
-    let wrong = |why| anyhow!("line {}, `{heading}`: {why}, not {text:?}", row.line);
-    text.parse().map(Some).map_err(wrong)
 }
 
 #[cfg(test)]

@@ -5,6 +5,8 @@
 //! OUT/summary.csv               the class, a line for each submission
 //! OUT/summary.json              the same for machines
 //! OUT/index.html                the class as a page, for its instructors, where pages are wanted
+//! OUT/canvas.csv, moodle.csv    the grades, for a platform that they are exported to
+//! OUT/submissions/              archives and commits, unpacked
 //! OUT/reports/ann/report.json   everything, for the teacher
 //! OUT/reports/ann/report.txt
 //! OUT/reports/ann/report.html   the same as a page, where pages are wanted
@@ -20,15 +22,12 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use reports::Writer;
-use xxhash_rust::xxh3::xxh3_64;
 
 use crate::exit::{self, Result, Stop, WRITE_FAILED};
+use crate::files::folder_name;
 
 /// The folder with the reports on each submission.
 const PEOPLE: &str = "reports";
-
-/// Bytes of a folder's name, as far as it is the submission's. File systems take 255.
-const MAX_NAME: usize = 120;
 
 /// The folder of the class's reports.
 #[derive(Clone, Debug)]
@@ -64,21 +63,7 @@ impl ReportFolders {
 
     /// The folder for a submission, relative to that of the class's reports.
     pub(crate) fn place_of(id: &str) -> String {
-        format!("{PEOPLE}/{}", Self::name_of(id))
-    }
-
-    /// The name of the folder for a submission: its id, as far as that makes a good one.
-    fn name_of(id: &str) -> String {
-        let good = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.' | ' ');
-        let mut name: String = id.chars().map(|c| if good(c) { c } else { '-' }).collect();
-        name.truncate(name.floor_char_boundary(MAX_NAME));
-        let name = name.trim_matches(['.', ' ', '-']).to_owned();
-        // What was changed might have become another's; and so might what looks as if it were
-        // changed.
-        if name == id && !id.is_empty() && !ends_in_hash(id) {
-            return name;
-        }
-        format!("{name}-{:016x}", xxh3_64(id.as_bytes()))
+        format!("{PEOPLE}/{}", folder_name(id))
     }
 
     /// Writes a file on the submission `id`, whole or not at all.
@@ -107,11 +92,34 @@ impl ReportFolders {
 
     /// Removes what an earlier grading of the submission `id` left.
     pub(crate) fn clear(&self, id: &str) -> Result<()> {
-        remove_inside(&self.folder.join(PEOPLE), &Self::name_of(id)).map_err(|error| {
+        remove_inside(&self.folder.join(PEOPLE), &folder_name(id)).map_err(|error| {
             let folder = self.of(id);
             let folder = folder.display();
             Stop::new(WRITE_FAILED, format!("cannot empty the folder {folder}: {error}"))
         })
+    }
+
+    /// Returns what `grade` gives if that is better than the reports on `id` that are there, which
+    /// stay otherwise.
+    pub(crate) fn keeping<T>(
+        &self,
+        id: &str,
+        grade: impl FnOnce() -> Result<Option<T>>,
+    ) -> Result<Option<T>> {
+        let (people, name) = (self.folder.join(PEOPLE), format!(".{}", folder_name(id)));
+        let cannot =
+            |error| Stop::new(WRITE_FAILED, format!("cannot move the reports on {id}: {error}"));
+        remove_inside(&people, &name)
+            .and_then(|()| fs::rename(self.of(id), people.join(&name)))
+            .map_err(cannot)?;
+        let better = grade();
+        if let Ok(Some(_)) = better {
+            remove_inside(&people, &name).map_err(cannot)?;
+        } else {
+            self.clear(id)?;
+            fs::rename(people.join(&name), self.of(id)).map_err(cannot)?;
+        }
+        better
     }
 
     /// Writes a file on the class.
@@ -133,12 +141,6 @@ fn remove_inside(parent: &Path, name: &str) -> io::Result<()> {
     }
 }
 
-/// Whether `name` looks like one that ends in a hash.
-fn ends_in_hash(name: &str) -> bool {
-    name.rsplit_once('-')
-        .is_some_and(|(_, end)| end.len() == 16 && end.bytes().all(|byte| byte.is_ascii_hexdigit()))
-}
-
 fn write(path: &Path, text: &str) -> Result<()> {
     let written = Writer::open(path).and_then(|writer| writer.write(text.as_bytes()));
     written.map_err(exit::write_failed)
@@ -150,16 +152,16 @@ mod tests {
 
     #[test]
     fn every_id_has_a_folder_of_its_own() {
-        assert_eq!(ReportFolders::name_of("ann"), "ann");
-        assert_eq!(ReportFolders::name_of("Bob Smith"), "Bob Smith");
+        assert_eq!(folder_name("ann"), "ann");
+        assert_eq!(folder_name("Bob Smith"), "Bob Smith");
         let long = "𐐀".repeat(60);
         let mut ids = vec!["a/b", "a-b", "../x", "..", "", ".", "x\ny", &long];
         let (longer, longest) = ("l".repeat(300), "l".repeat(301));
         ids.extend([longer.as_str(), &longest]);
         // Whoever knows how they are made calls a folder like somebody else's.
-        let taken = ReportFolders::name_of("a/b");
+        let taken = folder_name("a/b");
         ids.push(&taken);
-        let names: Vec<String> = ids.iter().map(|id| ReportFolders::name_of(id)).collect();
+        let names: Vec<String> = ids.iter().map(|id| folder_name(id)).collect();
         let different: std::collections::BTreeSet<&String> = names.iter().collect();
         assert_eq!(different.len(), names.len(), "{names:?}");
         assert!(

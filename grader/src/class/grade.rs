@@ -8,11 +8,12 @@ use reports::class::Status;
 use reports::counts::SuiteCounts;
 use reports::units::plural;
 
+use super::entry::Entry;
 use super::journal::Done;
 use super::plan::ClassPlan;
-use super::roster::Entry;
 use super::writer::ReportWriter;
 use crate::exit::{BUILD_FAILED, LISTING_FAILED, NO_TESTS, Result, Stop};
+use crate::intake::repository::short;
 use crate::machine;
 use crate::plan::submission::Source;
 use crate::session::queue::Order;
@@ -29,13 +30,53 @@ pub(crate) struct SubmissionGrader<'a> {
     pub(crate) writer: ReportWriter<'a>,
 }
 
+/// A piece of work with a time limit of its own.
+pub(crate) struct Job<'a> {
+    pub(crate) entry: &'a Entry,
+    /// The best result so far, and the place of the later commit that is to be tried.
+    pub(crate) best: Option<(Done, usize)>,
+}
+
 impl SubmissionGrader<'_> {
-    /// Grades the submission and writes its reports. `turn` ends its runs when it is out of time.
+    /// Grades the next commit of `job`, or its only submission, and returns the best result so far.
     ///
     /// # Errors
     /// When something failed that says nothing about the submission: its reports cannot be written,
     /// the machine or the toolkit is broken, or the command was interrupted.
-    pub(crate) fn grade(&self, entry: &Entry, turn: Turn<'_>) -> Result<Done> {
+    pub(crate) fn grade(&self, job: &Job<'_>, turn: Turn<'_>) -> Result<Done> {
+        let Some((best, next)) = &job.best else { return self.grade_one(job.entry, turn) };
+        let later = &job.entry.later[*next];
+        let better = self.writer.folders.keeping(&later.id, || {
+            let done = self.grade_one(later, turn)?;
+            Ok((self.after_penalty(&done) > self.after_penalty(best)).then_some(done))
+        })?;
+        let mut done =
+            better.map_or_else(|| best.clone(), |it| Done { digest: best.digest.clone(), ..it });
+        if done.row.handed_in != later.handed_in {
+            let commit = later.handed_in.commit.as_deref().map_or("", short);
+            done.row.handed_in.notes.push(format!("the late commit {commit} gives no more"));
+            self.writer.print_again(&mut done)?;
+        }
+        Ok(done)
+    }
+
+    /// The job that is left after `job` gave `done`: the next commit that could give more.
+    pub(crate) fn rest<'a>(&self, job: &Job<'a>, done: &Done) -> Option<Job<'a>> {
+        let next = job.best.as_ref().map_or(0, |(_, tried)| tried + 1);
+        let later = job.entry.later.get(next)?;
+        let off = self.writer.rules.adjustment(&later.id, &later.handed_in).off;
+        let may_give_more = self.writer.of * (1.0 - off) > self.after_penalty(done);
+        may_give_more.then(|| Job { entry: job.entry, best: Some((done.clone(), next)) })
+    }
+
+    fn after_penalty(&self, done: &Done) -> f64 {
+        let row = &done.row;
+        let off = self.writer.rules.adjustment(&row.id, &row.handed_in).off;
+        row.earned.unwrap_or(row.score.points) * (1.0 - off)
+    }
+
+    /// Grades the submission and writes its reports. `turn` ends its runs when it is out of time.
+    fn grade_one(&self, entry: &Entry, turn: Turn<'_>) -> Result<Done> {
         let start = Instant::now();
         let mut done = Done {
             digest: entry.digest.clone(),
@@ -43,8 +84,9 @@ impl SubmissionGrader<'_> {
             cause: None,
             is_exception: false,
             is_verified: true,
+            time_zone: None,
             marked: String::new(),
-            row: self.writer.blank(entry),
+            row: entry.blank(self.writer.of),
         };
         self.writer.folders.clear(&entry.id)?;
         let found = match &entry.package {

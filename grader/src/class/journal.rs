@@ -62,6 +62,9 @@ pub(crate) struct Done {
     /// Whether a zero is known not to be the machine's fault; earlier versions made no trial.
     #[serde(default)]
     pub(crate) is_verified: bool,
+    /// The class's time zone, where anything is due.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) time_zone: Option<String>,
     /// A hash of all that its points and reports are made by: another one, and they are made again.
     pub(crate) marked: String,
     /// The submission's row in the summary.
@@ -165,6 +168,11 @@ impl Content {
         }
         Ok(Self { terms, done: all, end: end as u64 })
     }
+}
+
+/// The time zone of the class that was graded into `folder`, if anything was due.
+pub(crate) fn time_zone(folder: &Path) -> Option<String> {
+    Content::read(&folder.join(FILE)).ok()?.done.into_values().find_map(|done| done.time_zone)
 }
 
 /// All that another machine graded into `folder`, on the same terms as these. Unless a seed was
@@ -343,6 +351,7 @@ mod tests {
             name: None,
             columns: BTreeMap::new(),
             path: String::new(),
+            handed_in: reports::class::HandedIn::default(),
             status: Status::Graded,
             reason: None,
             score: Score::default(),
@@ -363,6 +372,7 @@ mod tests {
             cause: None,
             is_exception: false,
             is_verified: true,
+            time_zone: None,
             marked: String::new(),
             row,
         }

@@ -1,4 +1,4 @@
-//! Grades that other machines gave to members of the same class.
+//! Grades that are taken over: from other machines, and from a partner in a group.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -6,10 +6,10 @@ use std::{fs, io};
 
 use reports::Report;
 
+use super::entry::Entry;
 use super::folders::ReportFolders;
 use super::journal::{Done, Journal, Terms, graded};
 use super::plan::ClassPlan;
-use super::roster::Entry;
 use super::state::{self, GradingState, is_grade};
 use super::writer::{JSON, ReportWriter};
 use crate::exit::{Result, Stop, WRITE_FAILED};
@@ -47,7 +47,7 @@ impl OtherResults {
         if plan.accept_missing {
             return Ok(());
         }
-        state::check_found(entries, &self.done, &self.folder, &plan.folder)?;
+        state::check_found(entries, &self.done, &self.folder, &plan.intake.path)?;
         let there = entries.iter().filter(|entry| entry.package.is_ok());
         let there: BTreeSet<&str> = there.map(|entry| entry.id.as_str()).collect();
         for done in self.done.iter().filter(|done| is_grade(done)) {
@@ -87,9 +87,10 @@ impl OtherResults {
             }
             self.copy_reports(writer.folders, id)?;
             let mut done = done.clone();
-            done.row.path = writer.blank(entry).path;
-            done.row.name.clone_from(&entry.name);
-            done.row.columns.clone_from(&entry.columns);
+            if entry.later.is_empty() {
+                done.row.path = entry.blank(0.0).path;
+            }
+            entry.describe(&mut done.row);
             writer.print_again(&mut done)?;
             journal.add(done)?;
         }
@@ -97,20 +98,53 @@ impl OtherResults {
     }
 
     fn copy_reports(&self, to: &ReportFolders, id: &str) -> Result<()> {
-        copy_reports(&self.folder, to, id).map_err(|error| {
-            let from = self.folder.display();
-            let why = format!("cannot copy the reports on {id} from {from}: {error}");
-            Stop::new(WRITE_FAILED, why)
-        })
+        copy_reports(&self.folder.join(ReportFolders::place_of(id)), to, id)
     }
 }
 
-/// Copies the reports on the submission `id` from the class's folder `from`.
-fn copy_reports(from: &Path, to: &ReportFolders, id: &str) -> io::Result<()> {
-    let from = from.join(ReportFolders::place_of(id));
+/// Gives each of `entries` that is still to be graded the runs of a partner who is. So a group has
+/// one result, on the real clock, too.
+pub(crate) fn share_with_partners(
+    entries: &[Entry],
+    writer: &ReportWriter<'_>,
+    journal: &mut Journal,
+) -> Result<()> {
+    let graded = |entry| match GradingState::of(entry, journal, false) {
+        GradingState::Graded(done) => Some((Entry::work(entry)?, done.row.id.clone())),
+        _ => None,
+    };
+    let graded: BTreeMap<_, String> = entries.iter().filter_map(graded).collect();
+    for entry in entries {
+        let is_open = GradingState::of(entry, journal, false).is_open();
+        let partner = entry.work().filter(|_| is_open).and_then(|work| graded.get(&work));
+        let Some(mut done) = partner.and_then(|id| journal.get(id)).cloned() else { continue };
+        let folders = writer.folders;
+        copy_reports(
+            &folders.folder().join(ReportFolders::place_of(&done.row.id)),
+            folders,
+            &entry.id,
+        )?;
+        done.row.id.clone_from(&entry.id);
+        done.row.reports = ReportFolders::place_of(&entry.id);
+        entry.describe(&mut done.row);
+        writer.print_again(&mut done)?;
+        journal.add(done)?;
+    }
+    Ok(())
+}
+
+/// Makes the reports in the folder `from` those on the submission `id`.
+fn copy_reports(from: &Path, to: &ReportFolders, id: &str) -> Result<()> {
+    try_copy_reports(from, to, id).map_err(|error| {
+        let from = from.display();
+        Stop::new(WRITE_FAILED, format!("cannot copy the reports on {id} from {from}: {error}"))
+    })
+}
+
+fn try_copy_reports(from: &Path, to: &ReportFolders, id: &str) -> io::Result<()> {
     let logs = to.logs(id);
     to.clear(id).map_err(|stop| io::Error::other(stop.message))?;
-    copy_files(&from, logs.parent().unwrap_or(&logs))?;
+    copy_files(from, logs.parent().unwrap_or(&logs))?;
     copy_files(&from.join("logs"), &logs)?;
     let report = to.file(id, JSON);
     if let Ok(mut found) = Report::read(&report) {

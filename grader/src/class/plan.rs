@@ -4,32 +4,42 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use jiff::tz::TimeZone;
 use reports::Shard;
 use reports::class::Class;
 
-use super::adjustment::{self, Adjustment, Late};
-use super::exceptions::{self, Exception};
-use super::journal::{Done, Journal};
+use super::adjustment::Rules;
+use super::entry::Entry;
+use super::exceptions::{self, Exception, Exceptions};
+use super::journal::{self, Done, Journal};
+use super::list::List;
 use super::names;
-use super::roster::{Entry, Lab};
-use crate::cli::ClassArgs;
+use super::roster::Intake;
 use crate::cli::values::Span;
-use crate::exit::{Result, Stop};
+use crate::cli::{ClassArgs, Gradebook};
+use crate::exit::{Result, SETUP, Stop};
+use crate::intake::archive;
+use crate::intake::finder::{Finder, Lab};
+use crate::intake::starter::Starters;
 use crate::plan::TestPlan;
 use crate::plan::go::course::Course;
+use crate::plan::late::Late;
 use crate::plan::marking::Marking;
 use crate::settings::Settings;
+use crate::time::{self, Calendar};
 use crate::workers::environment::Builder;
 
 /// The plan for a class.
 #[derive(Debug)]
 pub(crate) struct ClassPlan {
-    /// The folder with the submissions.
-    pub(crate) folder: PathBuf,
-    /// The lab that the class has handed in.
-    pub(crate) lab: Lab,
-    /// The list that names them, if there is one.
-    pub(crate) list: Option<PathBuf>,
+    /// The download, and how submissions are found in it.
+    pub(crate) intake: Intake,
+    /// The list of its students, if there is one.
+    pub(crate) list: Option<List>,
+    /// The platforms for which grades are written.
+    pub(crate) exports: Vec<Gradebook>,
+    /// See `--assignment`.
+    pub(crate) assignment: Option<String>,
     /// See `--only`.
     pub(crate) only: Vec<String>,
     /// See `--again`.
@@ -42,8 +52,12 @@ pub(crate) struct ClassPlan {
     pub(crate) merge: Vec<PathBuf>,
     /// The rules for late work.
     pub(crate) late: Option<Late>,
-    /// Exceptions for single submissions, by their names.
-    pub(crate) exceptions: BTreeMap<String, Exception>,
+    /// How times are read.
+    calendar: Calendar,
+    /// Where the calendar's time zone comes from, in words.
+    pub(crate) zone_source: &'static str,
+    /// Exceptions for single submissions.
+    pub(crate) exceptions: Exceptions,
     /// Whether submissions that are not there were not handed in, and that replaces earlier grades.
     pub(crate) accept_missing: bool,
     /// The folder for the reports.
@@ -85,26 +99,41 @@ impl ClassPlan {
         marking.check_count(tests.count)?;
         let span = |span: Span| span.0;
         let exceptions = args.exceptions.or_else(|| class.exceptions.clone());
+        let list = args.list.or_else(|| class.list.clone());
+        let out = args.out.or_else(|| class.out.clone());
+        let out = out.unwrap_or_else(|| beside(&args.folder, shard));
+        let lab = match &settings.go.tests {
+            Some(tests) => Lab::Go(Course::read(tests, &settings.go, None)?),
+            None if settings.build.rust_only => Lab::Rust,
+            None => Lab::Any,
+        };
+        let starter = args.starter.starter.or_else(|| settings.starter.clone());
+        let finder = Finder { lab, starters: Starters::new(starter.as_deref())? };
+        let file = settings.file.as_ref().map(|file| file.path.clone());
+        let own = [&list, &exceptions, &starter, &settings.go.tests, &file];
+        let own: Vec<&Path> = own.into_iter().filter_map(Option::as_deref).collect();
+        let (zone, zone_source) = time_zone(settings, [&out].into_iter().chain(&args.merge))?;
+        let calendar = Calendar { zone, order: settings.late.date_order };
+        let exceptions =
+            exceptions.as_ref().map(|file| Exceptions::read(file, &calendar)).transpose()?;
         Ok(Self {
-            out: args
-                .out
-                .or_else(|| class.out.clone())
-                .unwrap_or_else(|| beside(&args.folder, shard)),
-            folder: args.folder,
-            lab: match &settings.go.tests {
-                Some(tests) => Lab::Go(Course::read(tests, &settings.go, None)?),
-                None if settings.build.rust_only => Lab::Rust,
-                None => Lab::Any,
+            intake: Intake::new(&args.folder, &out, finder, &own),
+            out,
+            list: list.as_deref().map(List::read).transpose()?,
+            exports: match args.export.export {
+                typed if typed.is_empty() => class.export.into_iter().collect(),
+                typed => typed,
             },
-            list: args.list.or_else(|| class.list.clone()),
+            assignment: args.export.assignment.or_else(|| class.assignment.clone()),
             only: args.only,
             again: args.again,
             shard,
             costs: args.costs.map_or_else(|| Ok(BTreeMap::new()), |folder| costs(&folder))?,
             merge: args.merge,
-            late: Late::new(&settings.late)?,
-            exceptions: exceptions
-                .map_or_else(|| Ok(BTreeMap::new()), |file| exceptions::read(&file))?,
+            late: Late::new(&settings.late, &calendar)?,
+            calendar,
+            zone_source,
+            exceptions: exceptions.unwrap_or_default(),
             accept_missing: args.accept_missing,
             tests,
             seed_given,
@@ -139,33 +168,59 @@ impl ClassPlan {
         Ok(terms.map(|(key, value)| (key.to_owned(), value)).collect())
     }
 
-    /// Returns the adjustments of the points of all submissions that are there, and of all that
-    /// were. For those in `earlier`, what counts is what the list said when they were graded.
-    pub(crate) fn adjustments(
+    /// The name of the class's time zone, where anything is due.
+    pub(crate) fn time_zone(&self) -> Option<String> {
+        self.late.as_ref().map(|late| time::zone_name(&self.calendar.zone, late.due.timestamp()))
+    }
+
+    /// Returns the rules for all submissions that are there, and for all that were. For those in
+    /// `earlier`, what counts is what the list said when they were graded.
+    pub(crate) fn rules(
         &self,
         entries: &[Entry],
         journal: &Journal,
         earlier: &BTreeSet<String>,
-    ) -> Result<BTreeMap<String, Adjustment>> {
-        self.check_exceptions(entries, journal)?;
+    ) -> Result<Rules> {
+        let exceptions = self.checked_exceptions(entries, journal)?;
         let were = journal.all().map(|done| (done.row.id.as_str(), &done.row.columns));
         let are = entries.iter().filter(|entry| !earlier.contains(&entry.id));
         let are = are.map(|entry| (entry.id.as_str(), &entry.columns));
-        adjustment::all(self.late.as_ref(), &self.exceptions, &were.chain(are).collect())
+        Rules::new(self.late.as_ref(), &self.calendar, &exceptions, &were.chain(are).collect())
     }
 
     /// Refuses exceptions for nobody, and the loss of those that were made before.
-    fn check_exceptions(&self, entries: &[Entry], journal: &Journal) -> Result<()> {
+    fn checked_exceptions(
+        &self,
+        entries: &[Entry],
+        journal: &Journal,
+    ) -> Result<BTreeMap<String, Exception>> {
         let id = |done: &'_ Done| done.row.id.clone();
         let mut ids: Vec<String> = entries.iter().map(|entry| entry.id.clone()).collect();
         // Whose folder had several submissions, and has one now, goes by the folder's name.
         let now: names::Ids<'_> = entries.iter().map(|entry| entry.id.as_str()).collect();
         let has_name = |done: &&Done| !now.cover(&done.row.id);
         ids.extend(journal.all().filter(has_name).map(id));
-        exceptions::check_known(&self.exceptions, &ids)?;
+        let exceptions = self.exceptions.by_id(entries, &ids)?;
         let before: Vec<String> = journal.all().filter(|done| done.is_exception).map(id).collect();
-        exceptions::check_kept(&self.exceptions, &before)
+        exceptions::check_kept(&exceptions, &before).map(|()| exceptions)
     }
+}
+
+/// The time zone of a class that was graded into any of `folders`, and the words for its source.
+fn time_zone<'a>(
+    settings: &Settings,
+    mut folders: impl Iterator<Item = &'a PathBuf>,
+) -> Result<(TimeZone, &'static str)> {
+    if let Some(zone) = &settings.late.time_zone {
+        return Ok((zone.0.clone(), "as `time-zone` says"));
+    }
+    let Some(name) = folders.find_map(|folder| journal::time_zone(folder)) else {
+        return Ok((TimeZone::system(), "this machine's; `time-zone` below [late] sets another"));
+    };
+    let zone = time::zone(&name).map_err(|_| {
+        Stop::new(SETUP, format!("the class's time zone {name} is unknown here; install tzdata"))
+    })?;
+    Ok((zone, "as when the class was first graded"))
 }
 
 /// Refuses a settings file that was found below the folder of the class: somebody who is graded may
@@ -196,6 +251,7 @@ fn costs(folder: &Path) -> Result<BTreeMap<String, f64>> {
 fn beside(class: &Path, shard: Shard) -> PathBuf {
     let class = std::path::absolute(class).unwrap_or_else(|_| class.to_owned());
     let name = class.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    let name = archive::stem(&name).filter(|_| class.is_file()).unwrap_or(&name);
     let part = match shard {
         Shard::ALL => String::new(),
         _ => format!("-{}-of-{}", shard.number(), shard.of()),

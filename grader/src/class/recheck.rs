@@ -6,9 +6,9 @@
 use reports::class::Status;
 use reports::units::plural;
 
+use super::entry::Entry;
 use super::journal::{Done, Journal};
 use super::plan::ClassPlan;
-use super::roster::Entry;
 use crate::exit::{BUILD_FAILED, LISTING_FAILED, NO_TESTS, Result};
 use crate::grading::Grading;
 use crate::terminal;

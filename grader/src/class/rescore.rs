@@ -3,11 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use protocol::cut;
+
+use super::entry::Entry;
 use super::journal::{Done, Journal};
-use super::roster::Entry;
 use super::upgrade;
 use super::writer::ReportWriter;
 use crate::exit::Result;
+use crate::terminal;
 
 /// Gives each submission in the journal the points that the settings say now, and writes its
 /// reports anew. Those that are `outdated` have been handed in again, and what the list says of the
@@ -28,20 +31,26 @@ pub(crate) fn all(
         if let Some(entry) = entries.get(done.row.id.as_str()) {
             done.row.name.clone_from(&entry.name);
             if !outdated.contains(&entry.id) {
-                done.row.columns.clone_from(&entry.columns);
+                entry.describe(&mut done.row);
             }
         }
         done
     };
     let stale = |done: &Done| !writer(done).is_current(done);
     let stale: Vec<Done> = journal.all().map(as_listed).filter(stale).collect();
-    let mut many = 0;
+    let (mut many, mut less_late) = (0, Vec::new());
     for mut done in stale.into_iter().filter(upgrade::can_be_rescored) {
-        let score = done.row.score;
+        let (score, days) = (done.row.score, done.row.days_late);
         writer(&done).print_again(&mut done)?;
+        if done.row.days_late < days && done.row.score.points > score.points {
+            less_late.push(done.row.id.clone());
+        }
         // Another grader's hash of the settings differs even if the settings do not.
         many += u64::from(journal.other_grader().is_none() || done.row.score != score);
         journal.add(done)?;
+    }
+    if !less_late.is_empty() {
+        terminal::tell(&format!("note: less late than before: {}\n", cut(&less_late.join(", "))));
     }
     Ok(many)
 }

@@ -1,222 +1,327 @@
-//! The submissions of a class.
+//! The rows of a class: one for each student in the download or on the list.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
 
-use anyhow::{Error, anyhow};
-use xxhash_rust::xxh3::xxh3_64;
+use reports::class::{HandedIn, List as StoredList};
 
-use protocol::harmless;
-
+use super::entry::{Entry, tell_apart};
 use super::journal::Journal;
+use super::list::List;
+use super::matching::{self, Author, Match, Matches};
 use super::names;
-use super::table::{Row, Table};
-use crate::build;
-use crate::build::manifest::Manifest;
 use crate::exit::{Result, Stop};
-use crate::package::{NoPackage, Package};
+use crate::intake::download::Download;
+use crate::intake::finder::Finder;
+use crate::intake::repository;
+use crate::intake::upload::{Opened, Upload};
+use crate::intake::workspace::Workspace;
+use crate::package::NoPackage;
 use crate::parallel;
-use crate::plan::command::Servers;
-use crate::plan::go::course::Course;
-use crate::plan::go::handed_in;
 use crate::plan::search::{self, Found};
-use crate::plan::submission::{GoPackage, Source};
+use crate::plan::submission::Source;
+use crate::table::Row;
+use crate::table::column::Column;
 
-/// A submission that is to be graded.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Entry {
-    /// Name of the submission, in plain characters: the student's folder, unless there are several
-    /// submissions in it or a list gives it another name. No two have the same.
-    pub(crate) id: String,
-    /// The student's name, where a list says it.
-    pub(crate) name: Option<String>,
-    /// The list's other columns.
-    pub(crate) columns: BTreeMap<String, String>,
-    /// Folder of the submission.
+/// The folder for what is unpacked, in that of the class's reports.
+const UNPACKED: &str = "submissions";
+
+/// The place and the rules for reading a class.
+#[derive(Debug)]
+pub(crate) struct Intake {
+    /// The download, as it was named.
     pub(crate) path: PathBuf,
-    /// The package, or why there is none.
-    pub(crate) package: Result<Source, NoPackage>,
-    /// A hash of all that is taken of it as the class is read; or of why nothing is.
-    pub(crate) digest: String,
+    pub(crate) finder: Finder,
+    pub(crate) workspace: Workspace,
+    /// The folder of the class's reports, canonical if it exists.
+    out: PathBuf,
+    /// The course's files and folders, canonical, which may lie among the submissions.
+    own: Vec<PathBuf>,
 }
 
-/// What a class hands in.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Lab {
-    /// Packages in Rust, or servers in other languages.
-    Any,
-    /// Packages in Rust.
-    Rust,
-    /// Go packages, which the course tests.
-    Go(Course),
+/// A class, read.
+#[derive(Debug)]
+pub(crate) struct Roster {
+    /// The rows, in the order of the list.
+    pub(crate) entries: Vec<Entry>,
+    /// The download that they come from.
+    pub(crate) download: Download,
+    /// The list, for the export of grades.
+    pub(crate) list: Option<StoredList>,
+    /// The columns of the list by which students were found.
+    pub(crate) matched_by: Vec<String>,
+    /// Names of those who handed something in and are not on the list.
+    pub(crate) unlisted: Vec<String>,
 }
 
-/// The column of a list that names the folder of a submission.
-const PATH: &str = "path";
+impl Intake {
+    /// The intake of the download at `path`, whose reports go to `out`.
+    pub(crate) fn new(path: &Path, out: &Path, finder: Finder, own: &[&Path]) -> Self {
+        let own = own.iter().chain([&out]).filter_map(|path| path.canonicalize().ok()).collect();
+        let out = out.canonicalize().unwrap_or_else(|_| out.to_owned());
+        let workspace = Workspace::new(&out.join(UNPACKED));
+        Self { path: path.to_owned(), finder, workspace, out, own }
+    }
 
-/// The submissions below `folder`, which has a folder for each student: every package that is one
-/// for this `lab`, and every student without any. What lies in `out` is ours.
-pub(crate) fn of_folder(folder: &Path, out: &Path, lab: &Lab) -> Result<Vec<Entry>> {
-    let cannot =
-        |error| Stop::usage(format!("cannot read the class in {}: {error}", folder.display()));
-    let folder = folder.canonicalize().map_err(cannot)?;
-    let has_package = || folder.join(Manifest::FILE).is_file() && Package::read(&folder).is_ok();
-    let is_submission = match lab {
-        Lab::Any => has_package() || Servers::own(&folder).is_some(),
-        Lab::Rust => has_package(),
-        Lab::Go(_) => handed_in::is_package(&folder),
-    };
-    if is_submission {
-        let why =
-            "is a submission itself; name the folder that holds the class, or use `grader run -S`";
-        return Err(Stop::usage(format!("{} {why}", folder.display())));
+    /// Opens `upload`. Its links may lead anywhere in `root`, or else in the folder that it lies in.
+    fn open(&self, upload: &Upload, root: Option<&Path>) -> Result<Opened> {
+        let around = upload.parts.first().and_then(|part| part.path.parent());
+        let workspace = self.workspace.part(&names::of_path(&upload.name));
+        upload.open(&self.finder, root.or(around).unwrap_or(&self.path), &workspace)
     }
-    let out = out.canonicalize().ok();
-    if out.as_ref() == Some(&folder) {
-        let why = "the reports would end up among the submissions; name another folder with --out";
-        return Err(Stop::usage(format!("{} holds the class: {why}", folder.display())));
+
+    /// Refuses a folder that cannot hold a class.
+    fn check(&self, download: &Download) -> Result<()> {
+        let folder = &*download.folder;
+        // A platform puts the single Go files of all students into one folder.
+        let has_platform = download.uploads.iter().any(|it| it.handed_in.platform.is_some());
+        let is_archive = self.path.is_file();
+        let shown = if is_archive { self.path.display() } else { folder.display() };
+        if self.finder.is_submission(folder) && !has_platform {
+            let why = "name the folder that holds the class, or use `grader run -S`";
+            return Err(Stop::usage(format!("{shown} is a submission itself; {why}")));
+        }
+        if self.out == folder {
+            let why =
+                "the reports would end up among the submissions; name another folder with --out";
+            return Err(Stop::usage(format!("{shown} holds the class: {why}")));
+        }
+        Ok(())
     }
-    let mut members = search::members(&folder).map_err(cannot)?;
-    members.retain(|member| Some(member) != out.as_ref());
-    let found = parallel::map(&members, |member| {
-        let found = all(member, &folder, lab);
-        // Whoever renames the only package has handed in again, and is no other student.
-        let is_alone = found.len() == 1;
-        let entry = |one: Found<Source>| {
-            let named = if is_alone { member.clone() } else { one.path.clone() };
-            Entry::new(&named, &folder, one)
+}
+
+impl Roster {
+    /// Reads the download, and finds those on the `list` in it.
+    pub(crate) fn read(intake: &Intake, list: Option<&List>) -> Result<Self> {
+        let download = Download::read(&intake.path, &intake.workspace, &intake.own)?;
+        let (entries, matched_by, unlisted) = (Vec::new(), Vec::new(), Vec::new());
+        let mut this = Self { entries, download, list: None, matched_by, unlisted };
+        let lines = match list {
+            Some(list) if list.has_paths() => this.add_by_paths(intake, list)?,
+            _ => this.add_all(intake, list)?,
         };
-        found.into_iter().map(entry).collect::<Vec<_>>()
-    });
-    let mut entries: Vec<Entry> = found.into_iter().flatten().collect();
-    tell_apart(&mut entries);
-    if entries.is_empty() {
-        let why = "expected a folder for each submission";
-        return Err(Stop::usage(format!(
-            "there are no submissions in {}: {why}",
-            folder.display()
-        )));
-    }
-    Ok(entries)
-}
-
-/// The submissions that the CSV file `list` names in its column `path`, relative to `folder`.
-pub(crate) fn of_list(list: &Path, folder: &Path, lab: &Lab) -> Result<Vec<Entry>> {
-    let wrong =
-        |why: Error| Stop::usage(why.context(format!("cannot read the list {}", list.display())));
-    let folder = folder.canonicalize().map_err(|error| {
-        Stop::usage(format!("cannot read the class in {}: {error}", folder.display()))
-    })?;
-    let table = Table::read(list, PATH).map_err(wrong)?;
-    let path = |row: &Row| table.column(PATH).map_or_else(String::new, |at| row.cells[at].clone());
-    if let Some(row) = table.rows.iter().find(|row| path(row).is_empty()) {
-        return Err(wrong(anyhow!("line {} has no path", row.line)));
-    }
-    let entries = parallel::map(&table.rows, |row| {
-        let mut entry = listed(&path(row), &folder, lab);
-        entry.describe(&table.headings, &row.cells);
-        entry
-    });
-    let mut ids = BTreeSet::new();
-    if let Some(twin) = entries.iter().find(|entry| !ids.insert(&entry.id)) {
-        return Err(wrong(anyhow!("two submissions are called {}", twin.id)));
-    }
-    if entries.is_empty() { Err(wrong(anyhow!("it lists no submissions"))) } else { Ok(entries) }
-}
-
-/// The submission at `path`, which a list names, in the class in `folder`.
-fn listed(path: &str, folder: &Path, lab: &Lab) -> Entry {
-    let path = &names::with_slashes(folder, path);
-    let given = names::folder(folder, path);
-    // What a list names outside of the class, its author means; a link that leads there, a student.
-    let is_inside = given.starts_with(folder) && Path::new(path).components().all(is_down);
-    let real = given.canonicalize().unwrap_or_else(|_| given.clone());
-    let (from, root) = if is_inside { (&*given, folder) } else { (&*real, &*real) };
-    Entry::new(&given, folder, search::only(from, all(from, root, lab)))
-}
-
-/// The submissions in `folder` and below it, or else one entry that says why there is none. Links
-/// are followed as long as they stay in `root`.
-fn all(folder: &Path, root: &Path, lab: &Lab) -> Vec<Found<Source>> {
-    let packages =
-        || search::all(folder, root).into_iter().map(|one: Found| one.map(Source::Package));
-    match lab {
-        Lab::Any => {
-            let servers = search::servers(folder, root);
-            // Where there are both, the servers count, as in `grader run`.
-            let is_new = |one: &Found<Source>| {
-                let is_there = servers.iter().any(|other| other.path == one.path);
-                servers.is_empty() || (one.package.is_ok() && !is_there)
-            };
-            let packages: Vec<_> = packages().filter(is_new).collect();
-            servers.into_iter().chain(packages).collect()
+        if this.entries.is_empty() {
+            let why = "expected a platform's download, or a folder or an archive for each student";
+            let shown = intake.path.display();
+            return Err(Stop::usage(format!("there are no submissions in {shown}: {why}")));
         }
-        Lab::Rust => packages().collect(),
-        Lab::Go(course) => {
-            let source = |one: Found<GoPackage>| one.map(Source::Go);
-            handed_in::all(folder, root, course).into_iter().map(source).collect()
-        }
-    }
-}
-
-impl Entry {
-    /// The submission that was `found`, called like the folder `named` in the class.
-    fn new(named: &Path, class: &Path, found: Found<Source>) -> Self {
-        Self {
-            digest: build::digest(found.package.as_ref()),
-            id: names::of_path(named.strip_prefix(class).unwrap_or(named)),
-            name: None,
-            columns: BTreeMap::new(),
-            path: found.path,
-            package: found.package,
-        }
+        tell_apart(&mut this.entries);
+        let student = |at: &usize| this.entries[*at].student.clone();
+        this.list = list.map(|list| list.stored(lines.iter().map(student)));
+        Ok(this)
     }
 
-    /// Takes over what a list says of the submission: `cells` below `headings`.
-    fn describe(&mut self, headings: &[String], cells: &[String]) {
-        for (heading, cell) in headings.iter().zip(cells) {
-            match heading.to_ascii_lowercase().as_str() {
-                PATH => {}
-                "name" => self.name = Some(harmless::line(cell)),
-                // Who has none in the list keeps that of the folder.
-                "id" if cell.is_empty() => {}
-                "id" => self.id = names::plain(cell),
-                _ => drop(self.columns.insert(harmless::line(heading), harmless::line(cell))),
+    /// Gives each entry the id under which an earlier version graded it.
+    pub(crate) fn keep_ids(&mut self, journal: &Journal) {
+        for entry in self.entries.iter_mut().filter(|entry| !entry.former.is_empty()) {
+            let student = entry.student.clone();
+            entry.keep_id(journal);
+            let lines = self.list.iter_mut().filter(|_| entry.student != student);
+            for line in lines.flat_map(|list| &mut list.lines).filter(|line| line.id == student) {
+                line.id.clone_from(&entry.student);
             }
         }
     }
 
-    /// Takes over what a list said of the submission when it was graded, where none is given now.
-    pub(crate) fn remember(&mut self, journal: &Journal) {
-        if let Some(done) = journal.get(&self.id) {
-            self.name.clone_from(&done.row.name);
-            self.columns.clone_from(&done.row.columns);
+    /// Adds everybody on the list, then all others who handed something in. Returns the place of
+    /// each line's first entry.
+    fn add_all(&mut self, intake: &Intake, list: Option<&List>) -> Result<Vec<usize>> {
+        let Download { folder, uploads, .. } = &self.download;
+        intake.check(&self.download)?;
+        let read = |upload: &Upload| Ok(entries(upload, intake.open(upload, None)?, folder));
+        let read: Vec<Vec<Entry>> =
+            parallel::map(uploads, read).into_iter().collect::<Result<_>>()?;
+        let authors = authors(uploads.iter().enumerate());
+        let own = |author: &Author<'_>| {
+            read[author.at].iter().map(|entry| of_author(entry, author)).collect::<Vec<_>>()
+        };
+        let Some(list) = list else {
+            self.entries = authors.iter().flat_map(own).collect();
+            return Ok(Vec::new());
+        };
+        let matches = Matches::of(&list.table, &authors);
+        let mut lines = Vec::new();
+        for (row, found) in list.table.rows.iter().zip(&matches.lines) {
+            let student = || list.student(row, matches.by.first());
+            let entries = match *found {
+                Some(Match::Author(at)) => own(&authors[at]),
+                Some(Match::Partner(at)) => {
+                    let partner = |entry| of_partner(entry, &authors[at], student());
+                    read[authors[at].at].iter().map(partner).collect()
+                }
+                None => vec![absent(student(), folder)],
+            };
+            lines.push(self.entries.len());
+            self.entries.extend(entries.into_iter().map(|entry| list.describe(entry, row)));
         }
+        for (_, author) in authors.iter().enumerate().filter(|(at, _)| !matches.has(*at)) {
+            self.unlisted.push(shown(author));
+            self.entries.extend(own(author));
+        }
+        self.matched_by = matches.by;
+        Ok(lines)
+    }
+
+    /// Adds the submissions that the list names by their paths, and no others. Returns the place of
+    /// each line's entry.
+    fn add_by_paths(&mut self, intake: &Intake, list: &List) -> Result<Vec<usize>> {
+        let Download { folder, uploads, .. } = &self.download;
+        let mut places = BTreeMap::new();
+        for (at, upload) in uploads.iter().enumerate() {
+            let paths = upload.parts.iter().map(|part| part.path.clone());
+            places.extend(paths.chain([folder.join(&upload.name)]).map(|path| (path, at)));
+        }
+        let given = |row: &Row| {
+            let path = names::with_slashes(folder, list.table.cell(row, Column::Path)?);
+            let is_down = |part| matches!(part, Component::Normal(_) | Component::CurDir);
+            let is_inside = Path::new(&path).components().all(is_down);
+            Some((names::folder(folder, &path).components().collect::<PathBuf>(), is_inside))
+        };
+        let given: Vec<Option<(PathBuf, bool)>> = list.table.rows.iter().map(given).collect();
+        let around = |path: &Path| path.ancestors().find_map(|up| places.get(up).copied());
+        let named: BTreeSet<usize> =
+            given.iter().flatten().filter_map(|it| around(&it.0)).collect();
+        let others = authors(uploads.iter().enumerate().filter(|(at, _)| !named.contains(at)));
+        let matches = Matches::of(&list.without_paths(), &others);
+        let lines: Vec<_> = list.table.rows.iter().zip(&given).zip(&matches.lines).collect();
+        let entries = parallel::map(&lines, |&((row, given), found)| {
+            let (upload, root, name) = match (given, found) {
+                (Some((path, is_inside)), _) => {
+                    let name = names::of_path(path.strip_prefix(folder).unwrap_or(path));
+                    // A path out of the class is meant by the list's author; a link, by a student.
+                    let real = path.canonicalize().ok().filter(|_| !is_inside);
+                    let mut upload = match (places.get(path), &real) {
+                        (Some(at), None) => uploads[*at].clone(),
+                        _ => {
+                            Upload::named(name.clone().into(), real.clone().unwrap_or(path.clone()))
+                        }
+                    };
+                    let platforms = around(path).map(|at| uploads[at].handed_in.clone());
+                    upload.handed_in = platforms.unwrap_or_default();
+                    (upload, real.unwrap_or(folder.clone()), name)
+                }
+                (None, Some(Match::Author(at) | Match::Partner(at))) => {
+                    (others[*at].upload.clone(), folder.clone(), list.student(row, None))
+                }
+                (None, None) => {
+                    return Ok(list.describe(absent(list.student(row, None), folder), row));
+                }
+            };
+            let mut opened = intake.open(&upload, Some(&root))?;
+            opened.found = vec![search::only(&opened.folder, opened.found)];
+            let student = list.id(row).unwrap_or(name);
+            let mut entry = entries(&upload, opened, folder).remove(0);
+            if let [person] = &upload.people[..] {
+                entry = of_author(&entry, &Author { at: 0, upload: &upload, person: Some(person) });
+            }
+            Ok(list
+                .describe(Entry { id: student.clone(), student, former: Vec::new(), ..entry }, row))
+        });
+        self.entries = entries.into_iter().collect::<Result<_>>()?;
+        let mut ids = BTreeSet::new();
+        if let Some(twin) = self.entries.iter().find(|entry| !ids.insert(&entry.id)) {
+            return Err(list.wrong(format!("two submissions are called {}", twin.id)));
+        }
+        let unlisted = others.iter().enumerate().filter(|(at, _)| !matches.has(*at));
+        self.unlisted = unlisted.map(|(_, author)| shown(author)).collect();
+        self.matched_by = ["`path`".to_owned()].into_iter().chain(matches.by).collect();
+        Ok((0..self.entries.len()).collect())
     }
 }
 
-/// Whether a part of a path leads further down.
-fn is_down(part: Component<'_>) -> bool {
-    matches!(part, Component::Normal(_) | Component::CurDir)
+fn authors<'a>(uploads: impl Iterator<Item = (usize, &'a Upload)>) -> Vec<Author<'a>> {
+    let of = |(at, upload): (usize, &'a Upload)| {
+        let people = upload.people.iter().map(Some).chain(upload.people.is_empty().then_some(None));
+        people.map(move |person| Author { at, upload, person })
+    };
+    uploads.flat_map(of).collect()
 }
 
-/// Gives those that look the same names of their own: a folder may be called as another one is
-/// shown. Two rows of one name would replace each other for ever, and nobody could tell them apart.
-fn tell_apart(entries: &mut [Entry]) {
-    loop {
-        let mut count = BTreeMap::<String, usize>::new();
-        for entry in entries.iter() {
-            *count.entry(names::seen(&entry.id)).or_default() += 1;
+fn shown(author: &Author<'_>) -> String {
+    let Some(person) = author.person else { return names::of_path(&author.upload.name) };
+    person.name.as_ref().map_or(person.id.clone(), |name| format!("{} ({name})", person.id))
+}
+
+/// An entry for each submission that was found in `upload`, which lies in the folder `class`.
+fn entries(upload: &Upload, opened: Opened, class: &Path) -> Vec<Entry> {
+    let Opened { folder, found, notes } = opened;
+    let student = names::of_path(&upload.name);
+    let in_class = |path: &Path| path.strip_prefix(class).ok().map(names::of_path);
+    let handed_in = &upload.handed_in;
+    let notes: Vec<String> = handed_in.notes.iter().cloned().chain(notes).collect();
+    // Whoever renames the only package has handed in again, and is no other student.
+    let is_alone = found.len() == 1;
+    let parts = upload.parts.iter().map(|part| &part.path);
+    let top = parts.clone().find(|part| **part == folder).filter(|_| handed_in.platform.is_none());
+    let entry = |one: Found<Source>| {
+        let inside = one.path.strip_prefix(&folder).ok().filter(|_| !is_alone).map(Path::to_owned);
+        let id = match &inside {
+            Some(inside) => {
+                names::of_path(&upload.name.join(inside).components().collect::<PathBuf>())
+            }
+            None => in_class(&one.path).filter(|_| !is_alone).unwrap_or(student.clone()),
+        };
+        let by_path = in_class(&one.path).filter(|_| !is_alone || !notes.is_empty());
+        let by_folder = in_class(&folder).filter(|_| is_alone);
+        let repository = top.and_then(|top| repository::around(&one.path, top)).map(|repository| {
+            let inside = one.path.strip_prefix(&repository).ok().filter(|_| !is_alone);
+            let inside = inside.map(Path::to_owned).unwrap_or_default();
+            (repository, inside)
+        });
+        let names = parts.clone().filter_map(|part| part.file_name()?.to_str());
+        Entry {
+            id,
+            former: by_folder.into_iter().chain(by_path).collect(),
+            aliases: names.map(matching::key).collect(),
+            handed_in: HandedIn { notes: notes.clone(), ..handed_in.clone() },
+            repository,
+            ..Entry::new(student.clone(), one)
         }
-        if count.values().all(|&many| many == 1) {
-            return;
-        }
-        for entry in entries.iter_mut().filter(|entry| count[&names::seen(&entry.id)] > 1) {
-            let hash = xxh3_64(entry.path.as_os_str().as_bytes());
-            entry.id = format!("{} #{hash:016x}", entry.id);
-        }
+    };
+    found.into_iter().map(entry).collect()
+}
+
+/// `entry` as the row of `student`.
+fn renamed(entry: &Entry, student: String) -> Entry {
+    let inside = entry.id.strip_prefix(&entry.student).unwrap_or_default();
+    Entry { id: format!("{student}{inside}"), student, ..entry.clone() }
+}
+
+/// `entry` as the row of one of the students whom the platform names for it.
+fn of_author(entry: &Entry, author: &Author<'_>) -> Entry {
+    let Some(person) = author.person else { return entry.clone() };
+    let mut entry = renamed(entry, names::plain(&person.id));
+    let partners = author.upload.people.iter().filter(|other| *other != person);
+    let partners: Vec<&str> = partners.map(|it| it.name.as_deref().unwrap_or(&it.id)).collect();
+    if !partners.is_empty() {
+        entry.handed_in.notes.push(format!("handed in with {}", partners.join(", ")));
     }
+    if author.upload.people.first() != Some(person) {
+        entry.former.clear();
+    }
+    let ids = [&person.email, &person.number].into_iter().flatten();
+    entry.aliases.extend(ids.flat_map(|id| [matching::key(id), matching::mailbox(id)]));
+    entry.aliases.extend(person.name.iter().flat_map(|name| matching::name_keys(name)));
+    entry.name.clone_from(&person.name);
+    entry.handed_in.email.clone_from(&person.email);
+    entry.handed_in.user =
+        if person.email.is_some() { person.number.clone() } else { Some(person.id.clone()) };
+    entry
+}
+
+/// `entry` as the row of `student`, who is in the group of its `author`.
+fn of_partner(entry: &Entry, author: &Author<'_>, student: String) -> Entry {
+    let mut entry = Entry { former: Vec::new(), ..renamed(entry, student) };
+    entry.handed_in.notes.push(format!("handed in by the group {}", shown(author)));
+    entry
+}
+
+fn absent(student: String, class: &Path) -> Entry {
+    let package = Err(NoPackage("nothing was handed in".to_owned()));
+    Entry::new(
+        student.clone(),
+        Found { path: class.join(crate::files::folder_name(&student)), package },
+    )
 }
 
 #[cfg(test)]
@@ -227,6 +332,8 @@ mod tests {
 
     use super::*;
     use crate::files;
+    use crate::intake::finder::Lab;
+    use crate::intake::starter::Starters;
 
     /// Where no class lies.
     const NOWHERE: &str = "/nowhere";
@@ -240,6 +347,21 @@ mod tests {
             fs::write(path, text).expect("written");
         }
         folder
+    }
+
+    fn read(list: Option<&Path>, folder: &Path, out: &Path, lab: &Lab) -> Result<Vec<Entry>> {
+        let finder = Finder { lab: lab.clone(), starters: Starters::default() };
+        let list = list.map(List::read).transpose()?;
+        let intake = Intake::new(folder, out, finder, &[]);
+        Ok(Roster::read(&intake, list.as_ref())?.entries)
+    }
+
+    fn of_folder(folder: &Path, out: &Path, lab: &Lab) -> Result<Vec<Entry>> {
+        read(None, folder, out, lab)
+    }
+
+    fn of_list(list: &Path, folder: &Path, lab: &Lab) -> Result<Vec<Entry>> {
+        read(Some(list), folder, NOWHERE.as_ref(), lab)
     }
 
     fn found(folder: &Path) -> Vec<(String, Option<String>)> {
@@ -368,7 +490,7 @@ mod tests {
             ("list.csv", "name,path,email\n\"Ann, A.\",a,ann@x\nBob,b,bob@x\n"),
             ("semicolons.csv", "name;path;email\nAnn, A.;a;ann@x\nBob;b;bob@x\n"),
             ("twice.csv", "path\na\na\n"),
-            ("none.csv", "folder\na\n"),
+            ("none.csv", "room\na\n"),
         ]);
         let list = |file: &str| of_list(&class.path().join(file), class.path(), &Lab::Any);
         let entries = list("list.csv").expect("a list");
@@ -379,7 +501,7 @@ mod tests {
         assert!(
             list("twice.csv").expect_err("twice").message.ends_with("two submissions are called a")
         );
-        assert!(list("none.csv").expect_err("none").message.contains("no column `path`"));
+        assert!(list("none.csv").expect_err("none").message.contains("no column says whose"));
     }
 
     #[test]

@@ -6,10 +6,12 @@ use std::path::Path;
 
 use reports::class::Status;
 
+use super::entry::Entry;
 use super::journal::{Done, Journal};
+use super::list::List;
 use super::names;
 use super::recheck::is_doubtful;
-use super::roster::Entry;
+use super::roster::Roster;
 use crate::build::manifest::Manifest;
 use crate::exit::{Result, Stop};
 
@@ -61,17 +63,39 @@ pub(crate) fn is_grade(done: &Done) -> bool {
 
 /// Whether something is there that could be a submission, be it as it should be or not.
 fn is_there(entry: &Entry) -> bool {
-    entry.package.is_ok() || entry.path.join(Manifest::FILE).symlink_metadata().is_ok()
+    let has_manifest = || entry.path.join(Manifest::FILE).symlink_metadata().is_ok();
+    entry.package.is_ok() || entry.path.is_file() || has_manifest()
 }
 
 /// Of those that must be there, one in this many is; where fewer are, it is the wrong folder.
 const ONE_IN: usize = 4;
 
-/// Refuses a folder in which hardly any of those that `list` names are found.
-pub(crate) fn check_list(entries: &[Entry], list: &Path, folder: &Path) -> Result<()> {
+/// Refuses a download without any submission, and a `list` that is hardly about the same students.
+pub(crate) fn check_roster(roster: &Roster, list: Option<&List>, folder: &Path) -> Result<()> {
+    let entries = &roster.entries;
     let found = entries.iter().filter(|entry| is_there(entry)).count();
-    let list = list.display();
-    refuse_few(found, entries.len(), folder, &format!("of the submissions that {list} names"))
+    if let Some(list) = list.filter(|list| list.has_paths()) {
+        let what = format!("of the submissions that {} names", list.file.display());
+        return refuse_few(found, entries.len(), folder, &what);
+    }
+    let shown = folder.display();
+    if let (0, Some(why)) = (found, entries.iter().find_map(|entry| entry.package.as_ref().err())) {
+        return Err(Stop::usage(format!(
+            "nobody in {shown} has a submission ({why}); name the platform's download as it came, \
+             or add --accept-missing to give everybody 0 points"
+        )));
+    }
+    let (uploads, unlisted) = (roster.download.uploads.len(), roster.unlisted.len());
+    match list {
+        Some(list) if uploads.saturating_sub(unlisted) * ONE_IN < uploads => {
+            Err(Stop::usage(format!(
+                "hardly any of those who handed in to {shown} are in {}; name a list with their ids, \
+             logins or addresses, or with a column `path`, or add --accept-missing",
+                list.file.display()
+            )))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Refuses a class in which hardly any of those that were graded before are found.

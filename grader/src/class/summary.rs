@@ -6,11 +6,12 @@ use reports::class::survey::Survey;
 use reports::class::{self, Class, Row, Status};
 use reports::{Report, html};
 
+use super::entry::Entry;
 use super::folders::ReportFolders;
 use super::journal::{Done, Journal};
 use super::names;
 use super::plan::ClassPlan;
-use super::roster::Entry;
+use super::roster::Roster;
 use super::state::{GradingState, is_grade};
 use super::writer::JSON;
 use crate::exit::Result;
@@ -21,7 +22,8 @@ const HANDED_IN_AGAIN: &str = "handed in again since, and not graded again yet";
 
 /// Returns the summary of the class, in the order of the roster. A grade that was given stays until
 /// another one takes its place.
-pub(crate) fn of(plan: &ClassPlan, entries: &[Entry], journal: &Journal) -> Class {
+pub(crate) fn of(plan: &ClassPlan, roster: &Roster, journal: &Journal) -> Class {
+    let entries = &roster.entries;
     let mut waiting = 0;
     let mut submissions = Vec::new();
     for entry in entries {
@@ -33,6 +35,14 @@ pub(crate) fn of(plan: &ClassPlan, entries: &[Entry], journal: &Journal) -> Clas
         let gone = gone(entries, journal, &submissions);
         submissions.extend(gone);
     }
+    Class { waiting, ..with_rows(plan, roster, submissions) }
+}
+
+/// The summary of the class with these rows.
+pub(crate) fn with_rows(plan: &ClassPlan, roster: &Roster, submissions: Vec<Row>) -> Class {
+    // An export needs these, and they need not be named in each call.
+    let before = Class::read(&plan.out).ok().map(|class| (class.list, class.assignment));
+    let (list, assignment) = before.unwrap_or_default();
     Class {
         schema: class::SCHEMA.to_owned(),
         tool: about::tool(),
@@ -40,7 +50,10 @@ pub(crate) fn of(plan: &ClassPlan, entries: &[Entry], journal: &Journal) -> Clas
         clock: plan.tests.world.clock,
         count: plan.tests.count,
         flaky: plan.marking.scheme.flaky,
-        waiting,
+        time_zone: plan.time_zone(),
+        assignment: plan.assignment.clone().or(assignment),
+        list: roster.list.clone().or(list),
+        waiting: 0,
         submissions,
     }
 }

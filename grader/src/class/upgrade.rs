@@ -14,10 +14,10 @@ use reports::counts::SuiteCounts;
 use reports::score::Scheme;
 use serde::Deserialize;
 
+use super::entry::Entry;
 use super::folders::ReportFolders;
 use super::journal::{self, Done, Journal, Terms};
 use super::names;
-use super::roster::Entry;
 use super::writer::JSON;
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::files::{self, JOURNAL_CAP, Links};
@@ -48,7 +48,8 @@ pub(super) fn read_line(line: &[u8]) -> serde_json::Result<Done> {
     row.id = names::plain(&row.id);
     let (counts, cause) = (Vec::new(), row.reason.clone());
     let marked = String::new();
-    Ok(Done { digest, counts, cause, is_exception: false, is_verified: false, marked, row })
+    let (is_exception, is_verified, time_zone) = (false, false, None);
+    Ok(Done { digest, counts, cause, is_exception, is_verified, time_zone, marked, row })
 }
 
 /// Links today's folder for the reports on `done` to the one that [`SCHEMA_1`] has in `out`, and

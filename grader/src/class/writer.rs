@@ -1,26 +1,23 @@
 //! From what is known of a submission to its points and its reports: those of the teacher, and
 //! those of the student, in which nothing tells of hidden tests.
 
-use std::collections::BTreeMap;
-use std::fmt::Write;
 use std::fs;
-use std::path::Path;
 
 use reports::Report;
-use reports::class::{Row, Status, TestCounts};
+use reports::class::{Row, Status};
+use reports::html::student::{self, Heading};
 use reports::html::timelines::Timelines;
 use reports::score::{Adjusted, Marks, Score};
 use reports::terminal::Options;
 use reports::visible;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::adjustment::Adjustment;
+use super::adjustment::{Adjustment, Rules};
 use super::folders::ReportFolders;
 use super::journal::Done;
-use super::roster::Entry;
+use super::places::Places;
 use crate::exit::Result;
 use crate::plan::marking::Marking;
-use crate::plan::submission::Source;
 use crate::terminal;
 
 /// How reports are made.
@@ -33,8 +30,12 @@ pub(crate) struct ReportWriter<'a> {
     pub(crate) folders: &'a ReportFolders,
     /// Points that there are for a whole submission.
     pub(crate) of: f64,
-    /// Adjustments of the points, by the names of the submissions.
-    pub(crate) adjustments: BTreeMap<String, Adjustment>,
+    /// The rules for late work, and exceptions.
+    pub(crate) rules: Rules,
+    /// The name of the class's time zone, where anything is due.
+    pub(crate) time_zone: Option<String>,
+    /// The folders of this machine that students are not to see.
+    pub(crate) places: &'a Places,
 }
 
 /// Columns of reports in files.
@@ -44,31 +45,10 @@ const WIDTH: usize = 100;
 pub(crate) const JSON: &str = "report.json";
 const PAGE: &str = "report.html";
 
-impl ReportWriter<'_> {
-    /// The row of a submission of which nothing is known.
-    pub(crate) fn blank(&self, entry: &Entry) -> Row {
-        let path = entry.package.as_ref().map_or(&*entry.path, Source::path);
-        Row {
-            id: entry.id.clone(),
-            name: entry.name.clone(),
-            columns: entry.columns.clone(),
-            path: path.to_string_lossy().into_owned(),
-            status: Status::Graded,
-            reason: None,
-            score: Score::none_of(self.of).rounded(),
-            earned: None,
-            days_late: None,
-            suites: Vec::new(),
-            tests: TestCounts::default(),
-            runs: 0,
-            failed_runs: 0,
-            flaky: Vec::new(),
-            confinement: None,
-            wall_s: 0.0,
-            reports: ReportFolders::place_of(&entry.id),
-        }
-    }
+/// The names of the files for the instructor and for the student.
+const READERS: [&str; 2] = ["report", "student"];
 
+impl ReportWriter<'_> {
     /// Gives the points that the runs deserve, and says why they are what they are.
     pub(crate) fn score(&self, done: &mut Done) {
         let scheme = &self.marking.scheme;
@@ -87,14 +67,16 @@ impl ReportWriter<'_> {
         done.row.earned = points.map(|_| earned.points);
         done.row.days_late = adjustment.days_late;
         done.is_exception = adjustment.is_exception;
+        done.time_zone.clone_from(&self.time_zone);
         reasons.extend(adjustment.why);
+        reasons.extend(done.row.handed_in.notes.iter().cloned());
         done.row.reason = (!reasons.is_empty()).then(|| reasons.join("; "));
         done.marked = self.marks(&done.row);
     }
 
     /// The adjustment of this submission's points. Work that was not handed in is not late.
     fn adjustment(&self, row: &Row) -> Adjustment {
-        let found = self.adjustments.get(&row.id).cloned().unwrap_or_default();
+        let found = self.rules.adjustment(&row.id, &row.handed_in);
         let counts = row.status != Status::NoSubmission || found.is_decided();
         if counts { found } else { found.without_effect() }
     }
@@ -103,13 +85,14 @@ impl ReportWriter<'_> {
     fn marks(&self, row: &Row) -> String {
         let Marking { scheme, hidden, .. } = self.marking;
         let all = (scheme, hidden.texts(), self.of, self.adjustment(row), &row.name);
+        let all = (all, &row.handed_in, &self.time_zone);
         format!("{:016x}", xxh3_64(format!("{all:?}").as_bytes()))
     }
 
     /// Whether the submission has the points and the reports that it would get now.
     pub(crate) fn is_current(&self, done: &Done) -> bool {
         let has = |file| self.folders.file(&done.row.id, file).is_file();
-        let lacks_page = self.html && has(JSON) && !has(PAGE);
+        let lacks_page = self.html && has("report.txt") && !has(PAGE);
         done.marked == self.marks(&done.row) && !lacks_page
     }
 
@@ -145,16 +128,20 @@ impl ReportWriter<'_> {
             marks.adjusted = self.adjustment(&done.row).why.map(|why| Adjusted { points, why });
         }
         let seen = visible::without(&full, |test| self.marking.hidden.is_match(test));
-        let seen = visible::elsewhere(seen);
-        let text = |report, heading: String| heading + &reports::terminal::render(report, options);
+        let seen = self.places.hide_in_report(visible::elsewhere(seen), &done.row);
+        let headings = [heading(&done.row), self.heading_for_student(done, seen.score.as_ref())];
         write(JSON, &reports::json::render(&full))?;
-        write("report.txt", &text(&full, heading(&done.row)))?;
-        write("student.txt", &text(&seen, self.heading_for_student(done, seen.score.as_ref())))?;
-        // Pages that are there stay true, whoever calls.
-        if self.html || self.folders.file(id, PAGE).is_file() {
-            let page = |report| reports::html::render(report, &Timelines::read(report));
-            write(PAGE, &page(&full))?;
-            write("student.html", &page(&seen))?;
+        for ((name, report), heading) in READERS.iter().zip([&full, &seen]).zip(&headings) {
+            write(
+                &format!("{name}.txt"),
+                &(text(heading) + &reports::terminal::render(report, options)),
+            )?;
+            if self.has_pages(id) {
+                write(
+                    &format!("{name}.html"),
+                    &student::graded(heading, report, &Timelines::read(report)),
+                )?;
+            }
         }
         Ok(())
     }
@@ -162,59 +149,69 @@ impl ReportWriter<'_> {
     /// Writes what is told of a submission without a report: `details` is what a compiler said.
     pub(crate) fn write_failure(&self, done: &Done, details: &str) -> Result<()> {
         let row = &done.row;
-        let student = self.heading_for_student(done, None) + details;
-        self.folders.write(&row.id, "report.txt", &(heading(row) + details))?;
-        self.folders.write(&row.id, "student.txt", &elsewhere(&student, row))
+        let seen = (self.heading_for_student(done, None), self.places.hide(details, row));
+        for (name, (heading, details)) in
+            READERS.iter().zip([(heading(row), details.to_owned()), seen])
+        {
+            self.folders.write(&row.id, &format!("{name}.txt"), &(text(&heading) + &details))?;
+            if self.has_pages(&row.id) {
+                self.folders.write(
+                    &row.id,
+                    &format!("{name}.html"),
+                    &student::ungraded(&heading, &details),
+                )?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Pages that are there stay true, whoever calls.
+    fn has_pages(&self, id: &str) -> bool {
+        self.html || self.folders.file(id, PAGE).is_file()
     }
 
     /// The heading for the student, without what tells of hidden tests: the sum, and the reasons
     /// for it.
-    fn heading_for_student(&self, done: &Done, seen: Option<&Marks>) -> String {
+    fn heading_for_student(&self, done: &Done, seen: Option<&Marks>) -> Heading {
         let row = &done.row;
         let hides = !self.marking.hidden.is_empty();
         let points = match seen {
             Some(Marks { score: Score { points, of }, partial: true, .. }) => {
-                format!("{points} of {of} points for the tests shown")
+                Some(format!("{points} of {of} points for the tests shown"))
             }
-            None if hides && row.score.points > 0.0 => format!("{} points", row.score.points),
-            None if hides => "no points".to_owned(),
-            _ => return heading(row),
+            None if hides && row.score.points > 0.0 => Some(format!("{} points", row.score.points)),
+            None if hides => Some("no points".to_owned()),
+            _ => None,
         };
-        let mut text = format!("{}: {points}, {}\n", title(row), row.status);
-        // Why tests were given up names them; the report does it without those that are hidden.
-        if let Some(cause) = done.cause.as_ref().filter(|_| row.status != Status::Graded) {
-            let _ = writeln!(text, "{cause}");
+        let mut heading = heading(row);
+        if let Some(points) = points {
+            // Why tests were given up names them; the report does it without those that are hidden.
+            let cause = done.cause.clone().filter(|_| row.status != Status::Graded);
+            // The report says this, too.
+            let why = self.adjustment(row).why.filter(|_| seen.is_none());
+            let reasons = cause.into_iter().chain(why).chain(row.handed_in.notes.iter().cloned());
+            heading = Heading { points, reasons: reasons.collect(), ..heading };
         }
-        // The report says this, too.
-        if let Some(why) = self.adjustment(row).why.filter(|_| seen.is_none()) {
-            let _ = writeln!(text, "{why}");
-        }
-        text + "\n"
+        heading.reasons.iter_mut().for_each(|reason| *reason = self.places.hide(reason, row));
+        heading
     }
 }
 
-/// `text` for the student, whose submission does not lie where it was graded.
-fn elsewhere(text: &str, row: &Row) -> String {
-    match Path::new(&row.path).parent() {
-        Some(parent) if parent != Path::new("/") => {
-            text.replace(&format!("{}/", parent.display()), "")
-        }
-        _ => text.to_owned(),
-    }
-}
-
-/// The heading of a report: one paragraph.
-fn heading(row: &Row) -> String {
+/// The heading of the instructor's report.
+fn heading(row: &Row) -> Heading {
     let Score { points, of } = row.score;
-    let mut text = format!("{}: {points} of {of} points, {}\n", title(row), row.status);
-    if let Some(reason) = &row.reason {
-        let _ = writeln!(text, "{reason}");
+    Heading {
+        id: row.id.clone(),
+        name: row.name.clone(),
+        points: format!("{points} of {of} points"),
+        status: row.status,
+        reasons: row.reason.iter().cloned().collect(),
     }
-    text + "\n"
 }
 
-/// The submission's id, with its student's name if that is known.
-fn title(row: &Row) -> String {
-    let name = row.name.as_ref().map_or_else(String::new, |name| format!(" ({name})"));
-    format!("{}{name}", row.id)
+/// A heading as one paragraph.
+fn text(Heading { id, name, points, status, reasons }: &Heading) -> String {
+    let name = name.as_ref().map_or_else(String::new, |name| format!(" ({name})"));
+    let first = format!("{id}{name}: {points}, {status}");
+    [first].iter().chain(reasons).map(|line| line.clone() + "\n").collect::<String>() + "\n"
 }

@@ -16,21 +16,22 @@ use super::{GoArgs, TestArgs};
 #[command(mut_arg("no_tests", |arg| arg.hide(true)))]
 #[command(group = ArgGroup::new("parts").args(["shard", "merge"]).multiple(true))]
 pub(crate) struct ClassArgs {
-    /// The folder with the submissions, each in a folder of its own
+    /// The download from Canvas, Gradescope or Moodle, packed or not; or a folder with a folder, a
+    /// repository or an archive for each student
     #[arg(value_name = "DIR")]
     pub(crate) folder: PathBuf,
     /// The suites and tests to run, or the lab, as for `grader run` [default: all, where there are
     /// tests for one lab only]
     #[arg(value_name = "NAME", value_delimiter = ',')]
     pub(crate) names: Vec<String>,
-    /// CSV file that lists the submissions. It needs a column `path`, relative to DIR, and may have
-    /// `id` and `name`; other columns are copied to the summary. Separators: comma, semicolon or
-    /// tab
+    /// The students, as CSV or .xlsx: the platform's gradebook, roster or worksheet, or any table
+    /// with ids, logins, addresses, names or a column `path`; other columns are copied to the
+    /// summary
     #[arg(long, env = "GRADER_LIST", value_name = "FILE", hide_env_values = true)]
     pub(crate) list: Option<PathBuf>,
-    /// CSV file with exceptions for single submissions: a column `id`, as in the summary, and any
-    /// of `submitted` (when it was handed in), `due` (an extension), `points` (set by hand) and
-    /// `reason`
+    /// Exceptions for single students, as CSV or .xlsx: a column that says whose they are, and any
+    /// of `submitted` (when it was handed in), `due` (an extension), `points` (set by hand), `bonus`
+    /// and `reason`
     #[arg(long, env = "GRADER_EXCEPTIONS", value_name = "FILE", hide_env_values = true)]
     pub(crate) exceptions: Option<PathBuf>,
     /// Grade only these submissions now, by their ids in the summary; separate them with commas or
@@ -73,10 +74,47 @@ pub(crate) struct ClassArgs {
     /// found, and let "no submission" replace earlier grades
     #[arg(long)]
     pub(crate) accept_missing: bool,
+    /// Grades for a platform.
+    #[command(flatten)]
+    pub(crate) export: ExportArgs,
+    /// For single files in Rust.
+    #[command(flatten)]
+    pub(crate) starter: StarterArgs,
     /// For labs in Go.
     #[command(flatten)]
     pub(crate) go: GoArgs,
     /// Which tests, how often and how.
     #[command(flatten)]
     pub(crate) tests: TestArgs,
+}
+
+/// The export of a class's grades.
+#[derive(Debug, Args)]
+pub(crate) struct ExportArgs {
+    /// Write a class's grades for this platform's import, to canvas.csv or moodle.csv beside the
+    /// summary
+    #[arg(long, value_name = "PLATFORM", value_delimiter = ',')]
+    pub(crate) export: Vec<Gradebook>,
+    /// The assignment in Canvas's gradebook that gets the grades, by its title or its id [default:
+    /// its only assignment, if that has no grades; otherwise Canvas asks]
+    #[arg(long, value_name = "NAME")]
+    pub(crate) assignment: Option<String>,
+}
+
+/// The package that students began with.
+#[derive(Clone, Debug, Default, Args)]
+pub(crate) struct StarterArgs {
+    /// The Rust package that students began with; files that they hand in without a package are
+    /// laid over it [default: that of `grader new`]
+    #[arg(long, env = "GRADER_STARTER", value_name = "DIR", hide_env_values = true)]
+    pub(crate) starter: Option<PathBuf>,
+}
+
+/// A platform that imports grades.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum Gradebook {
+    /// For Grades > Import
+    Canvas,
+    /// For an assignment's "Upload grading worksheet"
+    Moodle,
 }

@@ -37,7 +37,7 @@ pub(crate) use audit::AuditArgs;
 use batch::BatchArgs;
 pub(crate) use bench::BenchArgs;
 pub(crate) use check::CheckArgs;
-pub(crate) use class::ClassArgs;
+pub(crate) use class::{ClassArgs, ExportArgs, Gradebook, StarterArgs};
 pub(crate) use cluster::{ClusterArgs, Engine};
 pub(crate) use explore::ExploreArgs;
 pub(crate) use go::{GoArgs, GoCommand, GradescopeArgs};
@@ -332,9 +332,9 @@ impl GlobalArgs {
 /// Which submission.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct SubmissionArgs {
-    /// Folder of the submission: a Rust package with `pub fn submission()`, a Go package with the
-    /// course's tests, or servers with a `node.toml` [default: the current folder; at the root of
-    /// a clone of the toolkit, its reference solutions]
+    /// Folder, zip or tar.gz file of the submission: a Rust package with `pub fn submission()`, a
+    /// Go package with the course's tests, or servers with a `node.toml` [default: the current
+    /// folder; at the root of a clone of the toolkit, its reference solutions]
     #[arg(
         short = 'S',
         long,
@@ -343,6 +343,9 @@ pub(crate) struct SubmissionArgs {
         hide_env_values = true
     )]
     pub(crate) submission: Option<PathBuf>,
+    /// For single files in Rust.
+    #[command(flatten)]
+    pub(crate) starter: StarterArgs,
     /// For labs in Go.
     #[command(flatten)]
     pub(crate) go: GoArgs,

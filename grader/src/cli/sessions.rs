@@ -15,6 +15,9 @@ pub(crate) struct ReportArgs {
     /// `grader show` names it, or the folder into which `grader class` wrote its reports
     #[arg(value_name = "FILE")]
     pub(crate) report: String,
+    /// For a class.
+    #[command(flatten)]
+    pub(crate) export: super::ExportArgs,
     /// Where it goes; without any, it is shown here
     #[command(flatten)]
     pub(crate) outputs: OutputArgs,

@@ -6,9 +6,6 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use anyhow::{Context, Error, Result, ensure};
-use jiff::civil::DateTime;
-use jiff::tz::TimeZone;
-use jiff::{Timestamp, ToSpan, Unit, Zoned};
 use scenario::MAX_SERVERS;
 use serde::Deserialize;
 use serde::de::{self, Deserializer};
@@ -138,70 +135,6 @@ impl fmt::Display for Extent {
     }
 }
 
-/// A moment, as people and course platforms write it, in the time zone that they meant.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Moment {
-    time: Zoned,
-    /// Whether it was written without a time zone, and so read in this machine's.
-    pub(crate) is_local: bool,
-}
-
-impl Moment {
-    /// The instant, whatever the time zone.
-    pub(crate) fn timestamp(&self) -> Timestamp {
-        self.time.timestamp()
-    }
-
-    /// Days from `due` until this moment, one that has begun included. They are those of the
-    /// calendar where it was due: on some, clocks change. What is due at 23:59 may come until that
-    /// minute is over, as course platforms have it.
-    pub(crate) fn days_after(&self, due: &Self) -> u64 {
-        let rest = if due.time.second() == 0 { 59 } else { 0 };
-        let due = &due.time.saturating_add(rest.seconds());
-        let time = self.time.with_time_zone(due.time_zone().clone());
-        let time = time.saturating_sub(time.subsec_nanosecond().nanoseconds());
-        let whole = due.until((Unit::Day, &time)).map_or(0, |span| span.get_days());
-        let is_begun = due.checked_add(whole.days()).is_ok_and(|day| day < time);
-        u64::try_from(whole).unwrap_or(0) + u64::from(is_begun && time > *due)
-    }
-}
-
-/// The beginning of the year 2000, in seconds since 1970. Nothing was handed in before.
-const YEAR_2000: i64 = 946_684_800;
-
-impl FromStr for Moment {
-    type Err = Error;
-
-    fn from_str(text: &str) -> Result<Self> {
-        let universal = || Some(text.parse::<Timestamp>().ok()?.to_zoned(TimeZone::UTC));
-        // As git and Gradescope write it.
-        let spaced = || Zoned::strptime("%Y-%m-%d %H:%M:%S %z", text).ok();
-        // A date alone would mean its first moment, which nobody expects of a day when work is due.
-        let has_time = text.contains(':');
-        let local = || {
-            let parsed = text.parse::<DateTime>().ok().filter(|_| has_time);
-            let time = parsed.or_else(|| slashed(text))?;
-            time.to_zoned(TimeZone::system()).ok()
-        };
-        let zoned: Option<Zoned> = text.parse().ok().or_else(universal).or_else(spaced);
-        let is_local = zoned.is_none();
-        let moment = zoned.or_else(local).map(|time| Self { time, is_local });
-        // `3/5/26` is a day of this century to whoever wrote it, and of the year 3 to us.
-        moment.filter(|moment| moment.timestamp().as_second() > YEAR_2000).context(
-            "expected a date and a time: `2026-03-01 23:59`, or with a time zone \
-             `2026-03-01T23:59-05:00`",
-        )
-    }
-}
-
-/// A date and a time as spreadsheets write them where the year comes first, which can mean nothing
-/// else: `2026/3/1 9:05`.
-fn slashed(text: &str) -> Option<DateTime> {
-    ["%Y/%m/%d %H:%M", "%Y/%m/%d %H:%M:%S"]
-        .iter()
-        .find_map(|format| DateTime::strptime(format, text).ok())
-}
-
 /// A chance: above 0 and below 1.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Chance(pub(crate) f64);
@@ -296,50 +229,6 @@ mod tests {
         }
         for wrong in ["", "0", "0s", "-1", "nan", "inf", "1e999", "soon", "10 parsecs"] {
             assert!(wrong.parse::<Span>().is_err(), "{wrong}");
-        }
-    }
-
-    #[test]
-    fn moments_are_read_as_platforms_write_them() {
-        let moment = |text: &str| text.parse::<Moment>().ok();
-        let due = moment("2026-03-01T23:59:00Z").expect("a time");
-        for same in [
-            "2026-03-01T18:59-05:00",
-            "2026-03-01 18:59:00 -0500",
-            "2026-03-01T18:59[America/New_York]",
-        ] {
-            assert_eq!(moment(same).as_ref(), Some(&due), "{same}");
-        }
-        assert!(moment("2026-03-01 23:59").is_some());
-        assert_eq!(moment("2026/3/1 9:05"), moment("2026-03-01 09:05:00"));
-        assert!(moment("3/1/2026 9:05").is_none(), "March or January?");
-        assert!(moment("3/5/26 9:05").is_none(), "the year 3?");
-        for wrong in ["", "2026-03-01", "tomorrow", "23:59", "2026-13-01 10:00"] {
-            assert!(moment(wrong).is_none(), "{wrong}");
-        }
-        for (time, days) in [
-            ("2026-02-20T00:00Z", 0),
-            ("2026-03-01T23:59:59Z", 0),
-            ("2026-03-02T00:00:00Z", 1),
-            ("2026-03-02T23:59:59Z", 1),
-            ("2026-03-03T00:00:00Z", 2),
-        ] {
-            assert_eq!(moment(time).expect("a time").days_after(&due), days, "{time}");
-        }
-    }
-
-    #[test]
-    fn a_day_late_is_a_day_of_the_calendar() {
-        for (due, time, days) in [
-            // Clocks go back: the day has 25 hours.
-            ("2026-10-31T23:59[America/New_York]", "2026-11-01T23:30[America/New_York]", 1),
-            ("2026-10-31T23:59[America/New_York]", "2026-11-02T00:00-05:00", 2),
-            // Clocks go forward: the day has 23 hours.
-            ("2026-03-28T23:59[Europe/Berlin]", "2026-03-30T00:30[Europe/Berlin]", 2),
-            ("2026-03-28T23:59[Europe/Berlin]", "2026-03-28T23:58[Europe/Berlin]", 0),
-        ] {
-            let moment = |text: &str| text.parse::<Moment>().expect(text);
-            assert_eq!(moment(time).days_after(&moment(due)), days, "{time}");
         }
     }
 

@@ -1,40 +1,46 @@
 //! `grader class`.
 
 use std::collections::BTreeSet;
+use std::env;
 use std::fmt::Write;
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use protocol::Catalogue;
-use reports::Aggregate;
 use reports::class;
 use reports::counts::SuiteCounts;
 use reports::terminal::Options;
 use reports::units::plural;
+use reports::{Aggregate, Shard};
 use runner::shares::Shares;
 
 use crate::build::go::GoBuilder;
 use crate::build::prebuilt::{BuildFor, Prebuilt};
 use crate::build::rust::RustBuilder;
 use crate::build::servers;
-use crate::class::adjustment;
 use crate::class::choice::Choice;
+use crate::class::commits;
+use crate::class::entry::Entry;
 use crate::class::folders::ReportFolders;
-use crate::class::grade::SubmissionGrader;
+use crate::class::grade::{Job, SubmissionGrader};
 use crate::class::journal::{Journal, Terms};
-use crate::class::merge::OtherResults;
+use crate::class::merge::{self, OtherResults};
+use crate::class::overview;
+use crate::class::places::Places;
 use crate::class::plan::ClassPlan;
 use crate::class::progress;
 use crate::class::recheck;
 use crate::class::rescore;
-use crate::class::roster::{self, Entry, Lab};
+use crate::class::roster::Roster;
 use crate::class::state::{self, GradingState};
 use crate::class::summary;
 use crate::class::upgrade;
 use crate::class::writer::ReportWriter;
-use crate::cli::ClassArgs;
 use crate::cli::values::Seed;
+use crate::cli::{ClassArgs, Gradebook};
 use crate::exit::{self, CLASS_UNFINISHED, PASSED, Result, Stop, WRITE_FAILED};
+use crate::intake::finder::Lab;
 use crate::plan::Base;
 use crate::plan::select::labs_of;
 use crate::plan::submission::Source;
@@ -51,42 +57,62 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     let start = Instant::now();
     let no_run = args.tests.no_run;
     let mut plan = ClassPlan::new(args, &base.settings)?;
-    let mut entries = members(&plan)?;
-    warn_of_servers(&entries, &base);
-    let choice = Choice::new(&plan, &entries)?;
+    let mut roster = members(&plan)?;
+    warn_of_servers(&roster.entries, &base);
     let folders = ReportFolders::prepare(&plan.out)?;
     let interrupt = Interrupt::listen()?;
 
-    let (lab, toolkit) = (plan.lab.clone(), base.toolkit()?);
+    let (lab, toolkit) = (plan.intake.finder.lab.clone(), base.toolkit()?);
     let mut prebuilt = None;
     let builder = builder(&lab, &base, &toolkit, &mut prebuilt, &interrupt)?;
     let catalogue = builder.suites()?;
     plan.marking.check(&catalogue)?;
     if no_run {
-        return Ok(PASSED);
+        return Choice::new(&plan, &roster.entries).map(|_| PASSED);
     }
     let of = points(&plan, &catalogue)?;
-    let (mut journal, others) = open_journals(&mut plan, &builder, &entries, &folders)
+    let (mut journal, others) = open_journals(&mut plan, &builder, &mut roster, &folders)
         .inspect_err(|_| folders.withdraw())?;
     let of = upgrade::full_score(&journal, &plan.marking.scheme).unwrap_or(of);
-    let (writer, rescored) =
-        update_earlier_grades(&plan, &folders, of, &mut entries, &mut journal, others)?;
+    let places = places(&plan, &roster, &toolkit);
+    let (writer, rescored) = update_earlier_grades(
+        &plan,
+        (&folders, &places),
+        of,
+        &mut roster.entries,
+        &mut journal,
+        others,
+    )?;
+    let entries = &roster.entries;
+    let choice = Choice::new(&plan, entries)?;
     choice.reopen(&mut journal)?;
     let environment = Environment { base: &base, builder, interrupt: &interrupt };
     let chosen = choice.among(&entries.iter().collect::<Vec<_>>());
     recheck::all(&chosen, &plan, &environment, &mut journal)?;
+    merge::share_with_partners(entries, &writer, &mut journal)?;
 
-    let open = ungraded(&plan, &entries, &journal);
+    let open = ungraded(&plan, entries, &journal);
     let waiting = upgrade::gradable(&journal, choice.among(&open));
     let numbers = Numbers { entries: entries.len(), open: open.len(), waiting: waiting.len() };
     Screen::Stdout.print(&heading(&plan, &numbers, rescored))?;
     let grader = SubmissionGrader { plan: &plan, environment, writer };
     let trouble = grade_all(&grader, &waiting, start, &mut journal);
+    merge::share_with_partners(entries, &grader.writer, &mut journal)?;
 
-    write_summary(&plan, &entries, &journal, &folders)?;
-    let left = choice.among(&ungraded(&plan, &entries, &journal));
+    write_summary(&plan, &roster, &journal, &folders)?;
+    let left = choice.among(&ungraded(&plan, entries, &journal));
     let code = if left.is_empty() { PASSED } else { CLASS_UNFINISHED };
     Ok(interrupt.signal().map_or_else(|| trouble.unwrap_or(code), exit::interrupted))
+}
+
+/// The folders of this machine that the reports on a submission may name.
+fn places(plan: &ClassPlan, roster: &Roster, toolkit: &Toolkit) -> Places {
+    let course =
+        if let Lab::Go(course) = &plan.intake.finder.lab { Some(&course.folder) } else { None };
+    let class = [&roster.download.folder, &plan.out].into_iter().chain(course).cloned();
+    let ours = [plan.intake.workspace.path(), toolkit.root()].map(Path::to_owned);
+    let machine = [Some(toolkit.target()), env::home_dir(), Some(env::temp_dir())];
+    Places::new(class.chain(ours).chain(machine.into_iter().flatten()))
 }
 
 /// Says so where the machine cannot keep the servers of a submission apart.
@@ -121,7 +147,7 @@ fn builder<'a>(
 /// Returns who writes reports from now on, and how many submissions have other points now.
 fn update_earlier_grades<'a>(
     plan: &'a ClassPlan,
-    folders: &'a ReportFolders,
+    (folders, places): (&'a ReportFolders, &'a Places),
     of: f64,
     entries: &mut [Entry],
     journal: &mut Journal,
@@ -135,14 +161,15 @@ fn update_earlier_grades<'a>(
             entry.remember(journal);
         }
     }
+    let rules = plan.rules(entries, journal, &BTreeSet::new())?;
+    commits::choose(entries, plan, &rules, journal)?;
+    rules.check(entries, journal, of)?;
     let outdated = state::outdated(entries, journal);
-    let writer = |earlier: &BTreeSet<String>| {
-        let adjustments = plan.adjustments(entries, journal, earlier)?;
-        let (marking, html) = (&plan.marking, plan.html);
-        Ok::<_, Stop>(ReportWriter { marking, html, folders, of, adjustments })
+    let writer = |rules| {
+        let (marking, html, time_zone) = (&plan.marking, plan.html, plan.time_zone());
+        ReportWriter { marking, html, folders, of, rules, time_zone, places }
     };
-    let (writer, of_earlier) = (writer(&BTreeSet::new())?, writer(&outdated)?);
-    adjustment::check_known(plan.late.as_ref(), &writer.adjustments)?;
+    let (writer, of_earlier) = (writer(rules), writer(plan.rules(entries, journal, &outdated)?));
     let rescored = rescore::all(&writer, &of_earlier, &outdated, entries, journal)?;
     for others in others {
         others.take_over(entries, &writer, journal)?;
@@ -155,7 +182,7 @@ fn update_earlier_grades<'a>(
 fn open_journals(
     plan: &mut ClassPlan,
     builder: &Builder<'_>,
-    entries: &[Entry],
+    roster: &mut Roster,
     folders: &ReportFolders,
 ) -> Result<(Journal, Vec<OtherResults>)> {
     let mut terms = Terms::new(plan.tests.seed, plan.terms(builder)?);
@@ -166,8 +193,9 @@ fn open_journals(
     }
     let journal = Journal::open(folders.folder(), &mut terms, plan.seed_given)?;
     plan.tests.seed = terms.seed;
+    roster.keep_ids(&journal);
     if !plan.accept_missing {
-        state::check_graded(entries, &journal, &plan.folder)?;
+        state::check_graded(&roster.entries, &journal, &plan.intake.path)?;
     }
     Ok((journal, others))
 }
@@ -175,29 +203,40 @@ fn open_journals(
 /// Writes and shows what became of the class so far.
 fn write_summary(
     plan: &ClassPlan,
-    entries: &[Entry],
+    roster: &Roster,
     journal: &Journal,
     folders: &ReportFolders,
 ) -> Result<()> {
-    let summary = summary::of(plan, entries, journal);
+    let summary = summary::of(plan, roster, journal);
     summary::write(&summary, folders, plan.html)?;
     let options = Options { width: Screen::Stdout.width(), color: true };
     let out = folders.folder().display();
     Screen::Stdout.print(&format!(
         "\n{}reports, summary.csv and summary.json in {out}\n",
         class::to_text(&summary, options)
-    ))
+    ))?;
+    // An export that is there stays true, whoever calls.
+    let is_wanted = |it: &Gradebook| {
+        let is_there = folders.folder().join(it.file()).is_file() && it.check(&summary).is_ok();
+        is_there || (plan.exports.contains(it) && plan.shard == Shard::ALL)
+    };
+    Gradebook::ALL.into_iter().filter(is_wanted).try_for_each(|it| it.write(&summary, folders))
 }
 
-/// The members of the class.
-fn members(plan: &ClassPlan) -> Result<Vec<Entry>> {
-    let lab = &plan.lab;
-    let Some(list) = &plan.list else { return roster::of_folder(&plan.folder, &plan.out, lab) };
-    let entries = roster::of_list(list, &plan.folder, lab)?;
+/// Reads the class, says how, and refuses what would fail only after all the runs.
+fn members(plan: &ClassPlan) -> Result<Roster> {
+    let roster = Roster::read(&plan.intake, plan.list.as_ref())?;
     if !plan.accept_missing {
-        state::check_list(&entries, list, &plan.folder)?;
+        state::check_roster(&roster, plan.list.as_ref(), &plan.intake.path)?;
     }
-    Ok(entries)
+    if !plan.exports.is_empty() {
+        let rows = roster.entries.iter().map(|entry| entry.blank(0.0)).collect();
+        let class = summary::with_rows(plan, &roster, rows);
+        plan.exports.iter().try_for_each(|gradebook| gradebook.check(&class))?;
+    }
+    overview::print(plan, &roster)?;
+    overview::warn(plan, &roster);
+    Ok(roster)
 }
 
 /// The submissions that are still to be graded.
@@ -218,27 +257,39 @@ fn grade_all(
     let deadline = grader.plan.deadline.map(|time| start + time);
     let template = "{bar:24} {pos} of {len} graded, {elapsed} (about {eta} left)  {msg}";
     let mode = grader.environment.base.progress;
-    let shown = terminal::Progress::new(mode, Some(waiting.len() as u64), template);
+    let mut works = BTreeSet::new();
+    // One of a group is graded for all.
+    let leaders = waiting.iter().filter(|entry| entry.work().is_none_or(|work| works.insert(work)));
+    let mut jobs: Vec<Job<'_>> = leaders.map(|entry| Job { entry, best: None }).collect();
+    let shown = terminal::Progress::new(mode, Some(jobs.len() as u64), template);
     let interrupt = grader.environment.interrupt;
     let time = grader.plan.submission_time;
     let workers = WorkerPool { interrupt, shares, time, at_once: workers::at_once(), deadline };
-    let grade = |entry: &&Entry, turn: Turn<'_>| grader.grade(entry, turn);
+    let grade = |job: &Job<'_>, turn: Turn<'_>| grader.grade(job, turn);
     let mut trouble = None;
-    workers.each(waiting, grade, |message| match message {
-        Message::Begun(entry) => shown.begun(entry.id.clone()),
-        Message::Ended(entry, outcome) => {
-            match (*outcome).and_then(|done| journal.add(done.clone()).map(|()| done)) {
-                Ok(done) => shown.done(&progress::line(&done.row)),
-                Err(_) if interrupt.signal().is_some() => {}
-                Err(stop) => {
-                    shown.line(&format!("not graded: {}: {}", entry.id, stop.message));
-                    let code =
-                        if stop.code == WRITE_FAILED { WRITE_FAILED } else { CLASS_UNFINISHED };
-                    trouble.get_or_insert(code);
+    while !jobs.is_empty() {
+        let round = std::mem::take(&mut jobs);
+        workers.each(&round, grade, |message| match message {
+            Message::Begun(job) if job.best.is_none() => shown.begun(job.entry.id.clone()),
+            Message::Begun(_) => {}
+            Message::Ended(job, outcome) => {
+                if let Some(rest) = (*outcome).as_ref().ok().and_then(|done| grader.rest(job, done))
+                {
+                    return jobs.push(rest);
+                }
+                match (*outcome).and_then(|done| journal.add(done.clone()).map(|()| done)) {
+                    Ok(done) => shown.done(&progress::line(&done.row)),
+                    Err(_) if interrupt.signal().is_some() => {}
+                    Err(stop) => {
+                        shown.line(&format!("not graded: {}: {}", job.entry.id, stop.message));
+                        let code =
+                            if stop.code == WRITE_FAILED { WRITE_FAILED } else { CLASS_UNFINISHED };
+                        trouble.get_or_insert(code);
+                    }
                 }
             }
-        }
-    });
+        });
+    }
     trouble
 }
 
@@ -253,7 +304,7 @@ fn points(plan: &ClassPlan, catalogue: &Catalogue) -> Result<f64> {
             "points would be given for all labs: {}; name those that were handed in, as in `grader \
              class {} {first}`",
             labs_of(&suites).join(", "),
-            plan.folder.display()
+            plan.intake.path.display()
         )));
     }
     let about = reports::Session {

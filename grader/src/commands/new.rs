@@ -7,7 +7,7 @@ use crate::exit::{PASSED, Result, SETUP, Stop};
 use crate::files::absolute;
 use crate::plan::Base;
 use crate::scaffold::draft::{Draft, File};
-use crate::scaffold::{ci, folder, link, lock, name};
+use crate::scaffold::{ci, devcontainer, folder, link, lock, name};
 use crate::terminal::Screen;
 
 /// Makes a submission to begin with.
@@ -26,6 +26,7 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
 
     let draft = Draft { labs, name: &name, lock: &lock, language };
     let mut files = draft.files();
+    files.extend(devcontainer::files(&draft));
     for service in services {
         let more = ci::files(service, &draft).into_iter();
         let more: Vec<File> = more.filter(|file| !files.contains(file)).collect();

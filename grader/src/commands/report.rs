@@ -6,7 +6,8 @@ use reports::Report;
 use reports::class::{self, Class};
 
 use super::history::find;
-use crate::cli::ReportArgs;
+use crate::class::folders::ReportFolders;
+use crate::cli::{ExportArgs, ReportArgs};
 use crate::exit::{PASSED, Result, SETUP, Stop};
 use crate::outputs::Outputs;
 use crate::plan::Base;
@@ -17,17 +18,22 @@ use crate::terminal;
 pub(crate) fn report(args: ReportArgs, base: &Base) -> Result<u8> {
     let folder = Path::new(&args.report);
     if folder.is_dir() {
-        return class(folder, &Outputs::typed(args.outputs, &base.settings)?);
+        return class(folder, &Outputs::typed(args.outputs, &base.settings)?, args.export, base);
+    }
+    if !args.export.export.is_empty() {
+        let why =
+            "--export is for a class; name the folder into which `grader class` wrote its reports";
+        return Err(Stop::usage(why));
     }
     let report = find(&args.report, base)?;
     let outputs = Outputs::typed(args.outputs, &base.settings)?;
     write(&report, &outputs, base)
 }
 
-/// Shows the class whose reports are in `folder`.
-fn class(folder: &Path, outputs: &Outputs) -> Result<u8> {
+/// Shows the class whose reports are in `folder`, or exports its grades.
+fn class(folder: &Path, outputs: &Outputs, export: ExportArgs, base: &Base) -> Result<u8> {
     let shown = folder.display();
-    let class = Class::read(folder).map_err(|why| {
+    let mut class = Class::read(folder).map_err(|why| {
         let what = "name a report, or the folder into which `grader class` wrote its reports";
         Stop::new(SETUP, format!("{why}; {what}"))
     })?;
@@ -36,6 +42,13 @@ fn class(folder: &Path, outputs: &Outputs) -> Result<u8> {
             "{shown} has the reports on a whole class, which can only be shown; to convert that on \
              one submission, name {shown}/reports/NAME/report.json"
         )));
+    }
+    if !export.export.is_empty() {
+        let set = base.settings.class.assignment.clone();
+        class.assignment = export.assignment.or(class.assignment).or(set);
+        let folders = ReportFolders::prepare(folder)?;
+        export.export.iter().try_for_each(|gradebook| gradebook.write(&class, &folders))?;
+        return Ok(PASSED);
     }
     let screen = outputs.screen();
     screen.print(&class::to_text(&class, screen.options()))?;

@@ -3,15 +3,17 @@
 
 use std::path::Path;
 
+use jiff::Zoned;
+use jiff::tz::TimeZone;
 use reports::score::{Adjusted, Marks, Score};
 use serde::{Deserialize, Deserializer, de};
 
-use crate::cli::values::Moment;
 use crate::exit::{Result, SETUP, Stop};
 use crate::files::{self, Links, absolute};
 use crate::plan::late::Late;
 use crate::settings::LateSettings;
 use crate::terminal;
+use crate::time::{self, Calendar, Meaning, Moment};
 
 /// The file, which lies beside the folder `results`.
 const METADATA: &str = "submission_metadata.json";
@@ -34,7 +36,7 @@ impl Lateness {
     /// # Errors
     /// When `[late]` is set, and the metadata is damaged or nothing says when the work is due.
     pub(super) fn find(results: Option<&Path>, settings: &LateSettings) -> Result<Option<Self>> {
-        if matches!(settings, LateSettings { due: None, days: None, penalty: None }) {
+        if matches!(settings, LateSettings { due: None, days: None, penalty: None, .. }) {
             return Ok(None);
         }
         let file = results.and_then(|file| Some(absolute(file).parent()?.parent()?.join(METADATA)));
@@ -46,11 +48,13 @@ impl Lateness {
             return Ok(None);
         };
         let metadata = Metadata::read(&file)?;
-        let due = metadata.due(settings.due.as_ref());
-        let Some(late) = Late::new(&LateSettings { due, ..settings.clone() })? else {
-            return Ok(None);
-        };
-        let (off, why) = late.cost(metadata.created_at.0.days_after(&late.due));
+        let zone = settings.time_zone.clone().map(|zone| zone.0);
+        let is_local = zone.is_none() && settings.due.as_ref().is_some_and(Moment::is_local);
+        let calendar =
+            Calendar { zone: zone.unwrap_or_else(TimeZone::system), order: settings.date_order };
+        let due = metadata.due(settings.due(&calendar)?.as_ref(), is_local);
+        let Some(late) = Late::due_at(due, settings)? else { return Ok(None) };
+        let (off, why) = late.cost(time::days_after(metadata.created_at.0.timestamp(), &late.due));
         Ok(why.map(|why| Self { off, why }))
     }
 
@@ -83,16 +87,19 @@ struct Assignment {
     due_date: Option<Time>,
 }
 
-struct Time(Moment);
+struct Time(Zoned);
 
 impl<'de> Deserialize<'de> for Time {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        String::deserialize(from)?.parse().map(Self).map_err(de::Error::custom)
+        let calendar = Calendar { zone: TimeZone::system(), order: None };
+        let moment = String::deserialize(from)?.parse();
+        let time = moment.and_then(|moment| calendar.resolve(&moment, Meaning::Submitted));
+        time.map(Self).map_err(de::Error::custom)
     }
 }
 
 impl Assignment {
-    fn due(&self) -> Option<&Moment> {
+    fn due(&self) -> Option<&Zoned> {
         self.due_date.as_ref().map(|time| &time.0)
     }
 }
@@ -111,11 +118,11 @@ impl Metadata {
 
     /// When this submission was due: at the time that the course `set`, or else at the assignment's
     /// due date; later if a student has an extension. In a group the longest extension counts.
-    fn due(&self, set: Option<&Moment>) -> Option<Moment> {
+    fn due(&self, set: Option<&Zoned>, is_local: bool) -> Option<Zoned> {
         let general = self.assignment.as_ref().and_then(Assignment::due);
         let due = match set {
             // The container's time zone is UTC, which the course hardly means.
-            Some(set) if set.is_local && general.is_some() => {
+            Some(_) if is_local && general.is_some() => {
                 terminal::warn(
                     "`due` in [late] has no time zone, so the assignment's due date on Gradescope \
                      counts; add one, as in \"2026-03-01T23:59-05:00\", or leave `due` out",
@@ -125,7 +132,7 @@ impl Metadata {
             _ => set.or(general),
         };
         let own = self.users.iter().flatten().filter_map(|user| user.assignment.as_ref()?.due());
-        let extensions = own.filter(|own| Some(own.timestamp()) > general.map(Moment::timestamp));
+        let extensions = own.filter(|own| Some(own.timestamp()) > general.map(Zoned::timestamp));
         extensions.chain(due).max_by_key(|due| due.timestamp()).cloned()
     }
 }

@@ -11,7 +11,7 @@ use super::command::Servers;
 use super::go::handed_in;
 use super::submission::Source;
 use super::toolkit;
-use crate::package::{self, NoPackage, Package};
+use crate::package::{self, NoPackage, Package, SERVERS};
 
 /// A folder with a submission, or where one should be.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,7 +57,12 @@ pub(crate) fn all(folder: &Path, root: &Path) -> Vec<Found> {
 /// followed as long as they stay in `root`.
 pub(crate) fn servers(folder: &Path, root: &Path) -> Vec<Found<Source>> {
     let is_inside = |place: &PathBuf| place.canonicalize().is_ok_and(|real| real.starts_with(root));
-    let found = below(folder, MAX_DEPTH).into_iter().filter(is_inside);
+    // The toolkit's templates say how servers are started, too.
+    let is_own = |place: &PathBuf| {
+        let mut above = place.ancestors().skip(1).take_while(|up| up.starts_with(folder));
+        place.join(SERVERS).symlink_metadata().is_ok() && !above.any(toolkit::is_copy)
+    };
+    let found = below(folder, MAX_DEPTH).into_iter().filter(is_own).filter(is_inside);
     let found = found.filter_map(|path| {
         let package = Servers::own(&path)?.map(Source::Command);
         Some(Found { path, package: package.map_err(NoPackage::from) })
@@ -162,22 +167,11 @@ pub(crate) fn below(folder: &Path, depth: usize) -> Vec<PathBuf> {
 /// The folders in `folder`, by name; not those that tools make. A package is none of those,
 /// whatever it is called.
 pub(crate) fn folders(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    entries(folder, Path::is_dir)
-}
-
-/// The folders of a class's members in `folder`. A link that leads nowhere is somebody's, too:
-/// perhaps a disk is missing.
-pub(crate) fn members(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    entries(folder, |link| link.is_dir() || !link.exists())
-}
-
-/// The folders in `folder`, and the links of which `counts` says that they are some.
-fn entries(folder: &Path, counts: impl Fn(&Path) -> bool) -> io::Result<Vec<PathBuf>> {
     let mut folders = Vec::new();
     for entry in fs::read_dir(folder)?.take(MAX_ENTRIES) {
         let entry = entry?;
         let kind = entry.file_type()?;
-        let is_folder = kind.is_dir() || (kind.is_symlink() && counts(&entry.path()));
+        let is_folder = kind.is_dir() || (kind.is_symlink() && entry.path().is_dir());
         if is_folder && !is_made_by_tools(&entry.path(), &entry.file_name()) {
             folders.push(entry.path());
         }
@@ -186,12 +180,13 @@ fn entries(folder: &Path, counts: impl Fn(&Path) -> bool) -> io::Result<Vec<Path
     Ok(folders)
 }
 
-fn is_made_by_tools(folder: &Path, name: &OsStr) -> bool {
+/// Whether a tool made `folder`, which is called `name`.
+pub(crate) fn is_made_by_tools(folder: &Path, name: &OsStr) -> bool {
     let is_hidden = || {
         let has_package = folder.join(MANIFEST).symlink_metadata().is_ok();
         name.as_bytes().starts_with(b".") && !has_package
     };
-    name == "target" || name == "node_modules" || is_hidden()
+    name == "target" || name == "__MACOSX" || name == "node_modules" || is_hidden()
 }
 
 #[cfg(test)]

@@ -100,6 +100,11 @@ pub(crate) fn is_toolkit(root: &Path) -> bool {
     ["harness", "contracts"].iter().all(|name| package(root, name).join("Cargo.toml").is_file())
 }
 
+/// Whether `root` is a copy of the toolkit, or of a part with its templates.
+pub(crate) fn is_copy(root: &Path) -> bool {
+    root.join("grader/templates").is_dir() || (root.join("engine").is_dir() && is_toolkit(root))
+}
+
 /// The folder of a package of the workspace in `root`: what `[workspace.dependencies]` says, so
 /// that nobody else has to know it.
 pub(crate) fn package(root: &Path, name: &str) -> PathBuf {

@@ -3,7 +3,7 @@
 use minijinja::{Value, context};
 use protocol::Contract;
 
-use super::template;
+use super::{devcontainer, template};
 use crate::lab::{Lab, Labs, toolkit_crate};
 use crate::language::Language;
 
@@ -47,14 +47,14 @@ impl Draft<'_> {
     /// The files of the package.
     pub(crate) fn files(&self) -> Vec<File> {
         if let Some(language) = self.language {
-            let readme = self.render(include_str!("../../templates/servers/README.md"));
+            let readme = self.readme(include_str!("../../templates/servers/README.md"));
             let files = language.files.iter().map(|(name, text)| File::new(*name, *text));
             return files.chain([File::new("README.md", readme)]).collect();
         }
         let mut files = vec![
             File::new("Cargo.toml", self.render(include_str!("../../templates/common/Cargo.toml"))),
             File::new("Cargo.lock", self.lock),
-            File::new("README.md", self.render(include_str!("../../templates/common/README.md"))),
+            File::new("README.md", self.readme(include_str!("../../templates/common/README.md"))),
             File::new(".gitignore", include_str!("../../templates/common/gitignore")),
             File::new("clippy.toml", include_str!("../../templates/common/clippy.toml")),
             File::new("src/lib.rs", self.render(include_str!("../../templates/common/lib.rs"))),
@@ -66,6 +66,10 @@ impl Draft<'_> {
             files.extend(lab.files.iter().map(|(name, text)| File::new(path(name), *text)));
         }
         files
+    }
+
+    fn readme(&self, template: &str) -> String {
+        self.render(&format!("{template}\n{}", devcontainer::README))
     }
 
     /// Fills a template in.

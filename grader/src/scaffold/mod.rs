@@ -7,6 +7,7 @@
 //! | --- | --- |
 //! | [`name`] | the name of the package, and which are allowed |
 //! | [`draft`] | all files of a package, from the templates |
+//! | [`devcontainer`] | a Linux for students on other systems |
 //! | [`ci`] | files for a course's machines |
 //! | [`gradescope`] | the archive for Gradescope |
 //! | [`cluster`] | files for several machines that share the work of one command |
@@ -17,6 +18,7 @@
 
 pub(crate) mod ci;
 pub(crate) mod cluster;
+pub(crate) mod devcontainer;
 pub(crate) mod draft;
 pub(crate) mod folder;
 pub(crate) mod gradescope;

@@ -8,6 +8,7 @@ use serde::de::{self, Deserialize, DeserializeOwned, Deserializer};
 
 use super::wording;
 use crate::files;
+use crate::time::Moment;
 
 /// Reads a TOML file's text.
 ///
@@ -49,6 +50,15 @@ pub(super) fn test_flags<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Strin
         }
         None => Ok(flags),
     }
+}
+
+/// Reads a time in quotation marks, or one of TOML's own.
+pub(super) fn moment<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Moment>, D::Error> {
+    let text = match toml::Value::deserialize(from)? {
+        toml::Value::String(text) => text,
+        other => other.to_string(),
+    };
+    text.parse().map(Some).map_err(de::Error::custom)
 }
 
 /// Reads a value that is written as for the flag.

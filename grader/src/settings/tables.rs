@@ -9,10 +9,11 @@ use reports::score::Flaky;
 use reports::unobserved::Unobserved;
 use serde::Deserialize;
 
-use super::reading::{test_flags, text, word};
-use crate::cli::GoArgs;
-use crate::cli::values::{Extent, Moment, Seconds, Span};
+use super::reading::{moment, test_flags, text, word};
+use crate::cli::values::{Extent, Seconds, Span};
+use crate::cli::{GoArgs, Gradebook};
 use crate::history::Retention;
+use crate::time::{self, DateOrder, Moment};
 
 /// Code and crates that a submission may be built from.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
@@ -136,12 +137,31 @@ impl FromStr for Points {
 pub(crate) struct LateSettings {
     /// Time when the work is due: `2026-03-01 23:59`, with or without a time zone. On
     /// Gradescope, the assignment's due date counts unless this has a time zone.
-    #[serde(deserialize_with = "text")]
+    #[serde(deserialize_with = "moment")]
     pub(crate) due: Option<Moment>,
+    /// Zone of the times that name none: `America/New_York`. Without it, a class keeps that of the
+    /// machine that first graded it.
+    #[serde(deserialize_with = "text")]
+    pub(crate) time_zone: Option<Zone>,
+    /// How `12/1/2026` is read where its column does not settle it: `month-first` or `day-first`.
+    #[serde(deserialize_with = "word")]
+    pub(crate) date_order: Option<DateOrder>,
     /// Days after which nothing is accepted any more.
     pub(crate) days: Option<u64>,
     /// Percent of its points that a submission loses for each day that has begun.
     pub(crate) penalty: Option<Percent>,
+}
+
+/// A time zone.
+#[derive(Clone, Debug)]
+pub(crate) struct Zone(pub(crate) jiff::tz::TimeZone);
+
+impl FromStr for Zone {
+    type Err = anyhow::Error;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        time::zone(text).map(Self)
+    }
 }
 
 /// A part of something in percent, from 0 to 100.
@@ -241,6 +261,11 @@ pub(crate) struct ClassSettings {
     pub(crate) list: Option<PathBuf>,
     /// See `--exceptions`.
     pub(crate) exceptions: Option<PathBuf>,
+    /// See `--export`.
+    #[serde(deserialize_with = "word")]
+    pub(crate) export: Option<Gradebook>,
+    /// See `--assignment`.
+    pub(crate) assignment: Option<String>,
     /// See `--html`.
     pub(crate) html: bool,
     /// See `--explore`; for classes alone.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Class, Row};
+use super::{Class, HandedIn, Platform, Row};
 use crate::csv::safe;
 
 /// The summary as CSV.
@@ -19,9 +19,14 @@ pub fn render(class: &Class) -> String {
     headings.extend(
         ["runs", "failed_runs", "flaky_tests", "wall_s", "reports", "reason"].map(str::to_owned),
     );
+    let known =
+        |(_, cell): &&Fact| class.submissions.iter().any(|row| cell(&row.handed_in).is_some());
+    let facts: Vec<&Fact> = FACTS.iter().filter(known).collect();
+    headings.extend(facts.iter().map(|(heading, _)| (*heading).to_owned()));
     // Whoever looks for a heading of ours finds ours, whatever the list calls its columns.
     let of_list = |&column: &&str| {
-        let is_ours = headings.iter().any(|heading| heading.eq_ignore_ascii_case(column));
+        let mut ours = headings.iter().map(String::as_str).chain(["id", "name"]);
+        let is_ours = ours.any(|heading| heading.eq_ignore_ascii_case(column));
         safe(&if is_ours { format!("list:{column}") } else { column.to_owned() })
     };
     let mut all = vec!["id".to_owned(), "name".to_owned()];
@@ -29,13 +34,25 @@ pub fn render(class: &Class) -> String {
     all.extend(headings);
     write(&mut writer, &all);
     for row in &class.submissions {
-        write(&mut writer, &cells(row, &columns, extra, &suites));
+        let mut cells = cells(row, &columns, extra, &suites);
+        cells.extend(facts.iter().map(|(_, cell)| safe(&cell(&row.handed_in).unwrap_or_default())));
+        write(&mut writer, &cells);
     }
     let bytes = writer.into_inner().expect("a vector takes everything");
     String::from_utf8(bytes).expect("what was text is text")
 }
 
 const COUNTS: [&str; 5] = ["pass", "flaky", "fail", "not_implemented", "undetermined"];
+
+/// A column about how work was handed in: its heading, and its cell.
+type Fact = (&'static str, fn(&HandedIn) -> Option<String>);
+
+/// They come last, and only where a download has them, so that all others keep their places.
+const FACTS: [Fact; 3] = [
+    ("sid", |it| it.user.clone().filter(|_| it.platform == Some(Platform::Gradescope))),
+    ("handed_in_at", |it| it.time.map(|time| time.to_string())),
+    ("commit", |it| it.commit.clone()),
+];
 
 /// Columns that only some classes need.
 #[derive(Clone, Copy)]

@@ -203,7 +203,7 @@ impl Scored {
 impl Link {
     /// A link to all that is known of a submission. Without a run there is a text only.
     fn new(row: &Row, note: &str) -> Self {
-        let file = if row.status.has_report() { "report.html" } else { "report.txt" };
+        let file = "report.html";
         let owner = row.name.as_ref().map_or_else(String::new, |name| format!(" ({name})"));
         Self {
             name: words(&format!("{}{owner}", row.id)),

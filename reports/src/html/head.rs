@@ -109,6 +109,10 @@ impl Remark {
     pub(super) fn new(is_bad: bool, text: &str) -> Self {
         Self { is_bad, text: words(text) }
     }
+
+    pub(super) fn text(&self) -> &str {
+        &self.text
+    }
 }
 
 /// The tool that wrote a page, and the schema of its data.

@@ -11,6 +11,7 @@
 //! | `view` | the report in words |
 //! | [`audit`] | an audit of the suites, as a page of its own |
 //! | [`class`] | a class, as a page for its instructors |
+//! | [`student`] | one submission of a class, with its student and its points |
 //! | `head` | the head of a page, and its foot |
 //! | `rate` | a rate and its interval, as a bar |
 //! | `strip` | the runs of a test as marks in a row |
@@ -28,6 +29,7 @@ mod head;
 mod rate;
 mod runs;
 mod strip;
+pub mod student;
 pub mod timelines;
 mod view;
 
@@ -52,7 +54,7 @@ pub const FORMAT: Format = Format {
     render_ungraded: None,
 };
 
-const TEMPLATES: [(&str, &str); 10] = [
+const TEMPLATES: [(&str, &str); 11] = [
     ("audit.html", include_str!("../../templates/audit.html")),
     ("audit-bug.html", include_str!("../../templates/audit-bug.html")),
     ("audit-variant.html", include_str!("../../templates/audit-variant.html")),
@@ -63,6 +65,7 @@ const TEMPLATES: [(&str, &str); 10] = [
     ("report.html", include_str!("../../templates/report.html")),
     ("run.html", include_str!("../../templates/run.html")),
     ("test.html", include_str!("../../templates/test.html")),
+    ("ungraded.html", include_str!("../../templates/ungraded.html")),
 ];
 
 /// A page of one run.
@@ -104,7 +107,10 @@ struct ReportPage<'a> {
 
 /// The report as a page, with these timelines.
 pub fn render(report: &Report, timelines: &Timelines) -> String {
-    let page = Page::of(report, timelines);
+    report_page(Page::of(report, timelines), report)
+}
+
+fn report_page(page: Page<'_>, report: &Report) -> String {
     let title = page.head.title();
     let runs = runs::payload(report);
     fill("report.html", ReportPage { title, page, runs, bundle: Bundle::of(&bundle::RUNS) })

@@ -17,6 +17,7 @@ pub(crate) fn row(id: &str, points: f64, status: Status, reason: Option<&str>) -
     let score = Score { points, of: 33.0 };
     let graded = status == Status::Graded;
     Row {
+        handed_in: reports::class::HandedIn::default(),
         id: id.into(),
         name: None,
         columns: BTreeMap::new(),
@@ -50,6 +51,9 @@ pub(crate) fn sample() -> Class {
     let why = "`raft` in /class/bob does not build: mismatched types, which is a line that is a \
                good deal longer than a window is wide, so that it has to be broken somewhere";
     Class {
+        time_zone: None,
+        assignment: None,
+        list: None,
         schema: SCHEMA.into(),
         tool: Tool { name: "grader".into(), version: "0.1.0".into() },
         seed: Seed(u64::MAX),

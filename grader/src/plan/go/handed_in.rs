@@ -5,8 +5,6 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use protocol::harmless;
-
 use super::course::Course;
 use super::syntax::GoFile;
 use super::{is_source, is_test};
@@ -20,9 +18,6 @@ const MAX_DEPTH: usize = 6;
 
 /// Folders with packages of others.
 const OTHERS: [&str; 2] = ["testdata", "vendor"];
-
-/// Kinds of files that people pack a submission into.
-const ARCHIVES: [&str; 6] = ["zip", "tar", "tgz", "gz", "xz", "7z"];
 
 /// A folder with Go files.
 struct Candidate {
@@ -58,11 +53,9 @@ pub(crate) fn all(folder: &Path, root: &Path, course: &Course) -> Vec<Found<GoPa
         packages = together(packages, folder, course);
     }
     if packages.is_empty() {
-        let packed = packed_in(folder);
         let folder = folder.display();
-        let why = packed.map_or_else(String::new, |file| format!(", but {file}, which is packed"));
         let names = labs.iter().map(package_of).collect::<Vec<_>>().join("` or `");
-        return none(format!("no submission in {folder}: there is no Go package `{names}`{why}"));
+        return none(format!("no submission in {folder}: there is no Go package `{names}`"));
     }
     let found = |package: GoPackage| Found { path: package.folder.clone(), package: Ok(package) };
     packages.into_iter().map(found).collect()
@@ -120,15 +113,6 @@ fn together(mut labs: Vec<GoPackage>, folder: &Path, course: &Course) -> Vec<GoP
     }
     let of = |place: &PathBuf| labs.iter().filter(|lab| root(lab) == *place).cloned().collect();
     roots.iter().map(|place| whole(place.clone(), of(place))).collect()
-}
-
-/// The name of an archive in `folder`, if there is one.
-fn packed_in(folder: &Path) -> Option<String> {
-    let files = fs::read_dir(folder).ok()?.flatten().map(|entry| PathBuf::from(entry.file_name()));
-    let is_archive = |file: &PathBuf| {
-        file.extension().is_some_and(|kind| ARCHIVES.iter().any(|known| kind == *known))
-    };
-    files.filter(is_archive).min().map(|file| harmless::line(&file.to_string_lossy()))
 }
 
 /// Whether there are Go files in `folder` itself that are no tests.

@@ -1,0 +1,12 @@
+//! Stops a build for another system than Linux. Everything depends on this crate, and its script
+//! runs before the crates that would fail there with pages of errors.
+
+fn main() {
+    println!("cargo::rerun-if-changed=build.rs");
+    if std::env::var("CARGO_CFG_TARGET_OS").is_ok_and(|system| system != "linux") {
+        println!(
+            "cargo::error=the labs run only on Linux; on macOS and Windows, work in the starter \
+             package's dev container, as its README.md says"
+        );
+    }
+}

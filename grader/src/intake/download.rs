@@ -1,0 +1,235 @@
+//! A class as its platform delivers it, sorted into an upload for each student or group.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use protocol::harmless;
+use reports::class::{HandedIn, Platform};
+
+use super::archive;
+use super::extract::is_clutter;
+use super::file_names::{FileName, without_copy_number};
+use super::gradescope::{self, METADATA, Submission};
+use super::items::{self, Item};
+use super::upload::{Part, Person, Upload};
+use super::workspace::Workspace;
+use crate::exit::{Result, Stop};
+use crate::plan::{search, toolkit};
+
+/// All that a class handed in.
+#[derive(Debug, Default)]
+pub(crate) struct Download {
+    /// The folder that holds it, canonical.
+    pub(crate) folder: PathBuf,
+    /// The uploads, in the order of their files' names.
+    pub(crate) uploads: Vec<Upload>,
+    /// Names of the files and folders that are nobody's, with a reason where it is not plain.
+    pub(crate) unused: Vec<String>,
+    /// Other things that the instructor must know.
+    pub(crate) warnings: Vec<String>,
+}
+
+impl Download {
+    /// Reads the folder or the archive at `path`. The course's `own` files and folders, canonical,
+    /// are passed over.
+    pub(crate) fn read(path: &Path, workspace: &Workspace, own: &[PathBuf]) -> Result<Self> {
+        let mut this = Self::default();
+        let mut items = items::of(path, workspace, &mut this.warnings)?;
+        let folder = items.first().and_then(|item| item.path.parent()).map(Path::to_owned);
+        this.folder = folder.or_else(|| path.canonicalize().ok()).unwrap_or_default();
+        items.retain(|item| !own.contains(&item.path));
+        let items = this.with_inner_downloads(items, workspace)?;
+        let metadata = metadata(&items)?;
+        let items: Vec<Item> = items.into_iter().filter(|item| item.name() != METADATA).collect();
+        this.sort(items, &metadata);
+        this.add_gradescopes_people(metadata);
+        Ok(this)
+    }
+
+    /// Replaces each item that is a platform's download by its own items. Beside items that a
+    /// platform has named, it is the archive that they came from.
+    fn with_inner_downloads(&mut self, all: Vec<Item>, workspace: &Workspace) -> Result<Vec<Item>> {
+        let is_named = |item: &Item| item.name() == METADATA || facts(item).is_some();
+        let is_unpacked = all.iter().any(is_named);
+        let is_whole = |item: &&Item| item.path.is_dir() || archive::is_archive(&item.path);
+        let is_alone = all.iter().filter(is_whole).count() == 1;
+        let mut items = Vec::new();
+        for item in all {
+            if is_named(&item)
+                || item.path.is_symlink()
+                || !items::is_download(&item.path, is_alone)
+            {
+                items.push(item);
+            } else if is_unpacked {
+                self.leave(&item, " (a download; name it instead of this folder to grade it)");
+            } else {
+                items.extend(items::of(&item.path, workspace, &mut self.warnings)?);
+            }
+        }
+        Ok(items)
+    }
+
+    fn leave(&mut self, item: &Item, why: &str) {
+        self.unused.push(format!("{}{why}", harmless::line(&item.name())));
+    }
+
+    /// Gives each item to its owner's upload.
+    fn sort(&mut self, items: Vec<Item>, metadata: &BTreeMap<String, Submission>) {
+        let mut names: Vec<Option<FileName>> = items.iter().map(facts).collect();
+        if !are_canvas_names(names.iter().flatten()) {
+            let is_canvas = |name: &mut FileName| name.platform == Platform::Canvas;
+            names.iter_mut().for_each(|name| drop(name.take_if(is_canvas)));
+        }
+        let mut places = BTreeMap::new();
+        for (item, name) in items.into_iter().zip(names) {
+            let is_known = name.is_some() || metadata.contains_key(&item.name());
+            if let Some(why) = why_unused(&item).filter(|_| !is_known) {
+                self.leave(&item, why);
+                continue;
+            }
+            let (upload, part) = match name {
+                Some(name) => named_by_platform(&item, name),
+                None => named_by_student(&item),
+            };
+            let at = *places
+                .entry((upload.handed_in.platform, upload.name.clone()))
+                .or_insert_with(|| {
+                    self.uploads.push(upload.clone());
+                    self.uploads.len() - 1
+                });
+            self.uploads[at].add(part, upload.handed_in.is_late, item.extraction);
+        }
+    }
+
+    /// Says who handed in each folder of Gradescope's export, and when. Of a student's several
+    /// submissions, the latest counts.
+    fn add_gradescopes_people(&mut self, metadata: BTreeMap<String, Submission>) {
+        let mut latest = BTreeMap::<String, (_, usize)>::new();
+        for (folder, submission) in &metadata {
+            for person in people(submission) {
+                let this = (submission.time, folder.clone());
+                let (last, attempts) = latest.entry(person.id).or_insert((this.clone(), 0));
+                *last = this.max(last.clone());
+                *attempts += 1 + submission.history.len();
+            }
+        }
+        let places = self.uploads.iter().enumerate().map(|(at, it)| (it.name.clone(), at));
+        let places: BTreeMap<PathBuf, usize> = places.collect();
+        let mut earlier = BTreeSet::new();
+        for (folder, submission) in metadata {
+            let at = places.get(Path::new(&folder)).copied().unwrap_or_else(|| {
+                let refusal = Some(format!("the export has no folder {}", harmless::line(&folder)));
+                self.uploads.push(Upload { refusal, ..Upload::new(folder.clone().into()) });
+                self.uploads.len() - 1
+            });
+            let upload = &mut self.uploads[at];
+            upload.people = people(&submission);
+            let had_people = !upload.people.is_empty();
+            upload.people.retain(|person| latest[&person.id].0.1 == folder);
+            if had_people && upload.people.is_empty() {
+                self.unused.push(format!("{} (an earlier attempt)", harmless::line(&folder)));
+                earlier.insert(upload.name.clone());
+            }
+            let attempts = upload.people.iter().map(|person| latest[&person.id].1).max();
+            let HandedIn { platform, time, notes, .. } = &mut upload.handed_in;
+            (*platform, *time) = (Some(Platform::Gradescope), submission.time);
+            if let Some(attempts @ 2..) = attempts {
+                let is_latest = submission.history.iter().all(|other| Some(*other) <= *time);
+                let which = if is_latest { "latest" } else { "one marked active on Gradescope" };
+                notes.push(format!("of {attempts} attempts, the {which} counts"));
+            }
+        }
+        self.uploads.retain(|upload| !earlier.contains(&upload.name));
+    }
+}
+
+fn people(submission: &Submission) -> Vec<Person> {
+    let person = |submitter: &BTreeMap<String, String>| {
+        let of = |key: &str| submitter.get(key).map(|text| harmless::line(text));
+        let (name, email, number) = (of("name"), of("email"), of("sid"));
+        let id = email.as_ref().or(number.as_ref()).or(name.as_ref())?.clone();
+        Some(Person { id, name, email, number })
+    };
+    submission.submitters.iter().filter_map(person).collect()
+}
+
+/// The submissions that Gradescope's metadata among `items` describes.
+fn metadata(items: &[Item]) -> Result<BTreeMap<String, Submission>> {
+    let mut all = BTreeMap::new();
+    for item in items.iter().filter(|item| item.name() == METADATA) {
+        all.extend(gradescope::read(&item.path).map_err(|why| {
+            let (file, why) = (item.path.display(), harmless::line(&format!("{why:#}")));
+            Stop::usage(format!("cannot read {file}: {why}; export the submissions again"))
+        })?);
+    }
+    Ok(all)
+}
+
+/// The facts in the name of `item`. People, too, call a folder `lab_3_2_final`.
+fn facts(item: &Item) -> Option<FileName> {
+    FileName::read(&item.name()).filter(|name| {
+        let has_long_ids = name.user.len() >= 3 && name.rank >= 100;
+        name.platform != Platform::Canvas || has_long_ids || !item.path.is_dir()
+    })
+}
+
+/// Whether names that look like Canvas's are. Otherwise `lee_2026_12_lab.zip` and
+/// `kim_2026_12_lab.zip` would be two attempts of one student.
+fn are_canvas_names<'a>(names: impl Iterator<Item = &'a FileName>) -> bool {
+    let (mut owners, mut archives) = (BTreeMap::new(), BTreeSet::new());
+    for name in names.filter(|name| name.platform == Platform::Canvas) {
+        if *owners.entry(&name.user).or_insert(&name.owner) != &name.owner {
+            return false;
+        }
+        let original = without_copy_number(&name.original, true).0;
+        archives.extend(archive::stem(&original).map(str::to_owned));
+    }
+    owners.len() > 1 || archives.len() <= 1
+}
+
+/// Why `item` is nobody's work, if it is not.
+fn why_unused(item: &Item) -> Option<&'static str> {
+    let path = &item.path;
+    let name = path.file_name().unwrap_or_default();
+    let is_source = path.extension().is_some_and(|kind| kind == "rs" || kind == "go");
+    match () {
+        () if is_clutter(name) => Some(""),
+        // A link that leads nowhere is somebody's: perhaps a disk is missing.
+        () if !path.exists() => None,
+        () if !path.is_dir() => (!archive::is_archive(path) && !is_source).then_some(""),
+        () if search::is_made_by_tools(path, name) => Some(""),
+        () if toolkit::is_copy(path) => Some(" (a copy of the toolkit)"),
+        () => {
+            let is_graded =
+                ["journal.jsonl", "summary.json"].iter().all(|it| path.join(it).is_file());
+            (is_graded && path.join("reports").is_dir()).then_some(" (grades)")
+        }
+    }
+}
+
+fn named_by_platform(item: &Item, name: FileName) -> (Upload, Part) {
+    let FileName { platform, owner, user, is_late, rank, original } = name;
+    let owner = owner.map(|name| harmless::line(&name));
+    let person = Person { id: user.clone(), name: owner, email: None, number: None };
+    let handed_in = HandedIn {
+        platform: Some(platform),
+        is_late: (platform == Platform::Canvas).then_some(is_late),
+        ..HandedIn::default()
+    };
+    let upload = Upload { people: vec![person], handed_in, ..Upload::new(user.into()) };
+    let (plain, copy) = without_copy_number(&original, platform == Platform::Canvas);
+    let rank = if platform == Platform::Canvas { rank } else { copy };
+    (upload, Part { path: item.path.clone(), name: plain, rank })
+}
+
+/// A folder is its student's name, and so is a file without its ending.
+fn named_by_student(item: &Item) -> (Upload, Part) {
+    let part = Part::new(item.path.clone());
+    if !item.path.is_file() {
+        return (Upload::new(item.path.file_name().unwrap_or_default().into()), part);
+    }
+    let (name, rank) = without_copy_number(&item.name(), false);
+    let stem = archive::stem(&name).or(name.rsplit_once('.').map(|(stem, _)| stem));
+    let stem = stem.filter(|stem| !stem.is_empty()).unwrap_or(&name);
+    (Upload::new(stem.into()), Part { name: name.clone(), rank, ..part })
+}

@@ -1,0 +1,143 @@
+//! Finds the submissions in a folder, in whichever language the class hands in.
+
+use std::path::Path;
+
+use protocol::harmless;
+
+use super::starter::Starters;
+use super::workspace::Workspace;
+use crate::build::manifest::Manifest;
+use crate::build::sources::Sources;
+use crate::exit::Result;
+use crate::package::{self, Package};
+use crate::plan::command::Servers;
+use crate::plan::go::course::Course;
+use crate::plan::go::handed_in;
+use crate::plan::search::{self, Found};
+use crate::plan::submission::{GoPackage, Source};
+
+/// The kind of submission that a class hands in.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Lab {
+    /// Packages in Rust, or servers in other languages.
+    Any,
+    /// Packages in Rust.
+    Rust,
+    /// Go packages, which the course tests.
+    Go(Course),
+}
+
+/// The rules by which submissions are found.
+#[derive(Debug)]
+pub(crate) struct Finder {
+    pub(crate) lab: Lab,
+    pub(crate) starters: Starters,
+}
+
+/// The submissions in one folder.
+pub(crate) struct Finds {
+    /// The submissions, or else one entry that says why there is none.
+    pub(crate) found: Vec<Found<Source>>,
+    /// Whether they are the student's work, so that nothing else needs to be looked at.
+    pub(super) is_work: bool,
+    pub(super) notes: Vec<String>,
+}
+
+impl Finds {
+    pub(super) fn has_any(&self) -> bool {
+        self.found.iter().any(|one| one.package.is_ok())
+    }
+}
+
+impl Finder {
+    /// Whether `folder` is a submission itself.
+    pub(crate) fn is_submission(&self, folder: &Path) -> bool {
+        let has_package = || folder.join(Manifest::FILE).is_file() && Package::read(folder).is_ok();
+        match &self.lab {
+            Lab::Any => has_package() || Servers::own(folder).is_some(),
+            Lab::Rust => has_package(),
+            Lab::Go(_) => handed_in::is_package(folder),
+        }
+    }
+
+    /// The submissions in `folder` and below it, without untouched starters if there are others.
+    /// Links are followed as long as they stay in `root`.
+    pub(crate) fn all(&self, folder: &Path, root: &Path) -> Finds {
+        let is_untouched = |one: &Found<Source>| {
+            one.package.as_ref().is_ok_and(|source| self.starters.is_untouched(source))
+        };
+        let (starters, mut others): (Vec<_>, Vec<_>) =
+            self.any(folder, root).into_iter().partition(is_untouched);
+        // The search ends at a package, and a solution may lie inside of the starter.
+        for starter in starters.iter().filter(|one| matches!(one.package, Ok(Source::Package(_)))) {
+            let inside = search::folders(&starter.path).unwrap_or_default();
+            let inside = inside.iter().flat_map(|folder| self.any(folder, root));
+            others.extend(inside.filter(|one| one.package.is_ok() && !is_untouched(one)));
+        }
+        if others.is_empty() {
+            return Finds { found: starters, is_work: false, notes: Vec::new() };
+        }
+        let note = |starter: &Found<Source>| {
+            let name = starter.path.strip_prefix(folder).unwrap_or(&starter.path);
+            let name = harmless::line(&Path::new(".").join(name).to_string_lossy());
+            format!("the untouched starter in `{name}` is not graded")
+        };
+        // Whoever spoiled the Cargo.toml is told so, whatever else there is.
+        let is_work = |one: &Found<Source>| match &one.package {
+            Ok(source) => !lacks_library(source),
+            Err(_) => package::may_be_submission(&one.path) && !matches!(self.lab, Lab::Go(_)),
+        };
+        let is_work = others.iter().any(is_work);
+        Finds { found: others, is_work, notes: starters.iter().map(note).collect() }
+    }
+
+    fn any(&self, folder: &Path, root: &Path) -> Vec<Found<Source>> {
+        let packages =
+            || search::all(folder, root).into_iter().map(|one: Found| one.map(Source::Package));
+        match &self.lab {
+            Lab::Any => {
+                let servers = search::servers(folder, root);
+                // Where there are both, the servers count, as in `grader run`.
+                let is_new = |one: &Found<Source>| {
+                    let is_there = servers.iter().any(|other| other.path == one.path);
+                    servers.is_empty() || (one.package.is_ok() && !is_there)
+                };
+                let packages: Vec<_> = packages().filter(is_new).collect();
+                servers.into_iter().chain(packages).collect()
+            }
+            Lab::Rust => packages().collect(),
+            Lab::Go(course) => {
+                let source = |one: Found<GoPackage>| one.map(Source::Go);
+                handed_in::all(folder, root, course).into_iter().map(source).collect()
+            }
+        }
+    }
+
+    /// The package that the source files in `folder` make with the starter, if `finds` there has
+    /// no whole package.
+    pub(super) fn laid_over_starter(
+        &self,
+        folder: &Path,
+        finds: &Finds,
+        workspace: &Workspace,
+    ) -> Result<Option<Finds>> {
+        let folder = match &finds.found[..] {
+            _ if matches!(self.lab, Lab::Go(_)) || folder.is_symlink() => return Ok(None),
+            [Found { package: Ok(source), path }] if lacks_library(source) => path,
+            [Found { package: Err(_), path }] if !path.join(Manifest::FILE).exists() => folder,
+            _ => return Ok(None),
+        };
+        let Some((package, note)) = self.starters.lay_over(folder, workspace)? else {
+            return Ok(None);
+        };
+        let found = self.any(&package, &package);
+        Ok(Some(Finds { found, is_work: true, notes: vec![note] }))
+    }
+}
+
+/// Whether it is a `Cargo.toml` without the library that it names: a platform has flattened the
+/// folders, or only some files were handed in.
+pub(super) fn lacks_library(source: &Source) -> bool {
+    let Source::Package(Package { path, .. }) = source else { return false };
+    path.join("src/lib.rs").symlink_metadata().is_err() && Sources::read(path).is_err()
+}

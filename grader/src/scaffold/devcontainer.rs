@@ -1,0 +1,18 @@
+//! The dev container of a new package, in which students on macOS and Windows work.
+
+use super::draft::{Draft, File};
+use crate::plan::embedded::ARCHIVE;
+
+/// The section of the package's README.
+pub(super) const README: &str = include_str!("../../templates/devcontainer/README.md");
+
+/// Its files. The image builds the grader from the toolkit among them, so nothing is published.
+pub(crate) fn files(draft: &Draft<'_>) -> [File; 3] {
+    let settings = include_str!("../../templates/devcontainer/devcontainer.json");
+    let image = include_str!("../../templates/devcontainer/Dockerfile");
+    [
+        File::new(".devcontainer/devcontainer.json", draft.render(settings)),
+        File::new(".devcontainer/Dockerfile", draft.render(image)),
+        File::new(".devcontainer/toolkit.tar.gz", ARCHIVE),
+    ]
+}

@@ -1,0 +1,73 @@
+//! The facts that a class's download and its list add to the grades.
+
+use std::fmt;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+/// A platform to which students hand in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Platform {
+    /// Canvas.
+    Canvas,
+    /// Gradescope.
+    Gradescope,
+    /// Moodle.
+    Moodle,
+}
+
+impl fmt::Display for Platform {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{self:?}")
+    }
+}
+
+/// How a submission was handed in, as far as the download says it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct HandedIn {
+    /// The platform.
+    pub platform: Option<Platform>,
+    /// The student's number there: Canvas's user, Moodle's participant, Gradescope's student id.
+    pub user: Option<String>,
+    /// The student's address.
+    pub email: Option<String>,
+    /// The time of the upload or the commit.
+    pub time: Option<Timestamp>,
+    /// Whether the platform marks it as late, where it gives no time.
+    pub is_late: Option<bool>,
+    /// The commit.
+    pub commit: Option<String>,
+    /// The time of a late commit that was graded and then removed from the history.
+    pub not_before: Option<Timestamp>,
+    /// Sentences on what was chosen and what was left out.
+    pub notes: Vec<String>,
+}
+
+impl HandedIn {
+    /// Whether nothing is known.
+    pub fn is_unknown(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+/// The list of a class, as it was given.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct List {
+    /// Its headings.
+    pub headings: Vec<String>,
+    /// Canvas's line "Points Possible"; empty if there is none.
+    pub points_possible: Vec<String>,
+    /// A line for each student.
+    pub lines: Vec<Line>,
+}
+
+/// One student of a [`List`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Line {
+    /// The id of the student's row, or the part before the `/` in the ids of several.
+    pub id: String,
+    /// A cell for each heading.
+    pub cells: Vec<String>,
+}
