@@ -14,6 +14,7 @@ mod explore;
 mod go;
 mod gradescope;
 mod history;
+mod intake;
 mod lines;
 mod machine;
 mod mounts;

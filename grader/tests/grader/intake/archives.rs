@@ -1,0 +1,64 @@
+//! Archives that are damaged, too large, or lead elsewhere.
+
+use std::io::Write;
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use snapbox::{assert_data_eq, str};
+use tar::{EntryType, Header};
+
+use super::{file, package, put, rows, said, zip};
+use crate::toolkit::dir_with_toolkit;
+
+/// A tar header that claims whatever it is told to.
+fn header(name: &str, kind: EntryType, size: u64) -> Vec<u8> {
+    let mut header = Header::new_gnu();
+    header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());
+    header.set_entry_type(kind);
+    header.set_size(size);
+    header.set_link_name("../../../..").expect("short");
+    header.set_cksum();
+    header.as_bytes().to_vec()
+}
+
+fn gzip(bytes: &[u8]) -> Vec<u8> {
+    let mut gzip = GzEncoder::new(Vec::new(), Compression::fast());
+    gzip.write_all(bytes).and_then(|()| gzip.finish()).expect("written")
+}
+
+/// A zip file whose one entry claims to have `size` bytes.
+fn claiming(size: u32) -> Vec<u8> {
+    let mut bytes = zip(&[file("src/lib.rs", [b' '; 1000])]);
+    let index = bytes.windows(4).position(|it| it == b"PK\x01\x02").expect("an index");
+    bytes[index + 24..index + 28].copy_from_slice(&size.to_le_bytes());
+    bytes
+}
+
+#[test]
+fn a_bad_archive_costs_only_its_own_row() {
+    let dir = dir_with_toolkit();
+    let empty = |name| header(name, EntryType::Regular, 0);
+    let outside = dir.path("escaped").display().to_string();
+    let link = header("up", EntryType::Symlink, 0);
+    let escapes = [link, empty("up/escaped"), empty("../../../../escaped"), empty(&outside)];
+    let deep = (0..5).fold(zip(&[package("", "good")]), |inner, _| zip(&[file("in.zip", inner)]));
+    let long_name = [header("././@LongLink", EntryType::GNULongName, 1 << 40), vec![b'a'; 2 << 20]];
+    let download = zip(&[
+        file("clash.zip", zip(&[file("src", ""), package("", "good")])),
+        file("cut.tar.gz", &gzip(&header("a", EntryType::Regular, 5000))),
+        file("deep.zip", deep),
+        file("escapes.tar", escapes.concat()),
+        package("good/", "good"),
+        file("good/../../../../escaped", ""),
+        file("huge.tar.gz", gzip(&header("log", EntryType::Regular, 2 << 30))),
+        file("large.zip", claiming(2 << 30)),
+        file("lies.zip", claiming(10)),
+        file("long.tgz", gzip(&long_name.concat())),
+        file("many.tgz", gzip(&empty("target/a").repeat(200_001))),
+        file(&format!("steep/{}a", "a/".repeat(50)), ""),
+    ]);
+    put(&dir, &[file("class.zip", download)]);
+    said(&dir, "class class.zip", 0);
+    assert_data_eq!(rows(&dir), str![[""]]);
+    assert!(!dir.path("escaped").exists() && !dir.path("class-grades/escaped").exists());
+}

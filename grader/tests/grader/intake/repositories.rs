@@ -1,0 +1,65 @@
+//! Classes of git repositories.
+
+use std::fs;
+
+use snapbox::cmd::Command;
+use snapbox::{assert_data_eq, str};
+
+use super::{LATE, file, overview, package, put, rows, said};
+use crate::toolkit::dir_with_toolkit;
+use crate::{TestDir, read};
+
+fn git(dir: &TestDir, student: &str, words: &str, time: &str) {
+    let mut git = dir.process("git".as_ref());
+    git.current_dir(dir.path("class").join(student)).env("GIT_CONFIG_NOSYSTEM", "1");
+    for role in ["AUTHOR", "COMMITTER"] {
+        git.env(format!("GIT_{role}_NAME"), "A").env(format!("GIT_{role}_EMAIL"), "a@example.edu");
+        git.env(format!("GIT_{role}_DATE"), format!("2026-12-{time}:00-05:00"));
+    }
+    Command::from_std(git).args(words.split(' ')).assert().success();
+}
+
+/// Adds commits: the time in December, and the way in which its runs end.
+fn commit(dir: &TestDir, student: &str, commits: &[(&str, &str)]) {
+    for (time, way) in commits {
+        let attributes =
+            file(&format!("class/{student}/.gitattributes"), "* filter=x export-ignore\n");
+        put(dir, &[package(&format!("class/{student}/"), way), attributes]);
+        for words in ["init -q", "add -A", "commit -q --allow-empty -m work"] {
+            git(dir, student, words, time);
+        }
+    }
+}
+
+#[test]
+fn the_last_commit_in_time_counts_unless_a_later_one_gives_more() {
+    let dir = dir_with_toolkit();
+    commit(&dir, "raft-ann", &[("01T10:00", "bad"), ("01T23:59", "half"), ("02T09:00", "good")]);
+    commit(&dir, "raft-bob", &[("01T10:00", "half"), ("02T09:00", "bad"), ("09T09:00", "good")]);
+    commit(&dir, "raft-cy", &[("02T09:00", "half"), ("01T09:00", "half")]);
+    // Git would run each of these for one command or another.
+    let program =
+        dir.write_program("trap", &format!("#!/bin/sh\ntouch {}\n", dir.path("ran").display()));
+    let program = program.display();
+    let settings = format!(
+        "[core]\nfsmonitor = {program}\npager = {program}\n[filter \"x\"]\nsmudge = {program}\n\
+         [tar \"tar\"]\ncommand = {program}\n"
+    );
+    dir.write("class/raft-cy/.git/config", &settings);
+    dir.write("class/raft-cy/src/lib.rs", "not committed");
+    dir.write("grader.toml", LATE);
+    dir.write("roster.csv", "identifier,github_username\nAnn Lee,ann\nBob Oh,bob\nCy Wu,cy\n");
+    assert_data_eq!(overview(&dir, "class class --list roster.csv"), str![[""]]);
+    assert_data_eq!(rows(&dir), str![[""]]);
+    assert!(!dir.path("ran").exists());
+    assert!(read(&dir.path("class-grades/reports/raft-bob/report.txt")).contains("1 pass"));
+    assert!(said(&dir, "class class", 0).contains("3 of them graded before"));
+
+    fs::remove_dir_all(dir.path("class/raft-cy")).expect("removed");
+    commit(&dir, "raft-cy", &[("01T09:00", "half")]);
+    dir.write("ex.csv", "login,due\nann,2026-12-02 12:00\n");
+    for _ in 0..2 {
+        said(&dir, "class class --list roster.csv --exceptions ex.csv", 0);
+    }
+    assert_data_eq!(rows(&dir), str![[""]]);
+}
