@@ -23,6 +23,9 @@ const (
 	oversleptNS = 1e6
 	delayNS     = 4e6
 	delayedOf   = 600
+	// parkingNS is the most real time to wait for a thread. The watcher must not take that wait for
+	// a run that stands still.
+	parkingNS = blockedNS / 5
 )
 
 // faketime is the time in nanoseconds since 1970, or zero on the real clock.
@@ -114,7 +117,12 @@ func late(when, period int64) int64 {
 // for one that is about to have nothing to do. The caller holds the scheduler's lock.
 func freeThread() *m {
 	mp := mget()
-	for try := 0; try < 20_000 && mp == nil && faketime != 0 && isThreadAboutToPark(); try++ {
+	if mp != nil || faketime == 0 {
+		return mp
+	}
+	// The limit is a time, since one yield takes milliseconds on a busy machine.
+	end := nanotime1() + parkingNS
+	for mp == nil && isThreadAboutToPark() && nanotime1() < end {
 		unlock(&sched.lock)
 		osyield()
 		lock(&sched.lock)
@@ -124,9 +132,10 @@ func freeThread() *m {
 }
 
 // isThreadAboutToPark tells whether a thread runs besides this one, though there is work for one
-// only.
+// only. A program with C, as one that loads plugins is, has an extra M that is no thread.
 func isThreadAboutToPark() bool {
-	return mcount()-sched.nmidle-sched.nmidlelocked-sched.nmsys > 1
+	threads := mcount() - int32(extraMLength.Load()+extraMInUse.Load())
+	return threads-sched.nmidle-sched.nmidlelocked-sched.nmsys > 1
 }
 
 //go:linkname nanotime
