@@ -20,9 +20,11 @@ mod seeds;
 mod verdicts;
 mod written;
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{self, Stdio};
+use std::sync::{Arc, Mutex, Once};
 
 use serde_json::Value;
 use snapbox::cmd::Command;
@@ -32,6 +34,13 @@ use crate::{TestDir, fixture, program, read, read_json};
 
 /// A folder with the course in the folder `lab`; none where there is no Go.
 fn dir() -> Option<TestDir> {
+    dir_after("list")
+}
+
+/// That folder, once some test has run `grader WORDS`. Tests that begin at the same time would each
+/// compile the parts of Go's library that this command needs.
+fn dir_after(words: &str) -> Option<TestDir> {
+    static BEGUN: Mutex<BTreeMap<String, Arc<Once>>> = Mutex::new(BTreeMap::new());
     let version = process::Command::new("go").arg("version").stdout(Stdio::null()).status();
     if !version.is_ok_and(|status| status.success()) {
         let is_required = std::env::var_os("LAB_GO").is_some_and(|value| value == "require");
@@ -41,6 +50,11 @@ fn dir() -> Option<TestDir> {
     }
     let dir = TestDir::new();
     copy(&fixture("go"), &dir.path("lab"));
+    let mut begun = BEGUN.lock().expect("no panic");
+    let once = begun.entry(words.to_owned()).or_insert_with(|| Arc::new(Once::new())).clone();
+    drop(begun);
+    // The test's own commands tell of a failure.
+    once.call_once(|| drop(grader(&dir, words).output()));
     Some(dir)
 }
 

@@ -6,10 +6,11 @@ use serde_json::{Value, json};
 use snapbox::str;
 
 use super::network::refuse_namespaces;
-use super::{BUILD_FAILED, TESTS_FAILED, copy, dir, grader, reported};
+use super::{BUILD_FAILED, TESTS_FAILED, copy, dir, dir_after, grader, reported};
 use crate::{TestDir, fixture, read};
 
 const SCRIPT: &str = "lab/mrmain/test-mr.sh";
+const WITH_PLUGINS: &str = "list -S lab/mr";
 
 fn replace(dir: &TestDir, file: &str, words: &str, instead: &str) {
     let text = read(&dir.path(file));
@@ -32,7 +33,7 @@ fn failure(report: &Value, id: &str) -> Value {
 
 #[test]
 fn each_test_of_a_script_runs_alone_and_follows_from_its_seed() {
-    let Some(dir) = dir() else { return };
+    let Some(dir) = dir_after(WITH_PLUGINS) else { return };
     replace(&dir, SCRIPT, "\n", "\r\n");
     grader(&dir, "list -S lab/mr").assert().success().stdout_eq(str![[r#"
 mr  the script mrmain/test-mr.sh (lab/mr; budget [..] s)
@@ -57,7 +58,7 @@ mr  the script mrmain/test-mr.sh (lab/mr; budget [..] s)
 /// The student never gives a task to a second worker, prints verdicts, and rewrites the script.
 #[test]
 fn the_courses_script_gives_the_verdict() {
-    let Some(dir) = dir() else { return };
+    let Some(dir) = dir_after(WITH_PLUGINS) else { return };
     fs::create_dir(dir.path("course")).expect("made");
     fs::copy(dir.path("lab/go.mod"), dir.path("course/go.mod")).expect("copied");
     copy(&dir.path("lab/mrmain"), &dir.path("course/mrmain"));

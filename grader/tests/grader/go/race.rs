@@ -1,11 +1,13 @@
 //! Go's race detector, which needs a C compiler.
 
-use super::{MACHINE, TESTS_FAILED, change, dir, failure, grader, reported};
+use super::{MACHINE, TESTS_FAILED, change, dir, dir_after, failure, grader, reported};
+
+const WITH_DETECTOR: &str = "run initial-election --race --no-history";
 
 /// Both places are named, on either clock, and a replay looks for races, too.
 #[test]
 fn a_data_race_is_told_by_both_of_its_places() {
-    let Some(dir) = dir() else { return };
+    let Some(dir) = dir_after(WITH_DETECTOR) else { return };
     let locked = "isLeader bool) {\n\trf.mu.Lock()\n\tdefer rf.mu.Unlock()\n\treturn";
     change(&dir, "raft.go", &[[locked, "isLeader bool) {\n\treturn"]]);
     for clock in ["sim", "real"] {
@@ -25,7 +27,7 @@ fn a_data_race_is_told_by_both_of_its_places() {
 
 #[test]
 fn a_correct_raft_has_no_data_race() {
-    let Some(dir) = dir() else { return };
+    let Some(dir) = dir_after(WITH_DETECTOR) else { return };
     dir.write("grader.toml", "[go]\nrace = true\n");
     let report = reported(&dir, "4b", 0);
     let note = report["notes"][0].as_str().expect("a note");
