@@ -242,7 +242,10 @@ fn environment(cache: &Path, temp: &Path) -> Vec<(OsString, OsString)> {
         ("LANG", "C.UTF-8"),
         ("GOPROXY", "off"),
         ("GOTOOLCHAIN", "local"),
-        ("GOFLAGS", "-buildvcs=false"),
+        // A build often compiles Go's library, too, which is faster with these, as for labs in Go.
+        ("GOFLAGS", "-gcflags=all=-dwarf=false -buildvcs=false"),
+        ("GOGC", "400"),
+        ("GOMEMLIMIT", "512MiB"),
     ];
     let folders = ["HOME", "GOCACHE", "GOPATH", "XDG_CACHE_HOME"];
     let path = std::env::var_os("PATH").unwrap_or_default();
