@@ -3,6 +3,8 @@
 //!
 //! Without Go these tests are skipped, and say so; `LAB_GO=require` makes that an error.
 
+#![allow(clippy::disallowed_types, reason = "the tests of the grader live outside every world")]
+
 mod class;
 mod clock;
 mod daemons;
