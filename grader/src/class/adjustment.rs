@@ -209,6 +209,11 @@ impl Rules {
                        `submitted` to the list or to the exceptions, or name Moodle's worksheet with --list";
             return Err(Stop::usage(why));
         }
+        if self.late.is_none() && self.exceptions.values().any(|it| it.submitted.is_some()) {
+            terminal::warn(
+                "the exceptions' column `submitted` is not used: grader.toml has no [late]",
+            );
+        }
         for (id, exception) in &self.exceptions {
             let points = exception.points.unwrap_or(0.0) + exception.bonus.unwrap_or(0.0);
             if points > of {

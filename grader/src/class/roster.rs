@@ -328,6 +328,7 @@ fn absent(student: String, class: &Path) -> Entry {
 mod tests {
     use std::ffi::OsStr;
     use std::fs;
+    use std::os::unix::ffi::OsStrExt;
     use std::os::unix::fs::symlink;
 
     use super::*;

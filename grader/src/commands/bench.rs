@@ -25,6 +25,7 @@ use crate::explore::exploration::explore_runs;
 use crate::explore::plan::Search;
 use crate::explore::progress::Progress;
 use crate::grading::Grading;
+use crate::intake;
 use crate::plan::jobs::Jobs;
 use crate::plan::select::Selection;
 use crate::plan::submission::Source;
@@ -91,7 +92,7 @@ fn figures<const N: usize>(all: [(&str, f64); N]) -> Figures {
 pub(crate) fn bench(args: BenchArgs, base: &Base) -> Result<u8> {
     let json = args.json.as_deref().map(Writer::open).transpose().map_err(exit::write_failed)?;
     let screen = Screen::beside(json.as_ref());
-    let source = base.source(&args.submission)?;
+    let source = intake::source(&args.submission, base)?;
     let interrupt = Interrupt::listen()?;
     let figures = match &source {
         Source::Go(package) => go::measure(package, &source, base, &interrupt)?,

@@ -10,6 +10,7 @@ use runner::RunResult;
 use crate::build::{self, servers};
 use crate::cli::CheckArgs;
 use crate::exit::{PASSED, Result, Stop, TESTS_FAILED};
+use crate::intake;
 use crate::machine;
 use crate::plan::Base;
 use crate::plan::command::Servers;
@@ -27,7 +28,7 @@ const LAST_WORDS: usize = 20;
 
 /// Talks to a server and says what it does wrong.
 pub(crate) fn check(args: &CheckArgs, base: &Base) -> Result<u8> {
-    let source = base.source(&args.submission)?;
+    let source = intake::source(&args.submission, base)?;
     let Source::Command(Servers { command, .. }) = &source else {
         let why = "this is for servers that speak JSON lines: name the command that starts one \
                    with --node, or write it into the submission's node.toml";

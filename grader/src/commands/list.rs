@@ -7,6 +7,7 @@ use reports::terminal::labelled;
 use crate::build;
 use crate::cli::ListArgs;
 use crate::exit::{PASSED, Result};
+use crate::intake;
 use crate::plan::Base;
 use crate::plan::marking::Marking;
 use crate::plan::select::Selection;
@@ -15,7 +16,7 @@ use crate::terminal::Screen;
 
 /// Shows the suites and their tests.
 pub(crate) fn list(args: ListArgs, base: &Base) -> Result<u8> {
-    let source = base.source(&args.submission)?;
+    let source = intake::source(&args.submission, base)?;
     let selection = Selection { names: args.names, ..Selection::new(args.suites, None)? };
     let harness = build::harness_for(&source, &|_| Vec::new(), base, &Interrupt::listen()?)?;
     Marking::new(&base.settings)?.check(&harness.catalogue)?;

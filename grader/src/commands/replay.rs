@@ -12,6 +12,7 @@ use crate::build::{self, Harness};
 use crate::cli::ReplayArgs;
 use crate::cli::values::Seed;
 use crate::exit::{self, NO_TESTS, Result, SETUP, Stop};
+use crate::intake;
 use crate::plan::Base;
 use crate::plan::submission::Source;
 use crate::plan::world::World;
@@ -32,7 +33,7 @@ pub(crate) fn replay(args: ReplayArgs, base: &Base) -> Result<u8> {
     // said of building counts.
     let world = World::new(&args.world, &Settings::default());
     views.check_clock(world.clock)?;
-    let source = base.source(&args.submission)?;
+    let source = intake::source(&args.submission, base)?;
 
     let interrupt = Interrupt::listen()?;
     let wanted = |all: &protocol::Catalogue| {

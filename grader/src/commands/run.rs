@@ -15,6 +15,7 @@ use crate::cli::{NoTests, RunArgs};
 use crate::exit::{self, NO_TESTS, Result, Stop};
 use crate::files::absolute;
 use crate::grading::Grading;
+use crate::intake;
 use crate::machine;
 use crate::outputs::Outputs;
 use crate::plan::submission::Source;
@@ -32,7 +33,8 @@ pub(crate) fn run(mut args: RunArgs, base: &Base) -> Result<u8> {
     let start = Instant::now();
     let outputs = Outputs::open(std::mem::take(&mut args.outputs), &base.settings)?;
     let no_tests = args.tests.no_tests.or(base.settings.no_tests).unwrap_or_default();
-    let mut plan = machine::check().and_then(|()| Plan::new(args, base));
+    let source = machine::check().and_then(|()| intake::source(&args.submission, base));
+    let mut plan = source.and_then(|source| Plan::new(args, source, base));
     if let Ok(plan) = &mut plan {
         plan.tests.selection.whole_labs = outputs.gives_points();
     }

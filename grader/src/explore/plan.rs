@@ -12,6 +12,7 @@ use crate::build::Harness;
 use crate::cli::ExploreArgs;
 use crate::cli::values::{Count, Seed};
 use crate::exit::Result;
+use crate::intake;
 use crate::plan::jobs::Jobs;
 use crate::plan::submission::Source;
 use crate::plan::{self, Base};
@@ -106,7 +107,7 @@ impl ExplorePlan {
         };
         let part = |shard: Shard| format!("found-{}-of-{}.json", shard.number(), shard.of()).into();
         Ok(Self {
-            source: base.source(&args.submission)?.with_contracts()?,
+            source: intake::source(&args.submission, base)?.with_contracts()?,
             search,
             jobs: Jobs::new(args.batch.jobs.or(settings.jobs))?,
             shrink: (!args.no_shrink).then(|| Effort {

@@ -68,7 +68,7 @@ pub(super) fn of(
         Item { extraction: extractions.remove(&*name).unwrap_or_default(), path }
     };
     let items: Vec<Item> = paths.into_iter().map(item).collect();
-    let lost = extractions.values().flat_map(Extraction::notes);
+    let lost = extractions.values().flat_map(|it| it.notes().chain(it.refusal.clone()));
     warnings.extend(lost.map(|note| format!("{shown}: {note}")));
     Ok(items)
 }
@@ -95,8 +95,9 @@ fn unpack(file: &Path, to: &Path) -> io::Result<Result<BTreeMap<String, Extracti
                     let item = to.join(&*top);
                     if !top.is_empty() && item.is_dir() {
                         fs::remove_dir_all(&item)?;
-                        fs::create_dir(&item)?;
                     }
+                    // It may be a file, or have a name that is too long.
+                    let _ = fs::create_dir(&item);
                     Ok(())
                 }
                 other => other.unwrap_or(Ok(())),

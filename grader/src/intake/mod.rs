@@ -17,7 +17,7 @@
 //! | `archive` | the entries of zip and tar files |
 //! | `extract` | those entries on the disk, within limits |
 //! | [`workspace`] | the folder for all that is unpacked |
-//! | [`named`] | the one submission that `-S` names |
+//! | `named` | the one submission that `-S` names |
 
 pub(crate) mod archive;
 pub(crate) mod download;
@@ -26,8 +26,10 @@ mod file_names;
 pub(crate) mod finder;
 mod gradescope;
 mod items;
-pub(crate) mod named;
+mod named;
 pub(crate) mod repository;
 pub(crate) mod starter;
 pub(crate) mod upload;
 pub(crate) mod workspace;
+
+pub(crate) use named::source;

@@ -1,6 +1,6 @@
 //! The submission that `-S` names, where it is an archive or only the files that a student wrote.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::{env, fs};
 
 use etcetera::base_strategy::{BaseStrategy, Xdg};
@@ -9,30 +9,31 @@ use super::finder::{Finder, Lab, lacks_library};
 use super::starter::Starters;
 use super::upload::Upload;
 use super::workspace::Workspace;
+use crate::cli::SubmissionArgs;
 use crate::exit::{Result, Stop, USAGE};
+use crate::plan::Base;
 use crate::plan::go::course::Course;
 use crate::plan::search::Found;
 use crate::plan::submission::Source;
-use crate::settings::Settings;
 use crate::{files, terminal};
 
-/// The submission at `place`. `find` is the search in a folder that needs no unpacking; `tests` and
-/// `starter` are the course's folders.
-pub(crate) fn source(
-    place: &Path,
-    (tests, starter): (Option<&Path>, Option<&Path>),
-    settings: &Settings,
-    find: impl Fn(&Path) -> Result<Source>,
-) -> Result<Source> {
-    let is_file = place.is_file() && !place.ends_with("Cargo.toml");
-    let plain = (!is_file).then(|| find(place));
-    let is_settled = |found: &Result<Source>| match found {
-        Ok(source) => !lacks_library(source),
-        Err(stop) => stop.code != USAGE || !place.is_dir(),
+/// The submission that the flags or the settings name.
+pub(crate) fn source(args: &SubmissionArgs, base: &Base) -> Result<Source> {
+    let settings = &base.settings;
+    let is_other = args.harness.is_some() || args.reference;
+    let Some(place) =
+        args.submission.as_ref().or(settings.submission.as_ref()).filter(|_| !is_other)
+    else {
+        return base.source(args);
     };
-    if plain.as_ref().is_some_and(is_settled) {
-        return plain.unwrap_or_else(|| find(place));
-    }
+    let is_file = place.is_file() && !place.ends_with("Cargo.toml");
+    let plain = match (!is_file).then(|| base.source(args)) {
+        Some(Ok(source)) if !lacks_library(&source) => return Ok(source),
+        Some(Err(stop)) if stop.code != USAGE || !place.is_dir() => return Err(stop),
+        plain => plain,
+    };
+    let tests = args.go.tests.as_deref().or(settings.go.tests.as_deref());
+    let starter = args.starter.starter.as_deref().or(settings.starter.as_deref());
     let real = place.canonicalize().unwrap_or_else(|_| files::absolute(place));
     let lab = match tests {
         Some(tests) => Lab::Go(Course::read(tests, &settings.go, Some(&real))?),
@@ -43,7 +44,11 @@ pub(crate) fn source(
     let workspace = Workspace::new(&cache.join("grader/unpacked")).part(&real.to_string_lossy());
     let opened = Upload::of(real.clone()).open(&finder, &real, &workspace)?;
     let folder = match (&opened.found[..], plain) {
-        ([Found { package: Ok(Source::Go(_)), .. }], _) => opened.folder.clone(),
+        (_, Some(plain)) if opened.notes.is_empty() && opened.folder == real => return plain,
+        ([Found { package: Ok(Source::Go(package)), .. }], _) => {
+            let lab = package.root.as_ref().filter(|root| root.starts_with(&opened.folder));
+            lab.unwrap_or(&package.folder).clone()
+        }
         ([Found { package: Ok(source), .. }], _) => source.path().to_owned(),
         (_, Some(plain)) if opened.folder == real => return plain,
         ([Found { package: Err(why), .. }], _) if opened.folder == real => {
@@ -53,7 +58,7 @@ pub(crate) fn source(
         _ => innermost(opened.folder.clone()),
     };
     opened.notes.iter().for_each(|note| terminal::tell(&format!("note: {note}\n")));
-    find(&folder)
+    base.source(&SubmissionArgs { submission: Some(folder), ..args.clone() })
 }
 
 /// `folder`, or the folder in it as long as there is nothing else.

@@ -27,7 +27,6 @@ use crate::cli::{GlobalArgs, RunArgs, SubmissionArgs, TestArgs};
 use crate::exit::{Result, SETUP, Stop, UNCONFINED};
 use crate::files::{absolute, current_folder};
 use crate::history::Store;
-use crate::intake;
 use crate::settings::{Settings, Unnamed};
 use crate::terminal::{self, Detail, ProgressMode};
 use command::Servers;
@@ -99,7 +98,7 @@ impl Base {
         Store::new(self.named_history.clone(), self.settings.history.keep())
     }
 
-    /// The submission.
+    /// The submission, where it needs no unpacking.
     pub(crate) fn source(&self, args: &SubmissionArgs) -> Result<Source> {
         let source = self.named_source(args)?;
         let races = args.go.race.unwrap_or(false);
@@ -125,27 +124,9 @@ impl Base {
         if let Some(text) = args.node.as_deref().or(self.settings.node.as_deref()) {
             return Servers::typed(text, &place, &self.sandbox).map(Source::Command);
         }
-        let tests = args.go.tests.as_deref().or(self.settings.go.tests.as_deref());
-        if given.is_none() {
-            return self.source_in(None, tests, args);
-        }
-        let starter = args.starter.starter.as_deref().or(self.settings.starter.as_deref());
-        let find =
-            |it: &Path| self.source_in(if it == place { given } else { Some(it) }, tests, args);
-        intake::named::source(&place, (tests, starter), &self.settings, find)
-    }
-
-    /// The submission in the folder that is `given`, or in the current one.
-    fn source_in(
-        &self,
-        given: Option<&Path>,
-        tests: Option<&Path>,
-        args: &SubmissionArgs,
-    ) -> Result<Source> {
-        let folder = current_folder()?;
-        let place = folder.join(given.unwrap_or(Path::new("")));
         let rust_only = self.settings.build.rust_only;
         let is_rust = place.join("Cargo.toml").exists();
+        let tests = args.go.tests.as_deref().or(self.settings.go.tests.as_deref());
         let servers = Servers::own(&place).filter(|_| !rust_only || !is_rust);
         // The settings may be for a lab in Go, and this something else.
         let is_other = is_rust || (args.go.tests.is_none() && servers.is_some());
@@ -228,9 +209,8 @@ pub(crate) struct TestPlan {
 
 impl Plan {
     /// Resolves the flags.
-    pub(crate) fn new(mut args: RunArgs, base: &Base) -> Result<Self> {
+    pub(crate) fn new(mut args: RunArgs, source: Source, base: &Base) -> Result<Self> {
         let settings = &base.settings;
-        let source = base.source(&args.submission)?;
         args.tests.names = args.names;
         let no_run = args.tests.no_run;
         let shard = args.shard.with_seed(args.tests.batch.seed.or(settings.seed))?;

@@ -223,7 +223,7 @@ mod tests {
                 ("%A, %-d %B %Y, %-I:%M %p GMT", DateOrder::MonthFirst),
             ] {
                 let text = time.strftime(format).to_string();
-                prop_assert_eq!(read(&text, Some(order)).unwrap(), &time, "{}", text);
+                prop_assert_eq!(&read(&text, Some(order)).unwrap(), &time, "{}", text);
                 prop_assert!(read(&text, None).ok().is_none_or(|read| read == time), "{}", text);
             }
         }

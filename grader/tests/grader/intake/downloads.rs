@@ -28,8 +28,28 @@ fn gradescope_names_partners_times_and_attempts() {
     put(&dir, &[file("class.zip", export), file("grader.toml", LATE)]);
     dir.write("roster.csv", "First Name,Last Name,SID,Email,Role\nEve,Oh,5,eve@example.edu,Student\n\
                              Bob,Lee,2,BOB@example.edu,Student\nAnn,Lee,1,ann@example.edu,Student\n");
-    assert_data_eq!(overview(&dir, "class class.zip --list roster.csv"), str![[""]]);
-    assert_data_eq!(rows(&dir), str![[""]]);
+    assert_data_eq!(
+        overview(&dir, "class class.zip --list roster.csv"),
+        str![[r#"
+warning: not used in class.zip: submission_2 (an earlier attempt)
+warning: handed in but not in roster.csv, and graded all the same: cy@example.edu (cy Lee), dee@example.edu (dee Lee)
+class.zip: a download from Gradescope, with 3 uploads
+roster.csv: 3 students, matched by `Email`; only copied to the summary: `Role`
+due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says
+
+"#]]
+    );
+    assert_data_eq!(
+        rows(&dir),
+        str![[r#"
+eve@example.edu|Eve Oh|0.0|nothing was handed in
+bob@example.edu|Bob Lee|4.0|handed in with ann Lee
+ann@example.edu|Ann Lee|4.0|handed in with bob Lee
+cy@example.edu|cy Lee|2.7|handed in 1 day late, which takes off 10 % (at 2026-12-02 00:00 EST, due 2026-12-01 23:59 EST); of 2 attempts, the latest counts
+dee@example.edu|dee Lee|0.0|the export has no folder submission_4
+
+"#]]
+    );
     // Partners have the same runs.
     let started = |id: &str| {
         let summary = crate::read_json(&dir.path("class-grades/summary.json"));
@@ -74,7 +94,7 @@ fn a_folder_may_mix_all_that_students_hand_in() {
             file("class/fay/mine/backup.zip", "never opened"),
             file(
                 "class/gus.zip",
-                zip(&[file("raft\\Cargo.toml", MANIFEST), file("lib.rs", library("good"))]),
+                zip(&[file("raft\\Cargo.toml", MANIFEST), file("raft\\lib.rs", library("good"))]),
             ),
             file("class/README.txt", ""),
             file("class/__MACOSX/ann/._x", ""),
@@ -84,8 +104,27 @@ fn a_folder_may_mix_all_that_students_hand_in() {
             file("starter/src/way.rs", way.replace("half", "bad")),
         ],
     );
-    assert_data_eq!(overview(&dir, "class class --starter starter --html"), str![[""]]);
-    assert_data_eq!(rows(&dir), str![[""]]);
+    assert_data_eq!(
+        overview(&dir, "class class --starter starter --html"),
+        str![[r#"
+warning: not used in class: README.txt, __MACOSX, labs (a copy of the toolkit)
+class: 3 archives; 4 folders
+
+"#]]
+    );
+    assert_data_eq!(
+        rows(&dir),
+        str![[r#"
+ann||4.0|
+bob||4.0|of 2 attempts, the latest counts: `lab3a-handin.tar.gz`
+cy||3.0|laid over the course's starter: way.rs; no module is in notes.rs
+dee||0.0|`dee.zip` is not used: `dee` counts
+eve||0.0|`eve.rar` is no zip or tar.gz file; hand in one of those
+fay||4.0|the untouched starter in `./handout` is not graded
+gus||4.0|laid over the course's starter: lib.rs
+
+"#]]
+    );
     for (submission, code) in [("class/ann.ZIP", 0), ("class/cy --starter starter", 100)] {
         said(&dir, &format!("run -S {submission}"), code);
     }
@@ -137,5 +176,16 @@ fn a_download_that_would_give_everybody_nothing_is_refused() {
     let all =
         ["class", "one.zip", "cut.zip", "export", "other --list list.csv", "other --export moodle"];
     let refusals = all.map(|words| said(&dir, &format!("class {words}"), 2)).concat();
-    assert_data_eq!(refusals, str![[""]]);
+    assert_data_eq!(
+        refusals,
+        str![[r#"
+error: nobody in class has a submission (no submission in class/ann: there is no Cargo.toml); name the platform's download as it came, or add --accept-missing to give everybody 0 points
+error: one.zip is a submission itself; name the folder that holds the class, or use `grader run -S`
+error: cut.zip cannot be unpacked (invalid Zip archive: Could not find EOCD); pack it again as a zip or tar.gz file
+error: cannot read export/submission_metadata.yml: line 2: expected a date and a time: `2026-03-01 23:59`, or with a time zone `2026-03-01T23:59-05:00`; export the submissions again
+error: hardly any of those who handed in to other are in list.csv; name a list with their ids, logins or addresses, or with a column `path`, or add --accept-missing
+error: --export moodle needs to know Moodle's participants: download the assignment's grading worksheet, in English, and name that file with `grader class --list`
+
+"#]]
+    );
 }

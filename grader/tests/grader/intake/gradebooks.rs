@@ -66,15 +66,35 @@ fn from_canvas_back_to_canvas() {
     put(&dir, &[file("class.zip", download), file("gradebook.csv", gradebook), starter.concat()]);
     assert_data_eq!(
         overview(&dir, "class class.zip --list gradebook.csv --export canvas"),
-        str![[""]]
+        str![[r#"
+warning: handed in but not in gradebook.csv, and graded all the same: 599 (goneguy)
+warning: left out of canvas.csv: 599 (not on the platform's list)
+class.zip: a download from Canvas, with 3 uploads
+gradebook.csv: 3 students, matched by `ID`; only copied to the summary: `Section`, `Lab 1 (71)`, `Lab 2 (72)`, `Current Score`
+due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says
+
+"#]]
     );
-    assert_data_eq!(rows(&dir), str![[""]]);
+    assert_data_eq!(
+        rows(&dir),
+        str![[r#"
+502|Müller, Jo|2.7|Canvas marks it as late without a time, so it counts as handed in 1 day late, which takes off 10 %; laid over the course's starter: lib.rs
+503|=cmd()|0.0|nothing was handed in
+501|Lee, Ann|4.0|of 2 attempts, the latest counts: `leeann_501_9007_raft-1.zip`
+599|goneguy|0.0|no submission in class-grades/submissions/599/files: there is no Cargo.toml
+
+"#]]
+    );
     let grades =
         |points: [f64; 3]| ["501", "502", "503"].map(str::to_owned).into_iter().zip(points);
     assert_eq!(canvas_imports(&dir), ("s".to_owned(), grades([4.0, 2.7, 0.0]).collect()));
     assert_data_eq!(
         said(&dir, "report class-grades --export canvas --assignment 72", 0),
-        str![[""]]
+        str![[r#"
+warning: left out of canvas.csv: 599 (not on the platform's list)
+3 grades to import in class-grades/canvas.csv, in the column `Lab 2 (72)`, scaled from 4 points to its 20
+
+"#]]
     );
     assert_eq!(
         canvas_imports(&dir),
@@ -82,7 +102,14 @@ fn from_canvas_back_to_canvas() {
     );
     assert_data_eq!(
         read(&dir.path("class-grades/canvas.csv")).replace(['\r', '\u{feff}'], ""),
-        str![[""]]
+        str![[r#"
+Student,ID,SIS User ID,SIS Login ID,Section,Lab 2 (72)
+    Points Possible,,,,,20
+"Müller, Jo",502,501,jo,A,13.5
+'=cmd(),503,U3,cy,A,0
+"Lee, Ann",501,U1,ann,B,20
+
+"#]]
     );
     let refused = said(&dir, "report class-grades --export canvas --assignment Lab", 2);
     assert!(refused.contains("which has `Lab 1 (71)`, `Lab 2 (72)`"), "{refused}");
@@ -110,8 +137,25 @@ fn from_moodle_back_to_moodle() {
             file("grader.toml", LATE),
         ],
     );
-    assert_data_eq!(overview(&dir, "class class --list sheet.csv --export moodle"), str![[""]]);
-    assert_data_eq!(rows(&dir), str![[""]]);
+    assert_data_eq!(
+        overview(&dir, "class class --list sheet.csv --export moodle"),
+        str![[r#"
+class: a download from Moodle, with 2 uploads
+sheet.csv: 4 students, matched by `Identifier`, then by group; times from `Last modified (submission)`; only copied to the summary: `Group`, `Grade`, `Maximum grade`, `Last modified (grade)`, `Feedback comments`
+due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says
+
+"#]]
+    );
+    assert_data_eq!(
+        rows(&dir),
+        str![[r#"
+11|Ann Lee|3.6|handed in 1 day late, which takes off 10 % (at 2026-12-02 00:10 EST, due 2026-12-01 23:59 EST)
+12|Bob Oh|3.0|handed in by the group 14 (Team A)
+13|Cy Wu|3.0|handed in by the group 14 (Team A)
+14|Dee Fox|0.0|nothing was handed in
+
+"#]]
+    );
     assert_eq!(moodle_imports(&dir, 100.0), [(11, 90.0), (12, 75.0), (13, 75.0), (14, 0.0)].into());
     // The export follows the grades, and Moodle takes nothing above its maximum.
     dir.write("ex.csv", "Full name,Points\n\"Lee, Ann\",+1\n");

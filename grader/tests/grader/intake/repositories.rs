@@ -49,8 +49,24 @@ fn the_last_commit_in_time_counts_unless_a_later_one_gives_more() {
     dir.write("class/raft-cy/src/lib.rs", "not committed");
     dir.write("grader.toml", LATE);
     dir.write("roster.csv", "identifier,github_username\nAnn Lee,ann\nBob Oh,bob\nCy Wu,cy\n");
-    assert_data_eq!(overview(&dir, "class class --list roster.csv"), str![[""]]);
-    assert_data_eq!(rows(&dir), str![[""]]);
+    assert_data_eq!(
+        overview(&dir, "class class --list roster.csv"),
+        str![[r#"
+class: 3 repositories
+roster.csv: 3 students, matched by `github_username`
+due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says
+
+"#]]
+    );
+    assert_data_eq!(
+        rows(&dir),
+        str![[r#"
+raft-ann||3.6|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 EST, due 2026-12-01 23:59 EST); commit ac5d7be3c2
+raft-bob||3.0|commit 99dd5a683c; commit 4e0ccdeaee is too late to give any points; the late commit a72b625be3 gives no more
+raft-cy||2.7|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 EST, due 2026-12-01 23:59 EST); commit a01d620c0a
+
+"#]]
+    );
     assert!(!dir.path("ran").exists());
     assert!(read(&dir.path("class-grades/reports/raft-bob/report.txt")).contains("1 pass"));
     assert!(said(&dir, "class class", 0).contains("3 of them graded before"));
@@ -61,5 +77,13 @@ fn the_last_commit_in_time_counts_unless_a_later_one_gives_more() {
     for _ in 0..2 {
         said(&dir, "class class --list roster.csv --exceptions ex.csv", 0);
     }
-    assert_data_eq!(rows(&dir), str![[""]]);
+    assert_data_eq!(
+        rows(&dir),
+        str![[r#"
+raft-ann||4.0|commit ac5d7be3c2
+raft-bob||3.0|commit 99dd5a683c; commit 4e0ccdeaee is too late to give any points; the late commit a72b625be3 gives no more
+raft-cy||2.7|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 EST, due 2026-12-01 23:59 EST); commit 5221fb0186; its history was rewritten after a late commit was graded, whose time stands
+
+"#]]
+    );
 }

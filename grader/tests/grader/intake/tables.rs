@@ -51,8 +51,24 @@ fn tables_are_read_as_they_are_meant_or_refused_by_name() {
     put(&dir, &[class.concat(), file("grader.toml", late), file("list.xlsx", list)]);
     let command = "class class --list list.xlsx";
     grader(&dir, command).env("TZ", "Asia/Tokyo").assert().success();
-    assert_data_eq!(overview(&dir, command), str![[""]]);
-    assert_data_eq!(rows(&dir), str![[""]]);
+    assert_data_eq!(
+        overview(&dir, command),
+        str![[r#"
+warning: list.xlsx: not used, since it names no student: line 1
+list.xlsx: 3 students, matched by `NetID`; times from `Submission Time`
+due 2026-12-01 23:59 JST; times without a zone are in Asia/Tokyo, as when the class was first graded
+
+"#]]
+    );
+    assert_data_eq!(
+        rows(&dir),
+        str![[r#"
+lab3-ann||3.0|
+lab3-bob||2.25|handed in 1 day late, which takes off 25 % (at 2026-12-02 12:00 JST, due 2026-12-01 23:59 JST)
+cy||0.0|nothing was handed in
+
+"#]]
+    );
 
     let with = |exceptions: &str, code| {
         dir.write("ex.csv", exceptions);
@@ -72,10 +88,37 @@ fn tables_are_read_as_they_are_meant_or_refused_by_name() {
         "login,points\nbo,1\n",
         "id,points\nbob,1\n018,2\n",
     ];
-    assert_data_eq!(refusals.map(|text| with(text, 2)).concat(), str![[""]]);
+    assert_data_eq!(
+        refusals.map(|text| with(text, 2)).concat(),
+        str![[r#"
+error: cannot read the exceptions in ex.csv: line 2, `due`, "12/2/2026": it may be 2026-12-02 or 2026-02-12; write it that way, or set `date-order` below [late] in grader.toml to "month-first" or "day-first"
+error: cannot read the exceptions in ex.csv: line 3, `due`: "13/12/2026" has day and month in another order than an earlier date or `date-order`; write dates as `2026-03-01`
+error: cannot read the exceptions in ex.csv: the column `Extra days` would not be used; call it one of `submitted`, `due`, `points`, `bonus`, or remove it
+error: cannot read the exceptions in ex.csv: line 2, `points`: expected a number of points, 0 or more, not "85%"
+error: cannot read the exceptions in ex.csv: line 2: expected a number of points, 0 or more; a column `bonus` takes some off
+error: an exception is for `bo`: the class has no such submission; use an id from the summary
+error: cannot read the exceptions in ex.csv: line 3 names `018` again
+
+"#]]
+    );
     let accepted = "SID;Due Date;Points;Room\n0017;25/12/2026;+0,5;\n18;2/12/2026;;4\n19;;5;\n";
-    assert_data_eq!(with(accepted, 0), str![[""]]);
-    assert_data_eq!(rows(&dir), str![[""]]);
+    assert_data_eq!(
+        with(accepted, 0),
+        str![[r#"
+warning: ex.csv: columns that are not used: `Room`
+warning: an exception gives cy 5 points, more than the 4 that there are
+
+"#]]
+    );
+    assert_data_eq!(
+        rows(&dir),
+        str![[r#"
+lab3-ann||3.5|+0.5 points by hand
+lab3-bob||3.0|
+cy||5.0|nothing was handed in; decided by hand
+
+"#]]
+    );
 
     with("login,points\nann,\nbob,\ncy,\n", 0);
     dir.write("bare.csv", "login,submitted\nann,2026-12-01\nbob,\n");
@@ -83,5 +126,11 @@ fn tables_are_read_as_they_are_meant_or_refused_by_name() {
     dir.write("grader.toml", "");
     lifted += &said(&dir, command, 2);
     let errors: Vec<&str> = lifted.lines().filter(|line| line.starts_with("error")).collect();
-    assert_data_eq!(errors.join("\n"), str![[""]]);
+    assert_data_eq!(
+        errors.join("\n"),
+        str![[r#"
+error: penalties would be lifted for lab3-bob: nothing says when they handed in; give the column `submitted` again
+error: penalties would be lifted for lab3-bob: there is no [late] in grader.toml; put it back, with `penalty = 0` if late work is free
+"#]]
+    );
 }
