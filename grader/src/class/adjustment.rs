@@ -72,8 +72,8 @@ impl Rules {
         members: &BTreeMap<&str, &BTreeMap<String, String>>,
     ) -> Result<Self> {
         if late.is_none() && exceptions.values().any(|exception| exception.due.is_some()) {
-            let why = "the exceptions have a column `due`, but [late] in grader.toml does not say when \
-                       work is due";
+            let why = "the exceptions have a column `due`, but [late] in grader.toml does not say \
+                       when work is due";
             return Err(Stop::usage(why));
         }
         let own = |id: &&str| Some(((*id).to_owned(), exceptions::of(exceptions, id)?.clone()));
@@ -206,7 +206,8 @@ impl Rules {
             || rows().any(|one| one.days_late.is_some());
         if self.late.is_some() && !is_known {
             let why = "[late] in grader.toml needs to know when work was handed in: add the column \
-                       `submitted` to the list or to the exceptions, or name Moodle's worksheet with --list";
+                       `submitted` to the list or to the exceptions, or name Moodle's worksheet \
+                       with --list";
             return Err(Stop::usage(why));
         }
         if self.late.is_none() && self.exceptions.values().any(|it| it.submitted.is_some()) {

@@ -98,7 +98,8 @@ impl Exceptions {
                     bail!("line {} has a bonus twice; keep one", row.line)
                 }
                 (Some((..0.0, _)), _) => bail!(
-                    "line {}: expected a number of points, 0 or more; a column `bonus` takes some off",
+                    "line {}: expected a number of points, 0 or more; a column `bonus` takes \
+                     some off",
                     row.line
                 ),
                 (Some((bonus, true)), None) => (None, Some(bonus)),

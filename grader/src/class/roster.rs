@@ -63,7 +63,7 @@ impl Intake {
         Self { path: path.to_owned(), finder, workspace, out, own }
     }
 
-    /// Opens `upload`. Its links may lead anywhere in `root`, or else in the folder that it lies in.
+    /// Opens `upload`. Its links may lead anywhere in `root`, or else in the folder around it.
     fn open(&self, upload: &Upload, root: Option<&Path>) -> Result<Opened> {
         let around = upload.parts.first().and_then(|part| part.path.parent());
         let workspace = self.workspace.part(&names::of_path(&upload.name));

@@ -89,8 +89,8 @@ pub(crate) fn check_roster(roster: &Roster, list: Option<&List>, folder: &Path) 
     match list {
         Some(list) if uploads.saturating_sub(unlisted) * ONE_IN < uploads => {
             Err(Stop::usage(format!(
-                "hardly any of those who handed in to {shown} are in {}; name a list with their ids, \
-             logins or addresses, or with a column `path`, or add --accept-missing",
+                "hardly any of those who handed in to {shown} are in {}; name a list with their \
+             ids, logins or addresses, or a column `path`, or add --accept-missing",
                 list.file.display()
             )))
         }

@@ -30,8 +30,8 @@ pub(crate) struct ClassArgs {
     #[arg(long, env = "GRADER_LIST", value_name = "FILE", hide_env_values = true)]
     pub(crate) list: Option<PathBuf>,
     /// Exceptions for single students, as CSV or .xlsx: a column that says whose they are, and any
-    /// of `submitted` (when it was handed in), `due` (an extension), `points` (set by hand), `bonus`
-    /// and `reason`
+    /// of `submitted` (when it was handed in), `due` (an extension), `points` (set by hand),
+    /// `bonus` and `reason`
     #[arg(long, env = "GRADER_EXCEPTIONS", value_name = "FILE", hide_env_values = true)]
     pub(crate) exceptions: Option<PathBuf>,
     /// Grade only these submissions now, by their ids in the summary; separate them with commas or

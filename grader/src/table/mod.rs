@@ -20,6 +20,9 @@ use grid::Grid;
 /// Lines that may stand above the headings.
 const MAX_TITLE_LINES: usize = 20;
 
+/// First cells of a line that sums up the others.
+const SUMS: [&str; 4] = ["Total", "Totals", "Average", "Median"];
+
 /// The table.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Table {
@@ -91,8 +94,7 @@ impl Table {
         let width = headings.len();
         for mut row in body {
             let filled = row.cells.iter().rposition(|it| !it.is_empty()).map_or(0, |last| last + 1);
-            let is_comment =
-                row.cells[0].starts_with("# ") || (row.cells[0].starts_with('#') && filled == 1);
+            let is_comment = is_comment(&row.cells[0], filled == 1);
             ensure!(
                 filled <= width || is_comment,
                 "line {} has {filled} cells, but there are {width} headings; put quotation marks \
@@ -101,11 +103,16 @@ impl Table {
             );
             row.cells.resize(width, String::new());
             let is_nobodys = self.identifying().all(|at| row.cells[at].is_empty());
+            let is_sum = SUMS.iter().any(|word| word.eq_ignore_ascii_case(&row.cells[0]))
+                && self.identifying().all(|at| at == 0 || row.cells[at].is_empty());
             if row.cells[0].eq_ignore_ascii_case("Points Possible") {
                 self.points_possible = row.cells;
             } else if row.cells.iter().all(|cell| is_canvas_remark(cell)) {
                 // Canvas's line on how each assignment is posted is about no student.
-            } else if is_comment || row.cells == headings || (is_nobodys && !self.has_values(&row))
+            } else if is_comment
+                || is_sum
+                || row.cells == headings
+                || (is_nobodys && !self.has_values(&row))
             {
                 skipped.push(row.line);
             } else if is_nobodys {
@@ -191,6 +198,12 @@ impl Table {
     }
 }
 
+/// Whether a line that begins with this cell is a comment, or the fence around a pasted table. An
+/// id may begin with `#`.
+fn is_comment(first: &str, is_alone: bool) -> bool {
+    first.starts_with("# ") || (is_alone && (first.starts_with('#') || first.starts_with("```")))
+}
+
 fn is_canvas_remark(cell: &str) -> bool {
     cell.is_empty() || cell == "Muted" || cell.starts_with("Manual Posting")
 }
@@ -219,8 +232,11 @@ mod tests {
             "\u{feff}path;name\r\na;Ann, Ø.\r\nb;\"Bob; B.\"\r\n;\r\n",
             "path\tname\ra\tAnn, Ø.\r\rb\tBob; B.\r",
             "sep=;\npath;name\na;Ann, Ø.\nb;\"Bob; B.\"",
-            "Lab 3, section A\nName\n,,\n,path,name,\n,a, \"Ann, Ø.\",\n,path,name,\n,b\u{a0},Bob; B.",
-            "# Exported\npath,name\nPoints Possible,\n=\"a\",\"Ann, Ø.\"\n# left, in May, early\nb,Bob; B.",
+            "```\npath|name\na|Ann, Ø.\nb|Bob; B.\nTotal|\n```",
+            "Lab 3, section A\nName\n,,\n,path,name,\n,a, \"Ann, Ø.\",\n\
+             ,path,name,\n,b\u{a0},Bob; B.",
+            "# Exported\npath,name\nPoints Possible,\n=\"a\",\"Ann, Ø.\"\n\
+             # left, in May, early\nb,Bob; B.",
         ] {
             assert_eq!(read(text).expect("a table"), wanted, "{text:?}");
         }

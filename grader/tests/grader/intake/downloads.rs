@@ -26,8 +26,12 @@ fn gradescope_names_partners_times_and_attempts() {
         file("assignment_7_export/submission_3/lab.zip", zip(&[package("raft/", "half")])),
     ]);
     put(&dir, &[file("class.zip", export), file("grader.toml", LATE)]);
-    dir.write("roster.csv", "First Name,Last Name,SID,Email,Role\nEve,Oh,5,eve@example.edu,Student\n\
-                             Bob,Lee,2,BOB@example.edu,Student\nAnn,Lee,1,ann@example.edu,Student\n");
+    dir.write(
+        "roster.csv",
+        "First Name,Last Name,SID,Email,Role\n\
+         Eve,Oh,5,eve@example.edu,Student\n\
+         Bob,Lee,2,BOB@example.edu,Student\nAnn,Lee,1,ann@example.edu,Student\n",
+    );
     assert_data_eq!(
         overview(&dir, "class class.zip --list roster.csv"),
         str![[r#"
@@ -183,7 +187,7 @@ error: nobody in class has a submission (no submission in class/ann: there is no
 error: one.zip is a submission itself; name the folder that holds the class, or use `grader run -S`
 error: cut.zip cannot be unpacked (invalid Zip archive: Could not find EOCD); pack it again as a zip or tar.gz file
 error: cannot read export/submission_metadata.yml: line 2: expected a date and a time: `2026-03-01 23:59`, or with a time zone `2026-03-01T23:59-05:00`; export the submissions again
-error: hardly any of those who handed in to other are in list.csv; name a list with their ids, logins or addresses, or with a column `path`, or add --accept-missing
+error: hardly any of those who handed in to other are in list.csv; name a list with their ids, logins or addresses, or a column `path`, or add --accept-missing
 error: --export moodle needs to know Moodle's participants: download the assignment's grading worksheet, in English, and name that file with `grader class --list`
 
 "#]]

@@ -58,9 +58,11 @@ fn from_canvas_back_to_canvas() {
         file("müllerjo_LATE_502_9002_lib-2.rs", library("half")),
         file("goneguy_599_9003_text.html", ""),
     ]);
-    let gradebook = "Student,ID,SIS User ID,SIS Login ID,Section,Lab 1 (71),Lab 2 (72),Current Score\n\
+    let gradebook = "Student,ID,SIS User ID,SIS Login ID,Section,Lab 1 (71),Lab 2 (72),\
+        Current Score\n\
         ,,,,,Manual Posting,,\n    Points Possible,,,,,10.00,20.00,(read only)\n\
-        \"Müller, Jo\",502,501,jo,A,7.00,,70\n=cmd(),503,U3,cy,A,,,\n\"Lee, Ann\",501,U1,ann,B,9.00,,90\n";
+        \"Müller, Jo\",502,501,jo,A,7.00,,70\n=cmd(),503,U3,cy,A,,,\n\
+        \"Lee, Ann\",501,U1,ann,B,9.00,,90\n";
     let starter =
         [package("starter/", "bad"), file("grader.toml", format!("starter = 'starter'\n{LATE}"))];
     put(&dir, &[file("class.zip", download), file("gradebook.csv", gradebook), starter.concat()]);
@@ -126,7 +128,8 @@ fn from_moodle_back_to_moodle() {
     let worksheet = "\u{feff}Identifier,\"Full name\",Group,Grade,\"Maximum grade\",\
         \"Last modified (submission)\",\"Last modified (grade)\",\"Feedback comments\"\n\
         \"Participant 11\",\"Ann Lee\",,,100.00,\"Wednesday, 2 December 2026, 12:10 AM\",-,\n\
-        \"Participant 12\",\"Bob Oh\",\"Team A\",,100.00,\"Tuesday, 1 December 2026, 11:59 PM\",-,\n\
+        \"Participant 12\",\"Bob Oh\",\"Team A\",,100.00,\
+        \"Tuesday, 1 December 2026, 11:59 PM\",-,\n\
         \"Participant 13\",\"Cy Wu\",\"Team A\",,100.00,\"Tuesday, 1 December 2026, 11:59 PM\",-,\n\
         \"Participant 14\",\"Dee Fox\",\"Team B\",,100.00,-,-,\n";
     put(

@@ -19,7 +19,8 @@ fn workbook(rows: &[[&str; 3]]) -> Vec<u8> {
     let kinds = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
     let link = |kind: &str, to: &str| {
         format!(
-            "<Relationships><Relationship Id=\"r\" Type=\"{kinds}/{kind}\" Target=\"{to}\"/></Relationships>"
+            "<Relationships><Relationship Id=\"r\" Type=\"{kinds}/{kind}\" Target=\"{to}\"/>\
+             </Relationships>"
         )
     };
     let sheets = "<sheets><sheet name=\"Lab\" sheetId=\"1\" r:id=\"r\"/></sheets>";
