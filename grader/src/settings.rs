@@ -368,7 +368,7 @@ mod tests {
         assert_eq!(settings.sandbox, Some(SandboxMode::Require));
         assert_eq!(Limits::from(settings.limits).time_s, Some(120.0));
         assert_eq!(settings.points.flaky, Some(Flaky::AtLeast(18)));
-        assert_eq!(settings.late.due, Some("2026-03-02T04:59Z".parse().expect("a time")));
+        assert_eq!(settings.late.due, Some("2026-03-01 23:59 -0500".parse().expect("a time")));
         assert_eq!((settings.late.days, settings.late.penalty), (Some(3), Some(Percent(10.0))));
         assert_eq!(settings.reports.0["tap"], Path::new("report.tap"));
         assert_eq!(settings.history.keep(), Retention { days: 30, sessions: 50 });

@@ -108,9 +108,8 @@ fn a_class_leads_to_the_pages_of_its_submissions() {
     let links = attributes(&page, "#tests a", "href");
     let ann = "reports/Ann%20%26%20%22Bo%22%20%231/report.html#part2/consensus-without-quorum";
     assert!(links.iter().any(|link| link == ann), "{links:?}");
-    // Without a run there is no page.
     let links = attributes(&page, "#remarkable a", "href");
-    assert_eq!(links, ["bob/report.txt", "dee%1B%5B31m/report.txt"]);
+    assert_eq!(links, ["bob/report.html", "dee%1B%5B31m/report.html"]);
     let everybody = attributes(&page, "#points a", "href");
     assert_eq!(everybody.len(), class.submissions.len());
     let everybody = attributes(&page, "#submissions a", "href");

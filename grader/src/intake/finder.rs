@@ -6,9 +6,9 @@ use protocol::harmless;
 
 use super::starter::Starters;
 use super::workspace::Workspace;
-use crate::build::manifest::Manifest;
-use crate::build::sources::Sources;
+use crate::build::manifest::{Manifest, inherited_edition};
 use crate::exit::Result;
+use crate::files::{self, Links, SETTINGS_CAP};
 use crate::package::{self, Package};
 use crate::plan::command::Servers;
 use crate::plan::go::course::Course;
@@ -139,5 +139,7 @@ impl Finder {
 /// folders, or only some files were handed in.
 pub(super) fn lacks_library(source: &Source) -> bool {
     let Source::Package(Package { path, .. }) = source else { return false };
-    path.join("src/lib.rs").symlink_metadata().is_err() && Sources::read(path).is_err()
+    let text = files::text(&path.join(Manifest::FILE), SETTINGS_CAP, Links::Refused);
+    let manifest = Manifest::parse(&text.unwrap_or_default(), inherited_edition(path));
+    manifest.is_ok_and(|manifest| path.join(manifest.library).symlink_metadata().is_err())
 }

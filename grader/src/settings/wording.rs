@@ -99,7 +99,8 @@ mod tests {
         );
         assert_eq!(
             wrong("late = { xyzzy = 1 }"),
-            ":1: there is no key `xyzzy` here; there are due, days, penalty, in \
+            ":1: there is no key `xyzzy` here; there are due, time-zone, date-order, days, \
+             penalty, in \
              `late = { xyzzy = 1 }`"
         );
     }

@@ -48,6 +48,9 @@ created the package `my-raft`; start with its README.md, then see what is left t
     snapbox::assert_data_eq!(
         tree(&dir.path("my-raft")),
         str![[r#"
+.devcontainer/Dockerfile
+.devcontainer/devcontainer.json
+.devcontainer/toolkit.tar.gz
 .gitignore
 Cargo.lock
 Cargo.toml
