@@ -123,7 +123,7 @@ fn an_empty_folder_will_do() {
     fs::create_dir(dir.path("my-bank")).expect("made");
     dir.bare("new bank .").current_dir(dir.path("my-bank")).assert().success();
     assert!(dir.path("my-bank/src/bank/mod.rs").is_file());
-    assert_eq!(crate::files(dir.path("my-bank").as_path()).len(), 8);
+    assert_eq!(crate::files(dir.path("my-bank").as_path()).len(), 9);
 }
 
 #[test]
@@ -247,7 +247,7 @@ fn a_link_is_made_anew() {
 
 "#]]);
     assert!(link.join("engine/harness/Cargo.toml").is_file());
-    assert_eq!(crate::files(&dir.path("my-raft")).len(), 8, "nothing else is left");
+    assert_eq!(crate::files(&dir.path("my-raft")).len(), 9, "nothing else is left");
 
     fs::remove_file(&link).expect("removed");
     fs::create_dir(&link).expect("made");
