@@ -15,7 +15,22 @@ fn main() -> io::Result<()> {
         println!("cargo::rerun-if-changed={}", source.display());
     }
     let out = PathBuf::from(env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?);
+    fs::write(out.join("labs.rs"), labs(&pack))?;
     fs::write(out.join("toolkit.tar.gz"), archive(&pack)?)
+}
+
+/// An expression with each lab's `lab.toml` and starter as paths and texts. Most
+/// commands need them, and to unpack the archive would take longer than a run.
+fn labs(pack: &pack::Pack) -> String {
+    let lab = |folder: &String| {
+        let files = pack.files.iter().filter_map(|(path, bytes)| {
+            let path = path.strip_prefix(&format!("{folder}/"))?;
+            let is_wanted = path == "lab.toml" || path.starts_with("starter/");
+            is_wanted.then(|| (path, String::from_utf8_lossy(bytes)))
+        });
+        format!("&{:?}", files.collect::<Vec<_>>())
+    };
+    format!("&[{}]", pack.labs.iter().map(lab).collect::<Vec<_>>().join(", "))
 }
 
 /// The files as a compressed archive, which is the same for the same files.

@@ -17,12 +17,13 @@ const WANTED: [&str; 3] = ["harness", "grader", "submission-deps"];
 const PARTS: [&str; 6] = ["assets", "build.rs", "build", "src", "schema", "templates"];
 
 /// Parts of the workspace's folder that are packed besides its manifest, where it has them.
-const COMMON: [&str; 10] = [
+const COMMON: [&str; 11] = [
     "Cargo.lock",
     "LICENSE-APACHE",
     "LICENSE-MIT",
     "clippy.toml",
     "rustfmt.toml",
+    "backends/go",
     "docs",
     // The Rafts beside them are solutions.
     "sdk/go/go.mod",
@@ -33,9 +34,8 @@ const COMMON: [&str; 10] = [
 
 /// Files of these folders that stay here: a page that tells how a reference solution goes about it,
 /// the frame of the book, and pages for those who have a clone.
-const KEPT_BACK: [&str; 7] = [
+const KEPT_BACK: [&str; 6] = [
     "docs/mapreduce.md",
-    "docs/README.md",
     "docs/SUMMARY.md",
     "docs/book.css",
     "docs/ARCHITECTURE.md",
@@ -51,6 +51,8 @@ const TESTING: [&str; 4] = ["dev-dependencies", "test", "bench", "example"];
 pub(crate) struct Pack {
     /// The files, in the order of their paths.
     pub(crate) files: BTreeMap<String, Vec<u8>>,
+    /// The folders of the labs, in the order of the workspace.
+    pub(crate) labs: Vec<String>,
     /// Where they come from: files, and folders as a whole.
     pub(crate) sources: Vec<PathBuf>,
 }
@@ -76,6 +78,12 @@ impl Pack {
             }
         }
         narrow(&mut workspace, &crates)?;
+        let members = workspace["workspace"]["members"].as_array().into_iter().flatten();
+        for lab in members.filter_map(|member| member.as_str()?.strip_suffix("/api")) {
+            pack.add(root, &format!("{lab}/lab.toml"))?;
+            pack.add(root, &format!("{lab}/starter"))?;
+            pack.labs.push(lab.to_owned());
+        }
         pack.put("Cargo.toml".to_owned(), workspace.to_string().into_bytes());
         for part in COMMON {
             pack.add(root, part)?;

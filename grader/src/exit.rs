@@ -99,6 +99,11 @@ impl Stop {
     }
 }
 
+/// Stops because a file named by `--merge` does not fit the others, or the flags.
+pub(crate) fn unmergeable(error: reports::part::PartError) -> Stop {
+    Stop::usage(error.to_string())
+}
+
 /// The end of a command whose report cannot be written.
 pub(crate) fn write_failed(error: WriteError) -> Stop {
     Stop::new(WRITE_FAILED, error.to_string())

@@ -17,7 +17,7 @@ use crate::exit::{NO_TESTS, Result, Stop};
 use crate::explore::drawn::ExploreWorkers;
 use crate::explore::graded;
 use crate::explore::plan::Search;
-use crate::explore::progress::Progress;
+use crate::explore::progress;
 use crate::plan::submission::Source;
 use crate::plan::world::World;
 use crate::plan::{Base, TestPlan};
@@ -90,7 +90,7 @@ impl<'a> Grading<'a> {
         Ok(Self {
             plan,
             source,
-            origin: Origin::new(source, base),
+            origin: Origin::new(source, harness, base),
             harness,
             suites,
             deadline: None,
@@ -149,9 +149,7 @@ impl<'a> Grading<'a> {
         };
         let mut tests = planned(&plan.world);
         let on_real_clock = match (self.source, plan.world.clock) {
-            (Source::Go(_), Clock::Sim) => {
-                planned(&World { clock: Clock::Real, ..plan.world.clone() })
-            }
+            (Source::Go(_), Clock::Sim) => planned(&plan.world.on(Clock::Real)),
             _ => Vec::new(),
         };
         // A Go test may compute for as long as on the real clock, and its judge may start it twice.
@@ -162,7 +160,7 @@ impl<'a> Grading<'a> {
         Session {
             program,
             programs,
-            hang_tracker: HangTracker::new(tests.iter().map(|test| test.contract)),
+            hang_tracker: HangTracker::new(tests.iter().map(|test| test.contract.as_deref())),
             tests,
             on_real_clock,
             order: self.order,
@@ -172,6 +170,7 @@ impl<'a> Grading<'a> {
             seed: plan.seed,
             shard: plan.shard,
             policy: plan.world.policy,
+            isolation: self.harness.isolation,
             vlevel: plan.world.vlevel,
         }
     }
@@ -246,13 +245,12 @@ impl<'a> Grading<'a> {
         }
         reporter.see(&Event::Ended);
         if let Some(search) = search.filter(|_| !cancel.is_cancelled()) {
-            let workers =
-                ExploreWorkers { program: session.program.clone(), jobs: session.jobs, holder };
-            let mut progress = Progress::new(&search, self.progress);
+            let workers = ExploreWorkers::new(self.harness, session.jobs, holder);
+            let progress = progress::start(&search, self.progress);
             collector.aggregate.plan(exploration::TEST, search.runs.unwrap_or(0));
             collector.aggregate.set_exploring(exploration::TEST, true);
             deadline::keep(self.deadline, cancel, || {
-                graded::explore(&search, &workers, &mut collector, cancel, &mut progress);
+                graded::explore(&search, &workers, &mut collector, cancel, &progress);
             });
             is_cut = cancel.is_cancelled();
             if !is_cut {

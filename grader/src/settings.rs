@@ -25,9 +25,11 @@ use crate::package;
 use crate::terminal::{self, Color, ProgressMode};
 pub(crate) use reading::parse;
 use reading::{text, word};
+use tables::Change;
 pub(crate) use tables::{
     AssignmentSettings, BuildSettings, ClassSettings, GoClock, GoSettings, HistorySettings,
     LateSettings, LimitSettings, PointSettings, Points, ResultSettings, SuiteSettings, TestOutput,
+    TestSettings,
 };
 
 /// Name of the file.
@@ -49,6 +51,8 @@ pub(crate) struct Settings {
     pub(crate) node: Option<String>,
     /// See `--toolkit`.
     pub(crate) toolkit: Option<PathBuf>,
+    /// Folders with the course's own labs, or with crates of more tests. Their code is trusted.
+    pub(crate) labs: Vec<PathBuf>,
     /// See `--suite`.
     pub(crate) suite: Vec<String>,
     /// See `--test`.
@@ -70,6 +74,9 @@ pub(crate) struct Settings {
     /// See `--policy`.
     #[serde(deserialize_with = "text")]
     pub(crate) policy: Option<Policy>,
+    /// See `--isolation`.
+    #[serde(deserialize_with = "text")]
+    pub(crate) isolation: Option<protocol::Isolation>,
     /// See `--vlevel`.
     pub(crate) vlevel: Option<u8>,
     /// The files for reports. Each format has a key of its own, as it has a flag.
@@ -121,8 +128,8 @@ pub(crate) struct Settings {
     pub(crate) limits: LimitSettings,
     /// Limits of one suite, by its id.
     pub(crate) suites: BTreeMap<String, SuiteSettings>,
-    /// Limits of one test, by its full id in quotation marks.
-    pub(crate) tests: BTreeMap<String, LimitSettings>,
+    /// One test, by its full id in quotation marks.
+    pub(crate) tests: BTreeMap<String, TestSettings>,
     /// Settings for `--profile`, by the profile's name.
     pub(crate) profile: BTreeMap<String, Settings>,
     /// The file that all of this stands in, if there is one.
@@ -216,11 +223,12 @@ impl Settings {
         // With the dot, the file `-` is none of those that stand for standard output.
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
         settings.anchor(folder.unwrap_or(Path::new(".")));
+        settings.gather().map_err(|why| Stop::usage(format!("{shown}: {why}")))?;
         settings.file = Some(File { path: absolute(path), is_named });
         Ok(settings)
     }
 
-    /// The file, where it says what a submission may be built from.
+    /// The file, where it says what a submission is built from or judged by.
     pub(crate) fn of_build(&self) -> Option<&Path> {
         let file = self.file.as_ref().map(|file| file.path.as_path());
         file.filter(|_| self.build != BuildSettings::default())
@@ -248,7 +256,40 @@ impl Settings {
             &mut class.list,
             &mut class.exceptions,
         ];
-        paths.into_iter().flatten().chain(self.reports.0.values_mut()).for_each(anchor);
+        let lists = self.reports.0.values_mut().chain(&mut self.labs);
+        paths.into_iter().flatten().chain(lists).for_each(anchor);
+    }
+
+    /// Puts what `labs`, `[suites]` and `[tests]` say to where it takes effect.
+    fn gather(&mut self) -> Result<(), String> {
+        for folder in &self.labs {
+            let found = folder
+                .canonicalize()
+                .ok()
+                .filter(|it| ["lab.toml", "Cargo.toml"].iter().any(|file| it.join(file).is_file()));
+            let none = || {
+                format!(
+                    "`labs` names {}, which has no lab.toml and no Cargo.toml",
+                    folder.display()
+                )
+            };
+            self.build.labs.push(found.ok_or_else(none)?);
+        }
+        for (id, SuiteSettings { limits, .. }) in &self.suites {
+            let change = Change { limits: limits.clone(), ..Change::default() };
+            self.build.changes.insert(id.clone(), change);
+        }
+        for (id, test) in &self.tests {
+            let TestSettings { scenario, description, limits, .. } = test.clone();
+            if description.is_some() && scenario.is_none() {
+                return Err(format!("[tests.{id:?}] has a `description`, but no `scenario`"));
+            }
+            self.build.changes.insert(id.clone(), Change { scenario, description, limits });
+            self.points.tests.extend(test.points.map(|points| (id.clone(), points)));
+            self.hidden.extend(test.hidden.then(|| format!("^{}$", regex_lite::escape(id))));
+        }
+        self.build.changes.retain(|_, change| *change != Change::default());
+        Ok(())
     }
 }
 

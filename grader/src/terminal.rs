@@ -1,8 +1,8 @@
 //! Output for people: colours, messages, and whether anything still happens.
 
-mod bar;
 mod commands;
 pub(crate) mod keys;
+mod progress;
 
 use std::convert::Infallible;
 use std::io::{self, IsTerminal, Write};
@@ -13,7 +13,6 @@ use anstream::ColorChoice;
 use anstyle::{AnsiColor, Style};
 use clap::ValueEnum;
 use crossbeam_channel::{RecvTimeoutError, Sender, bounded};
-use indicatif::{ProgressBar, ProgressStyle};
 use protocol::harmless;
 use reports::audit::Audit;
 use reports::exploration::Exploration;
@@ -22,8 +21,8 @@ use reports::{Report, Writer};
 use rustix::fd::AsFd;
 use rustix::termios::tcgetwinsize;
 
-pub(crate) use self::bar::{Progress, ProgressMode, style};
 use self::keys::Keys;
+pub(crate) use self::progress::{Progress, ProgressMode, counter, style};
 use crate::exit::{Result, Stop, WRITE_FAILED};
 
 /// When to use colours.
@@ -235,7 +234,7 @@ const NOTABLE_WAIT: Duration = Duration::from_secs(2);
 /// one line tells when it really takes a while.
 pub(crate) struct Activity {
     what: String,
-    spinner: Option<ProgressBar>,
+    spinner: Progress,
     told: bool,
     /// As long as it is there, the activity waits.
     wait: Option<Sender<Infallible>>,
@@ -249,26 +248,27 @@ impl Activity {
         if IS_QUIET.load(Ordering::Relaxed) {
             return Self::unseen();
         }
-        let spinner = is_watched().then(|| {
-            let spinner = ProgressBar::new_spinner();
-            let style = ProgressStyle::with_template("{spinner} {elapsed} {wide_msg}");
-            spinner.set_style(style.expect("a valid template"));
-            spinner.set_message(what.clone());
-            spinner.enable_steady_tick(Duration::from_millis(100));
-            spinner
-        });
-        let keys = spinner.as_ref().and_then(|_| Keys::take());
+        let template = "{spinner} {elapsed} {wide_msg}";
+        let spinner = Progress::new(ProgressMode::Auto, None, template).spinning();
+        spinner.message(what.clone());
+        let keys = spinner.bar.as_ref().and_then(|_| Keys::take());
         Self { what, spinner, told: false, wait: None, _keys: keys }
     }
 
     /// One that nobody is told of.
     pub(crate) fn unseen() -> Self {
-        Self { what: String::new(), spinner: None, told: true, wait: None, _keys: None }
+        Self {
+            what: String::new(),
+            spinner: Progress::quiet(),
+            told: true,
+            wait: None,
+            _keys: None,
+        }
     }
 
     /// Says why it waits: on a terminal at once, elsewhere only if that lasts.
     pub(crate) fn waits(&mut self, why: &str) {
-        if self.spinner.is_some() || self.told {
+        if self.spinner.bar.is_some() || self.told {
             return self.at(why);
         }
         let (wait, end) = bounded(0);
@@ -284,19 +284,11 @@ impl Activity {
     /// Says at which step it is.
     pub(crate) fn at(&mut self, step: &str) {
         self.wait = None;
-        if let Some(spinner) = &self.spinner {
-            spinner.set_message(format!("{}: {step}", self.what));
+        if self.spinner.bar.is_some() {
+            self.spinner.message(format!("{}: {step}", self.what));
         } else if !self.told {
             self.told = true;
             tell(&format!("{} …\n", self.what));
-        }
-    }
-}
-
-impl Drop for Activity {
-    fn drop(&mut self) {
-        if let Some(spinner) = &self.spinner {
-            spinner.finish_and_clear();
         }
     }
 }

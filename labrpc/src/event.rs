@@ -6,7 +6,7 @@
 use std::fmt;
 
 use labrt::trace::{self, Kind};
-use trace_events::TraceEvent;
+use protocol::trace::TraceEvent;
 
 macro_rules! kinds {
     ($($constant:ident = $event:ident;)*) => {

@@ -11,9 +11,9 @@ use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use protocol::trace::TraceEvent;
 use rand::{RngExt, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
-use trace_events::TraceEvent;
 
 use crate::counters::Counters;
 use crate::end::NetworkEnd;

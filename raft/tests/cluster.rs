@@ -1,4 +1,4 @@
-//! Whole clusters: what no suite asks of a Raft. To what they ask, `engine/suites` holds this one.
+//! Whole clusters: what no suite asks of a Raft. To what they ask, `raft-suite` holds this one.
 
 mod common;
 

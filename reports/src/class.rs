@@ -15,18 +15,18 @@ pub mod survey;
 mod terminal;
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use confine::files::{self, Links, Unreadable};
+use confine::files::{self, Links};
 use protocol::{Clock, harmless};
 use serde::{Deserialize, Serialize};
-use thiserror::Error;
 
 use crate::counts::SuiteCounts;
 use crate::json::READ_CAP;
 use crate::model::{Report, Seed, Tool};
 use crate::sandbox::Sandbox;
 use crate::score::{Flaky, Scheme, Score};
+use crate::stored::{ReadError, Stored};
 use crate::verdict::TestVerdict;
 
 pub use csv::render as to_csv;
@@ -211,7 +211,8 @@ impl Row {
             not_implemented: totals.not_implemented + totals.absent,
             undetermined: totals.undetermined,
         };
-        let partial = report.sandbox.as_ref().filter(|sandbox| !sandbox.is_whole());
+        let partial =
+            report.sandbox.as_ref().filter(|it| !it.is_whole() || it.shared_process().is_some());
         self.confinement = partial.map(Sandbox::words);
         self.runs = totals.runs;
         self.failed_runs = totals.failed_runs;
@@ -227,41 +228,19 @@ impl Row {
     }
 }
 
-/// A file is not a class's summary that can be read.
-#[derive(Debug, Error)]
-pub enum SummaryError {
-    /// It cannot be read.
-    #[error("the summary {} {why}", file.display())]
-    Unreadable {
-        /// The file.
-        file: PathBuf,
-        /// Why.
-        why: Unreadable,
-    },
-    /// It has something else in it.
-    #[error("{} is not a class summary: {why}", file.display())]
-    NotSummary {
-        /// The file.
-        file: PathBuf,
-        /// What is wrong, in a few words.
-        why: String,
-    },
-}
-
 impl Class {
     /// Reads the summary in `folder`, that of the class's reports.
     ///
     /// # Errors
     /// When it cannot be read, or is no summary of this schema.
-    pub fn read(folder: &Path) -> Result<Self, SummaryError> {
-        let file = folder.join(FILE);
-        let wrong = |why: String| SummaryError::NotSummary { file: file.clone(), why };
-        let text = files::bytes(&file, READ_CAP, Links::Followed)
-            .map_err(|why| SummaryError::Unreadable { file: file.clone(), why })?;
-        let class: Self = harmless::from_json(&text, &["path", "reports"])
-            .map_err(|error| wrong(error.to_string()))?;
+    pub fn read(folder: &Path) -> Result<Self, ReadError> {
+        let file = Stored { kind: "class summary", path: &folder.join(FILE) };
+        let text = files::bytes(file.path, READ_CAP, Links::Followed);
+        let text = text.map_err(|why| file.unreadable(why))?;
+        let class: Self =
+            harmless::from_json(&text, &["path", "reports"]).map_err(|why| file.invalid(why))?;
         if class.schema != SCHEMA {
-            return Err(wrong(format!("its schema is {:?}, not {SCHEMA:?}", class.schema)));
+            return Err(file.invalid(format!("its schema is {:?}, not {SCHEMA:?}", class.schema)));
         }
         Ok(class)
     }

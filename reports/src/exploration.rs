@@ -38,6 +38,9 @@ pub struct Exploration {
     pub interrupted: bool,
     /// Sizes of clusters of which each run drew one.
     pub servers: Vec<usize>,
+    /// The suite that can keep its scenarios as tests; none for Raft, where a new one will do.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub suite: Option<String>,
     /// The policy of all runs; none where each drew its own.
     pub policy: Option<Policy>,
     /// Runs that ended.

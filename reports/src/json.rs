@@ -4,17 +4,17 @@
 
 use std::fs::File;
 use std::io::{self, Read};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::str;
 
 use confine::files::{self, Links, Unreadable};
 use protocol::harmless;
 use serde::{Deserialize, Serialize};
-use thiserror::Error;
 
 use crate::exploration;
 use crate::format::Format;
 use crate::model::{PropertyReport, Report, SCHEMA_NAME, SCHEMA_VERSION, TestReport, schema_id};
+use crate::stored::{ReadError, Stored};
 use crate::verdict::PropertyVerdict;
 
 /// The format `--json`.
@@ -58,48 +58,6 @@ pub(crate) const READ_CAP: u64 = 256 << 20;
 /// Fields that name files. What they hold is used as it is, and made harmless where it is shown.
 const PATHS: [&str; 4] = ["path", "logs", "log", "timeline"];
 
-/// A file is not a report that can be read.
-#[derive(Debug, Error)]
-pub enum ReadError {
-    /// The file cannot be read at all.
-    #[error("the report {} {reason}", path.display())]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// Why, as the rest of a sentence.
-        reason: Unreadable,
-    },
-    /// The file is not JSON: cut off, damaged, or something else.
-    #[error("{} is not a report: it is not JSON ({reason})", path.display())]
-    NotJson {
-        /// The file.
-        path: PathBuf,
-        /// Where it stops being JSON.
-        #[source]
-        reason: serde_json::Error,
-    },
-    /// The file is JSON, but not a report.
-    #[error("{} is not a report: {reason}", path.display())]
-    NotReport {
-        /// The file.
-        path: PathBuf,
-        /// Description of the fault.
-        reason: String,
-    },
-    /// The file is a report of a later schema.
-    #[error(
-        "{} is a report of schema {schema}, and this version reads up to {}: use a newer version",
-        path.display(),
-        schema_id()
-    )]
-    Newer {
-        /// The file.
-        path: PathBuf,
-        /// Schema of the file.
-        schema: String,
-    },
-}
-
 impl Report {
     /// Reads a report that was written as JSON, by whomever: its texts are made harmless. Fields
     /// that a later release added are ignored.
@@ -109,32 +67,29 @@ impl Report {
     /// When the file cannot be read, is no report, or is one of a later schema; the message names
     /// the file and what is wrong.
     pub fn read(path: &Path) -> Result<Self, ReadError> {
-        let bytes = bytes(path);
-        let path = || path.to_owned();
-        let text = bytes.map_err(|reason| ReadError::Unreadable { path: path(), reason })?;
+        let file = Stored { kind: "report", path };
+        let text = bytes(path).map_err(|why| file.unreadable(why))?;
         let mut json: serde_json::Value = serde_json::from_slice(&text)
-            .map_err(|reason| ReadError::NotJson { path: path(), reason })?;
-        let not_report = |reason: String| ReadError::NotReport { path: path(), reason };
+            .map_err(|why| file.invalid(format!("it is not JSON ({why})")))?;
         let Some(schema) = json.get("schema").and_then(|schema| schema.as_str()) else {
-            return Err(not_report(format!("it has no \"schema\": \"{}\"", schema_id())));
+            return Err(file.invalid(format!("it has no \"schema\": \"{}\"", schema_id())));
         };
-        match version(schema) {
+        match file.version(schema, SCHEMA_NAME, SCHEMA_VERSION)? {
             Some(SCHEMA_VERSION) => {}
-            Some(version) if version > SCHEMA_VERSION => {
-                return Err(ReadError::Newer { path: path(), schema: schema.to_owned() });
-            }
             None if schema == exploration::SCHEMA => {
                 let instead = "it is an exploration; run one of the replay commands in it";
-                return Err(not_report(instead.to_owned()));
+                return Err(file.invalid(instead));
             }
             _ => {
-                return Err(not_report(format!("its schema is {schema:?}, not {:?}", schema_id())));
+                return Err(
+                    file.invalid(format!("its schema is {schema:?}, not {:?}", schema_id()))
+                );
             }
         }
         harmless::clean_json(&mut json, &PATHS);
-        let report = Self::deserialize(json).map_err(|error| not_report(error.to_string()))?;
+        let report = Self::deserialize(json).map_err(|error| file.invalid(error))?;
         let found = report.tests().find_map(contradiction);
-        found.map_or(Ok(report), |reason| Err(not_report(reason)))
+        found.map_or(Ok(report), |reason| Err(file.invalid(reason)))
     }
 }
 
@@ -155,11 +110,6 @@ fn contradiction(test: &TestReport) -> Option<String> {
     let last = test.sampled_runs.iter().filter_map(|run| run.failure).max()?;
     let known = failures.len();
     (last >= known).then(|| format!("{id} has a run of failure {last}, but only {known} failures"))
-}
-
-/// The version in `lab-report/1`.
-fn version(schema: &str) -> Option<u32> {
-    schema.strip_prefix(SCHEMA_NAME)?.strip_prefix('/')?.parse().ok()
 }
 
 /// Lays JSON out with two spaces a level, and its rows on one line each.

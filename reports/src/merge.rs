@@ -11,15 +11,18 @@ use jiff::Timestamp;
 use protocol::SuiteKind;
 
 use crate::model::{ComparedRun, Report, Seed, TestReport};
+use crate::origins::Origins;
 use crate::part::{End, Line, Part, PartError, Plan, RunTimeline};
 use crate::shard::Shard;
 use crate::tally::{Aggregate, Session};
+use crate::terms::{self, Terms};
 
 /// Parts of one session.
 #[derive(Debug)]
 pub struct Parts {
     plan: Plan,
-    parts: Vec<Part>,
+    files: Vec<Part>,
+    origins: Origins<Shard>,
 }
 
 /// The report on a session that was made in parts.
@@ -39,26 +42,24 @@ impl Parts {
     pub fn open(first: &Path, others: &[PathBuf]) -> Result<Self, PartError> {
         let (first, plan_line) = Part::open(first)?;
         let plan = first.plan(&plan_line)?;
-        let mut places = BTreeMap::from([(first.shard, 0)]);
+        let expected = session_terms(&first.session);
+        let mut origins = Origins::default();
+        origins.add_shard(first.shard, &first.path)?;
         let mut parts = vec![first];
         for path in others {
             let (part, other_line) = Part::open(path)?;
-            let mut why = difference(facts_of_session(&parts[0]), facts_of_session(&part));
-            if why.is_none() && other_line != plan_line {
-                why = difference_of_plans(&plan, &part.plan(&other_line)?);
+            terms::check(path, &session_terms(&part.session), &expected)?;
+            if other_line != plan_line {
+                let other = part.plan(&other_line)?;
+                terms::check(path, &plan_terms(&other), &plan_terms(&plan))?;
+                if other != plan {
+                    return Err(PartError::mismatch(path, "its tests or limits differ"));
+                }
             }
-            if let Some(why) = why {
-                let first = parts[0].path.display();
-                let why = format!("and {first} are of different sessions: {why}");
-                return Err(part.error(&why));
-            }
-            if let Some(twin) = places.insert(part.shard, parts.len()) {
-                let twin = parts[twin].path.display();
-                return Err(part.error(&format!("and {twin} are both shard {}", part.shard)));
-            }
+            origins.add_shard(part.shard, path)?;
             parts.push(part);
         }
-        Ok(Self { plan, parts })
+        Ok(Self { plan, files: parts, origins })
     }
 
     /// The runs of all shards together.
@@ -68,8 +69,7 @@ impl Parts {
 
     /// The shards that no part is of.
     pub fn missing(&self) -> Vec<Shard> {
-        let there: BTreeSet<Shard> = self.parts.iter().map(|part| part.shard).collect();
-        self.parts[0].shard.siblings().filter(|shard| !there.contains(shard)).collect()
+        self.origins.missing()
     }
 
     /// Reads all runs, of several parts at once.
@@ -79,7 +79,7 @@ impl Parts {
     /// another shard, or was there before.
     pub fn merge(self) -> Result<Merged, PartError> {
         let is_missing = !self.missing().is_empty();
-        let Self { plan, parts } = self;
+        let Self { plan, files: parts, .. } = self;
         let planned = Planned::new(&plan);
         let mut aggregate = Aggregate::new(plan.suites, plan.count);
         let (mut ends, mut unfinished) = (Vec::new(), Vec::new());
@@ -119,35 +119,20 @@ impl Parts {
     }
 }
 
-/// A fact that all parts of a session share, and its name.
-type Fact = (String, String);
-
-fn facts_of_session(part: &Part) -> Vec<Fact> {
-    let Part { shard, session, .. } = part;
-    let facts = [
+fn session_terms(session: &Session) -> Terms {
+    terms::from([
         ("the seed", session.seed.to_string()),
-        ("the number of shards", shard.of().to_string()),
         ("the clock", session.clock.to_string()),
         ("the scheduling policy", session.policy.to_string()),
         ("the grader's version", session.tool.version.clone()),
         ("the submission", session.submission.name.clone()),
-    ];
-    facts.map(|(name, value)| (name.to_owned(), value)).into()
+    ])
 }
 
-/// The first fact that is another one.
-fn difference(one: Vec<Fact>, other: Vec<Fact>) -> Option<String> {
-    let ((name, is), (_, other)) = one.into_iter().zip(other).find(|(one, other)| one != other)?;
-    Some(format!("{name} is {other}, not {is}"))
-}
-
-fn difference_of_plans(one: &Plan, other: &Plan) -> Option<String> {
-    let facts = |plan: &Plan| {
-        let count = ("the number of runs".to_owned(), plan.count.to_string());
-        std::iter::once(count).chain(plan.made_with.clone()).collect()
-    };
-    difference(facts(one), facts(other))
-        .or_else(|| (one != other).then(|| "their tests or limits differ".to_owned()))
+fn plan_terms(plan: &Plan) -> Terms {
+    let mut terms = plan.made_with.clone();
+    terms.insert("the number of runs".to_owned(), plan.count.to_string());
+    terms
 }
 
 /// A line of a part, or nothing behind the last if the part has no end.

@@ -223,7 +223,7 @@ pub struct Lines {
     count: u64,
 }
 
-/// A file is not a part that can be read.
+/// A file cannot be read as a part, or does not fit the other parts.
 #[derive(Debug, Error)]
 #[error("{} {why}", path.display())]
 pub struct PartError {
@@ -233,13 +233,25 @@ pub struct PartError {
     pub why: String,
 }
 
+impl PartError {
+    /// Creates an error about `file`; `why` continues a sentence that begins with its path.
+    pub fn new(file: &Path, why: impl Into<String>) -> Self {
+        Self { path: file.to_owned(), why: why.into() }
+    }
+
+    /// Creates the error for a file that does not fit the others of a merge.
+    pub(crate) fn mismatch(file: &Path, why: &str) -> Self {
+        Self::new(file, format!("was made in another way: {why}"))
+    }
+}
+
 impl Part {
     /// Reads the head of the part at `path`, and the line with its plan.
     ///
     /// # Errors
     /// When it cannot be read, or is no part, or one of another schema.
     pub fn open(path: &Path) -> Result<(Self, Vec<u8>), PartError> {
-        let error = |why: String| PartError { path: path.to_owned(), why };
+        let error = |why: String| PartError::new(path, why);
         let cannot = |reason: io::Error| error(format!("cannot be read: {reason}"));
         // A pipe may have nobody who writes to it.
         if !path.metadata().map_err(cannot)?.is_file() {

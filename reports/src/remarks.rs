@@ -19,7 +19,8 @@ pub fn listed(names: &[&str]) -> Option<String> {
 impl Report {
     /// All that is to be said, a line each.
     pub fn remarks(&self) -> impl Iterator<Item = String> {
-        self.notes.iter().cloned().chain(self.given_up()).chain(self.unobserved())
+        let shared = self.sandbox.as_ref().and_then(crate::Sandbox::shared_process);
+        self.notes.iter().cloned().chain(self.given_up()).chain(self.unobserved()).chain(shared)
     }
 
     /// The suites that took too long as a whole, and how often: a sentence each.

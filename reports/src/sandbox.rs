@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 
+use protocol::Isolation;
 use serde::{Deserialize, Serialize};
 
 use crate::units::plural;
@@ -11,6 +12,10 @@ use crate::units::plural;
 pub struct Sandbox {
     /// The mode that was asked for: `require`, `auto` or `off`.
     pub mode: String,
+    /// Whether servers had processes of their own; none in a report of an earlier version, and
+    /// where there is no choice.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub isolation: Option<Isolation>,
     /// Each protection, in force or not.
     pub protections: Vec<Protection>,
 }
@@ -43,14 +48,21 @@ impl Sandbox {
     pub fn words(&self) -> String {
         let missing: Vec<String> = self.missing().map(Protection::absence).collect();
         let protections = plural(self.protections.len() as u64, "protection");
-        match missing[..] {
+        let confined = match missing[..] {
             _ if self.mode == "off" => {
                 "not confined: the submission had all rights of the user who started this"
                     .to_owned()
             }
             [] => format!("confined: {protections}, all in force"),
             _ => format!("confined only in part: {}", missing.join("; ")),
-        }
+        };
+        self.isolation.map_or(confined.clone(), |it| format!("{confined}; runs {}", it.words()))
+    }
+
+    /// A remark on runs whose passes a submission could have forged.
+    pub fn shared_process(&self) -> Option<String> {
+        let isolation = self.isolation.filter(|it| *it != Isolation::Full)?;
+        Some(format!("runs were made {}; a grade needs --isolation full", isolation.words()))
     }
 }
 

@@ -4,6 +4,12 @@ use protocol::Clock;
 
 use crate::model::Spread;
 
+/// Rounds `number` to so many decimals.
+pub fn rounded(number: f64, decimals: u32) -> f64 {
+    let scale = f64::from(10_u32.pow(decimals));
+    (number * scale).round() / scale
+}
+
 /// Seconds with the unit that fits: `350 µs`, `11.2 ms`, `4.10 s`, `2 min 30 s`, `3 h 05 min`.
 pub fn duration(seconds: f64) -> String {
     match seconds {

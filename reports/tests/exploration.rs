@@ -46,6 +46,7 @@ fn clean() -> Exploration {
         outcome: Conclusion::Undetermined,
         interrupted: false,
         servers: vec![3, 5, 7],
+        suite: None,
         policy: None,
         runs: 1_200,
         commits: 34_567,

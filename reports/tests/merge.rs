@@ -127,7 +127,7 @@ fn what_a_killed_shard_has_made_counts() {
 fn what_does_not_belong_together_is_refused() {
     let (folder, parts) = two_parts();
     let why = |parts: &[PathBuf]| merge(parts).expect_err("refused").to_string();
-    assert!(why(&[parts[0].clone(), parts[0].clone()]).ends_with("are both shard 1/2"));
+    assert!(why(&[parts[0].clone(), parts[0].clone()]).contains("has shard 1/2, which"));
 
     let other = folder.path().join("other.jsonl");
     let mut head = head("2/2".parse().expect("a shard"));
@@ -137,11 +137,16 @@ fn what_does_not_belong_together_is_refused() {
         head.session.seed = seed;
         PartWriter::create(&other, &head, plan).expect("a file");
         let why = why(&[parts[0].clone(), other.clone()]);
-        assert!(why.ends_with(&format!("are of different sessions: {expected}")), "{why}");
+        assert!(why.ends_with(&format!("was made in another way: {expected}")), "{why}");
     };
-    differs(8, &same, "the seed is 8, not 7");
-    differs(7, &plan(4), "the number of runs is 4, not 3");
-    differs(7, &limited, "their tests or limits differ");
+    differs(8, &same, r#"the seed was "8" and is "7""#);
+    differs(7, &plan(4), r#"the number of runs was "4" and is "3""#);
+    differs(7, &limited, "its tests or limits differ");
+
+    head.shard = "2/3".parse().expect("a shard");
+    PartWriter::create(&other, &head, &same).expect("a file");
+    let divided = why(&[parts[0].clone(), other.clone()]);
+    assert!(divided.ends_with("it is shard 2/3, and there is one of 2"), "{divided}");
 
     fs::write(&other, "{}").expect("written");
     assert!(why(std::slice::from_ref(&other)).contains("is no part of a session"));

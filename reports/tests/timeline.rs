@@ -3,10 +3,10 @@
 use std::fs;
 
 use proptest::prelude::*;
+use protocol::trace::TraceEvent;
 use reports::Timeline;
 use reports::timeline::file::Payload;
 use reports::timeline::{AbsenceCause, EVENT_CAP, Fate, Kind, RoleName};
-use trace_events::TraceEvent;
 
 use crate::traces::{TraceWriter, long, story};
 

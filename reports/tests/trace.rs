@@ -7,11 +7,11 @@ use std::rc::Rc;
 
 use insta::assert_snapshot;
 use proptest::prelude::*;
+use protocol::trace::{Kind, TraceEvent};
 use reports::terminal::Options;
 use reports::trace::model::{Arrival, EventKind, Fate, Level, Role};
 use reports::trace::select::Topic;
 use reports::trace::{Selection, Trace, columns};
-use trace_events::{Kind, TraceEvent};
 use unicode_width::UnicodeWidthStr;
 
 use crate::traces::{TraceWriter, story};

@@ -18,7 +18,7 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! `docs/sandbox.md` in the toolkit says what is enforced, and what is not.
+//! `docs/trust.md` in the toolkit says what is enforced, and what is not.
 //!
 //! | module | what |
 //! | --- | --- |

@@ -26,8 +26,8 @@
 //!
 //! A package that has several labs names each: `.raft::<MyRaft>()`, `.weather(…)`, and so on.
 //!
-//! The suites see a submission only through the object-safe traits behind it, values in and values
-//! out, so they are compiled once and a submission is merely linked to them.
+//! Each module is the crate `labs/NAME/api`. A course's own lab has a crate of its own, and a
+//! solution of it is handed in with [`Submission::implement`].
 //!
 //! | module | lab |
 //! | --- | --- |
@@ -37,10 +37,8 @@
 //! | [`mapreduce`] | MapReduce: CS350 HW3 |
 //! | [`submission`] | which contracts a package implements |
 
-pub mod bank;
-pub mod mapreduce;
-pub mod raft;
 pub mod submission;
-pub mod weather;
 
 pub use submission::{BankInstance, RaftInstance, Submission};
+#[doc(inline)]
+pub use {bank_api as bank, mapreduce_api as mapreduce, raft_api as raft, weather_api as weather};

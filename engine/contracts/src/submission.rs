@@ -4,35 +4,14 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use labrt::waits::Thread;
+use labapi::{Contract, Env, Object};
 
-use crate::bank::{Answer, Bank, BankError, Call};
-use crate::mapreduce::{Application, Coordinator, Error, Job, Worker};
-use crate::raft::{Config, Raft, RaftInternals, State};
-use crate::weather::{Aggregator, AggregatorHost, Aggregators, GetWeatherData, Solution};
-
-/// A server that was made, as far as its submission opens it.
-#[derive(Clone)]
-pub struct RaftInstance {
-    /// The server.
-    pub raft: Arc<dyn Raft>,
-    /// The same server from inside; none when the submission keeps it closed.
-    pub internals: Option<Arc<dyn RaftInternals>>,
-    /// The process that hosts it; none when that is the test's own.
-    pub process: Option<Arc<dyn Process>>,
-}
-
-/// Requests that a test may make to the process that hosts a server. The process lives as long as
-/// somebody holds this or the server.
-pub trait Process: Send + Sync {
-    /// Returns what each living thread that the server has started is doing; none where that is not
-    /// known.
-    fn threads(&self) -> Option<Vec<Thread>>;
-
-    /// Makes the state machine take `pace` for each command from now on, before it reads the next.
-    /// Returns whether it will.
-    fn slow_down(&self, pace: Duration) -> bool;
-}
+use crate::bank::{self, Answer, Bank, BankError, Call};
+pub use crate::mapreduce::process::MapReduce;
+use crate::mapreduce::{self, Application, Coordinator, Worker};
+use crate::raft::{self, Config, Raft, RaftInternals, State};
+pub use crate::raft::{Process, RaftInstance};
+use crate::weather::{self, Aggregator, AggregatorHost, Aggregators, GetWeatherData, Solution};
 
 /// A bank that was made.
 #[derive(Clone)]
@@ -52,7 +31,7 @@ impl std::ops::Deref for BankInstance {
     }
 }
 
-/// Requests that a test may make to the process that hosts a bank.
+/// Requests to the process that hosts a bank. Only for code written against earlier releases.
 pub trait BankProcess: Send + Sync {
     /// Makes a call. Returns what it comes to, and how many lines were logged meanwhile: none where
     /// that is not known.
@@ -80,25 +59,15 @@ enum Weather {
 }
 
 type MakeBank = Arc<dyn Fn() -> BankInstance + Send + Sync>;
-type MakeRaft = Arc<dyn Fn(Config) -> RaftInstance + Send + Sync>;
-type BuildRaft = Arc<dyn Fn(State) -> Box<dyn RaftInternals> + Send + Sync>;
-
-/// A MapReduce.
-#[derive(Clone, Copy)]
-pub struct MapReduce {
-    /// [`Coordinator::make`].
-    pub coordinator: fn(Job) -> Result<Box<dyn Coordinator>, Error>,
-    /// The worker.
-    pub worker: Worker,
-}
 
 /// A submission: a name and the contracts it implements. Suites of contracts that it leaves out are
 /// reported as not implemented.
 #[derive(Clone)]
 pub struct Submission {
-    name: String,
-    raft: Option<MakeRaft>,
-    raft_internals: Option<BuildRaft>,
+    /// The name, and the solutions of a course's own labs.
+    others: labapi::Submission,
+    raft: Option<raft::object::Make>,
+    raft_internals: Option<raft::object::Build>,
     weather: Option<Weather>,
     bank: Option<MakeBank>,
     mapreduce: Option<MapReduce>,
@@ -109,7 +78,7 @@ impl Submission {
     /// A submission that implements nothing yet.
     pub fn new(name: impl Into<String>) -> Self {
         Self {
-            name: name.into(),
+            others: labapi::Submission::new(name),
             raft: None,
             raft_internals: None,
             weather: None,
@@ -117,6 +86,24 @@ impl Submission {
             mapreduce: None,
             credit: None,
         }
+    }
+
+    /// Implements the contract `C` of a course's own lab by the objects that `make` makes.
+    #[must_use]
+    pub fn implement<C: Contract, O: Object<C>>(
+        self,
+        make: impl Fn(C::Init, Env<C::Event>) -> Arc<O> + Send + Sync + 'static,
+    ) -> Self {
+        // Their objects report on the solution inside, so a submission must not replace them.
+        let ours = [
+            raft::object::Server::KIND,
+            raft::object::Internals::KIND,
+            weather::object::Weather::KIND,
+            bank::object::Accounts::KIND,
+            mapreduce::process::KIND,
+        ];
+        assert!(!ours.contains(&C::KIND), "`{}` has a method of its own", C::KIND);
+        Self { others: self.others.implement::<C, O>(make), ..self }
     }
 
     /// Implements Raft (suites `part1` to `part4`, `4a`, `4b`).
@@ -223,7 +210,7 @@ impl Submission {
 
     /// The submission's name, for reports.
     pub fn name(&self) -> &str {
-        &self.name
+        self.others.name()
     }
 
     /// Whether [`raft`](Self::raft) was given.
@@ -295,11 +282,25 @@ impl Submission {
     }
 }
 
-impl fmt::Debug for RaftInstance {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("RaftInstance")
-            .field("open", &self.internals.is_some())
-            .finish_non_exhaustive()
+impl From<Submission> for labapi::Submission {
+    fn from(of: Submission) -> Self {
+        let mut all = of.others;
+        if let Some(make) = of.raft {
+            all = raft::object::implement(all, make);
+        }
+        if let Some(build) = of.raft_internals {
+            all = raft::object::implement_internals(all, build);
+        }
+        if let Some(Weather::Here(both)) = of.weather {
+            all = weather::object::implement(all, both);
+        }
+        if let Some(make) = of.bank {
+            all = bank::object::implement(all, move || make().bank);
+        }
+        if let Some(job) = of.mapreduce {
+            all = mapreduce::process::implement(all, job, of.credit);
+        }
+        all
     }
 }
 
@@ -309,22 +310,8 @@ impl fmt::Debug for BankInstance {
     }
 }
 
-impl fmt::Debug for MapReduce {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("MapReduce").finish_non_exhaustive()
-    }
-}
-
 impl fmt::Debug for Submission {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Submission")
-            .field("name", &self.name)
-            .field("raft", &self.has_raft())
-            .field("raft_internals", &self.has_raft_internals())
-            .field("weather", &self.has_weather())
-            .field("bank", &self.has_bank())
-            .field("mapreduce", &self.mapreduce.is_some())
-            .field("credit", &self.credit.is_some())
-            .finish()
+        labapi::Submission::from(self.clone()).fmt(f)
     }
 }

@@ -12,13 +12,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use labkit::Context;
 use labrpc::{Network, Server, Service};
 use labrt::thread;
 use labrt::world::{self, Config, End, Stats};
 use node::log;
 use node::private::PrivateOutput;
 use node::program::NODE;
-use suites::Context;
 
 use crate::nodes::Nodes;
 use crate::work::Work;

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use clap::{Args, CommandFactory, Parser, Subcommand, error::ErrorKind};
 use node::offer;
 use node::private::PrivateOutput;
-use protocol::{Clock, Limits, Policy, Request};
+use protocol::{Clock, Isolation, Limits, Policy, Request};
 use runner::Ending;
 
 use crate::judge;
@@ -58,6 +58,9 @@ struct RunArgs {
     /// The policy for which thread runs next: `fifo`, `random`, `random:N` or `pct:DEPTH:LENGTH`.
     #[arg(long, default_value = "random", requires = "test")]
     policy: Policy,
+    /// `full` for a process for each server, or `none` for one process.
+    #[arg(long, default_value = "full", requires = "test")]
+    isolation: Isolation,
     /// Write the full trace of events to this file.
     #[arg(long, value_name = "FILE", requires = "test")]
     trace: Option<PathBuf>,
@@ -95,7 +98,7 @@ fn run(harness: Harness, args: RunArgs) -> io::Result<ExitCode> {
         }
         serve::serve(harness);
     };
-    let known = |(suite, test): &(&suites::Suite, &suites::Test)| {
+    let known = |(suite, test): &(&labkit::Suite, &labkit::Test)| {
         name == test.course_name || name == crate::full_id(suite, test)
     };
     let Some((suite, test)) = harness.tests().find(known) else {
@@ -107,7 +110,7 @@ fn run(harness: Harness, args: RunArgs) -> io::Result<ExitCode> {
     }
     let seed = args.seed.map_or_else(runner::secret::seed, Ok)?;
     let request = Request {
-        clock: suite.clock.map_or(args.clock, list::clock),
+        clock: suite.clock.unwrap_or(args.clock),
         policy: args.policy,
         vlevel: args.vlevel,
         trace: args.trace,
@@ -115,7 +118,7 @@ fn run(harness: Harness, args: RunArgs) -> io::Result<ExitCode> {
         ..Request::new(crate::full_id(suite, test), seed, runner::secret::nonce()?)
     };
     eprintln!("{}: seed {seed}, {} clock", request.test, request.clock.name());
-    let result = judge::run(&request, suite, test, true)?;
+    let result = judge::run(&request, suite, test, args.isolation, true)?;
     if let Some(record) = &result.record {
         let mut line = serde_json::to_string_pretty(record)?;
         line.push('\n');

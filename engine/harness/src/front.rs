@@ -3,7 +3,7 @@
 use std::ffi::OsStr;
 use std::process::ExitCode;
 
-use crate::{Harness, bench, cli, lines, serve, trials};
+use crate::{Harness, bench, cli, serve, trials};
 
 /// Plays it. The markers come before the arguments, so that what a submission's process starts
 /// again from this binary is a run, and one without a request.
@@ -13,13 +13,13 @@ pub(crate) fn main(harness: Harness) -> ExitCode {
     }
     if let Some(role) = std::env::var_os(protocol::ROLE_MARKER) {
         if role == bench::ROLE {
-            return node::program::split_off(bench::nodes::submission);
+            return node::program::split_off(&bench::nodes::submission);
         }
         if role == bench::round_trip::ROLE {
             return bench::round_trip::answer();
         }
-        if role == lines::sealed::ROLE {
-            return lines::sealed::split_off();
+        if role == json_lines::sealed::ROLE {
+            return json_lines::sealed::split_off();
         }
         return node::program::play(&role, harness.submission);
     }

@@ -2,9 +2,9 @@
 
 use std::io;
 
-use protocol::Request;
+use labkit::{Suite, Test};
+use protocol::{Isolation, Request};
 use runner::{Allowance, CancelToken, Program, RunResult};
-use suites::{Suite, Test};
 
 use crate::own_limits;
 
@@ -14,6 +14,7 @@ pub(crate) fn run(
     request: &Request,
     suite: &Suite,
     test: &Test,
+    isolation: Isolation,
     live_log: bool,
 ) -> io::Result<RunResult> {
     let time_limit_s = request.limits.or(own_limits(test)).time_s;
@@ -24,5 +25,5 @@ pub(crate) fn run(
         ..Allowance::for_test(request.clock, time_limit_s.unwrap_or(test.time_limit_s))
     };
     let program = Program::new(std::env::current_exe()?);
-    Ok(runner::run_once(&program, request, &allowance, &CancelToken::new()?))
+    Ok(runner::run_once(&program, request, &allowance.with(isolation), &CancelToken::new()?))
 }

@@ -3,12 +3,12 @@
 //! A submission's package has a test target without a harness of its own,
 //!
 //! ```no_run
-//! # mod my_raft {
-//! #     pub fn submission() -> contracts::Submission { contracts::Submission::new("my-raft") }
+//! # mod mine {
+//! #     pub fn submission() -> contracts::Submission { contracts::Submission::new("mine") }
 //! # }
 //! // tests/labs.rs; Cargo.toml: [[test]] name = "labs", harness = false
 //! fn main() -> std::process::ExitCode {
-//!     harness::main(my_raft::submission)
+//!     harness::main(mine::submission)
 //! }
 //! ```
 //!
@@ -33,10 +33,11 @@
 //! | `serve` | a run, from the request to the record |
 //! | `work` | the work of a run: a test, or a scenario of an exploration |
 //! | `once` | that work, in one world |
+//! | `here` | that world in the calling process, for our own tests |
 //! | `outcome` | how the world ended, as a failure |
 //! | `busy` | threads that look again and again instead of waiting |
 //! | `nodes` | the submission's servers, each in a process of its own |
-//! | `lines` | servers in any language, which speak JSON lines |
+//! | `labs` | the labs that every judge has |
 //! | `list` | the suites and tests |
 //! | `judge` | starts this binary as a run, for people and for `cargo test` |
 //! | `trials` | the `cargo test` front end |
@@ -53,8 +54,10 @@ mod bench;
 mod busy;
 pub mod cli;
 mod front;
+#[doc(hidden)]
+pub mod here;
 mod judge;
-mod lines;
+mod labs;
 mod list;
 mod nodes;
 mod once;
@@ -67,7 +70,11 @@ mod work;
 use std::process::ExitCode;
 
 use contracts::Submission;
-use suites::Suite;
+use labkit::{Explorer, Lab, Suite};
+pub use labs::BUILT_IN;
+use node::Make;
+#[doc(hidden)]
+pub use work::Work;
 
 /// The whole of a submission's test binary. `submission` is called only where the submission's code
 /// may run.
@@ -78,51 +85,74 @@ pub fn main(submission: fn() -> Submission) -> ExitCode {
 /// [`main`] for a submission whose source stands in these folders. A grader that is given nothing
 /// but this binary then lets its runs read them, for suites that look at the source.
 pub fn main_from(sources: &'static [&'static str], submission: fn() -> Submission) -> ExitCode {
-    front::main(Harness { suites: suites::all(), sources, submission })
+    front::main(Harness { labs: &BUILT_IN, sources, submission: node::maker(submission) })
 }
 
-/// [`main`] with other suites than ours; for the tests of the harness itself.
-#[doc(hidden)]
-pub fn main_with(suites: &'static [Suite], submission: fn() -> Submission) -> ExitCode {
-    front::main(Harness { suites, sources: &[], submission })
+/// [`main`] with a course's own labs after ours.
+pub fn main_with(labs: &[Lab], submission: fn() -> Submission) -> ExitCode {
+    main_of([&BUILT_IN, labs].concat().leak(), submission)
 }
 
-/// The suites, sources and submission that are linked into this binary.
+/// [`main`] with these labs alone.
+pub fn main_of(labs: &'static [Lab], submission: fn() -> Submission) -> ExitCode {
+    front::main(Harness { labs, sources: &[], submission: node::maker(submission) })
+}
+
+/// The suites of [`BUILT_IN`].
+pub fn suites() -> impl Iterator<Item = &'static Suite> {
+    BUILT_IN.into_iter().flat_map(|lab| lab.suites)
+}
+
+/// The labs, sources and submission that are linked into this binary.
 #[derive(Clone, Copy)]
 pub(crate) struct Harness {
-    suites: &'static [Suite],
+    labs: &'static [Lab],
     sources: &'static [&'static str],
-    submission: fn() -> Submission,
+    submission: Make,
 }
 
 impl Harness {
     /// The same for a process in which no code of the submission may run.
     fn without_submission(self) -> Self {
-        Self { submission: || Submission::new("nothing"), ..self }
+        Self { submission: &|| labapi::Submission::new("nothing"), ..self }
+    }
+
+    fn suites(self) -> impl Iterator<Item = &'static Suite> {
+        self.labs.iter().flat_map(|lab| lab.suites)
+    }
+
+    /// The explorer for a scenario that is run as the test `id`: that of its suite's lab, the last
+    /// one for an exploration, and the first one for a suite that only has scenarios.
+    fn explorer(self, id: &str) -> Option<Explorer> {
+        let name = id.split('/').next();
+        let mut all = self.labs.iter().filter_map(|lab| lab.explorer);
+        match self.suites().find(|suite| name == Some(suite.id)) {
+            Some(suite) => all.find(|it| suite.needs == Some(it.needs)),
+            None if name == Some("explore") => all.next_back(),
+            None => all.next(),
+        }
     }
 
     /// The suite and the test with this full id.
-    fn find(self, id: &str) -> Option<(&'static Suite, &'static suites::Test)> {
+    fn find(self, id: &str) -> Option<(&'static Suite, &'static labkit::Test)> {
         let (suite, test) = id.split_once('/')?;
-        let suite = self.suites.iter().find(|known| known.id == suite)?;
-        let test = suite.tests.iter().find(|known| known.id == test)?;
-        Some((suite, test))
+        self.tests().find(|(of, known)| of.id == suite && known.id == test)
     }
 
     /// All tests with their suites, in order.
-    fn tests(self) -> impl Iterator<Item = (&'static Suite, &'static suites::Test)> {
+    fn tests(self) -> impl Iterator<Item = (&'static Suite, &'static labkit::Test)> {
         let tests = |suite: &'static Suite| suite.tests.iter().map(move |test| (suite, test));
-        self.suites.iter().flat_map(tests)
+        self.suites().flat_map(tests)
     }
 }
 
 /// Full id of a test: `part2/consensus-no-failure`.
-fn full_id(suite: &Suite, test: &suites::Test) -> String {
+fn full_id(suite: &Suite, test: &labkit::Test) -> String {
     format!("{}/{}", suite.id, test.id)
 }
 
 /// Returns the limits that a test sets for itself.
-fn own_limits(test: &suites::Test) -> protocol::Limits {
+fn own_limits(test: &labkit::Test) -> protocol::Limits {
     protocol::Limits {
         time_s: Some(test.time_limit_s),
         rpcs: test.rpc_limit,

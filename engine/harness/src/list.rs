@@ -1,12 +1,12 @@
 //! The suites and tests that are linked in.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::PathBuf;
 
-use contracts::Submission;
-use node::offer::implements;
-use protocol::{Catalogue, Clock, PROTOCOL, SuiteInfo, SuiteKind, TestInfo, Together};
-use suites::{Suite, Test};
+use labapi::Submission;
+use labkit::{Limit, Suite, Test};
+use protocol::{Catalogue, NamedLimit, PROTOCOL, SuiteInfo, SuiteKind, TestInfo, Together};
 
 use crate::{Harness, full_id, own_limits};
 
@@ -19,34 +19,40 @@ pub(crate) fn catalogue(harness: Harness, submission: Option<&Submission>) -> Ca
         course: suite.course.into(),
         budget_s: suite.budget_s,
         together: suite.together.map(together),
-        clock: suite.clock.map(clock),
+        clock: suite.clock,
         effort: suite.effort,
         kind: SuiteKind::Runs,
         processes: suite.processes,
         nodes: suite.has_nodes(),
-        needs: suite.needs,
-        implemented: submission.is_some_and(|submission| {
-            suite.needs.is_none_or(|contract| implements(submission, contract))
-        }),
+        needs: suite.needs.map(str::to_owned),
+        implemented: submission
+            .is_some_and(|submission| suite.needs.is_none_or(|kind| submission.has(kind))),
         tests: suite.tests.iter().map(|test| info(suite, test)).collect(),
     };
+    let (mut suites, mut limits) = (Vec::<SuiteInfo>::new(), BTreeMap::<_, Vec<_>>::new());
+    for suite in harness.suites() {
+        // One of another contract stays apart, and the grader refuses it.
+        let is_same = |it: &&mut SuiteInfo| it.id == suite.id && it.needs.as_deref() == suite.needs;
+        match suites.iter_mut().find(is_same) {
+            Some(earlier) => earlier.tests.extend(suite_info(suite).tests),
+            None => suites.push(suite_info(suite)),
+        }
+        for &Limit { name, default, about } in suite.limits {
+            let limit = NamedLimit { name: name.into(), default, about: about.into() };
+            let known = limits.entry(suite.id.to_owned()).or_default();
+            known.extend(Some(limit).filter(|limit| !known.contains(limit)));
+        }
+    }
     Catalogue {
         protocol: PROTOCOL,
         submission: submission.map_or("", Submission::name).into(),
         sources: harness.sources.iter().map(PathBuf::from).collect(),
-        suites: harness.suites.iter().map(suite_info).collect(),
+        suites,
+        limits,
     }
 }
 
-/// A clock of the runtime, as the protocol names it.
-pub(crate) fn clock(of: labrt::Clock) -> Clock {
-    match of {
-        labrt::Clock::Sim => Clock::Sim,
-        labrt::Clock::Real => Clock::Real,
-    }
-}
-
-fn together(of: suites::Together) -> Together {
+fn together(of: labkit::Together) -> Together {
     Together { name: of.name.into(), limit_s: of.limit_s }
 }
 

@@ -4,7 +4,8 @@ use std::fs::File;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use contracts::Submission;
+use labapi::Submission;
+use labkit::{Context, Tally};
 use labrpc::Network;
 use labrt::host;
 use labrt::trace;
@@ -12,15 +13,14 @@ use labrt::waits::explained;
 use labrt::world::{self, Config, End, Outcome};
 use nix::sys::resource::{UsageWho, getrusage};
 use node::program::NODE;
+use protocol::trace::TraceEvent;
 use protocol::{
     Clock, Failure, FailureKind, NodeCommand, Policy, Record, Request, Verdict, Watched,
 };
-use suites::{Context, Tally};
-use trace_events::TraceEvent;
 
 use crate::nodes::{self, Nodes, affinity};
 use crate::work::Work;
-use crate::{Harness, busy, lines, list, outcome};
+use crate::{Harness, busy, outcome};
 
 /// Answer of the work's function; the submission may lack what the function needs.
 pub(crate) type Answer = Result<(), Unmet>;
@@ -48,15 +48,17 @@ pub(crate) struct NoRun(pub(crate) String);
 fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Record, NoRun> {
     let blank = Record::passed(request);
     if let Some(command) = &request.command
-        && let Some(extent) = lines::check::asked(&request.test)
+        && let Some(extent) = json_lines::check::asked(&request.test)
     {
-        let (failure, warnings) = lines::check::check(command, extent, request.trace.as_deref());
+        let (failure, warnings) =
+            json_lines::check::check(command, extent, request.trace.as_deref());
         let record = Record { warnings, ..blank };
         return Ok(match failure {
             None => record,
             Some(failure) => failed(record, failure),
         });
     }
+    labkit::limit::set(request.named_limits.clone());
     let work = Work::find(harness, request)?;
     let request = &Request { policy: policy(request.policy, &work), ..request.clone() };
     let limits = request.limits.or(work.own_limits());
@@ -71,8 +73,10 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     let program = request.node.as_ref().map(|node| node.path.clone()).unwrap_or_default();
     let (lives, has_command) = (nodes.clone(), request.command.is_some());
     let schedule = request.schedule.clone();
+    let locks = request.node.as_ref().map_or(&request.locks, |program| &program.locks).clone();
     let adapt = move |context: Context| {
         let context = context.with_verbosity(vlevel).with_program(program).with_schedule(schedule);
+        let context = context.with_locks(locks);
         match lives {
             Some(nodes) => context.with_lives(move || host::stand_still(|| nodes.threads())),
             // The threads that talk to a command's servers are ours, and tell a student nothing.
@@ -82,7 +86,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     };
     let harness = if work.has_processes() { harness.without_submission() } else { harness };
     let (command, hosts) = (request.command.clone(), nodes.clone());
-    let lives = Arc::new(lines::Lives::default());
+    let lives = Arc::new(json_lines::Lives::default());
     // Here, since it ends with the thread that has started it.
     if let Some(Err(error)) = command.as_ref().map(|command| lives.template(command)) {
         return Err(NoRun(format!("cannot start the submission's servers: {error}")));
@@ -93,7 +97,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
         _ => 0,
     };
     let submission = move || match command {
-        Some(command) => lines::submission(command, begun, delays),
+        Some(command) => json_lines::submission(command, begun, delays),
         None => submission(harness, hosts)(),
     };
     let (outcome, context) = in_world(config, submission, work, adapt);
@@ -155,7 +159,7 @@ fn policy(asked: Policy, work: &Work) -> Policy {
 
 /// Sends the submission's log to standard error, and to the full trace where there is one.
 pub(crate) fn log(verbosity: u8) {
-    let remark = |level: trace_events::log::Level, text: &str| {
+    let remark = |level: protocol::trace::log::Level, text: &str| {
         trace::remark(TraceEvent::Log, level.number().into(), 0, format_args!("{text}"));
     };
     node::log::install(verbosity, Box::new(remark));
@@ -165,20 +169,10 @@ pub(crate) fn log(verbosity: u8) {
 fn nodes(request: &Request, work: &Work) -> Result<Option<Arc<Nodes>>, NoRun> {
     let program = request.node.as_ref().filter(|_| !work.has_processes());
     let Some(program) = program else { return Ok(None) };
-    if let Some(locks) = &program.locks {
-        suites::weather::tell(locks.clone());
-    }
     let settings = nodes::Settings {
         seed: request.seed,
-        clock: match request.clock {
-            Clock::Sim => node_protocol::Clock::Simulated,
-            Clock::Real => node_protocol::Clock::Real,
-        },
-        policy: match request.policy {
-            Policy::Fifo => node_protocol::Policy::Fifo,
-            Policy::Random { delay_one_in } => node_protocol::Policy::Random(delay_one_in),
-            Policy::Pct { depth, length } => node_protocol::Policy::Pct(depth, length),
-        },
+        clock: request.clock,
+        policy: request.policy,
         verbosity: request.vlevel,
         logs: request.trace.is_some(),
     };
@@ -187,7 +181,7 @@ fn nodes(request: &Request, work: &Work) -> Result<Option<Arc<Nodes>>, NoRun> {
     nodes.map(Some).map_err(|error| NoRun(format!("cannot start {path}: {error}")))
 }
 
-/// Makes the submission: of its own code, or of stand-ins for nodes.
+/// Makes the submission: of its own code, or of nodes.
 pub(crate) fn submission(
     harness: Harness,
     nodes: Option<Arc<Nodes>>,
@@ -200,7 +194,7 @@ pub(crate) fn submission(
 
 /// The world in which the request is to run.
 fn config(request: &Request, work: &Work, time_limit_s: Option<f64>) -> Result<Config, NoRun> {
-    if let Some(own) = work.clock().map(list::clock)
+    if let Some(own) = work.clock()
         && own != request.clock
     {
         return Err(NoRun(format!("`{}` runs on the {own} clock only", request.test)));
@@ -216,14 +210,11 @@ fn config(request: &Request, work: &Work, time_limit_s: Option<f64>) -> Result<C
             NoRun(format!("cannot write the trace to {}: {error}", path.display()))
         })?;
     }
+    // What is delayed is threads of the submission, wherever they are.
+    let is_elsewhere = request.node.is_some() || request.command.is_some();
     let policy = match request.policy {
-        Policy::Fifo => world::Policy::Fifo,
-        Policy::Random { delay_one_in } => {
-            // What is delayed is threads of the submission, wherever they are.
-            let is_elsewhere = request.node.is_some() || request.command.is_some();
-            world::Policy::Random { delay_one_in: if is_elsewhere { 0 } else { delay_one_in } }
-        }
-        Policy::Pct { depth, length } => world::Policy::Pct { depth, length },
+        Policy::Random { .. } if is_elsewhere => Policy::Random { delay_one_in: 0 },
+        policy => policy,
     };
     let base = match request.clock {
         Clock::Sim => Config::sim(request.seed),
@@ -247,7 +238,7 @@ pub(crate) fn in_world(
     let outcome = world::run(config, move || {
         node::log::prepare();
         let submission = submission();
-        let has = |contract| node::offer::implements(&submission, contract);
+        let has = |contract| submission.has(contract);
         if !work.needs().is_none_or(has) {
             return Err(Unmet::NotImplemented(submission.name().to_owned()));
         }
@@ -262,7 +253,7 @@ pub(crate) fn in_world(
 fn check_determinism(
     failure: Option<Failure>,
     command: &NodeCommand,
-    lives: &lines::Lives,
+    lives: &json_lines::Lives,
 ) -> Option<Failure> {
     if failure.is_none() && !command.check_determinism {
         return None;
@@ -278,8 +269,8 @@ fn check_determinism(
     }
 }
 
-fn watched(of: &suites::Watched) -> Watched {
-    let suites::Watched { property, checks, not_observed, avoidable } = of.clone();
+fn watched(of: &labkit::Watched) -> Watched {
+    let labkit::Watched { property, checks, not_observed, avoidable } = of.clone();
     Watched { property: property.to_owned(), checks, not_observed, avoidable }
 }
 

@@ -3,13 +3,14 @@
 use std::env::VarError;
 use std::str::FromStr;
 
-use protocol::{Clock, Policy};
+use protocol::{Clock, Isolation, Policy};
 use thiserror::Error;
 
 /// Names of the variables, for help and replay lines.
 pub(crate) const SEED: &str = "LAB_SEED";
 pub(crate) const CLOCK: &str = "LAB_CLOCK";
 pub(crate) const POLICY: &str = "LAB_POLICY";
+pub(crate) const ISOLATION: &str = "LAB_ISOLATION";
 pub(crate) const COUNT: &str = "LAB_COUNT";
 pub(crate) const VLEVEL: &str = "LAB_VLEVEL";
 pub(crate) const WARNINGS: &str = "LAB_WARNINGS";
@@ -23,6 +24,8 @@ pub(crate) struct Settings {
     pub(crate) clock: Clock,
     /// The scheduling policy.
     pub(crate) policy: Policy,
+    /// Whether servers have processes of their own.
+    pub(crate) isolation: Isolation,
     /// Runs of each test, at least 1.
     pub(crate) count: u64,
     /// Verbosity of the log of failing runs.
@@ -75,6 +78,7 @@ impl Settings {
             clock: parse(&variable, CLOCK, "`sim` or `real`")?.unwrap_or(Clock::Sim),
             policy: parse(&variable, POLICY, "`fifo`, `random`, `random:N` or `pct:DEPTH:LENGTH`")?
                 .unwrap_or_default(),
+            isolation: parse(&variable, ISOLATION, "`auto`, `full` or `none`")?.unwrap_or_default(),
             count: parse(&variable, COUNT, COUNT_IS)?.unwrap_or(1),
             vlevel: parse(&variable, VLEVEL, "a number from 0 to 255")?.unwrap_or(0),
             warnings: parse(&variable, WARNINGS, "`allow` or `deny`")?.unwrap_or_default(),

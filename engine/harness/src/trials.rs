@@ -16,15 +16,15 @@ use std::fmt::Write;
 use std::io;
 use std::process::{Command, ExitCode};
 
+use labkit::{Suite, Test};
 use libtest_mimic::{Arguments, Completion, Failed, Trial};
 use protocol::{Catalogue, Failure, FailureKind, Record, Request};
 use runner::shares::{Load, Shares};
 use runner::{Ending, RunResult};
-use suites::{Suite, Test};
 
 use crate::judge;
 use crate::settings::{self, Settings, Warnings};
-use crate::{Harness, full_id, list};
+use crate::{Harness, full_id};
 
 /// Exit status for a setting that cannot be read.
 const USAGE: u8 = 2;
@@ -101,7 +101,7 @@ fn complete(harness: Harness, filter: &mut String) {
 
 /// All runs of one test, up to the first that fails.
 fn trial(suite: &Suite, test: &Test, settings: Settings) -> Result<Completion, Failed> {
-    let settings = Settings { clock: suite.clock.map_or(settings.clock, list::clock), ..settings };
+    let settings = Settings { clock: suite.clock.unwrap_or(settings.clock), ..settings };
     let _taken = Shares::of_machine().take_for(Load::of(settings.clock, suite.effort));
     let first = match settings.seed {
         Some(seed) => seed,
@@ -113,6 +113,9 @@ fn trial(suite: &Suite, test: &Test, settings: Settings) -> Result<Completion, F
     let mut warned = false;
     for number in 0..settings.count {
         let seed = first.wrapping_add(number);
+        let is_first = number == 0 || protocol::is_ci();
+        let isolation = settings.isolation.of_run(is_first, settings.clock);
+        let settings = Settings { isolation, ..settings };
         let result =
             run(suite, test, seed, settings).map_err(|error| Failed::from(error.to_string()))?;
         let failed = |why: &str| {
@@ -154,7 +157,13 @@ fn trial(suite: &Suite, test: &Test, settings: Settings) -> Result<Completion, F
 fn run(suite: &Suite, test: &Test, seed: u64, settings: Settings) -> io::Result<RunResult> {
     let Settings { clock, policy, vlevel, .. } = settings;
     let request = Request::new(full_id(suite, test), seed, runner::secret::nonce()?);
-    judge::run(&Request { clock, policy, vlevel, ..request }, suite, test, false)
+    judge::run(
+        &Request { clock, policy, vlevel, ..request },
+        suite,
+        test,
+        settings.isolation,
+        false,
+    )
 }
 
 /// The warnings of a run, a line each; none where there were none.
@@ -198,7 +207,7 @@ struct Run {
 /// `why` the run failed, and how to see it again.
 fn account(why: &str, result: &RunResult, name: &str, run: Run, settings: Settings) -> String {
     let Run { number, seed } = run;
-    let Settings { clock, policy, count, vlevel, .. } = settings;
+    let Settings { clock, policy, isolation, count, vlevel, .. } = settings;
     let mut text = why.to_owned();
     let on = clock.name();
     let _ = write!(text, "\nrun {} of {count}, seed {seed}, {on} clock", number + 1);
@@ -212,11 +221,12 @@ fn account(why: &str, result: &RunResult, name: &str, run: Run, settings: Settin
     };
     let _ = write!(
         text,
-        "\nreplay: {}={seed} {}={clock} {}={policy} cargo test -- --exact '{name}'\n        \
-         with its log: {}=3",
+        "\nreplay: {}={seed} {}={clock} {}={policy} {}={isolation} cargo test -- --exact \
+         '{name}'\n        with its log: {}=3",
         settings::SEED,
         settings::CLOCK,
         settings::POLICY,
+        settings::ISOLATION,
         settings::VLEVEL
     );
     text

@@ -1,20 +1,20 @@
 //! The work of a run: a test of a suite, or a scenario of an exploration.
 
-use contracts::Submission;
+use labapi::Submission;
+use labkit::{Context, Explorer, Suite, Test};
 use labrpc::{Knobs, Network};
-use protocol::{Contract, Limits, Request};
+use protocol::{Limits, Request};
 use scenario::Scenario;
-use suites::{Context, Suite, Test, explore};
 
 use crate::once::NoRun;
 use crate::{Harness, own_limits};
 
 /// The work of a run.
-pub(crate) enum Work {
+pub enum Work {
     /// A test of a suite.
     Test(&'static Suite, &'static Test),
-    /// A scenario.
-    Scenario(Scenario),
+    /// A scenario, and who plays it.
+    Scenario(Explorer, Scenario),
 }
 
 /// Time that a scenario may take beyond its safety phase and the time for recovery, in seconds on
@@ -28,7 +28,10 @@ impl Work {
     /// When this harness does not know it.
     pub(crate) fn find(harness: Harness, request: &Request) -> Result<Self, NoRun> {
         if let Some(scenario) = &request.scenario {
-            let scenario = scenario.parse().map(Self::Scenario);
+            let explorer = harness
+                .explorer(&request.test)
+                .ok_or(NoRun("its `LAB` has no `explorer`".into()))?;
+            let scenario = scenario.parse().map(|scenario| Self::Scenario(explorer, scenario));
             return scenario.map_err(|why| NoRun(format!("no scenario: {why}")));
         }
         let none = || NoRun(format!("this harness has no test `{}`", request.test));
@@ -40,10 +43,9 @@ impl Work {
     pub(crate) fn own_limits(&self) -> Limits {
         match self {
             Self::Test(_, test) => own_limits(test),
-            Self::Scenario(scenario) => {
+            Self::Scenario(explorer, scenario) => {
                 let safety_s = f64::from(scenario.until.0) / 1000.0;
-                let recovery_s = (explore::RECOVERY + explore::HANGING).as_secs_f64();
-                let time_s = safety_s + recovery_s + MARGIN_S;
+                let time_s = safety_s + explorer.recovery_s + MARGIN_S;
                 Limits { time_s: Some(time_s), ..Limits::default() }
             }
         }
@@ -55,11 +57,11 @@ impl Work {
     }
 
     /// Returns the contract that the work needs of the submission in this process, if any.
-    pub(crate) fn needs(&self) -> Option<Contract> {
+    pub(crate) fn needs(&self) -> Option<&'static str> {
         match self {
             Self::Test(suite, _) if suite.processes => None,
             Self::Test(suite, _) => suite.needs,
-            Self::Scenario(_) => Some(Contract::Raft),
+            Self::Scenario(explorer, _) => Some(explorer.needs),
         }
     }
 
@@ -67,7 +69,7 @@ impl Work {
     pub(crate) fn clock(&self) -> Option<labrt::Clock> {
         match self {
             Self::Test(suite, _) => suite.clock,
-            Self::Scenario(_) => Some(labrt::Clock::Sim),
+            Self::Scenario(..) => None,
         }
     }
 
@@ -75,7 +77,7 @@ impl Work {
     pub(crate) fn delays(&self) -> bool {
         match self {
             Self::Test(suite, test) => suite.delays || test.delays,
-            Self::Scenario(_) => true,
+            Self::Scenario(..) => true,
         }
     }
 
@@ -83,7 +85,7 @@ impl Work {
     fn knobs(&self) -> Knobs {
         match self {
             Self::Test(suite, test) => test.knobs_in(suite),
-            Self::Scenario(scenario) => explore::knobs(&scenario.network),
+            Self::Scenario(_, scenario) => labkit::knobs(&scenario.network),
         }
     }
 
@@ -92,15 +94,15 @@ impl Work {
         let context = Context::new(submission, Network::with_knobs(self.knobs()));
         match self {
             Self::Test(_, test) => context.with_steps(test.steps),
-            Self::Scenario(_) => context,
+            Self::Scenario(..) => context,
         }
     }
 
     /// Does it, on the main thread of a world.
-    pub(crate) fn run(&self, context: &Context) -> suites::Result {
+    pub(crate) fn run(&self, context: &Context) -> labkit::Result {
         match self {
             Self::Test(_, test) => (test.run)(context),
-            Self::Scenario(scenario) => explore::explore(context, scenario),
+            Self::Scenario(explorer, scenario) => (explorer.play)(context, scenario),
         }
     }
 }

@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use std::panic::{self, AssertUnwindSafe, Location, PanicHookInfo};
 use std::sync::Once;
 
-use trace_events::stderr;
+use protocol::trace::stderr;
 
 use crate::context;
 use crate::os::{self, Frames};

@@ -95,7 +95,7 @@ impl Survey {
                 lock: None,
                 since: Some(rest.since),
             });
-            Some(Thread { at: Some(place), wait, ..Thread::unknown() })
+            Some(Thread { at: Some(place), wait, ..crate::waits::unknown() })
         };
         stacks.into_iter().filter_map(thread).collect()
     }
@@ -106,8 +106,8 @@ impl Survey {
 #[cfg(target_os = "linux")]
 fn awaited((file, function): &(String, String)) -> Option<&'static str> {
     const FUNCTIONS: [(&str, &str, &str); 24] = [
-        ("node/src/mapreduce/remote", "map", "the test's map function"),
-        ("node/src/mapreduce/remote", "reduce", "the test's reduce function"),
+        ("api/src/process/remote", "map", "the test's map function"),
+        ("api/src/process/remote", "reduce", "the test's reduce function"),
         ("condvar", "wait", "a condition variable"),
         ("barrier", "wait", "others at a barrier"),
         ("mutex", "lock", "a lock"),

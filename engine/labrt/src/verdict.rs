@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-pub use trace_events::VerdictKind;
+pub use protocol::trace::VerdictKind;
 
 use crate::os::Frames;
 

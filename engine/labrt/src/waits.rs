@@ -7,6 +7,9 @@ use std::fmt::Write as _;
 use std::panic::Location;
 use std::time::Duration;
 
+#[doc(inline)]
+pub use protocol::node::{Held, Thread, Wait};
+
 use crate::context::{self, Current};
 
 /// The most causes that are told; of the others there is the number of threads.
@@ -16,39 +19,6 @@ const MOST_NAMED: usize = 3;
 
 /// No thread should wait so long while it holds a lock that others want.
 const LONG: Duration = Duration::from_secs(1);
-
-/// A thread at one moment.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Thread {
-    /// The thread's name for people: `server 2/ticker`; empty where it is not known.
-    pub name: String,
-    /// The thread's wait; none when it could run, or when that is not known.
-    pub wait: Option<Wait>,
-    /// Where it was last seen, as `file:line:column`; none where that is no place of its author's.
-    pub at: Option<String>,
-    /// The locks that it holds.
-    pub holds: Vec<Held>,
-}
-
-/// The wait of a thread.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Wait {
-    /// The thing that the thread waits for, in words: `a reply`.
-    pub what: String,
-    /// The number of the lock that it waits for, where it is known who holds it.
-    pub lock: Option<u32>,
-    /// When it began to wait, on the clock of its world; none where that is not known.
-    pub since: Option<Duration>,
-}
-
-/// A lock that a thread holds.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Held {
-    /// The lock's number in its world.
-    pub lock: u32,
-    /// Where it was taken, as `file:line:column`.
-    pub at: String,
-}
 
 /// A call that a thread waits in, as its author knows it.
 #[derive(Clone, Copy, Debug)]
@@ -104,19 +74,19 @@ pub fn here() -> Vec<Thread> {
 /// let holder = Thread {
 ///     name: "ticker".into(),
 ///     wait: Some(wait("a reply", None)),
-///     at: Some("src/raft.rs:20:9".into()),
-///     holds: vec![Held { lock: 1, at: "src/raft.rs:10:5".into() }],
+///     at: Some("src/server.rs:20:9".into()),
+///     holds: vec![Held { lock: 1, at: "src/server.rs:10:5".into() }],
 /// };
 /// let other = Thread {
 ///     name: "applier".into(),
 ///     wait: Some(wait("a lock", Some(1))),
-///     at: Some("src/raft.rs:70:5".into()),
+///     at: Some("src/server.rs:70:5".into()),
 ///     holds: Vec::new(),
 /// };
 /// assert_eq!(
 ///     told(&[vec![holder, other]], Duration::from_secs(7)),
-///     ["ticker has waited 7.0 s for a reply at src/raft.rs:20:9, and holds the lock that it took \
-///       at src/raft.rs:10:5; 1 thread waits for that lock"]
+///     ["ticker has waited 7.0 s for a reply at src/server.rs:20:9, and holds the lock that it \
+///       took at src/server.rs:10:5; 1 thread waits for that lock"]
 /// );
 /// ```
 pub fn told(worlds: &[Vec<Thread>], now: Duration) -> Vec<String> {
@@ -156,7 +126,7 @@ pub fn told(worlds: &[Vec<Thread>], now: Duration) -> Vec<String> {
 /// use std::time::Duration;
 ///
 /// let wait = |what: &str, lock| Wait { what: what.into(), lock, since: Some(Duration::ZERO) };
-/// let holds = vec![Held { lock: 1, at: "src/raft.rs:10:5".into() }];
+/// let holds = vec![Held { lock: 1, at: "src/server.rs:10:5".into() }];
 /// let thread = |name: &str, wait, holds| Thread { name: name.into(), wait, at: None, holds };
 /// let holder = thread("ticker", Some(wait("the reply to an RPC", None)), holds);
 /// let other = thread("applier", Some(wait("a lock", Some(1))), Vec::new());
@@ -200,7 +170,7 @@ enum Role<'a> {
 }
 
 fn role<'a>(thread: &'a Thread, world: &[Thread]) -> Role<'a> {
-    let wanted = |lock: u32| world.iter().filter(|other| other.wants(lock)).count();
+    let wanted = |lock: u32| world.iter().filter(|other| wants(other, lock)).count();
     let kept = thread.holds.iter().map(|held| (held, wanted(held.lock)));
     if let Some((held, wanted)) = kept.max_by_key(|(_, wanted)| *wanted).filter(|kept| kept.1 > 0) {
         return Role::Holds(held, wanted);
@@ -210,21 +180,19 @@ fn role<'a>(thread: &'a Thread, world: &[Thread]) -> Role<'a> {
     if lock.is_some_and(holds) { Role::Wants } else { Role::Other }
 }
 
-impl Thread {
-    /// A thread of which nothing is known but that it lives.
-    pub(crate) fn unknown() -> Self {
-        Self { name: String::new(), wait: None, at: None, holds: Vec::new() }
-    }
+/// A thread of which nothing is known but that it lives.
+pub(crate) fn unknown() -> Thread {
+    Thread { name: String::new(), wait: None, at: None, holds: Vec::new() }
+}
 
-    fn wants(&self, lock: u32) -> bool {
-        self.wait.as_ref().is_some_and(|wait| wait.lock == Some(lock))
-    }
+fn wants(thread: &Thread, lock: u32) -> bool {
+    thread.wait.as_ref().is_some_and(|wait| wait.lock == Some(lock))
+}
 
-    /// Whether it waits for the same, in the same place.
-    fn is_like(&self, other: &Self) -> bool {
-        let what = |thread: &Self| thread.wait.as_ref().map(|wait| wait.what.clone());
-        self.at == other.at && what(self) == what(other)
-    }
+/// Whether two threads wait for the same, in the same place.
+fn is_like(one: &Thread, other: &Thread) -> bool {
+    let what = |thread: &Thread| thread.wait.as_ref().map(|wait| wait.what.clone());
+    one.at == other.at && what(one) == what(other)
 }
 
 /// Threads that wait for the same.
@@ -235,7 +203,7 @@ struct Cause<'a> {
 }
 
 fn add<'a>(causes: &mut Vec<Cause<'a>>, thread: &'a Thread) {
-    let same = |cause: &&mut Cause<'a>| cause.keeps.is_none() && cause.threads[0].is_like(thread);
+    let same = |cause: &&mut Cause<'a>| cause.keeps.is_none() && is_like(cause.threads[0], thread);
     match causes.iter_mut().find(same) {
         Some(cause) => cause.threads.push(thread),
         None => causes.push(Cause { threads: vec![thread], keeps: None }),
@@ -432,8 +400,8 @@ mod tests {
 
     #[test]
     fn what_is_not_known_is_left_out() {
-        assert_eq!(told(&[vec![Thread::unknown()]], NOW), ["a thread lives"]);
-        assert_eq!(told(&[vec![Thread::unknown(); 2]], NOW), ["2 threads live"]);
+        assert_eq!(told(&[vec![unknown()]], NOW), ["a thread lives"]);
+        assert_eq!(told(&[vec![unknown(); 2]], NOW), ["2 threads live"]);
         assert_eq!(told(&[], NOW), [""; 0]);
     }
 }

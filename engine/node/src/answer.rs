@@ -1,8 +1,7 @@
 //! Answers to requests, as `labrpc` and as the protocol write them.
 
 use labrpc::RpcError;
-use node_protocol::{Answer, CallError};
-use serde_bytes::ByteBuf;
+use protocol::node::{Answer, ByteBuf, CallError};
 
 /// Turns an answer of `labrpc` into one of the protocol.
 ///

@@ -3,18 +3,20 @@
 use std::sync::Arc;
 use std::thread;
 
-use contracts::Submission;
+use labapi::host::{Host, Launch};
+use labapi::{Persister, Process};
+use labrpc::ClientEnd;
 use labrt::guest::{self, Pause};
-use labrt::world::{self, Busy, Config, End, Outcome, Policy};
-use node_protocol::{Clock, Event, Object, Output, Start, Turn, VERSION};
+use labrt::world::{self, Busy, Clock, Config, End, Outcome};
+use protocol::node::{Call, Event, MAKING, Object, Output, Start, Turn, VERSION};
 
 use crate::link::{Link, Pipes};
-use crate::mail::Mail;
+use crate::mail::{Mail, Peer};
 use crate::template::leave;
-use crate::{bank, bare, log, server, verdict, weather};
+use crate::{Make, answer, log, verdict};
 
 /// Lives until the judge ends the life, or the runtime finds something wrong with it.
-pub fn live(mut pipes: Pipes, submission: fn() -> Submission) -> ! {
+pub fn live(mut pipes: Pipes, submission: Make) -> ! {
     let Ok(mut first) = pipes.receive::<Turn>() else { leave() };
     if first.events.is_empty() {
         leave();
@@ -25,20 +27,19 @@ pub fn live(mut pipes: Pipes, submission: fn() -> Submission) -> ! {
         leave();
     }
     match start.clock {
-        Clock::Simulated => in_turns(pipes, first, *start, submission),
+        Clock::Sim => in_turns(pipes, first, *start, submission),
         Clock::Real => at_once(pipes, first, *start, submission),
     }
 }
 
 /// A life on the judge's clock, which goes on in the node's turns only.
-fn in_turns(pipes: Pipes, first: Turn, start: Start, submission: fn() -> Submission) -> ! {
+fn in_turns(pipes: Pipes, first: Turn, start: Start, submission: Make) -> ! {
     let mail = Arc::new(Mail::in_turns(start.seed));
     let link = Link::new(pipes, Arc::clone(&mail), first);
     listen(&start, &mail);
     let ends = link.clone();
     let lives = Arc::clone(&mail);
-    let config =
-        Config { policy: policy(start.policy), exclusive: true, ..Config::sim(start.seed) };
+    let config = Config { policy: start.policy, exclusive: true, ..Config::sim(start.seed) };
     let outcome = guest::run(config, link, move || host(&lives, start, submission));
     let now = u64::try_from(outcome.stats.time.as_nanos()).unwrap_or(u64::MAX);
     tell_end(&mail, outcome);
@@ -46,7 +47,7 @@ fn in_turns(pipes: Pipes, first: Turn, start: Start, submission: fn() -> Submiss
 }
 
 /// A life on the real clock, on which everybody speaks when he has something to say.
-fn at_once(pipes: Pipes, first: Turn, start: Start, submission: fn() -> Submission) -> ! {
+fn at_once(pipes: Pipes, first: Turn, start: Start, submission: Make) -> ! {
     let (mut from, to) = pipes.split();
     let mail = Arc::new(Mail::at_once(to));
     let hears = Arc::clone(&mail);
@@ -81,19 +82,10 @@ fn tell_end(mail: &Mail, Outcome { end, stats }: Outcome<()>) {
     });
 }
 
-fn policy(of: node_protocol::Policy) -> Policy {
-    match of {
-        node_protocol::Policy::Fifo => Policy::Fifo,
-        node_protocol::Policy::Random(delay_one_in) => Policy::Random { delay_one_in },
-        node_protocol::Policy::Pct(depth, length) => Policy::Pct { depth, length },
-    }
-}
-
 /// Sends the submission's log to standard error, and to the judge if that wants it.
 fn listen(start: &Start, mail: &Arc<Mail>) {
     let (mail, is_wanted) = (Arc::clone(mail), start.logs);
-    let listener = move |level: trace_events::log::Level, text: &str| {
-        mail.count_line();
+    let listener = move |level: protocol::trace::log::Level, text: &str| {
         if is_wanted {
             mail.tell(Output::Log {
                 at: u64::try_from(labrt::world::elapsed().as_nanos()).unwrap_or(u64::MAX),
@@ -107,17 +99,60 @@ fn listen(start: &Start, mail: &Arc<Mail>) {
 }
 
 /// Hosts what the judge wants. Returns when there is no such thing.
-fn host(mail: &Arc<Mail>, start: Start, submission: fn() -> Submission) {
+fn host(mail: &Arc<Mail>, start: Start, submission: Make) {
     log::prepare();
     let submission = submission();
-    labrt::thread::with_server(start.name, || match start.object {
-        Object::Server { me, servers, saved } => {
-            server::host(mail, &submission, me, servers, saved);
-        }
-        Object::Bare(state) => bare::host(mail, &submission, state),
-        Object::Bank => bank::host(mail, &submission),
-        Object::Aggregator { solution, k, period } => {
-            weather::host(mail, &submission, solution, k, period);
+    let Object { kind, init, peers, saved } = start.object;
+    let peer = |to| {
+        ClientEnd::over(format!("to server {to}"), Arc::new(Peer { mail: Arc::clone(mail), to }))
+    };
+    let (saves, events) = (Arc::clone(mail), Arc::clone(mail));
+    let launch = Launch {
+        name: start.name.as_str().into(),
+        kind,
+        gathers_calls: false,
+        init: init.into_vec(),
+        peers: (0..peers).map(peer).collect(),
+        storage: Persister::forwarding(saved.into_vec(), move |state: &[u8]| {
+            saves.tell(Output::Save(state.to_vec()));
+        }),
+        events: Arc::new(move |event| {
+            events.tell(Output::Event(event.into()));
+            true
+        }),
+    };
+    labrt::thread::with_server(start.name, || {
+        if let Some(host) = submission.host(launch, MAKING) {
+            serve(mail, &host);
         }
     });
+}
+
+/// Does what the judge says, each request on a thread of its own.
+fn serve(mail: &Arc<Mail>, host: &Host) -> ! {
+    let server = Arc::new(host.server());
+    let methods = server.methods().map(str::to_owned).collect();
+    mail.tell(Output::Ready { methods, features: host.features() });
+    host.ready();
+    loop {
+        let (event, mail) = (mail.next(), Arc::clone(mail));
+        match event {
+            Event::Call { id, call } => {
+                if let Call::SeparateSaves(count) = call {
+                    mail.separate_saves(count);
+                }
+                host.take(call, id, move |value| mail.tell(Output::Returned { id, value }));
+            }
+            Event::Request { id, method, body } => {
+                let server = Arc::clone(&server);
+                host.thread(&method).spawn(move || {
+                    let result = answer::encoded(server.handle(&method, &body));
+                    mail.tell(Output::Answer { id, result });
+                });
+            }
+            Event::Reply { id, result } => mail.replied(id, result),
+            // A life begins once, and who looks is answered before.
+            Event::Start(_) | Event::Look => {}
+        }
+    }
 }

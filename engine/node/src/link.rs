@@ -3,14 +3,16 @@
 use std::fs::File;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use labapi::host::{is_ours, without_our_places};
 use labrt::guest::{self, Host, Pause};
+use labrt::waits::{self, Thread};
 use labrt::world::Busy;
-use node_protocol::frame::{Broken, Channel};
-use node_protocol::{Event, Output, Report, Turn};
+use protocol::node::frame::{Broken, Channel};
+use protocol::node::{Event, Output, Report, Turn};
 
 use crate::mail::Mail;
 use crate::template::leave;
-use crate::{threads, verdict};
+use crate::verdict;
 
 /// The conversation with the judge.
 pub type Pipes = Channel<File, File>;
@@ -81,7 +83,7 @@ impl Link {
             if !matches!(turn.events[..], [Event::Look]) {
                 return Ok(turn);
             }
-            let events = vec![Output::Threads(threads::seen())];
+            let events = vec![Output::Threads(threads())];
             let Pause { now, wakes, .. } = pause;
             line.report(Report { now, wakes, events, ..Report::default() })?;
         }
@@ -100,4 +102,11 @@ impl Host for Link {
     fn busy(&mut self, Busy { thread, at }: Busy) {
         self.mail.tell(Output::Busy { thread, at });
     }
+}
+
+/// The threads that the submission has started, and those that are in one of its functions.
+fn threads() -> Vec<Thread> {
+    let mut threads = waits::here();
+    threads.retain(|thread| !thread.at.as_deref().is_some_and(is_ours) || !thread.holds.is_empty());
+    without_our_places(threads)
 }

@@ -11,7 +11,7 @@
 use std::cell::Cell;
 use std::fmt::{self, Write};
 
-use trace_events::log::{self, Target};
+use protocol::trace::log::{self, Target};
 use tracing_core::field::{Field, Visit};
 use tracing_core::span::{Attributes, Id, Record};
 use tracing_core::{Dispatch, Event, Interest, Level, Metadata, Subscriber};
@@ -23,6 +23,7 @@ pub type Listener = Box<dyn Fn(log::Level, &str) + Send + Sync>;
 /// Sends the events of this process to standard error from now on, as far as `vlevel` admits them,
 /// and all of the submission's to `listener`. To be called once; the first call counts.
 pub fn install(vlevel: u8, listener: Listener) {
+    labapi::logged::begin();
     let log = Log { vlevel, listener };
     let _ = tracing_core::dispatcher::set_global_default(Dispatch::new(log));
 }
@@ -132,6 +133,7 @@ impl Log {
         let target = start(&mut line, event);
         event.record(&mut Fields(&mut line));
         let level = event.metadata().level();
+        labapi::logged::count();
         (self.listener)(severity(*level), &line[target..]);
         if seen {
             write_line(&mut line);

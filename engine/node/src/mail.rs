@@ -2,21 +2,18 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fs::File;
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
 use labrpc::Carrier;
 use labrt::guest;
 use labrt::sync::Slot;
-use labrt::waits::Call;
-use node_protocol::frame::{Broken, Sender};
-use node_protocol::weather::WeatherReport;
-use node_protocol::{Answer, Event, MAKING, Output, Report};
+use protocol::node::frame::{Broken, Sender};
+use protocol::node::{Answer, Event, MAKING, Output, Report};
 use rand::{Rng, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
 
 use crate::answer;
-use crate::known::ReportedLog;
 use crate::template::leave;
 use crate::verdict;
 
@@ -28,14 +25,9 @@ const HEARD_AT_ONCE: u64 = 8;
 pub(crate) struct Mail {
     came: Mutex<VecDeque<Event>>,
     told: Delivery,
-    known: Mutex<ReportedLog>,
     /// Calls to peers that wait for a reply, by number.
     waiting: Mutex<BTreeMap<u32, Slot<labrpc::Answer>>>,
-    /// Questions to weather stations that wait for an answer, by number.
-    asking: Mutex<BTreeMap<u32, Slot<WeatherReport>>>,
     calls: AtomicU32,
-    /// Lines that the submission has logged.
-    lines: AtomicU64,
 }
 
 /// How the judge is told something.
@@ -99,11 +91,8 @@ impl Mail {
         Self {
             came: Mutex::default(),
             told,
-            known: Mutex::default(),
             waiting: Mutex::default(),
-            asking: Mutex::default(),
             calls: AtomicU32::default(),
-            lines: AtomicU64::default(),
         }
     }
 
@@ -136,11 +125,8 @@ impl Mail {
     }
 
     /// Tells the judge something: at once, or when this turn ends.
-    pub(crate) fn tell(&self, mut output: Output) {
+    pub(crate) fn tell(&self, output: Output) {
         guest::check_stack();
-        // Held until it is told: what is left out depends on what was told before.
-        let mut known = lock(&self.known);
-        known.shorten(&mut output);
         let (outputs, draws) = match &self.told {
             Delivery::InTurns { outputs, draws } => (outputs, draws),
             Delivery::AtOnce { to, .. } => {
@@ -159,7 +145,7 @@ impl Mail {
             Output::Save(_) => return told.save(output),
             Output::Log { .. } | Output::Note(_) | Output::Busy { .. } => {}
             // Who reads them has nothing to say to them.
-            Output::Apply(_) | Output::Returned { .. } => guest::speak(),
+            Output::Event(_) | Output::Returned { .. } => guest::speak(),
             _ if lock(draws).next_u64().is_multiple_of(HEARD_AT_ONCE) => guest::end_turn(),
             _ => guest::speak(),
         }
@@ -181,38 +167,11 @@ impl Mail {
         }
     }
 
-    /// Counts a line that the submission has logged.
-    pub(crate) fn count_line(&self) {
-        self.lines.fetch_add(1, Ordering::Relaxed);
-    }
-
-    /// Returns the number of lines that the submission has logged.
-    pub(crate) fn lines(&self) -> u64 {
-        self.lines.load(Ordering::Relaxed)
-    }
-
     /// Passes the result of the call of this number on to its caller.
     pub(crate) fn replied(&self, id: u32, result: Answer) {
         let waiting = lock(&self.waiting).remove(&id);
         if let Some(caller) = waiting {
             caller.set(answer::decoded(result));
-        }
-    }
-
-    /// Asks a weather station, and waits for its answer.
-    pub(crate) fn ask(&self, station: usize, batch: usize) -> WeatherReport {
-        let id = self.calls.fetch_add(1, Ordering::Relaxed);
-        let answer = Slot::new();
-        lock(&self.asking).insert(id, answer.clone());
-        self.tell(Output::Ask { id, station, batch });
-        Call { awaits: "the answer of a weather station", at: None }.during(|| answer.wait())
-    }
-
-    /// Passes on the station's answer to the question of this number.
-    pub(crate) fn told(&self, id: u32, report: WeatherReport) {
-        let asking = lock(&self.asking).remove(&id);
-        if let Some(asking) = asking {
-            asking.set(report);
         }
     }
 

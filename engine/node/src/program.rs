@@ -8,15 +8,13 @@ use std::path::PathBuf;
 use std::process::{Command, ExitCode};
 
 use confine::Seal;
-use contracts::Submission;
-use contracts::mapreduce::Error;
+use labapi::{Error, Program, Submission};
 use labrt::verdict::unwritten;
 use labrt::{exit_now, guest};
-use protocol::{EXIT_NOT_IMPLEMENTED, ROLE_MARKER, Unwritten};
+use protocol::{EXIT_NOT_IMPLEMENTED, ROLE_MARKER, Role, Unwritten};
 
-use crate::mapreduce::Part;
 use crate::private::{self, PrivateOutput, harden, hold_entry};
-use crate::{Pipes, live, log, offer, template};
+use crate::{Make, Pipes, live, log, offer, template};
 
 /// The role of the process from which nodes are split off.
 pub const NODE: &str = "node";
@@ -39,7 +37,11 @@ pub const PROGRAM: &str = "LAB_HARNESS_PROGRAM";
 
 /// The whole of a program that hosts a submission. `submission` is called only where the
 /// submission's code may run.
-pub fn main(submission: fn() -> Submission) -> ExitCode {
+pub fn main<S: Into<Submission> + 'static>(submission: fn() -> S) -> ExitCode {
+    host(crate::maker(submission))
+}
+
+fn host(submission: Make) -> ExitCode {
     if let Some(role) = std::env::var_os(ROLE_MARKER) {
         return play(&role, submission);
     }
@@ -52,7 +54,7 @@ pub fn main(submission: fn() -> Submission) -> ExitCode {
 
 /// Plays the role that stands in the marker. What goes wrong is one line on standard error, its
 /// last.
-pub fn play(role: &OsStr, submission: fn() -> Submission) -> ExitCode {
+pub fn play(role: &OsStr, submission: Make) -> ExitCode {
     harden();
     match role.to_str() {
         Some(NODE) => return split_off(submission),
@@ -73,7 +75,7 @@ pub fn play(role: &OsStr, submission: fn() -> Submission) -> ExitCode {
 
 /// Waits for lives to begin, on what is standard input to other processes. Each is a copy of this
 /// one.
-pub fn split_off(submission: fn() -> Submission) -> ExitCode {
+pub fn split_off(submission: Make) -> ExitCode {
     let Some(isolation) = Isolation::asked_for() else { return started_by_nobody() };
     isolation.prepare();
     serve(|| isolation.enforce(), |from, to| live(Pipes::new(from, to), submission))
@@ -104,7 +106,7 @@ fn serve(seal: impl Fn() -> Result<(), confine::Error>, live: impl Fn(File, File
 }
 
 /// Lives on the pipes that are standard streams to other processes.
-fn go_on_living(submission: fn() -> Submission) -> ExitCode {
+fn go_on_living(submission: Make) -> ExitCode {
     let pipes = private::take_input().and_then(|from| Ok((from, PrivateOutput::take()?)));
     let (Some(isolation), Ok((from, to))) = (Isolation::asked_for(), pipes) else {
         return started_by_nobody();
@@ -169,15 +171,16 @@ fn leave(unwritten: &Unwritten) -> ! {
     std::process::exit(EXIT_NOT_IMPLEMENTED)
 }
 
-fn play_part(role: &OsStr, submission: fn() -> Submission) -> Result<(), Error> {
-    let part = Part::read(&role.to_string_lossy())?;
-    log::install(part.verbosity, Box::new(|_, _| {}));
+fn play_part(role: &OsStr, submission: Make) -> Result<(), Error> {
+    let role: Role = serde_json::from_str(&role.to_string_lossy())
+        .map_err(|error| format!("no role: {error}"))?;
+    log::install(role.vlevel, Box::new(|_, _| {}));
     // Out of reach, before any code of the submission runs.
     let judge = private::take_input()?;
     let submission = submission();
-    if submission.map_reduce().is_none() {
+    let Some(program) = submission.get::<Program>(&role.kind) else {
         let message = "the submission does not implement the contract that this suite tests";
         leave(&Unwritten { message: message.into(), location: None });
-    }
-    part.play(&submission, judge)
+    };
+    program(&role.instructions, judge)
 }

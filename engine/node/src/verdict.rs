@@ -1,8 +1,8 @@
 //! Faults that the runtime finds, as the protocol writes them.
 
 use labrt::world::Verdict;
-use node_protocol::frame::MOST_BYTES;
-use node_protocol::{Output, Report};
+use protocol::node::frame::MOST_BYTES;
+use protocol::node::{Output, Report};
 
 /// Returns the last output of a life.
 pub(crate) fn told(verdict: Verdict) -> Output {

@@ -1,5 +1,6 @@
 //! The suites and tests that a harness holds.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 
@@ -27,7 +28,7 @@ pub struct TestInfo {
 /// Suites whose time a course limits as a whole.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Together {
-    /// Common name of the suites, the same in each of them: `COMP385 Raft`.
+    /// Common name of the suites, the same in each of them.
     pub name: String,
     /// Seconds on the clock in use that one iteration of all their tests may take.
     pub limit_s: f64,
@@ -70,9 +71,9 @@ pub struct SuiteInfo {
     /// Whether the submission's servers live in processes of their own.
     #[serde(default, skip_serializing_if = "is_false")]
     pub nodes: bool,
-    /// The contract that the suite tests; none where it tests the toolkit itself.
+    /// The kind of the contract that it tests; none where it tests the toolkit itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub needs: Option<Contract>,
+    pub needs: Option<String>,
     /// Whether the submission implements that contract.
     pub implemented: bool,
     /// The tests, in the course's order.
@@ -80,6 +81,11 @@ pub struct SuiteInfo {
 }
 
 impl SuiteInfo {
+    /// Whether it tests the contract of this kind.
+    pub fn tests_kind(&self, kind: &str) -> bool {
+        self.needs.as_deref() == Some(kind)
+    }
+
     /// The clock that its tests run on when `wanted` is asked for.
     pub fn clock(&self, wanted: Clock) -> Clock {
         self.clock.unwrap_or(wanted)
@@ -131,22 +137,6 @@ fn is_false(flag: &bool) -> bool {
     !flag
 }
 
-/// A lab's contract, which a submission may implement.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Contract {
-    /// Raft.
-    Raft,
-    /// Raft's internals.
-    RaftInternals,
-    /// The weather aggregator, twice.
-    Weather,
-    /// The bank.
-    Bank,
-    /// `MapReduce`.
-    MapReduce,
-}
-
 /// Answer to `list` of a program that hosts a submission and knows no suites.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Offer {
@@ -154,8 +144,8 @@ pub struct Offer {
     pub protocol: u32,
     /// Name of the submission.
     pub submission: String,
-    /// Contracts that the submission implements.
-    pub contracts: Vec<Contract>,
+    /// Kinds of the contracts that the submission implements.
+    pub contracts: Vec<String>,
 }
 
 /// Answer of `harness list`.
@@ -171,4 +161,18 @@ pub struct Catalogue {
     pub sources: Vec<PathBuf>,
     /// The suites, in the order in which they are run.
     pub suites: Vec<SuiteInfo>,
+    /// The limits that a course can set in the tests of a suite, by the suite's id.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub limits: BTreeMap<String, Vec<NamedLimit>>,
+}
+
+/// A limit inside a test.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct NamedLimit {
+    /// Its name in the settings: `idle-rpcs`.
+    pub name: String,
+    /// Its value as the test was published.
+    pub default: f64,
+    /// What it limits.
+    pub about: String,
 }

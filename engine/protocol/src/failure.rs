@@ -123,7 +123,7 @@ pub struct Failure {
     /// The step of the test during which it failed, as the course numbers or words it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub step: Option<String>,
-    /// Source location it points to: `src/raft.rs:120:9`.
+    /// Source location it points to: `src/server.rs:120:9`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
     /// Further lines: the waiting threads of a deadlock, the notes of the run.

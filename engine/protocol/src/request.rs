@@ -1,5 +1,6 @@
 //! One run, as the grader asks for it.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
@@ -17,12 +18,13 @@ pub enum Clock {
 }
 
 /// The policy for which thread runs next in a simulated world.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase", tag = "name")]
 pub enum Policy {
     /// In order of becoming ready; no delays.
     Fifo,
-    /// Uniformly at random; at one point of choice in `delay_one_in` the thread is also delayed.
+    /// Uniformly at random; at one point of choice in `delay_one_in` the thread is also delayed, by
+    /// 10 µs to 10 ms of virtual time.
     Random {
         /// Mean number of points of choice between two delays; 0 for no delays.
         delay_one_in: u32,
@@ -63,7 +65,7 @@ pub struct Request {
     pub vlevel: u8,
     /// Where to write the full trace of events; none when absent.
     pub trace: Option<PathBuf>,
-    /// The scenario of an exploration, in words that `scenario` reads; none for a test of a suite.
+    /// The scenario that is played, in words that `scenario` reads; none for a test in code.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scenario: Option<String>,
     /// Order that confines the process of the run, which obeys it before anything else; none where
@@ -85,8 +87,15 @@ pub struct Request {
     /// submission is a program of Rust's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<NodeCommand>,
+    /// Locks that were found in the submission's code, where it is linked into the judge: see
+    /// [`NodeProgram::locks`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub locks: Option<Locks>,
     /// Limits that replace the test's own where given.
     pub limits: Limits,
+    /// Values for the [named limits](crate::NamedLimit) of the test.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub named_limits: BTreeMap<String, f64>,
 }
 
 impl Request {
@@ -107,7 +116,9 @@ impl Request {
             schedule: None,
             node: None,
             command: None,
+            locks: None,
             limits: Limits::default(),
+            named_limits: BTreeMap::new(),
         }
     }
 }
@@ -128,6 +139,18 @@ pub struct NodeProgram {
     /// only of code that cannot run before `main`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub anew: bool,
+}
+
+/// Instructions for a process that is a whole solution. They stand in
+/// [`ROLE_MARKER`](crate::ROLE_MARKER), as JSON.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Role {
+    /// The kind of its contract.
+    pub kind: String,
+    /// See [`Request::vlevel`].
+    pub vlevel: u8,
+    /// What it is to do, as its lab writes that.
+    pub instructions: String,
 }
 
 /// A command whose processes host one server each.

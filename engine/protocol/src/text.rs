@@ -12,6 +12,21 @@ const PCT_DEPTH_MOST: u32 = 1_000;
 /// Steps over which `pct` spreads them, unless said otherwise: about what a test takes.
 const PCT_LENGTH: u64 = 10_000;
 
+/// Serializes a policy as its text. Its JSON has a tag inside, which the node protocol cannot read.
+pub(crate) mod as_text {
+    use serde::{Deserialize, Deserializer, Serializer, de};
+
+    use crate::Policy;
+
+    pub(crate) fn serialize<S: Serializer>(policy: &Policy, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_str(policy)
+    }
+
+    pub(crate) fn deserialize<'a, D: Deserializer<'a>>(from: D) -> Result<Policy, D::Error> {
+        String::deserialize(from)?.parse().map_err(de::Error::custom)
+    }
+}
+
 /// A clock or a policy that could not be read; says what would be right.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParseError(String);

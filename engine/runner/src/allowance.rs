@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use protocol::Clock;
+use protocol::{Clock, Isolation};
 
 use crate::memory;
 use crate::shares::cores;
@@ -59,6 +59,12 @@ impl Allowance {
             log_bytes: 1 << 20,
             live_log: false,
         }
+    }
+
+    /// This allowance for a run that is hosted so.
+    #[must_use]
+    pub fn with(&self, isolation: Isolation) -> Self {
+        Self { nodes: self.nodes && isolation != Isolation::None, ..self.clone() }
     }
 
     /// Whether the submission runs in other processes than the run's first.

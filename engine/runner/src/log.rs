@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::path::Path;
 
 use confine::Job;
-use trace_events::stderr::{OVERFLOW, Panic};
+use protocol::trace::stderr::{OVERFLOW, Panic};
 
 /// Output of a process: its first and its last bytes, and how many were cut between them.
 #[derive(Clone, Debug, Default)]

@@ -1,10 +1,12 @@
 //! Which process to start.
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
+use std::sync::Arc;
 
 use confine::{Job, Rules, Sandbox, Seal};
 use protocol::{Locks, NodeCommand, NodeProgram};
@@ -31,6 +33,10 @@ pub struct Program {
     /// Binary that judges the program's runs; the submission's processes are started from `path`.
     /// None where `path` is a harness binary that does both.
     pub judge: Option<Judge>,
+    /// The judge with the submission linked in, for runs in one process.
+    pub joined: Option<PathBuf>,
+    /// What a course has changed in tests, by their full ids.
+    pub adjustments: Arc<BTreeMap<String, Adjustment>>,
     /// Command whose processes are the submission's servers; none where they are processes of
     /// `path`.
     pub command: Option<NodeCommand>,
@@ -51,12 +57,23 @@ pub struct Program {
     pub starts: Option<Vec<PathBuf>>,
 }
 
+/// What a course has changed in a test.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Adjustment {
+    /// See [`Request::scenario`](protocol::Request::scenario).
+    pub scenario: Option<String>,
+    /// See [`Request::named_limits`](protocol::Request::named_limits).
+    pub limits: BTreeMap<String, f64>,
+}
+
 impl Program {
     /// The harness binary at `path`, with our environment and our rights.
     pub fn new(path: impl Into<PathBuf>) -> Self {
         Self {
             path: path.into(),
             judge: None,
+            joined: None,
+            adjustments: Arc::default(),
             command: None,
             args: vec!["run".into()],
             env: Vec::new(),
@@ -76,6 +93,14 @@ impl Program {
     /// would take each other's ports.
     pub fn shares_network(&self) -> bool {
         self.network && self.sandbox.as_ref().is_none_or(|sandbox| sandbox.own_network().is_err())
+    }
+
+    /// The program that makes a run in one process, where that is another one.
+    pub(crate) fn in_one_process(&self) -> Option<Self> {
+        let (path, judge) = (self.joined.clone()?, self.judge.clone()?);
+        // Code that runs before `main` would run before the judge has confined itself.
+        let judge = Judge { path: path.clone(), obeys: judge.obeys && !judge.anew, ..judge };
+        Some(Self { path, judge: Some(judge), ..self.clone() })
     }
 
     /// A job for one run; none where runs are not confined.

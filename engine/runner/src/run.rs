@@ -136,6 +136,8 @@ fn attempt(
     allowance: &Allowance,
     cancel: &CancelToken,
 ) -> io::Result<(Finished, Option<PathBuf>)> {
+    let joined = program.in_one_process().filter(|_| !allowance.is_apart());
+    let program = joined.as_ref().unwrap_or(program);
     // These go in the opposite order, when all processes of the run have gone.
     let job = program.job()?;
     let temp = program.sandbox.as_ref().map_or_else(std::env::temp_dir, temp);
@@ -147,6 +149,11 @@ fn attempt(
     request.command = program.servers()?;
     let has_node = allowance.is_apart() && program.command.is_none();
     request.node = has_node.then(|| program.node()).transpose()?;
+    if let Some(adjustment) = program.adjustments.get(&request.test) {
+        request.scenario.clone_from(&adjustment.scenario);
+        request.named_limits.clone_from(&adjustment.limits);
+    }
+    request.locks = joined.as_ref().and_then(|it| Some(it.judge.as_ref()?.locks.clone()));
     let trace = match (&job, &mut request.trace) {
         (Some(job), Some(wanted)) => {
             let trace = Trace::new(wanted, &temp, job)?;

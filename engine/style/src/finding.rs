@@ -21,7 +21,7 @@ pub struct Finding {
 }
 
 impl fmt::Display for Finding {
-    /// `src/raft.rs:120: unneeded return statement`
+    /// `src/server.rs:120: unneeded return statement`
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { file, line, message, .. } = self;
         write!(f, "{file}:{line}: {message}")

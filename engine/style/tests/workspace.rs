@@ -22,11 +22,15 @@ fn collect(folder: &Path, root: &Path, sources: &mut Sources) {
 }
 
 /// Where code is missing on purpose: what `grader new` makes, and what tests how that is judged.
-const UNWRITTEN: [&str; 3] =
-    ["grader/templates/", "testing/fixtures/src/unwritten/", "engine/labrt/tests/verdicts.rs:"];
+const UNWRITTEN: [&str; 4] = [
+    "/starter/",
+    "grader/templates/",
+    "testing/fixtures/src/unwritten/",
+    "engine/labrt/tests/verdicts.rs:",
+];
 
 fn is_meant(finding: &str) -> bool {
-    let is_there = UNWRITTEN.iter().any(|place| finding.starts_with(place));
+    let is_there = UNWRITTEN.iter().any(|place| finding.contains(place));
     is_there && finding.ends_with("stands for code that is missing")
 }
 

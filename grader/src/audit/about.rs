@@ -11,7 +11,7 @@ use crate::settings::parse;
 
 /// A kind of entry, and its file.
 pub(crate) trait About: Sized {
-    /// The folder of the kind.
+    /// The folder of the kind, in a lab's.
     const FOLDER: &str;
     /// The file that describes an entry.
     const FILE: &str;
@@ -56,7 +56,7 @@ struct VariantFile {
 }
 
 impl About for AboutBug {
-    const FOLDER: &str = "testing/bugs";
+    const FOLDER: &str = "bugs";
     const FILE: &str = "bug.toml";
     const MAY_BE_PACKAGE: bool = false;
 
@@ -98,7 +98,7 @@ impl About for AboutBug {
 }
 
 impl About for AboutVariant {
-    const FOLDER: &str = "testing/variants";
+    const FOLDER: &str = "variants";
     const FILE: &str = "variant.toml";
     const MAY_BE_PACKAGE: bool = true;
 
@@ -148,7 +148,7 @@ mod tests {
     use crate::lab::Labs;
 
     fn raft() -> &'static Lab {
-        Labs::ALL.each().next().expect("a lab")
+        Labs::all().each().next().expect("a lab")
     }
 
     fn bug(text: &str) -> Result<AboutBug> {

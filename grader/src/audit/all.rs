@@ -11,7 +11,7 @@ use super::auditor::{EntryAuditor, Finding};
 use super::packages::AnyEntry;
 use super::progress;
 use crate::exit::Result;
-use crate::terminal::Progress;
+use crate::terminal::{Progress, counter};
 use crate::workers::{self, Message, Turn, WorkerPool};
 
 /// Wall time for one entry, building included, for each so many iterations of its suites.
@@ -36,9 +36,8 @@ pub(crate) struct Findings {
 impl EntryAuditor<'_> {
     /// Tries every entry, several at a time.
     pub(crate) fn try_all(&self, entries: &[AnyEntry]) -> Findings {
-        let template = "{bar:24} {pos} of {len} solutions, {elapsed} (about {eta} left)  {msg}";
         let mode = self.environment.base.progress;
-        let shown = Progress::new(mode, Some(entries.len() as u64), template);
+        let shown = Progress::new(mode, Some(entries.len() as u64), &counter("solutions"));
         let plan = self.plan;
         let shares = Shares::new(plan.jobs.shares());
         let interrupt = self.environment.interrupt;
@@ -57,7 +56,7 @@ impl EntryAuditor<'_> {
         let mut found: BTreeMap<_, Finding> = BTreeMap::new();
         let mut findings = Findings::default();
         workers.each(&order, try_one, |message| match message {
-            Message::Begun(entry) => shown.begun(entry.name()),
+            Message::Begun(entry) => shown.message(entry.name()),
             Message::Ended(entry, outcome) => match *outcome {
                 Ok(finding) => {
                     shown.done(&progress::line(&finding));
@@ -88,7 +87,7 @@ impl EntryAuditor<'_> {
                 _ => None,
             });
             if let Some(entry) = entry
-                && self.explores(entry.lab)
+                && entry.lab == crate::lab::Labs::explored()
                 && bug.status != BugStatus::Broken
                 && let Some(explored) = self.explore(entry, time)?
             {

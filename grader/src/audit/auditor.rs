@@ -3,21 +3,23 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use protocol::{Catalogue, Clock, Contract, SuiteInfo};
+use protocol::{Catalogue, Clock, SuiteInfo};
 use reports::Report;
 use reports::audit::{AboutBug, AboutVariant, Bug, Explored, Variant};
+use reports::units::rounded;
 use runner::shares::Shares;
 
 use super::packages::{AnyEntry, PackagedEntry};
 use super::plan::AuditPlan;
+use crate::build::Needs;
 use crate::exit::{BUILD_FAILED, LISTING_FAILED, NO_TESTS, Result, SETUP, Stop};
 use crate::explore::drawn::ExploreWorkers;
 use crate::explore::exploration::explore_runs;
 use crate::explore::plan::Search;
-use crate::explore::progress::Progress;
 use crate::lab::Lab;
 use crate::plan::submission::Source;
 use crate::session::early_stop::Enough;
+use crate::terminal::Progress;
 use crate::workers::Turn;
 use crate::workers::environment::{Environment, GradeOptions};
 
@@ -56,7 +58,7 @@ impl EntryAuditor<'_> {
             AnyEntry::Bug(packaged) => Finding::Bug(self.bug(packaged, turn)?.into()),
             AnyEntry::Variant(packaged) => Finding::Variant(self.variant(packaged, turn)?.into()),
         };
-        let wall_s = (start.elapsed().as_secs_f64() * 1000.0).round() / 1000.0;
+        let wall_s = rounded(start.elapsed().as_secs_f64(), 3);
         match &mut finding {
             Finding::Bug(bug) => bug.wall_s = wall_s,
             Finding::Variant(variant) => variant.wall_s = wall_s,
@@ -106,11 +108,6 @@ impl EntryAuditor<'_> {
         if clocks.any(|clock| clock == Clock::Real) { Clock::Real } else { Clock::Sim }
     }
 
-    /// Whether solutions of `lab` can be explored.
-    pub(crate) fn explores(&self, lab: &Lab) -> bool {
-        self.suites(lab).any(|suite| suite.needs == Some(Contract::Raft))
-    }
-
     /// Builds the entry and runs the suites of its lab.
     fn run<A>(
         &self,
@@ -133,15 +130,19 @@ impl EntryAuditor<'_> {
         packaged: &PackagedEntry<AboutBug>,
         time: Duration,
     ) -> Result<Option<Explored>> {
-        let harness = self.environment.build(&Source::Package(packaged.package.clone()))?;
+        let harness = self.environment.build(
+            &Source::Package(packaged.package.clone()),
+            Needs::all(self.plan.world.isolation),
+        )?;
         // The references give no warnings, so one tells of the bug as well as a failure.
         let (seed, ends_at_warnings) = (self.plan.seed, true);
         let search = Search { time: Some(time), seed, ends_at_warnings, ..Search::default() };
         let shares = Shares::new(self.plan.jobs.shares());
         let jobs = self.plan.jobs;
-        let workers = ExploreWorkers { program: harness.program(), jobs, holder: &shares.join() };
+        let holder = shares.join();
+        let workers = ExploreWorkers::new(&harness, jobs, &holder);
         let interrupt = self.environment.interrupt;
-        let findings = explore_runs(&search, &workers, interrupt.cancel(), &mut Progress::quiet());
+        let findings = explore_runs(&search, &workers, interrupt.cancel(), &Progress::quiet());
         if interrupt.signal().is_some() {
             return Ok(None);
         }

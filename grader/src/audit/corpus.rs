@@ -34,7 +34,7 @@ pub(crate) struct Entry<A> {
 pub(crate) fn read<A: About>(toolkit: &Toolkit, labs: Labs) -> (Vec<Entry<A>>, Vec<String>) {
     let (mut entries, mut wrong) = (Vec::new(), Vec::new());
     for lab in labs.each() {
-        let folder = toolkit.root().join(A::FOLDER).join(lab.name);
+        let folder = toolkit.folder_of(lab).join(A::FOLDER);
         match names(&folder) {
             Ok(names) => {
                 for name in names {
@@ -90,8 +90,8 @@ impl<A: About> Entry<A> {
             (false, false, false) => match toolkit.breakable(lab.name) {
                 Some((breakable, source)) if !A::MAY_BE_PACKAGE => ensure!(
                     has_bug(&source, name),
-                    "{shown}: {breakable} has no bug of this name in src/bugs, and there is no \
-                     changes.toml and no folder src"
+                    "{shown}: {breakable} has no bug of this name, and there is no changes.toml \
+                     and no folder src"
                 ),
                 _ => bail!(
                     "{shown}: needs a changes.toml or a folder src that says how it differs from \
@@ -159,11 +159,13 @@ fn lay_over(root: &Path, folder: &Path, files: &mut Files) -> Result<()> {
     Ok(())
 }
 
-/// Whether the breakable solution in `folder` has a bug of this name. Each stands there as a text.
+/// Whether the breakable solution in `folder` has a bug of this name: a string literal in
+/// `src/bugs.rs` or in a file of `src/bugs`.
 fn has_bug(folder: &Path, name: &str) -> bool {
     let (bugs, quoted) = (folder.join("src/bugs"), format!("{name:?}"));
-    let files = names(&bugs).unwrap_or_default();
-    files.iter().any(|file| read_text(&bugs.join(file)).is_ok_and(|text| text.contains(&quoted)))
+    let modules = names(&bugs).unwrap_or_default().into_iter().map(|file| bugs.join(file));
+    let mut files = modules.chain([bugs.with_extension("rs")]);
+    files.any(|file| read_text(&file).is_ok_and(|text| text.contains(&quoted)))
 }
 
 fn read_text(file: &Path) -> Result<String> {
@@ -198,8 +200,8 @@ mod tests {
         let toolkit = toolkit();
         let read_one =
             |lab: &'static Lab| (lab.name, Reference::read(&toolkit, lab).expect("a reference"));
-        let references: BTreeMap<_, _> = Labs::ALL.each().map(read_one).collect();
-        let (entries, mut wrong) = read::<A>(&toolkit, Labs::ALL);
+        let references: BTreeMap<_, _> = Labs::all().each().map(read_one).collect();
+        let (entries, mut wrong) = read::<A>(&toolkit, Labs::all());
         for entry in entries.iter().filter(|entry| !entry.is_package() && !entry.is_rule()) {
             match entry.sources(&references[entry.lab.name]) {
                 Ok(files) => wrong.extend(files.iter().filter_map(|file| unreadable(entry, file))),
@@ -235,7 +237,7 @@ mod tests {
     fn corpus(name: &str, files: &[(&str, &str)]) -> (TempDir, Toolkit) {
         let root = tempfile::tempdir().expect("a folder");
         for (file, text) in files {
-            let file = root.path().join("testing/bugs/bank").join(name).join(file);
+            let file = root.path().join("labs/bank/bugs").join(name).join(file);
             fs::create_dir_all(file.parent().expect("a folder")).expect("made");
             fs::write(file, text).expect("written");
         }
@@ -246,7 +248,7 @@ mod tests {
     /// Messages about that bug, without the folder of the test.
     fn wrong(name: &str, files: &[(&str, &str)]) -> String {
         let (root, toolkit) = corpus(name, files);
-        let (entries, wrong) = read::<AboutBug>(&toolkit, Labs::ALL);
+        let (entries, wrong) = read::<AboutBug>(&toolkit, Labs::all());
         assert!(entries.is_empty(), "{entries:?}");
         wrong.join("\n").replace(&format!("{}/", root.path().display()), "")
     }
@@ -256,24 +258,24 @@ mod tests {
         let changes = ("changes.toml", "");
         assert_eq!(
             wrong("Bad_Name", &[("bug.toml", BUG), changes]),
-            "testing/bugs/bank/Bad_Name: a name has only lower-case letters, digits and \
+            "labs/bank/bugs/Bad_Name: a name has only lower-case letters, digits and \
              hyphens, and begins with a letter: `counts-stale-ballots`"
         );
         assert_eq!(
             wrong("x", &[("bug.toml", BUG)]),
-            "testing/bugs/bank/x: needs a changes.toml or a folder src that says how it differs \
+            "labs/bank/bugs/x: needs a changes.toml or a folder src that says how it differs \
              from the reference"
         );
         assert_eq!(
             wrong("x", &[("bug.toml", BUG), changes, ("notes.md", "")]),
-            "testing/bugs/bank/x: `notes.md` does not belong here; only bug.toml, changes.toml and \
+            "labs/bank/bugs/x: `notes.md` does not belong here; only bug.toml, changes.toml and \
              src do"
         );
-        assert!(wrong("x", &[changes]).starts_with("cannot read testing/bugs/bank/x/bug.toml: "));
+        assert!(wrong("x", &[changes]).starts_with("cannot read labs/bank/bugs/x/bug.toml: "));
         let typo = BUG.replace("title", "titel");
         assert!(
             wrong("x", &[("bug.toml", &typo), changes])
-                .starts_with("testing/bugs/bank/x/bug.toml:1: there is no key `titel` here")
+                .starts_with("labs/bank/bugs/x/bug.toml:1: there is no key `titel` here")
         );
     }
 
@@ -285,12 +287,12 @@ mod tests {
         fs::write(breakable.join(Manifest::FILE), "").expect("written");
         let says = |bugs: &str| {
             fs::write(breakable.join("src/bugs/mod.rs"), bugs).expect("written");
-            read::<AboutBug>(&toolkit, Labs::ALL).1.join("\n")
+            read::<AboutBug>(&toolkit, Labs::all()).1.join("\n")
         };
         assert_eq!(says("(\"known\", Rules)"), "");
         assert!(says("(\"unknown\", Rules)").ends_with(
-            "/known: broken-bank has no bug of this name in src/bugs, and there is no \
-                 changes.toml and no folder src"
+            "/known: broken-bank has no bug of this name, and there is no changes.toml and no \
+             folder src"
         ));
     }
 
@@ -299,7 +301,7 @@ mod tests {
         let change = "[[change]]\nfile = 'src/a.rs'\nold = 'a'\nnew = 'b'\n";
         let (_root, toolkit) =
             corpus("x", &[("bug.toml", BUG), ("changes.toml", change), ("src/m/n.rs", "n\n")]);
-        let (entries, wrong) = read::<AboutBug>(&toolkit, Labs::ALL);
+        let (entries, wrong) = read::<AboutBug>(&toolkit, Labs::all());
         assert!(wrong.is_empty(), "{wrong:?}");
         let files = vec![("src/a.rs".into(), "a\n".into()), ("src/m/n.rs".into(), "m\n".into())];
         let reference = Reference::of(files);

@@ -8,11 +8,15 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use toml::{Table, Value};
 
 use crate::build::manifest::Manifest;
+use crate::lab::Labs;
 use crate::plan::toolkit::Toolkit;
 
 /// Packages that all submissions may depend on, with their features.
 pub(super) fn common(toolkit: &Toolkit) -> Result<BTreeMap<String, Vec<String>>> {
-    Ok(needed(&table(&toolkit.package("submission-deps").join(Manifest::FILE))?))
+    let mut all = needed(&table(&toolkit.package("submission-deps").join(Manifest::FILE))?);
+    let apis = Labs::all().each().flat_map(|lab| &lab.crates).filter(|own| own.is_api);
+    all.extend(apis.map(|api| (api.name.clone(), Vec::new())));
+    Ok(all)
 }
 
 /// The dependencies that are always there, with their features.

@@ -1,15 +1,17 @@
 //! Results of other audits of the same corpus: of other machines, or of one that was stopped.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use reports::audit::{AboutBug, AboutVariant, Audit, Bug, Variant};
+use reports::origins::Origins;
+use reports::terms;
 
 use super::about::About;
 use super::all::Findings;
 use super::packages::AnyEntry;
 use super::plan::AuditPlan;
-use crate::exit::{Result, SETUP, Stop};
+use crate::exit::{self, Result, SETUP, Stop};
 use crate::files::{self, AUDIT_CAP, Links};
 use crate::plan::embedded;
 
@@ -22,22 +24,15 @@ type Key = (&'static str, String);
 /// When a file is no audit, or one that was made in another way, or when an entry is there twice.
 pub(crate) fn read(plan: &mut AuditPlan) -> Result<Findings> {
     let mut findings = Findings::default();
-    let mut origins = BTreeMap::<Key, PathBuf>::new();
+    let mut origins = Origins::default();
     for file in plan.merge.clone() {
-        let wrong = |why: &str| Stop::usage(format!("{} {why}", file.display()));
         let audit = parse(&file)?;
         if !plan.has_seed {
             (plan.seed, plan.has_seed) = (audit.seed.0, true);
         }
-        if let Some(why) = difference(&audit, plan) {
-            return Err(wrong(&format!("was made in another way: {why}")));
-        }
+        check_terms(&file, &audit, plan)?;
         for (entry, _) in entries(&audit.bugs, &audit.variants) {
-            let name = entry.1.clone();
-            if let Some(first) = origins.insert(entry, file.clone()) {
-                let first = first.display();
-                return Err(wrong(&format!("has {name}, which {first} has already")));
-            }
+            origins.add(entry.clone(), &entry.1, &file).map_err(exit::unmergeable)?;
         }
         findings.bugs.extend(audit.bugs);
         findings.variants.extend(audit.variants);
@@ -64,8 +59,8 @@ fn parse(file: &Path) -> Result<Audit> {
     Audit::from_json(&text).map_err(|why| wrong(format!("is no audit: {why}")))
 }
 
-/// The first setting in which the audit differs from the plan.
-fn difference(audit: &Audit, plan: &AuditPlan) -> Option<String> {
+/// Checks that the audit in `file` was made with the settings of `plan`.
+fn check_terms(file: &Path, audit: &Audit, plan: &AuditPlan) -> Result<()> {
     let settings = [
         ("the toolkit", audit.toolkit.clone(), embedded::name()),
         ("--seed", audit.seed.0.to_string(), plan.seed.to_string()),
@@ -74,8 +69,9 @@ fn difference(audit: &Audit, plan: &AuditPlan) -> Option<String> {
         ("--real-count", audit.real_count.to_string(), plan.real_count.to_string()),
         ("--variants-count", audit.variants_count.to_string(), plan.variants_count.to_string()),
     ];
-    let (name, was, is) = settings.into_iter().find(|(_, was, is)| was != is)?;
-    Some(format!("{name} was {was} and is {is}"))
+    let was = terms::from(settings.clone().map(|(name, was, _)| (name, was)));
+    let is = terms::from(settings.map(|(name, _, is)| (name, is)));
+    terms::check(file, &was, &is).map_err(exit::unmergeable)
 }
 
 /// The entries, each with the wall seconds that it took.

@@ -18,7 +18,7 @@ use super::plan::AuditPlan;
 use super::reference::Reference;
 use crate::build::manifest::Manifest;
 use crate::exit::{NO_TESTS, Result, SETUP, Stop};
-use crate::lab::Lab;
+use crate::lab::{Lab, Labs};
 use crate::package::Package;
 use crate::plan::toolkit::Toolkit;
 use crate::settings::BuildSettings;
@@ -186,7 +186,10 @@ impl Packages {
     /// # Errors
     /// When an entry is not as it must be, or none is meant.
     pub(crate) fn make(plan: &AuditPlan, toolkit: &Toolkit) -> Result<Self> {
-        if !toolkit.root().join(AboutBug::FOLDER).is_dir() {
+        let has_corpus = |lab: &Lab| toolkit.folder_of(lab).join(AboutBug::FOLDER).is_dir();
+        if plan.labs.each().all(|lab| lab.folder.is_none())
+            && !Labs::built_in().each().any(has_corpus)
+        {
             let message = "only a clone of the toolkit has `bugs` and `variants`; name one with \
                            --toolkit DIR";
             return Err(Stop::new(SETUP, message));
@@ -268,13 +271,13 @@ impl Packages {
 /// The references of the labs with entries that are meant, by name: what others depend on need not
 /// be built.
 fn references(plan: &AuditPlan, toolkit: &Toolkit) -> Result<BTreeMap<&'static str, Reference>> {
-    let has_entries = |lab: &str| {
+    let has_entries = |lab: &Lab| {
         [AboutBug::FOLDER, AboutVariant::FOLDER].iter().any(|kind| {
-            let names = corpus::names(&toolkit.root().join(kind).join(lab)).unwrap_or_default();
-            names.iter().any(|name| plan.is_meant(&format!("{lab}/{name}")))
+            let names = corpus::names(&toolkit.folder_of(lab).join(kind)).unwrap_or_default();
+            names.iter().any(|name| plan.is_meant(&format!("{}/{name}", lab.name)))
         })
     };
-    let labs = plan.labs.each().filter(|lab| has_entries(lab.name));
+    let labs = plan.labs.each().filter(|lab| has_entries(lab));
     labs.map(|lab| Reference::read(toolkit, lab).map(|reference| (lab.name, reference)))
         .collect::<Result<_, _>>()
         .map_err(references_are_broken)

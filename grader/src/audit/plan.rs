@@ -41,6 +41,8 @@ pub(crate) struct AuditPlan {
     pub(crate) variants_count: u64,
     /// For how long each faulty Raft is explored at most; none for not at all.
     pub(crate) explore: Option<Duration>,
+    /// The world of its runs.
+    pub(crate) world: World,
     /// Runs at a time.
     pub(crate) jobs: Jobs,
     /// Base seed.
@@ -69,8 +71,18 @@ impl AuditPlan {
         let seed = args.batch.seed.or(settings.seed);
         let shard = args.shard.with_seed(seed)?;
         let part = |shard: Shard| format!("audit-{}-of-{}.json", shard.number(), shard.of()).into();
+        let typed = WorldArgs { isolation: args.isolation, ..WorldArgs::default() };
+        let mut world = World::new(&typed, &Settings::default());
+        // The corpus is ours.
+        if shard.is_none() && args.merge.is_empty() {
+            world.trust();
+        }
         Ok(Self {
-            labs: args.lab.unwrap_or(Labs::ALL),
+            world,
+            labs: match args.lab {
+                Some(name) => Labs::named(&name)?,
+                None => Labs::of_course().unwrap_or_else(Labs::built_in),
+            },
             only: args.only,
             count,
             exhaustive: args.exhaustive,
@@ -104,7 +116,7 @@ impl AuditPlan {
             jobs: self.jobs,
             seed: self.seed,
             shard: Shard::ALL,
-            world: World::new(&WorldArgs::default(), &Settings::default()),
+            world: self.world.clone(),
         }
     }
 

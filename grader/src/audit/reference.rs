@@ -30,7 +30,8 @@ impl Reference {
     /// # Errors
     /// When the toolkit has none, or it is not as it must be.
     pub(crate) fn read(toolkit: &Toolkit, lab: &Lab) -> Result<Self> {
-        let folder = toolkit.package(lab.name);
+        let own = lab.folder.as_ref().map(|folder| folder.join("reference"));
+        let folder = own.unwrap_or_else(|| toolkit.package(lab.name));
         let manifest = table(&folder.join(Manifest::FILE))?;
         let sources = Sources::read(&folder)
             .map_err(|refusals| anyhow!("{}/{}", folder.display(), refusals[0]))?;

@@ -5,9 +5,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use protocol::harmless;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::diagnosis::{Diagnosis, Diagnostic};
+use super::memo::Memo;
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 use crate::plan::toolkit::Toolkit;
@@ -49,15 +50,17 @@ struct Profile {
 }
 
 /// Libraries and executables that cargo built.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Built {
     libraries: Vec<Artifact>,
     /// The executables, by name.
     executables: Vec<(String, PathBuf)>,
+    /// For each target that was asked for, the file in which cargo lists all its local sources.
+    source_lists: Vec<(String, PathBuf)>,
 }
 
 /// A library that cargo built.
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Artifact {
     package: String,
     version: String,
@@ -149,10 +152,35 @@ pub(super) struct Order<'a> {
 }
 
 impl Order<'_> {
+    /// Like [`carry_out`](Self::carry_out), without cargo if nothing has changed since it last
+    /// built this with `compiler`.
+    pub(super) fn bring_up_to_date(
+        &self,
+        compiler: &Path,
+        interrupt: &Interrupt,
+        failed: impl FnOnce(String) -> Stop,
+    ) -> Result<Built> {
+        let memo = Memo::new(&self.command(), &self.folder, &self.target, compiler);
+        if let Some(built) = memo.recall() {
+            return Ok(built);
+        }
+        let built = self.carry_out(interrupt, failed)?;
+        let own = [self.manifest.clone(), self.manifest.with_file_name("Cargo.lock")];
+        let manifests = built.libraries.iter().map(|library| library.manifest.clone());
+        let lists =
+            built.source_lists.iter().filter(|(package, _)| self.packages.contains(package));
+        let lists: Vec<PathBuf> = lists.map(|(_, list)| list.clone()).collect();
+        let programs = built.executables.iter().map(|(_, file)| file.clone());
+        let outputs = built.files().into_iter().chain(programs).collect();
+        let manifests = manifests.chain(own).chain([self.folder.join("Cargo.toml")]).collect();
+        memo.keep(&built, manifests, &lists, outputs);
+        Ok(built)
+    }
+
     /// Runs cargo and returns what it built. If the build fails, `failed` turns the reason into the
     /// end of the command.
     pub(super) fn carry_out(
-        self,
+        &self,
         interrupt: &Interrupt,
         failed: impl FnOnce(String) -> Stop,
     ) -> Result<Built> {
@@ -215,7 +243,11 @@ impl CargoOutput {
                 filenames,
                 executable,
             }) => {
-                let Built { libraries, executables } = &mut self.built;
+                let Built { libraries, executables, source_lists } = &mut self.built;
+                let package = name_and_version(&package_id).map(|(package, _)| package);
+                // Of the files of a build script, none is the package's own.
+                let list = filenames.first().filter(|_| !target.name.starts_with("build-script"));
+                source_lists.extend(package.zip(list.map(|file| file.with_extension("d"))));
                 executables.extend(executable.map(|file| (target.name, file)));
                 if let (Some(file), Some((package, version))) =
                     (library(&filenames), name_and_version(&package_id))

@@ -1,6 +1,8 @@
 //! The suite that explores, which no harness has: the grader itself draws its scenarios.
 
-use protocol::{Catalogue, Clock, Contract, Effort, Limits, SuiteInfo, SuiteKind, TestInfo};
+use protocol::{Catalogue, Clock, Effort, Limits, SuiteInfo, SuiteKind, TestInfo};
+
+use crate::lab::{Lab, Labs, RAFT};
 
 /// Id of the suite.
 const SUITE: &str = "explore";
@@ -11,7 +13,14 @@ const BUDGET_S: f64 = 60.0;
 
 /// The suite, for a submission that has the suites of `catalogue`.
 pub(crate) fn suite(catalogue: &Catalogue) -> SuiteInfo {
-    let is_raft = |suite: &SuiteInfo| suite.needs == Some(Contract::Raft) && suite.implemented;
+    suite_of(Labs::explored(), catalogue)
+}
+
+/// The same for `lab`.
+pub(super) fn suite_of(lab: &Lab, catalogue: &Catalogue) -> SuiteInfo {
+    let kind = &lab.contracts[0];
+    let is_there = |suite: &SuiteInfo| suite.tests_kind(kind) && suite.implemented;
+    let name = if kind == RAFT { "Raft" } else { lab.name };
     let test = TestInfo {
         id: TEST.to_owned(),
         course_name: String::new(),
@@ -23,7 +32,7 @@ pub(crate) fn suite(catalogue: &Catalogue) -> SuiteInfo {
     };
     SuiteInfo {
         id: SUITE.to_owned(),
-        title: "Raft in scenarios that are drawn".to_owned(),
+        title: format!("{name} in scenarios that are drawn"),
         course: "the toolkit".to_owned(),
         budget_s: BUDGET_S,
         together: None,
@@ -32,8 +41,8 @@ pub(crate) fn suite(catalogue: &Catalogue) -> SuiteInfo {
         kind: SuiteKind::Explores,
         processes: false,
         nodes: true,
-        needs: Some(Contract::Raft),
-        implemented: catalogue.suites.iter().any(is_raft),
+        needs: Some(kind.clone()),
+        implemented: catalogue.suites.iter().any(is_there),
         tests: vec![test],
     }
 }

@@ -57,8 +57,9 @@ pub(super) fn ask_both(
 ) -> Result<Catalogue> {
     let told = alone(judge, sandbox, interrupt)?;
     let offer: Offer = answer(Lister::Submission, program, &["list"], sandbox, interrupt)?;
-    let implemented =
-        |suite: &SuiteInfo| suite.needs.is_none_or(|needed| offer.contracts.contains(&needed));
+    let implemented = |suite: &SuiteInfo| {
+        suite.needs.as_ref().is_none_or(|needed| offer.contracts.contains(needed))
+    };
     let suites = told.suites.into_iter();
     let suites = suites.map(|suite| SuiteInfo { implemented: implemented(&suite), ..suite });
     Ok(Catalogue { suites: suites.collect(), submission: offer.submission, ..told })

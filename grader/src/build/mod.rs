@@ -4,6 +4,8 @@
 //! | --- | --- |
 //! | [`prebuilt`] | the libraries that submissions are linked to, built once by `cargo` |
 //! | `extra_libraries` | libraries that a course adds to them |
+//! | `course` | compiles a course's own labs and tests, and links a judge with them |
+//! | `changes` | a course's scenarios and limits, applied to the suites |
 //! | [`manifest`] | reads a submission's `Cargo.toml` |
 //! | [`sources`] | the files of a submission that are taken |
 //! | [`rust`] | compiles a submission in Rust, links it, and keeps the program |
@@ -11,6 +13,7 @@
 //! | `code` | references in compiled code, and where they were written |
 //! | `locks` | locks in it that the runtime does not see, for the suite `weather` |
 //! | `cargo` | one call of cargo |
+//! | `memo` | cargo's last answer, while it holds |
 //! | `diagnosis` | messages of the compiler |
 //! | [`go`] | from a Go package to a program with its tests, and to what judges it |
 //! | `libraries` | the libraries that the compiler of a submission may read |
@@ -23,7 +26,9 @@
 
 mod cache;
 pub(crate) mod cargo;
+mod changes;
 mod code;
+mod course;
 mod diagnosis;
 pub(crate) mod exploration;
 mod extra_libraries;
@@ -32,6 +37,7 @@ mod libraries;
 mod list;
 mod locks;
 pub(crate) mod manifest;
+mod memo;
 pub(crate) mod prebuilt;
 pub(crate) mod rust;
 mod rustc;
@@ -44,27 +50,30 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::Arc;
 use std::time::Duration;
 
 use confine::{Limits, Placed, Sandbox, children};
-use protocol::{Catalogue, Contract, Request, SuiteInfo, harmless};
+use protocol::{Catalogue, Isolation, Request, SuiteInfo, harmless};
 use runner::{Judge, Program};
 use sha2::{Digest, Sha256};
+use tempfile::TempDir;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::exit::{Result, SETUP, Stop};
+use crate::lab::RAFT;
 use crate::machine;
 use crate::package::{NoPackage, Package};
 use crate::plan::command::Servers;
 use crate::plan::submission::Source;
 use crate::plan::{Base, embedded};
+use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
 use go::GoBuilder;
 use prebuilt::{BuildFor, Prebuilt};
-use rust::RustBuilder;
+use rust::{Programs, RustBuilder};
 use servers::Ready;
 use sources::Sources;
-use tempfile::TempDir;
 
 /// Limits for each process of a tool that builds a submission in another language than Rust.
 const TOOL_LIMITS: Limits = Limits {
@@ -79,6 +88,22 @@ const TOOL_LIMITS: Limits = Limits {
 /// labs are built.
 pub(crate) type Wanted<'a> = &'a dyn Fn(&Catalogue) -> Vec<String>;
 
+/// The runs that a submission is built for.
+#[derive(Clone, Copy)]
+pub(crate) struct Needs<'a> {
+    /// Their suites.
+    pub(crate) suites: Wanted<'a>,
+    /// How they are hosted. Runs in one process need a second program.
+    pub(crate) isolation: Isolation,
+}
+
+impl Needs<'_> {
+    /// Runs of all suites, hosted so.
+    pub(crate) fn all(isolation: Isolation) -> Self {
+        Self { suites: &all, isolation }
+    }
+}
+
 /// The ids of all suites.
 pub(crate) fn all(catalogue: &Catalogue) -> Vec<String> {
     catalogue.suites.iter().map(|suite| suite.id.clone()).collect()
@@ -92,11 +117,15 @@ pub(crate) struct Harness {
     /// The harnesses of a whole course's labs, which make the runs of their own tests.
     parts: Vec<Harness>,
     /// The files that this is started from. They are gone when it is dropped.
-    _files: (Vec<Placed>, Option<TempDir>),
+    files: (Vec<Placed>, Option<TempDir>),
     /// The sandbox that confines its processes.
     pub(crate) sandbox: Sandbox,
+    /// How its runs are hosted; none where there is no choice.
+    pub(crate) isolation: Option<Isolation>,
     /// The suites and tests for the submission.
     pub(crate) catalogue: Catalogue,
+    /// A hash of the course's own labs, scenarios and limits, if it has any.
+    course: Option<String>,
     /// Remarks on what it was built from, for reports.
     pub(crate) notes: Vec<String>,
     /// Wall time that went into building the toolkit first, which is not the submission's.
@@ -108,7 +137,9 @@ impl Harness {
     /// languages do, and labs in Go share a process with their tests.
     pub(crate) fn can_do_without_clocks(&self) -> bool {
         let Program { command, judge, .. } = &self.program;
-        command.is_none() && judge.as_ref().is_none_or(|judge| judge.obeys)
+        command.is_none()
+            && self.isolation != Some(Isolation::None)
+            && judge.as_ref().is_none_or(|judge| judge.obeys)
     }
 
     /// Whether the submission may have code that runs before `main`.
@@ -125,9 +156,11 @@ impl Harness {
         Ok(Self {
             program: Program { sources, ..Program::confined(placed.path(), sandbox) },
             parts: Vec::new(),
-            _files: (vec![placed], None),
+            files: (vec![placed], None),
             sandbox: sandbox.clone(),
+            isolation: None,
             catalogue,
+            course: None,
             notes: Vec::new(),
             toolkit_time: Duration::ZERO,
         })
@@ -141,6 +174,7 @@ impl Harness {
         adopt_orphans();
         let catalogue = list::ask_both(judge.path(), placed.path(), sandbox, interrupt)?;
         let catalogue = with_exploration(catalogue);
+        changes::check_labs(&catalogue)?;
         let locks = rust::locks_of(program).map_err(|error| {
             let program = program.display();
             machine::fault(format_args!("cannot read the files beside {program}"), error)
@@ -151,12 +185,36 @@ impl Harness {
         Ok(Self {
             program: Program { judge: how, ..Program::confined(placed.path(), sandbox) },
             parts: Vec::new(),
-            _files: (vec![placed, judge], None),
+            files: (vec![placed, judge], None),
             sandbox: (*sandbox).clone(),
+            isolation: Some(Isolation::Full),
             catalogue,
+            course: None,
             notes: Vec::new(),
             toolkit_time: prebuilt.time,
         })
+    }
+
+    /// That of a submission's `programs`, for runs with this isolation.
+    fn hosted(
+        programs: &Programs,
+        isolation: Isolation,
+        builder: &RustBuilder<'_>,
+    ) -> Result<Self> {
+        let mut harness = Self::built(&programs.node, builder)?;
+        if let Some(joined) = &programs.joined {
+            let placed = place(joined, builder.sandbox)?;
+            harness.program.joined = Some(placed.path().to_owned());
+            harness.files.0.push(placed);
+        }
+        Self { isolation: Some(isolation), ..harness }.changed(builder.settings)
+    }
+
+    /// The same with the course's scenarios and limits.
+    fn changed(mut self, settings: &BuildSettings) -> Result<Self> {
+        self.program.adjustments = Arc::new(changes::apply(&mut self.catalogue, settings)?);
+        self.course = course_terms(settings)?;
+        Ok(self)
     }
 
     /// Returns the command that measures the runtime with this submission: a program and its first
@@ -182,7 +240,10 @@ impl Harness {
         };
         let made_with =
             [("the submission's content", submission), ("the toolkit", embedded::name())];
-        Ok(made_with.map(|(name, content)| (name.to_owned(), content)).into())
+        let shared = self.isolation.filter(|it| *it != Isolation::Full);
+        let all = made_with.into_iter().chain(shared.map(|it| ("--isolation", it.to_string())));
+        let all = all.chain(self.course.clone().map(|course| (COURSE, course)));
+        Ok(all.map(|(name, content)| (name.to_owned(), content)).collect())
     }
 
     /// The same, where each server is told everything twice after each run, and must answer the
@@ -239,6 +300,16 @@ pub(crate) fn digest(source: Result<&Source, &NoPackage>) -> String {
     text
 }
 
+/// The name under which results say which labs, scenarios and limits of its own a course had.
+const COURSE: &str = "the course's own tests";
+
+/// A hash of those, if it has any.
+fn course_terms(settings: &BuildSettings) -> Result<Option<String>> {
+    let mut hash = course::digest(&settings.labs)?;
+    hash.update(format!("{:?}", settings.changes));
+    Ok(settings.has_course().then(|| cache::short_name(hash)))
+}
+
 /// Adds the suite that explores, whose scenarios the grader itself draws.
 fn with_exploration(mut catalogue: Catalogue) -> Catalogue {
     catalogue.suites.push(exploration::suite(&catalogue));
@@ -272,17 +343,17 @@ fn request(test: &str) -> Result<Request> {
 /// Builds the submission, unless a harness is given, and asks it for its tests. If that fails in a
 /// way that points at the machine, a [trial] decides who is to blame.
 pub(crate) fn harness(source: &Source, base: &Base, interrupt: &Interrupt) -> Result<Harness> {
-    harness_for(source, &all, base, interrupt)
+    harness_for(source, Needs::all(Isolation::Full), base, interrupt)
 }
 
-/// Like [`harness`], where only some suites are `wanted`.
+/// Like [`harness`], for the runs that `needs` names.
 pub(crate) fn harness_for(
     source: &Source,
-    wanted: Wanted<'_>,
+    needs: Needs<'_>,
     base: &Base,
     interrupt: &Interrupt,
 ) -> Result<Harness> {
-    build(source, wanted, base, interrupt).map_err(|stop| {
+    build(source, needs, base, interrupt).map_err(|stop| {
         if !trial::is_suspect(&stop, source) {
             return stop;
         }
@@ -293,38 +364,37 @@ pub(crate) fn harness_for(
 /// Like [`harness_for`], where a failure would cost points: then the [trial] is always made.
 pub(crate) fn harness_for_points(
     source: &Source,
-    wanted: Wanted<'_>,
+    needs: Needs<'_>,
     base: &Base,
     interrupt: &Interrupt,
 ) -> Result<Harness> {
-    build(source, wanted, base, interrupt)
+    build(source, needs, base, interrupt)
         .map_err(|stop| trial::blame(stop, |output| trial::of(source, output, base, interrupt)))
 }
 
-fn build(
-    source: &Source,
-    wanted: Wanted<'_>,
-    base: &Base,
-    interrupt: &Interrupt,
-) -> Result<Harness> {
+fn build(source: &Source, needs: Needs<'_>, base: &Base, interrupt: &Interrupt) -> Result<Harness> {
     match source {
-        Source::Harness(program) => Harness::of(program, &base.sandbox, interrupt),
+        Source::Harness(program) => {
+            let isolation = Some(needs.isolation).filter(|it| *it != Isolation::Full);
+            Harness { isolation, ..Harness::of(program, &base.sandbox, interrupt)? }
+                .changed(&base.settings.build)
+        }
         Source::Command(servers) => {
             with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
                 builder.judge_of(servers)
             })
         }
         Source::Go(package) => {
-            GoBuilder::new(base, package.race, interrupt, true)?.harness(package, wanted)
+            GoBuilder::new(base, package.race, interrupt, true)?.harness(package, needs.suites)
         }
         Source::Package(package) if is_reference(package, base)? => {
             with_builder(BuildFor::Reference, base, interrupt, |builder| {
-                Harness::built(&builder.reference()?, builder)
+                Harness::hosted(&builder.reference(needs.isolation)?, needs.isolation, builder)
             })
         }
         Source::Package(package) => {
             with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
-                builder.harness(package)
+                builder.harness(package, needs.isolation)
             })
         }
     }
@@ -368,8 +438,8 @@ pub(crate) fn with_builder<T>(
 impl RustBuilder<'_> {
     /// The submission in `package`, built, and its suites: those that run it, and the one that only
     /// reads its sources.
-    pub(crate) fn harness(&self, package: &Package) -> Result<Harness> {
-        let mut harness = Harness::built(&self.program(package)?, self)?;
+    pub(crate) fn harness(&self, package: &Package, isolation: Isolation) -> Result<Harness> {
+        let mut harness = Harness::hosted(&self.programs(package, isolation)?, isolation, self)?;
         harness.catalogue.suites.push(style::suite::info(style::Rule::default_points));
         Ok(harness)
     }
@@ -384,7 +454,7 @@ impl RustBuilder<'_> {
         adopt_orphans();
         let mut catalogue = list::alone(placed.path(), self.sandbox, self.interrupt)?;
         for suite in &mut catalogue.suites {
-            suite.implemented = suite.needs.is_none_or(|needed| needed == Contract::Raft);
+            suite.implemented = suite.needs.is_none() || suite.tests_kind(RAFT);
         }
         let style = style::suite::info(style::Rule::default_points);
         catalogue.suites.push(SuiteInfo { implemented: false, ..style });
@@ -394,14 +464,16 @@ impl RustBuilder<'_> {
         let harness = Harness {
             program: Program { sources: reads, command: Some(command), ..program },
             parts: Vec::new(),
-            _files: (vec![placed], stage),
+            files: (vec![placed], stage),
             sandbox: self.sandbox.clone(),
+            isolation: None,
             catalogue: with_exploration(catalogue),
+            course: None,
             notes: servers::not_apart(self.sandbox).into_iter().collect(),
             toolkit_time: self.prebuilt.time,
         };
         servers::greet(&harness.program(), &servers.command, self.interrupt)?;
-        Ok(harness)
+        harness.changed(self.settings)
     }
 
     /// The suites that submissions are graded by.
@@ -409,6 +481,8 @@ impl RustBuilder<'_> {
         let judge = place(&self.prebuilt.judge, self.sandbox)?;
         let catalogue = list::alone(judge.path(), self.sandbox, self.interrupt)?;
         let mut catalogue = with_exploration(catalogue);
+        changes::check_labs(&catalogue)?;
+        changes::apply(&mut catalogue, self.settings)?;
         catalogue.suites.push(style::suite::info(style::Rule::default_points));
         Ok(catalogue)
     }

@@ -15,6 +15,7 @@ use serde::Deserialize;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::cargo::{Artifact, Built, Order};
+use super::course::{self, Tools};
 use super::extra_libraries;
 use super::libraries::{gather, lend};
 use super::manifest::{Dependency, Manifest, Refusal};
@@ -33,25 +34,33 @@ pub(super) const HARNESS: &str = "harness";
 const JUDGE: &str = "judge";
 /// The library with the program that hosts a submission.
 const NODE: &str = "node";
+/// The library with the type of a submission.
+pub(super) const CONTRACTS: &str = "contracts";
 /// The reference solutions of all labs.
 pub(super) const REFERENCE: &str = "reference";
 
 /// Packages that are the toolkit's own, wherever a submission says that it has them from.
-const OWN: &[&str] = &["contracts", "labrpc", "labrt"];
+const OWN: &[&str] = &["contracts", "labapi", "labrpc", "labrt"];
 
 /// The libraries, built.
 #[derive(Clone, Debug)]
 pub(crate) struct Prebuilt {
     /// The compiler that built them, and must build what is linked to them.
     pub(crate) compiler: Compiler,
+    /// The library with the type of a submission.
+    pub(crate) contracts: PathBuf,
     /// The library that hosts a submission.
     pub(crate) node: PathBuf,
+    /// The library that judges it, for runs in one process.
+    pub(crate) harness: PathBuf,
     /// The executable that judges it.
     pub(crate) judge: PathBuf,
     /// The reference solutions, where they are what is graded.
     pub(crate) reference: Option<PathBuf>,
     /// Libraries that a submission may depend on, by package.
     libraries: BTreeMap<String, Library>,
+    /// Those of them that are the course's own, wherever a submission says that it has them from.
+    own_apis: Vec<String>,
     /// The folder with the files of all libraries and of their dependencies, which a linker reads.
     pub(crate) folder: PathBuf,
     /// The folder with the libraries that a submission may depend on and with their dependencies,
@@ -117,13 +126,15 @@ impl Prebuilt {
             BuildFor::Submissions(own) => (SUBMISSION_DEPS, own),
             BuildFor::Reference => (REFERENCE, &[]),
         };
-        let more = if whose == BuildFor::Reference || settings.dependencies.is_empty() {
+        let needs_all = whose != BuildFor::Reference || !settings.labs.is_empty();
+        let more = if !needs_all || settings.dependencies.is_empty() {
             None
         } else {
             Some(extra_libraries::write(toolkit, settings, own)?)
         };
         let manifest = more.clone().unwrap_or_else(|| toolkit.root().join(Manifest::FILE));
         let mut packages = vec![first, HARNESS];
+        packages.extend((needs_all && first != SUBMISSION_DEPS).then_some(SUBMISSION_DEPS));
         packages.extend(more.is_some().then_some(extra_libraries::NAME));
         packages.extend(own.iter().map(String::as_str));
         let order = Order {
@@ -133,16 +144,18 @@ impl Prebuilt {
             target: toolkit.target(),
             folder: toolkit.root().to_owned(),
         };
-        let built = order.carry_out(interrupt, |why| match more {
-            None => machine::fault("the toolkit does not build", why),
-            Some(_) => Stop::usage(format!(
-                "what grader.toml adds in [build.dependencies] does not build: {why}"
-            )),
-        })?;
+        let built =
+            order.bring_up_to_date(&compiler.tool("rustc"), interrupt, |why| match more {
+                None => machine::fault("the toolkit does not build", why),
+                Some(_) => Stop::usage(format!(
+                    "what grader.toml adds in [build.dependencies] does not build: {why}"
+                )),
+            })?;
         let file = |package: &str| built.find(package, None).map(|library| library.file.clone());
         let missing = |what| Stop::new(SETUP, format!("cargo built no `{what}` in the toolkit"));
         let node = file(NODE).ok_or_else(|| missing(NODE))?;
-        let judge = built.executable(JUDGE).ok_or_else(|| missing(JUDGE))?.to_owned();
+        let mut harness = file(HARNESS).ok_or_else(|| missing(HARNESS))?;
+        let mut judge = built.executable(JUDGE).ok_or_else(|| missing(JUDGE))?.to_owned();
         let lock = Lock::read(&manifest.with_file_name("Cargo.lock"))?;
         let mut libraries = lock.dependencies_of(SUBMISSION_DEPS, &built);
         libraries.extend(lock.dependencies_of(extra_libraries::NAME, &built));
@@ -155,19 +168,48 @@ impl Prebuilt {
             let target = target.display();
             Stop::new(SETUP, format!("cannot copy libraries to {target}: {error}"))
         };
-        let library_folder =
-            lend(&lock.files_of(&libraries, &built), &target).map_err(not_copied)?;
+        let (mut lent, mut files) = (lock.files_of(&libraries, &built), built.files());
+        let mut own_apis = Vec::new();
+        if !settings.labs.is_empty() {
+            let mut for_apis = lock.dependencies_of(CONTRACTS, &built);
+            for_apis.extend(libraries.clone());
+            let mut all = lock.dependencies_of(HARNESS, &built);
+            all.retain(|package, _| !for_apis.contains_key(package));
+            let only_for_suites = all.keys().cloned().chain([HARNESS.to_owned()]).collect();
+            let all = all.into_iter().chain(for_apis).map(|(package, it)| (package, it.file));
+            let tools = Tools {
+                rustc: compiler.tool("rustc"),
+                libraries: all.chain([(HARNESS.to_owned(), harness)]).collect(),
+                only_for_suites,
+                folder: &gather(&files, &target).map_err(not_copied)?,
+            };
+            let course = course::build(&settings.labs, tools, &target)?;
+            (harness, judge) = (course.harness, course.judge);
+            files.extend(course.files);
+            for (package, file) in course.apis {
+                lent.push(file.clone());
+                own_apis.push(package.clone());
+                let (version, features) = (Version::new(0, 0, 0), Vec::new());
+                libraries.insert(package, Library { file, version, features });
+            }
+        }
+        let library_folder = lend(&lent, &target).map_err(not_copied)?;
         for library in libraries.values_mut() {
             // There is a folder, and it has them all.
             library.file = library_folder.join(library.file.file_name().unwrap_or_default());
         }
-        let folder = gather(&built.files(), &target).map_err(not_copied)?;
+        let folder = gather(&files, &target).map_err(not_copied)?;
+        let contracts = file(CONTRACTS).ok_or_else(|| missing(CONTRACTS))?;
+        let contracts = folder.join(contracts.file_name().unwrap_or_default());
         Ok(Self {
             compiler,
+            contracts,
             node,
+            harness,
             judge,
             reference: file(REFERENCE),
             libraries,
+            own_apis,
             folder,
             library_folder,
             time: start.elapsed(),
@@ -197,13 +239,17 @@ impl Prebuilt {
         let refuse = |why| Refusal { file: Manifest::FILE.into(), line: Some(*line), why };
         let Some(library) = self.libraries.get(package) else {
             let names: Vec<&str> = self.libraries.keys().map(String::as_str).collect();
+            if package.ends_with("-api") && dependency.origin == Some("path") {
+                let remedy = "if it is a course's own lab, name that grader.toml with --config";
+                return Err(refuse(format!("no lab has the API `{package}`; {remedy}")));
+            }
             return Err(refuse(format!(
                 "a submission may not depend on `{package}`{}; it may depend on {}",
                 hint(package, names.iter().copied()),
                 names.join(", ")
             )));
         };
-        if OWN.contains(&package.as_str()) {
+        if OWN.contains(&package.as_str()) || self.own_apis.contains(package) {
             return Ok(library);
         }
         if let Some(origin) = dependency.origin {

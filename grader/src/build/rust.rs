@@ -15,21 +15,21 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use confine::Sandbox;
-use protocol::Locks;
+use protocol::{Isolation, Locks};
 use reports::github::Mistake;
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 
-use super::Harness;
 use super::cache::{prune, short_name, touch};
 use super::code::Code;
 use super::locks;
 use super::manifest::{Manifest, Refusal};
-use super::prebuilt::Prebuilt;
+use super::prebuilt::{CONTRACTS, Prebuilt};
 use super::rustc::{
     self, Call, CompileError, NotBuilt, as_if_in, in_folder, library_file, link_to, option,
 };
 use super::sources::Sources;
+use super::{COURSE, Harness, course_terms};
 use crate::exit::{BUILD_FAILED, Result, SETUP, Stop};
 use crate::machine;
 use crate::package::Package;
@@ -67,13 +67,19 @@ struct Parts {
     library: Option<PathBuf>,
 }
 
+/// The programs of a submission.
+pub(crate) struct Programs {
+    /// The program that hosts its servers.
+    pub(crate) node: PathBuf,
+    /// The judge with the submission linked in, where runs have one process.
+    pub(crate) joined: Option<PathBuf>,
+}
+
 /// Name of the program in its folder, and of the folder with the sources beside it.
 pub(super) const PROGRAM: &str = "submission";
 const SOURCE: &str = "source";
 /// The source of the program's `main`, which is ours.
 const MAIN: &str = "main.rs";
-const MAIN_TEXT: &str =
-    "fn main() -> std::process::ExitCode {\n    node::main(submission::submission)\n}\n";
 /// The locks that were found in the submission's code, for whoever judges it.
 const LOCKS: &str = "locks.json";
 /// The compiler's text of the submission's code (LLVM IR).
@@ -98,23 +104,26 @@ impl<'a> RustBuilder<'a> {
 impl RustBuilder<'_> {
     /// All that a program depends on besides the submission, in words.
     pub(crate) fn terms(&self) -> Result<Vec<(&'static str, String)>> {
-        Ok(vec![
+        let mut terms = vec![
             ("sandbox", self.sandbox.mode().to_string()),
             ("build.allow-unsafe", self.settings.allow_unsafe.to_string()),
             ("build.dependencies", self.settings.dependencies.to_string()),
             ("compiler", self.prebuilt.compiler.version()?),
             ("the toolkit's content", self.prebuilt.content()?),
-        ])
+        ];
+        terms.extend(course_terms(self.settings)?.map(|course| (COURSE, course)));
+        Ok(terms)
     }
 
-    /// The program of the submission in `package`.
-    pub(crate) fn program(&self, package: &Package) -> Result<PathBuf> {
+    /// The programs of the submission in `package`, for runs with this isolation.
+    pub(crate) fn programs(&self, package: &Package, isolation: Isolation) -> Result<Programs> {
         let refused = |refusals: Vec<Refusal>| refused(package, &refusals);
         let sources = Sources::read(&package.path).map_err(refused)?;
         let uses = self.uses(&sources).map_err(refused)?;
         let name = sources.manifest.name.clone();
         let parts = Parts { name, sources: Some(sources), uses, library: None };
-        self.make(&parts).map_err(|why| why.stop(|error| does_not_build(package, &error)))
+        self.make_all(&parts, isolation)
+            .map_err(|why| why.stop(|error| does_not_build(package, &error)))
     }
 
     /// The parts of a program whose submission implements nothing.
@@ -149,8 +158,8 @@ impl RustBuilder<'_> {
         Harness::built(&folder.join(PROGRAM), self).map(drop)
     }
 
-    /// The program of the toolkit's own solutions.
-    pub(crate) fn reference(&self) -> Result<PathBuf> {
+    /// The programs of the toolkit's own solutions.
+    pub(crate) fn reference(&self, isolation: Isolation) -> Result<Programs> {
         let missing = || Stop::new(SETUP, "this toolkit has no reference solutions");
         let library = self.prebuilt.reference.clone().ok_or_else(missing)?;
         let parts = Parts {
@@ -163,7 +172,7 @@ impl RustBuilder<'_> {
             let (why, details) = error.told();
             machine::fault("the toolkit's reference does not link", why).with_details(details)
         };
-        self.make(&parts).map_err(|why| why.stop(broken))
+        self.make_all(&parts, isolation).map_err(|why| why.stop(broken))
     }
 
     /// The libraries that `sources` uses: name in the source, file.
@@ -178,15 +187,34 @@ impl RustBuilder<'_> {
         if refusals.is_empty() { Ok(uses) } else { Err(refusals) }
     }
 
-    /// Returns the program, and makes it first unless it is there.
-    fn make(&self, parts: &Parts) -> Result<PathBuf, NotBuilt> {
+    /// The isolated runs keep their own program, so that addresses, and with them the order of some
+    /// hash maps, are those of a run that is graded.
+    fn make_all(&self, parts: &Parts, isolation: Isolation) -> Result<Programs, NotBuilt> {
+        #[expect(clippy::redundant_closure_for_method_calls, reason = "it takes any lifetime")]
+        let node = self.make(parts, &self.prebuilt.node, |stage| stage.build())?;
+        if isolation == Isolation::Full {
+            return Ok(Programs { node, joined: None });
+        }
+        let harness = &self.prebuilt.harness;
+        let joined = self.make(parts, harness, |stage| stage.join(&node, harness))?;
+        Ok(Programs { node, joined: Some(joined) })
+    }
+
+    /// Returns the program that has its `main` from the library `host`, and lets `build` make it
+    /// unless it is there.
+    fn make(
+        &self,
+        parts: &Parts,
+        host: &Path,
+        build: impl FnOnce(&Stage<'_>) -> Result<(), NotBuilt>,
+    ) -> Result<PathBuf, NotBuilt> {
         let failed = |error: io::Error| {
             let folder = self.toolkit.target();
             machine::fault(format_args!("cannot build in {}", folder.display()), error)
         };
         let all = self.toolkit.programs();
         std::fs::create_dir_all(&all).map_err(failed)?;
-        let folder = all.join(format!("{}-{}", parts.name, self.key(parts).map_err(failed)?));
+        let folder = all.join(format!("{}-{}", parts.name, self.key(parts, host).map_err(failed)?));
         let program = folder.join(PROGRAM);
         if program.is_file() {
             touch(&folder);
@@ -195,14 +223,13 @@ impl RustBuilder<'_> {
         prune(&all);
         let stage =
             tempfile::Builder::new().prefix("building-").tempdir_in(&all).map_err(failed)?;
-        let staged = Stage { builder: self, parts, here: stage.path(), folder: &folder };
-        staged.build()?;
+        build(&Stage { builder: self, parts, here: stage.path(), folder: &folder })?;
         keep(stage, &folder).map_err(failed)?;
         Ok(program)
     }
 
     /// A hash of everything that the program is made of.
-    fn key(&self, parts: &Parts) -> io::Result<String> {
+    fn key(&self, parts: &Parts, host: &Path) -> io::Result<String> {
         let mut hash = Sha256::new();
         let mut add = |bytes: &[u8]| {
             hash.update((bytes.len() as u64).to_le_bytes());
@@ -213,7 +240,7 @@ impl RustBuilder<'_> {
         add(self.sandbox.mode().to_string().as_bytes());
         add(self.prebuilt.compiler.sysroot.as_os_str().as_encoded_bytes());
         let libraries = parts.uses.iter().map(|(_, file)| file).chain(&parts.library);
-        for file in libraries.chain([&self.prebuilt.node]) {
+        for file in libraries.map(PathBuf::as_path).chain([host]) {
             let found = file.metadata()?;
             let changed =
                 found.modified()?.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
@@ -269,12 +296,26 @@ impl Stage<'_> {
         // A linker takes a text for a script of its own, which may put anything into the program.
         // So while it works, nothing that the submission's author wrote is within its reach.
         std::fs::remove_dir_all(self.here.join(SOURCE)).map_err(failed)?;
-        std::fs::write(self.here.join(MAIN), MAIN_TEXT).map_err(failed)?;
         let found = serde_json::to_vec(&locks).map_err(|error| failed(error.into()))?;
         std::fs::write(self.here.join(LOCKS), found).map_err(failed)?;
-        self.link(&library)?;
+        self.link(&library, ("node", &self.builder.prebuilt.node))?;
         self.write_sources().map_err(failed)?;
         Ok(())
+    }
+
+    /// Links the library of the program `node` with the judge's, `harness`.
+    fn join(&self, node: &Path, harness: &Path) -> Result<(), NotBuilt> {
+        let Some(sources) = &self.parts.sources else {
+            let library = self.parts.library.as_ref().expect("a program has sources or a library");
+            return self.link(library, ("harness", harness));
+        };
+        // The linker is not to reach the sources that lie beside the library.
+        let name = &sources.manifest.crate_name;
+        let (there, here) =
+            (library_file(node.parent().unwrap_or(node), name), library_file(self.here, name));
+        std::fs::copy(&there, &here)
+            .map_err(|error| machine::fault("cannot copy a library", error))?;
+        self.link(&here, ("harness", harness))
     }
 
     /// Writes the submission's sources.
@@ -328,18 +369,30 @@ impl Stage<'_> {
         Ok(locks::taken(&code))
     }
 
-    fn link(&self, library: &Path) -> Result<(), NotBuilt> {
+    /// Links `library` into a program whose `main` is that of `host`: a crate's name and its file.
+    fn link(&self, library: &Path, (name, host): (&str, &Path)) -> Result<(), NotBuilt> {
+        let main = format!(
+            "fn main() -> std::process::ExitCode {{\n    \
+             let submission: fn() -> contracts::Submission = submission::submission;\n    \
+             {name}::main(submission)\n}}\n"
+        );
+        std::fs::write(self.here.join(MAIN), main)
+            .map_err(|error| machine::fault("cannot link", error))?;
         let prebuilt = self.builder.prebuilt;
         let mut arguments = rustc::messages();
         arguments.extend(rustc::flags("2024"));
         arguments.extend(option("--crate-name", PROGRAM));
         arguments.extend(option("--crate-type", "bin"));
+        // Each run starts the program, at fixed addresses anyway: nothing is to be relocated then.
+        arguments.extend(option("-C", "relocation-model=static"));
         arguments.extend(option("-o", self.here.join(PROGRAM)));
         arguments.extend(option("-L", in_folder("dependency", &prebuilt.folder)));
-        arguments.extend(link_to("node", &prebuilt.node));
+        arguments.extend(link_to(name, host));
+        // With another type, a submission could bring hosts of its own.
+        arguments.extend(link_to(CONTRACTS, &prebuilt.contracts));
         arguments.extend(link_to("submission", library));
         arguments.push(MAIN.into());
-        let reads = self.parts.library.iter().chain([&prebuilt.node]).cloned().collect();
+        let reads = self.parts.library.iter().cloned().chain([host.to_owned()]).collect();
         let call = Call { reads, ..self.call(arguments) };
         call.carry_out(self.builder.interrupt)
     }

@@ -121,7 +121,7 @@ impl Rules {
         let exception = self.exceptions.get(id).cloned().unwrap_or_default();
         let (days_late, off, lateness) = self.lateness(id, handed_in, &exception);
         let reason = exception.reason.as_ref().map_or_else(String::new, |why| format!(": {why}"));
-        let bonus = exception.bonus.map(|bonus| format!("{bonus:+} points by hand"));
+        let bonus = exception.bonus.map(|bonus| format!("{bonus:+} by hand"));
         let why = match (exception.points, bonus) {
             (Some(_), _) => Some(format!("decided by hand{reason}")),
             (None, Some(bonus)) => {
@@ -216,6 +216,11 @@ impl Rules {
             );
         }
         for (id, exception) in &self.exceptions {
+            let dues = exception.due.as_ref().zip(self.late.as_ref());
+            if let Some((due, _)) = dues.filter(|(due, late)| **due < late.due) {
+                let due = time::shown(due);
+                terminal::warn(&format!("an exception makes {id} due before the class, on {due}"));
+            }
             let points = exception.points.unwrap_or(0.0) + exception.bonus.unwrap_or(0.0);
             if points > of {
                 terminal::warn(&format!(

@@ -75,7 +75,12 @@ impl Chooser<'_> {
         }
         let mut versions: Vec<Entry> = Vec::new();
         for commit in commits {
-            let version = self.version(&entry, &repository, commit, (folder, inside))?;
+            let mut version = self.version(&entry, &repository, commit, (folder, inside))?;
+            if *commit == history[0] && entry.package.is_ok() && version.digest != entry.digest {
+                let note = "its files have changes that are not committed, and not graded";
+                let all = versions.iter_mut().chain([&mut version]);
+                all.for_each(|it| it.handed_in.notes.push(note.to_owned()));
+            }
             // The same sources again, or none, cannot give more.
             let is_new = versions.iter().all(|earlier| earlier.digest != version.digest);
             if versions.is_empty() || (is_new && version.package.is_ok()) {
@@ -104,7 +109,9 @@ impl Chooser<'_> {
         };
         let is_gone = row.days_late > Some(0) && history.iter().all(|commit| commit.id != *graded);
         if let Some(floor) = not_before.or(time.filter(|_| is_gone)) {
-            history.iter_mut().for_each(|commit| commit.time = commit.time.max(floor));
+            for commit in history {
+                commit.time = commit.time.max(floor);
+            }
             entry.handed_in.not_before = Some(floor);
             let note =
                 "its history was rewritten after a late commit was graded, whose time stands";

@@ -131,9 +131,13 @@ impl Exceptions {
                 known.entry(alias).or_default().push(entry);
             }
         }
+        let has_addresses = known.keys().any(|alias| alias.contains('@'));
         let mut all = BTreeMap::new();
         for Line { number, name, keys, exception } in &self.lines {
             let wrong = |why: String| Stop::usage(format!("an exception is for `{name}`: {why}"));
+            // An address means its mailbox only where the class has no addresses.
+            let keys =
+                if has_addresses && name.contains('@') { &keys[..keys.len().min(1)] } else { keys };
             let meant = keys.iter().find_map(|key| known.get(key)).map_or(&[][..], Vec::as_slice);
             let students: BTreeSet<&String> = meant.iter().map(|entry| &entry.student).collect();
             let students = match meant {

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use reports::class::{Class, Line, List, Platform, Row};
+use reports::class::{Class, Line, List, Platform, Row, Status};
 use reports::csv::safe;
 use reports::remarks;
-use reports::units::plural;
+use reports::units::{plural, rounded};
 
 use super::folders::ReportFolders;
 use super::names;
@@ -77,8 +77,13 @@ impl Gradebook {
             for row in &own {
                 rows.remove(row.id.as_str());
             }
+            let there = &cells[grades];
+            let is_absent = |row: &&Row| row.status == Status::NoSubmission && row.earned.is_none();
+            let is_kept = there.eq_ignore_ascii_case("EX")
+                || (self::maximum(there).is_some() && own.iter().all(is_absent));
             // An empty cell would erase a grade that the platform has.
             match &own[..] {
+                _ if is_kept => left_out.push(format!("{id} (keeps the platform's {there})")),
                 [] => left_out.push(format!("{id} (not graded yet)")),
                 [one, rest @ ..] if rest.iter().all(|row| row.score == one.score) => {
                     let mut points = one.score.points * scale;
@@ -130,7 +135,7 @@ fn text(headings: &[String], lines: &[Vec<String>]) -> String {
 
 /// Points with at most two decimals, which is all that either platform shows.
 fn number(points: f64) -> String {
-    ((points * 100.0).round() / 100.0).to_string()
+    rounded(points, 2).to_string()
 }
 
 fn maximum(cell: &str) -> Option<f64> {
@@ -225,7 +230,7 @@ fn canvas(class: &Class) -> Result<Sheet> {
         kept.push(CANVAS[3]);
     }
     let kept = kept.into_iter().chain([CANVAS[4]]).map(|it| (it.to_owned(), place(&list, it)));
-    let columns: Vec<_> = kept.chain([(heading, None)]).collect();
+    let columns: Vec<_> = kept.chain([(heading, found)]).collect();
     let mut list = with_columns(&list, &columns);
     "    Points Possible".clone_into(&mut list.points_possible[0]);
     Ok(Sheet { list, grades: columns.len() - 1, maximum, advice })
@@ -275,7 +280,8 @@ fn assignment(list: &List, class: &Class) -> Result<(String, Option<usize>, Opti
 fn moodle(class: &Class) -> Result<Sheet> {
     let is_worksheet =
         |list: &&List| [MOODLE[0], MOODLE[2]].iter().all(|it| place(list, it).is_some());
-    let list = class.list.as_ref().filter(is_worksheet).map(padded).unwrap_or_else(|| {
+    let own = class.list.as_ref().filter(is_worksheet).map(padded);
+    let list = own.unwrap_or_else(|| {
         made_up(class, &MOODLE[..2], |row| {
             let participant = format!("Participant {}", user(row, Platform::Moodle)?);
             Some(vec![participant, row.name.clone().unwrap_or_default()])

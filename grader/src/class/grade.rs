@@ -6,7 +6,7 @@ use anstream::adapter::strip_str;
 use reports::Report;
 use reports::class::Status;
 use reports::counts::SuiteCounts;
-use reports::units::plural;
+use reports::units::{plural, rounded};
 
 use super::entry::Entry;
 use super::journal::Done;
@@ -116,7 +116,7 @@ impl SubmissionGrader<'_> {
             Ok(report) => self.writer.write_reports(&done, report)?,
             Err(_) => self.writer.write_failure(&done, &strip_str(details).to_string())?,
         }
-        done.row.wall_s = (start.elapsed().as_secs_f64() * 1000.0).round() / 1000.0;
+        done.row.wall_s = rounded(start.elapsed().as_secs_f64(), 3);
         Ok(done)
     }
 

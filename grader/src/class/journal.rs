@@ -13,12 +13,12 @@ use std::path::{Path, PathBuf};
 use protocol::harmless;
 use reports::class::Row;
 use reports::counts::SuiteCounts;
+use reports::terms::{difference, of_the_grader};
 use serde::{Deserialize, Serialize};
 
 use super::{names, upgrade};
 use crate::exit::{Result, SETUP, Stop, WRITE_FAILED};
 use crate::files::{self, JOURNAL_CAP, Links};
-use crate::plan::terms::{difference, of_the_grader};
 use crate::terminal;
 
 /// The schema of the file.

@@ -62,6 +62,19 @@ pub(super) fn mailbox(text: &str) -> String {
     text.split_once('@').map_or_else(String::new, |(mailbox, _)| key(mailbox))
 }
 
+fn domain(email: &str) -> String {
+    email.rsplit('@').next().unwrap_or_default().to_lowercase()
+}
+
+/// The domain that most addresses of `authors` have.
+fn usual_domain(authors: &[Author<'_>]) -> String {
+    let mut counts = BTreeMap::<String, usize>::new();
+    for email in authors.iter().filter_map(|author| author.person?.email.as_ref()) {
+        *counts.entry(domain(email)).or_default() += 1;
+    }
+    counts.into_iter().max_by_key(|(_, count)| *count).unwrap_or_default().0
+}
+
 /// The number in Moodle's "Participant 12".
 pub(super) fn participant(text: &str) -> String {
     key(text.trim_start_matches(|letter: char| !letter.is_ascii_digit()))
@@ -104,7 +117,6 @@ impl Matches {
         let (canvas, moodle) = (of(Platform::Canvas, &id), of(Platform::Moodle, &id));
         let emails = of(Platform::Gradescope, &|it| it.email.as_deref().map(key));
         let numbers = of(Platform::Gradescope, &|it| it.number.as_deref().map(key));
-        let mailboxes = of(Platform::Gradescope, &|it| it.email.as_deref().map(mailbox));
         let folders: Vec<Vec<String>> =
             folders.iter().map(|names| names.iter().map(|name| key(name)).collect()).collect();
         let any = [Id, Identifier, Number, Login, Email];
@@ -112,7 +124,14 @@ impl Matches {
         this.apply(passes(table, &[Identifier], participant, &moodle));
         this.apply(passes(table, &any, key, &emails));
         let is_canvas = table.all(Number).next().is_some() && table.all(Id).next().is_some();
+        let before = this.taken.len();
         this.apply(passes(table, &any[usize::from(is_canvas)..4], key, &numbers));
+        // A login is the mailbox only at the school, and not against another student id.
+        let (has_numbers, school) = (this.taken.len() > before, usual_domain(authors));
+        let mailboxes = of(Platform::Gradescope, &|it| {
+            let email = it.email.as_deref().filter(|email| domain(email) == school);
+            email.filter(|_| !has_numbers || it.number.is_none()).map(mailbox)
+        });
         this.apply(passes(table, &[Id, Identifier, Login], key, &mailboxes));
         // A platform's ids are complete: whoever is left has dropped the course.
         let has_ids = !this.taken.is_empty();
@@ -162,7 +181,14 @@ impl Matches {
     ) {
         for (at, names) in names.iter().enumerate() {
             let may_be_group = authors[at].person.is_some() || !self.has(at);
-            let members = names.iter().find_map(|name| groups.get(name)).filter(|_| may_be_group);
+            // A folder that is called by a bare number could be anybody's.
+            let is_name =
+                |name: &&String| authors[at].person.is_some() || name.contains(char::is_alphabetic);
+            let members = names
+                .iter()
+                .filter(is_name)
+                .find_map(|name| groups.get(name))
+                .filter(|_| may_be_group);
             for &line in members.into_iter().flatten() {
                 if self.lines[line].is_none() {
                     self.set(line, Match::Partner(at), "group");
@@ -215,12 +241,12 @@ fn passes<'a>(
     columns.iter().filter(|_| is_useful).flat_map(|column| table.all(*column)).map(pass).collect()
 }
 
-/// The lines of each group, by the letters of its name. A bare number could be anybody's.
+/// The lines of each group, by the letters of its name.
 fn groups(table: &Table) -> BTreeMap<String, Vec<usize>> {
     let mut groups = BTreeMap::<String, Vec<usize>>::new();
     for (line, row) in table.rows.iter().enumerate() {
         let name = letters(table.cell(row, Group).unwrap_or_default());
-        if name.chars().any(char::is_alphabetic) {
+        if !name.is_empty() {
             groups.entry(name).or_default().push(line);
         }
     }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use jiff::tz::TimeZone;
+use protocol::Isolation;
 use reports::Shard;
 use reports::class::Class;
 
@@ -164,8 +165,10 @@ impl ClassPlan {
             ("vlevel", world.vlevel.to_string()),
             ("submission-time", humantime::format_duration(self.submission_time).to_string()),
         ];
-        let terms = terms.into_iter().chain(builder.terms()?);
-        Ok(terms.map(|(key, value)| (key.to_owned(), value)).collect())
+        let shared = (world.isolation != Isolation::Full)
+            .then(|| ("isolation", world.isolation.to_string()));
+        let terms = terms.into_iter().chain(shared).chain(builder.terms()?);
+        Ok(reports::terms::from(terms))
     }
 
     /// The name of the class's time zone, where anything is due.

@@ -3,12 +3,14 @@
 //! Such a zero is no grade until the submission has failed again on a machine that works. That
 //! takes a build but no run, so it is also done in a class that was begun with another toolkit.
 
+use protocol::Isolation;
 use reports::class::Status;
 use reports::units::plural;
 
 use super::entry::Entry;
 use super::journal::{Done, Journal};
 use super::plan::ClassPlan;
+use crate::build::Needs;
 use crate::exit::{BUILD_FAILED, LISTING_FAILED, NO_TESTS, Result};
 use crate::grading::Grading;
 use crate::terminal;
@@ -42,7 +44,7 @@ pub(crate) fn all(
         else {
             continue;
         };
-        let built = environment.build(source).and_then(|harness| {
+        let built = environment.build(source, Needs::all(Isolation::Full)).and_then(|harness| {
             Grading::new(&plan.tests, source, &harness, environment.base).map(drop)
         });
         match built {

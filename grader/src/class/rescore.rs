@@ -50,7 +50,7 @@ pub(crate) fn all(
         journal.add(done)?;
     }
     if !less_late.is_empty() {
-        terminal::tell(&format!("note: less late than before: {}\n", cut(&less_late.join(", "))));
+        terminal::warn(&format!("less late than at the last call: {}", cut(&less_late.join(", "))));
     }
     Ok(many)
 }

@@ -7,15 +7,15 @@ use regex_lite::Regex;
 
 use super::batch::{BatchArgs, ShardArgs};
 use super::values::{Count, Span};
-use crate::lab::Labs;
 
 /// `grader audit`.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("parts").args(["shard", "merge"]).multiple(true))]
 pub(crate) struct AuditArgs {
-    /// Audit only this lab: raft, weather, bank or mapreduce [default: all]
+    /// Audit only this lab: raft, weather, bank, mapreduce or a course's [default: the course's, or
+    /// all]
     #[arg(long, value_name = "LAB")]
-    pub(crate) lab: Option<Labs>,
+    pub(crate) lab: Option<String>,
     /// Audit only entries whose LAB/NAME matches this regular expression
     #[arg(long, value_name = "REGEX")]
     pub(crate) only: Option<Regex>,
@@ -54,6 +54,9 @@ pub(crate) struct AuditArgs {
     /// How many at a time, and from which seed.
     #[command(flatten)]
     pub(crate) batch: BatchArgs,
+    /// Whether servers have processes of their own.
+    #[command(flatten)]
+    pub(crate) isolation: super::batch::IsolationArgs,
     /// Write the audit as JSON to this file; - means standard output, and messages then go to
     /// standard error [default for a shard: audit-K-of-N.json]
     #[arg(long, env = "GRADER_JSON", value_name = "FILE", hide_env_values = true)]

@@ -43,3 +43,14 @@ impl ShardArgs {
         Ok(self.shard)
     }
 }
+
+/// Whether servers have processes of their own.
+#[derive(Clone, Copy, Debug, Default, Args)]
+pub(crate) struct IsolationArgs {
+    /// `full`: each server has a process, so a pass cannot be forged. `none`: one process for each
+    /// run, several times as fast. `auto`: one process for your own code after each test's first
+    /// run; `full` with -S, in CI, for shards and replays, and where points are given [default:
+    /// auto]
+    #[arg(long, env = "GRADER_ISOLATION", value_name = "auto|full|none", hide_env_values = true)]
+    pub(crate) isolation: Option<protocol::Isolation>,
+}

@@ -30,6 +30,9 @@ pub(crate) struct ExploreArgs {
     /// How many at a time, and from which seed.
     #[command(flatten)]
     pub(crate) batch: BatchArgs,
+    /// Whether servers have processes of their own.
+    #[command(flatten)]
+    pub(crate) isolation: super::batch::IsolationArgs,
     /// Cluster sizes to choose from for each run [default: 1,2,3,5,7]
     #[arg(long, env = "GRADER_SERVERS", value_name = "N,N", hide_env_values = true)]
     #[arg(value_delimiter = ',', value_parser = values::servers, allow_hyphen_values = true)]

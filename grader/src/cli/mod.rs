@@ -208,7 +208,7 @@ pub(crate) enum Command {
     Class(ClassArgs),
     /// List the suites and their tests
     List(ListArgs),
-    /// Search for a schedule and faults that break a Raft, and shrink what is found
+    /// Search for a schedule and faults that break a cluster, and shrink what is found
     Explore(ExploreArgs),
     /// Repeat one run exactly, usually one that failed
     Replay(ReplayArgs),
@@ -381,6 +381,9 @@ pub(crate) struct WorldArgs {
     /// steps) [default: random]
     #[arg(long, env = "GRADER_POLICY", value_name = "POLICY", hide_env_values = true)]
     pub(crate) policy: Option<Policy>,
+    /// Whether servers have processes of their own.
+    #[command(flatten)]
+    pub(crate) isolation: batch::IsolationArgs,
     /// How much to log: 0 nothing, 1 info, 2 debug, 3 to 10 the submission's trace messages, 11 and
     /// above the network's as well [default: 0]
     #[arg(long, env = "GRADER_VLEVEL", value_name = "N", hide_env_values = true)]

@@ -6,14 +6,13 @@ use std::str::FromStr;
 use anyhow::Context;
 use clap::Args;
 
-use crate::lab::Labs;
 use crate::language::Language;
 
 /// `grader new`.
 #[derive(Debug, Args)]
 pub(crate) struct NewArgs {
-    /// The lab: raft, weather, bank, mapreduce, or all
-    pub(crate) lab: Labs,
+    /// The lab: raft, weather, bank, mapreduce, all, or one of the course's; or `lab` for a new lab
+    pub(crate) lab: String,
     /// Folder for the package; it must be new or empty
     pub(crate) path: PathBuf,
     /// Name of the package [default: the folder's]

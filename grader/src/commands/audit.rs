@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use protocol::Clock;
 use reports::audit::{self, Audit};
-use reports::units::plural;
+use reports::units::{plural, rounded};
 
 use crate::audit::all::Findings;
 use crate::audit::auditor::EntryAuditor;
@@ -100,7 +100,7 @@ fn summary(auditor: &EntryAuditor<'_>, is_cut: bool, findings: Findings, wall: D
         real_count: plan.real_count,
         variants_count: plan.variants_count,
         interrupted: is_cut,
-        wall_s: (wall.as_secs_f64() * 1000.0).round() / 1000.0,
+        wall_s: rounded(wall.as_secs_f64(), 3),
         tests: audit::worths(&bugs, |lab| {
             let lab = plan.labs.each().find(|known| known.name == lab);
             lab.map_or(plan.count, |lab| auditor.count(lab, plan.count))

@@ -11,19 +11,19 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use protocol::Isolation;
 use reports::model::Totals;
 use reports::units::plural;
 use reports::{Shard, Writer};
 use runner::shares::Shares;
 use scenario::{Millis, Options};
 
-use crate::build::{self, Harness};
+use crate::build::{self, Harness, Needs};
 use crate::cli::{BenchArgs, WorldArgs};
 use crate::exit::{self, Result, SETUP, Stop};
 use crate::explore::drawn::ExploreWorkers;
 use crate::explore::exploration::explore_runs;
 use crate::explore::plan::Search;
-use crate::explore::progress::Progress;
 use crate::grading::Grading;
 use crate::intake;
 use crate::plan::jobs::Jobs;
@@ -37,7 +37,7 @@ use crate::session::logs::Logs;
 use crate::session::progress;
 use crate::settings::Settings;
 use crate::signals::Interrupt;
-use crate::terminal::{Activity, Screen};
+use crate::terminal::{Activity, Progress, ProgressMode, Screen};
 
 /// The suite whose speed-up and whole runs are measured.
 const SUITE: &str = "part2";
@@ -51,21 +51,24 @@ const SEED: u64 = 1;
 /// Runs of the exploration that is measured.
 const EXPLORED: u64 = 600;
 
-/// A line for each figure: its key, the bound that it is to keep, and what it is.
+/// A line for each figure: its key, the bound that it is to keep (`= -` for none), and what it is.
 const GOALS: &str = "\
 switch_sim_ns <= 100 one context switch of a lab thread, simulated
 rpc_sim_ns <= 1000 one serial RPC, simulated, encoding included
 rpc_real_ns <= 10000 the same on the real clock
-round_trip_ns <= 4000 a message to another process on the same core and back, without the toolkit
-rpc_node_ns <= 15000 one serial RPC between two servers in processes of their own
+round_trip_ns = - a message to another process on the same core and back, without the toolkit
+rpc_node_ns = - one serial RPC between two servers in processes of their own
+rpc_node_round_trips <= 4 that RPC in such round trips
 node_life_us <= 500 microseconds to start and end such a process
 speedup_part2 >= 600 virtual seconds per wall second of part2, with its servers in processes
 speedup_4b >= 300 the same for 4b
 checkers_percent_part2 <= 25 per cent by which the checkers slow part2 down
 checkers_percent_4b <= 25 the same for 4b
-runs_per_s_part2 >= 150 runs of part2's tests a second, each in a new process, all cores
+runs_per_s_part2 >= 150 runs of part2's tests a second, isolated, all cores
+runs_per_s_part2_shared >= 600 the same with one process for each run
 explore_runs_per_s >= 100 explored runs a second, 5 servers and 10 virtual seconds each, all \
     cores
+explore_runs_per_s_shared >= 400 the same with one process for each run
 submission_build_s <= 2 seconds to build a submission when the suites are built already
 class_submissions_per_min >= 3 submissions a minute of a class of 10, 33 tests 20 times each
 mr_wc_vs_sequential >= 1.5 MapReduce's word count of 100 MB by 2 workers, against the sequential \
@@ -114,13 +117,24 @@ fn measure(
     base: &Base,
     interrupt: &Interrupt,
 ) -> Result<Figures> {
-    let harness = build::harness(source, base, interrupt)?;
+    let mut harness = build::harness_for(source, Needs::all(Isolation::None), base, interrupt)?;
     let mapreduce = mapreduce.map_or_else(|| build::mapreduce(base, interrupt), Ok)?;
     let mut figures = inside(&harness, interrupt)?;
     let runs = Runs { suite: Some(SUITE), count: COUNT, jobs: Jobs::new(None)? };
-    let totals = graded(runs, &harness, source, base, interrupt, &mut progress::Quiet)?;
-    figures.insert("runs_per_s_part2".to_owned(), totals.runs as f64 / totals.wall_s);
-    figures.insert("explore_runs_per_s".to_owned(), explore_runs_per_s(&harness, interrupt)?);
+    if let Some((rpc, bare)) = figures.get("rpc_node_ns").zip(figures.get("round_trip_ns")) {
+        figures.insert("rpc_node_round_trips".to_owned(), rpc / bare);
+    }
+    for (isolation, way) in [(Isolation::Full, ""), (Isolation::None, "_shared")] {
+        if harness.isolation.is_none() && isolation == Isolation::None {
+            continue;
+        }
+        harness.isolation = harness.isolation.and(Some(isolation));
+        let quiet = &mut progress::ProgressReporter::new(ProgressMode::None);
+        let totals = graded(runs, &harness, source, base, interrupt, quiet)?;
+        figures.insert(format!("runs_per_s_part2{way}"), totals.runs as f64 / totals.wall_s);
+        figures
+            .insert(format!("explore_runs_per_s{way}"), explore_runs_per_s(&harness, interrupt)?);
+    }
     figures.extend(submissions::measure(base, interrupt)?);
     figures.extend(map_reduce(&mapreduce, interrupt)?);
     figures.extend(go::measure_own(base, interrupt)?);
@@ -218,9 +232,10 @@ fn explore_runs_per_s(harness: &Harness, interrupt: &Interrupt) -> Result<f64> {
     };
     let jobs = Jobs::new(None)?;
     let shares = Shares::new(jobs.shares());
-    let workers = ExploreWorkers { program: harness.program(), jobs, holder: &shares.join() };
+    let holder = shares.join();
+    let workers = ExploreWorkers::new(harness, jobs, &holder);
     let activity = Activity::new(format!("exploring {EXPLORED} runs"));
-    let findings = explore_runs(&search, &workers, interrupt.cancel(), &mut Progress::quiet());
+    let findings = explore_runs(&search, &workers, interrupt.cancel(), &Progress::quiet());
     drop(activity);
     if interrupt.signal().is_some() {
         return Err(interrupt.stop());
@@ -231,7 +246,10 @@ fn explore_runs_per_s(harness: &Harness, interrupt: &Interrupt) -> Result<f64> {
 fn table(figures: &Figures) -> String {
     let rows = GOALS.lines().filter_map(|goal| {
         let [key, bound, value, what] = goal.splitn(4, ' ').collect::<Vec<_>>().try_into().ok()?;
-        let (figure, reach) = (*figures.get(key)?, value.parse::<f64>().ok()?);
+        let figure = *figures.get(key)?;
+        let Ok(reach) = value.parse::<f64>() else {
+            return Some(format!("{key:<25} {figure:>9.0}   {:<29}   {what}\n", ""));
+        };
         let (bound, reached) = match bound {
             "<=" => ("at most", figure <= reach),
             _ => ("at least", figure >= reach),

@@ -255,13 +255,13 @@ fn grade_all(
 ) -> Option<u8> {
     let shares = &Shares::new(grader.plan.tests.jobs.shares());
     let deadline = grader.plan.deadline.map(|time| start + time);
-    let template = "{bar:24} {pos} of {len} graded, {elapsed} (about {eta} left)  {msg}";
     let mode = grader.environment.base.progress;
     let mut works = BTreeSet::new();
     // One of a group is graded for all.
     let leaders = waiting.iter().filter(|entry| entry.work().is_none_or(|work| works.insert(work)));
     let mut jobs: Vec<Job<'_>> = leaders.map(|entry| Job { entry, best: None }).collect();
-    let shown = terminal::Progress::new(mode, Some(jobs.len() as u64), template);
+    let shown =
+        terminal::Progress::new(mode, Some(jobs.len() as u64), &terminal::counter("graded"));
     let interrupt = grader.environment.interrupt;
     let time = grader.plan.submission_time;
     let workers = WorkerPool { interrupt, shares, time, at_once: workers::at_once(), deadline };
@@ -270,7 +270,7 @@ fn grade_all(
     while !jobs.is_empty() {
         let round = std::mem::take(&mut jobs);
         workers.each(&round, grade, |message| match message {
-            Message::Begun(job) if job.best.is_none() => shown.begun(job.entry.id.clone()),
+            Message::Begun(job) if job.best.is_none() => shown.message(job.entry.id.clone()),
             Message::Begun(_) => {}
             Message::Ended(job, outcome) => {
                 if let Some(rest) = (*outcome).as_ref().ok().and_then(|done| grader.rest(job, done))

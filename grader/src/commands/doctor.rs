@@ -182,7 +182,7 @@ fn sandbox(base: &Base) -> Finding {
     if sandbox.is_whole() {
         return Fine(sandbox.words());
     }
-    Lacking(format!("{}; docs/sandbox.md says what each needs", sandbox.words()))
+    Lacking(format!("{}; docs/trust.md says what each needs", sandbox.words()))
 }
 
 fn network(base: &Base) -> Finding {

@@ -1,10 +1,9 @@
 //! `grader explore`.
 
-use std::collections::BTreeMap;
-
 use jiff::Timestamp;
 use protocol::Clock;
 use reports::exploration::{self, Conclusion, Exploration, Violation};
+use reports::terms::Terms;
 use reports::units::plural;
 use reports::{Shard, Writer};
 use runner::shares::Shares;
@@ -17,14 +16,14 @@ use crate::explore::account::{About, account, add_shrunk, replay, told};
 use crate::explore::drawn::ExploreWorkers;
 use crate::explore::exploration::explore_runs;
 use crate::explore::plan::{ExplorePlan, Search};
-use crate::explore::progress::Progress;
+use crate::explore::progress;
 use crate::explore::shards::{self, OtherShards};
 use crate::explore::shrink::shrink;
 use crate::plan::Base;
 use crate::session::about;
 use crate::session::replay_line::Origin;
 use crate::signals::Interrupt;
-use crate::terminal::{self, Screen};
+use crate::terminal::{self, Progress, Screen};
 
 /// Builds, explores, joins that with what others found, shrinks, reports.
 pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
@@ -33,7 +32,8 @@ pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
     let json = plan.json.as_deref().map(Writer::open).transpose().map_err(exit::write_failed)?;
     let screen = Screen::beside(json.as_ref());
     let interrupt = Interrupt::listen()?;
-    let harness = build::harness(&plan.source, base, &interrupt)?;
+    let harness =
+        build::harness_for(&plan.source, build::Needs::all(plan.isolation), base, &interrupt)?;
     if plan.no_run {
         return Ok(PASSED);
     }
@@ -42,9 +42,9 @@ pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
     }
 
     let shares = Shares::new(plan.jobs.shares());
-    let workers =
-        ExploreWorkers { program: harness.program(), jobs: plan.jobs, holder: &shares.join() };
-    let origin = Origin::new(&plan.source, base);
+    let holder = shares.join();
+    let workers = ExploreWorkers::new(&harness, plan.jobs, &holder);
+    let origin = Origin::new(&plan.source, &harness, base);
     let explorer = Explorer { plan: &plan, base, harness: &harness, workers, origin, interrupt };
     let (missing, terms) = (others.missing(&plan), plan.terms(&harness)?);
     let mut parts = others.on(&terms)?;
@@ -79,11 +79,11 @@ struct Explorer<'a> {
 
 impl Explorer<'_> {
     /// Makes the runs that `search` says.
-    fn explore(&self, search: &Search, terms: &BTreeMap<String, String>) -> Result<Exploration> {
+    fn explore(&self, search: &Search, terms: &Terms) -> Result<Exploration> {
         let started = Timestamp::now();
-        let mut progress = Progress::new(search, self.base.progress);
+        let progress = progress::start(search, self.base.progress);
         let cancel = self.interrupt.cancel();
-        let findings = explore_runs(search, &self.workers, cancel, &mut progress);
+        let findings = explore_runs(search, &self.workers, cancel, &progress);
         if let Some(message) = findings.unwritten() {
             return Err(Stop::new(NO_TESTS, message));
         }
@@ -106,9 +106,9 @@ impl Explorer<'_> {
         }
         if !self.plan.is_part {
             found.part = None;
-            let mut progress = Progress::new(&self.plan.search, self.base.progress);
+            let progress = progress::start(&self.plan.search, self.base.progress);
             for violation in &mut found.violations {
-                self.shrink(violation, &mut progress);
+                self.shrink(violation, &progress);
             }
         }
         found.interrupted |= self.interrupt.signal().is_some();
@@ -116,7 +116,7 @@ impl Explorer<'_> {
     }
 
     /// Makes a violation smaller, if that is wanted.
-    fn shrink(&self, violation: &mut Violation, progress: &mut Progress) {
+    fn shrink(&self, violation: &mut Violation, progress: &Progress) {
         let ended = told(&violation.found).expect("a scenario was written as it is read");
         // It may have been found on another machine.
         violation.found.replay = replay(&self.origin, &ended);

@@ -4,13 +4,21 @@ use protocol::harmless;
 
 use crate::cli::LinkArgs;
 use crate::exit::{PASSED, Result, Stop};
+use crate::lab;
 use crate::package::Package;
 use crate::plan::Base;
 use crate::scaffold::link;
 use crate::terminal::Screen;
 
-/// Makes the link from a package to the toolkit, and corrects the paths of crates that have moved.
+/// Makes the link from a package or a lab to the toolkit, and corrects paths of moved crates.
 pub(crate) fn link(args: &LinkArgs, base: &Base) -> Result<u8> {
+    if args.path.join(lab::FILE).is_file() {
+        let toolkit = base.toolkit_to_link()?;
+        link::make(&args.path, &toolkit)?;
+        let root = toolkit.root().display();
+        Screen::Stdout.print(&format!("the lab uses the toolkit in {root}\n"))?;
+        return Ok(PASSED);
+    }
     let package = Package::read(&args.path).map_err(Stop::usage)?;
     let toolkit = base.toolkit_to_link()?;
     link::make(&package.path, &toolkit)?;

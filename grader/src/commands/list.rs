@@ -18,7 +18,12 @@ use crate::terminal::Screen;
 pub(crate) fn list(args: ListArgs, base: &Base) -> Result<u8> {
     let source = intake::source(&args.submission, base)?;
     let selection = Selection { names: args.names, ..Selection::new(args.suites, None)? };
-    let harness = build::harness_for(&source, &|_| Vec::new(), base, &Interrupt::listen()?)?;
+    let harness = build::harness_for(
+        &source,
+        build::Needs { suites: &|_| Vec::new(), isolation: protocol::Isolation::Full },
+        base,
+        &Interrupt::listen()?,
+    )?;
     Marking::new(&base.settings)?.check(&harness.catalogue)?;
     let suites = selection.apply(&harness.catalogue)?;
     let catalogue = Catalogue { suites, ..harness.catalogue };
@@ -50,6 +55,10 @@ fn for_people(catalogue: &Catalogue, steps: bool) -> String {
         let heading = labelled(0, columns, id, &about, Screen::Stdout.options());
         text += &heading.replacen(&**id, &format!("{gap}{BOLD}{id}{BOLD:#}"), 1);
         text += &tests(suite, steps);
+        for limit in catalogue.limits.get(id).into_iter().flatten().filter(|_| steps) {
+            let name = format!("limit {} = {}", limit.name, limit.default);
+            text += &labelled(TESTS, 32, &name, &limit.about, Screen::Stdout.options());
+        }
     }
     text
 }

@@ -79,10 +79,9 @@ fn does_work(command: &Command) -> bool {
 /// The settings files that count although nobody named them. A service that runs on every push sets
 /// `CI`, and whoever pushes has written all that lies there.
 fn unnamed_settings(command: &Command) -> Unnamed {
-    let in_service = std::env::var("CI").is_ok_and(|value| !matches!(&*value, "" | "0" | "false"));
     match command {
         Command::Class(_) => Unnamed::OfJudges,
-        _ if in_service => Unnamed::None,
+        _ if protocol::is_ci() => Unnamed::None,
         Command::Run(RunArgs { outputs, .. }) | Command::Merge(MergeArgs { outputs, .. })
             if outputs.are_for_a_platform() =>
         {

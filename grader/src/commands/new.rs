@@ -5,14 +5,22 @@ use std::path::Path;
 use crate::cli::NewArgs;
 use crate::exit::{PASSED, Result, SETUP, Stop};
 use crate::files::absolute;
+use crate::lab::Labs;
 use crate::plan::Base;
 use crate::scaffold::draft::{Draft, File};
-use crate::scaffold::{ci, devcontainer, folder, link, lock, name};
+use crate::scaffold::{ci, course, devcontainer, folder, link, lock, name};
 use crate::terminal::Screen;
 
 /// Makes a submission to begin with.
 pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
-    let NewArgs { lab: labs, path, name, language, ci: services } = args;
+    let NewArgs { lab, path, name, language, ci: services } = args;
+    if lab == "lab" {
+        if name.is_some() || language.is_some() || !services.is_empty() {
+            return Err(Stop::usage("a lab is named after its folder, and takes no other option"));
+        }
+        return new_lab(&path, base);
+    }
+    let labs = Labs::named(&lab)?;
     if language.is_some() && labs.name() != "raft" {
         let why = "only a Raft can be written in another language than Rust: `grader new raft …`";
         return Err(Stop::usage(why));
@@ -27,8 +35,9 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
     let draft = Draft { labs, name: &name, lock: &lock, language };
     let mut files = draft.files();
     files.extend(devcontainer::files(&draft));
+    files.extend(course::for_students(labs)?);
     for service in services {
-        let more = ci::files(service, &draft).into_iter();
+        let more = ci::files(service, &draft, &base.settings)?.into_iter();
         let more: Vec<File> = more.filter(|file| !files.contains(file)).collect();
         files.extend(more);
     }
@@ -42,10 +51,32 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
     })?;
 
     let path = reports::replay::line([path.into_os_string()]);
-    let suite = labs.first_suite();
+    let mut suite = labs.first_suite().to_owned();
+    if let Some(file) =
+        base.settings.of_build().filter(|_| labs.each().any(|it| it.folder.is_some()))
+    {
+        suite =
+            reports::replay::line([suite.into(), "--config".into(), file.as_os_str().to_owned()]);
+    }
     Screen::Stdout.print(&format!(
         "created the package `{name}`; start with its README.md, then see what is left to do:\n\n\
          {0:4}cd {path}\n{0:4}grader run {suite}\n",
+        ""
+    ))?;
+    Ok(PASSED)
+}
+
+/// Makes a small, complete lab to begin with.
+fn new_lab(path: &Path, base: &Base) -> Result<u8> {
+    folder::check(path)?;
+    let name = resolved(path).file_name().unwrap_or_default().to_string_lossy().into_owned();
+    let files = course::new_lab(&name)?;
+    let toolkit = base.toolkit_to_link()?;
+    folder::make(path, &files, |folder| link::add(folder, &toolkit))?;
+    let path = reports::replay::line([path.as_os_str()]);
+    Screen::Stdout.print(&format!(
+        "created the lab `{name}`; start with its README.md, then try it:\n\n\
+         {0:4}cd {path}\n{0:4}grader run --reference --count 5\n{0:4}grader audit\n",
         ""
     ))?;
     Ok(PASSED)

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use protocol::property::Property;
-use protocol::{Contract, FailureKind, SuiteInfo, SuiteKind};
+use protocol::{FailureKind, SuiteInfo, SuiteKind};
+use raft_trace::Property;
 use reports::model::{FailureGroup, Report, SuiteReport, Totals};
+
+use crate::lab::{RAFT, RAFT_INTERNALS};
 
 /// Runs of each test that show most mistakes that show only now and then.
 const ENOUGH: u64 = 50;
@@ -103,9 +105,9 @@ fn words(
 /// The suite that tests the rules of Raft one by one, where a cluster misbehaved and it was not
 /// run.
 fn rules<'a>(suites: &'a [SuiteInfo], ran: &BTreeMap<&str, bool>) -> Option<&'a str> {
-    let of = |contract| suites.iter().filter(move |suite| suite.needs == Some(contract));
-    of(Contract::Raft).find(|suite| ran.get(&*suite.id) == Some(&true))?;
-    let rules = of(Contract::RaftInternals).find(|suite| suite.implemented)?;
+    let of = |contract| suites.iter().filter(move |suite| suite.tests_kind(contract));
+    of(RAFT).find(|suite| ran.get(&*suite.id) == Some(&true))?;
+    let rules = of(RAFT_INTERNALS).find(|suite| suite.implemented)?;
     (!ran.contains_key(&*rules.id)).then_some(&rules.id)
 }
 
@@ -113,7 +115,7 @@ fn rules<'a>(suites: &'a [SuiteInfo], ran: &BTreeMap<&str, bool>) -> Option<&'a 
 mod tests {
     use super::*;
 
-    fn suite(id: &str, kind: SuiteKind, needs: Contract) -> SuiteInfo {
+    fn suite(id: &str, kind: SuiteKind, needs: &str) -> SuiteInfo {
         SuiteInfo {
             id: id.to_owned(),
             title: String::new(),
@@ -125,7 +127,7 @@ mod tests {
             kind,
             processes: false,
             nodes: false,
-            needs: Some(needs),
+            needs: Some(needs.to_owned()),
             implemented: true,
             tests: Vec::new(),
         }
@@ -134,9 +136,9 @@ mod tests {
     #[test]
     fn first_what_failed_then_more_runs_then_other_faults() {
         let suites = [
-            suite("part1", SuiteKind::Runs, Contract::Raft),
-            suite("p2unit", SuiteKind::Runs, Contract::RaftInternals),
-            suite("explore", SuiteKind::Explores, Contract::Raft),
+            suite("part1", SuiteKind::Runs, RAFT),
+            suite("p2unit", SuiteKind::Runs, RAFT_INTERNALS),
+            suite("explore", SuiteKind::Explores, RAFT),
         ];
         let next = |totals: Totals, count, ran: &[(&str, bool)]| {
             let ran = ran.iter().copied().collect();

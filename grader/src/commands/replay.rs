@@ -14,6 +14,7 @@ use crate::cli::values::Seed;
 use crate::exit::{self, NO_TESTS, Result, SETUP, Stop};
 use crate::intake;
 use crate::plan::Base;
+use crate::plan::isolation;
 use crate::plan::submission::Source;
 use crate::plan::world::World;
 use crate::session::replay_line::{Origin, ReplayLine, ReplayTarget};
@@ -40,7 +41,9 @@ pub(crate) fn replay(args: ReplayArgs, base: &Base) -> Result<u8> {
         let found = find(all, args.test.as_deref().unwrap_or_default());
         found.into_iter().map(|(suite, _)| suite.id.clone()).collect()
     };
-    let harness = build::harness_for(&source, &wanted, base, &interrupt)?.checking_determinism();
+    isolation::check(world.isolation, &source)?;
+    let needs = build::Needs { suites: &wanted, isolation: world.isolation };
+    let harness = build::harness_for(&source, needs, base, &interrupt)?.checking_determinism();
     warn_of_missing_protections(&harness, world.clock);
     fix_addresses();
 
@@ -53,7 +56,8 @@ pub(crate) fn replay(args: ReplayArgs, base: &Base) -> Result<u8> {
     let result = run(&harness, &planned, &request, &interrupt)?;
 
     let is_told = views.tells_the_story();
-    views.show(&title, &result, &line(&Origin::new(&source, base), &planned, &args, &world))?;
+    let origin = Origin::new(&source, &harness, base);
+    views.show(&title, &result, &line(&origin, &planned, &args, &world))?;
     screen.print(&account::account(&result, is_told, screen))?;
     suggest_the_real_clock(&result);
     let Some(Recorded { report, failure }) = recorded else { return Ok(code(&result)) };
@@ -85,6 +89,7 @@ fn run(
     interrupt: &Interrupt,
 ) -> Result<RunResult> {
     let allowance = runner::Allowance { live_log: true, ..planned.allowance };
+    let allowance = allowance.with(harness.isolation.unwrap_or(protocol::Isolation::Full));
     let program = harness.programs().remove(&planned.id).unwrap_or_else(|| harness.program());
     let result = run_once(&program, request, &allowance, interrupt.cancel());
     if result.ending == Ending::Cancelled { Err(interrupt.stop()) } else { Ok(result) }
@@ -119,6 +124,7 @@ fn line(origin: &Origin, planned: &PlannedTest, args: &ReplayArgs, world: &World
         seed: args.seed.map_or(0, |Seed(seed)| seed),
         clock: planned.clock,
         policy: world.policy,
+        isolation: origin.explored.map(|isolation| planned.hosting(isolation, true)),
         limits: planned.overrides,
     }
     .to_string()

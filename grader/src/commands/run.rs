@@ -9,7 +9,7 @@ use reports::{Report, Shard, Writer};
 use runner::shares::Shares;
 
 use super::next_step;
-use crate::build::{self, Harness, trial};
+use crate::build::{self, Harness, Needs, trial};
 use crate::cli::values::Seed;
 use crate::cli::{NoTests, RunArgs};
 use crate::exit::{self, NO_TESTS, Result, Stop};
@@ -23,8 +23,9 @@ use crate::plan::{Base, Plan};
 use crate::session::deadline::{self, Deadline};
 use crate::session::logs::Logs;
 use crate::session::part::PartFile;
+use crate::session::progress::ProgressReporter;
 use crate::session::queue::Order;
-use crate::session::{Session, progress, timelines};
+use crate::session::{Session, timelines};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity, Detail};
 
@@ -34,10 +35,7 @@ pub(crate) fn run(mut args: RunArgs, base: &Base) -> Result<u8> {
     let outputs = Outputs::open(std::mem::take(&mut args.outputs), &base.settings)?;
     let no_tests = args.tests.no_tests.or(base.settings.no_tests).unwrap_or_default();
     let source = machine::check().and_then(|()| intake::source(&args.submission, base));
-    let mut plan = source.and_then(|source| Plan::new(args, source, base));
-    if let Ok(plan) = &mut plan {
-        plan.tests.selection.whole_labs = outputs.gives_points();
-    }
+    let plan = source.and_then(|source| Plan::new(args, source, base, outputs.gives_points()));
     if outputs.gives_points() && plan.as_ref().is_ok_and(|plan| plan.part.is_some()) {
         // No platform has started this, so none waits for a result.
         let why = "points are given for all runs: give them with `grader merge`";
@@ -76,8 +74,11 @@ impl Call<'_> {
         // The runs of a shard are given points when they are merged.
         let is_graded = outputs.gives_points() || plan.part.is_some();
         let build = if is_graded { build::harness_for_points } else { build::harness_for };
-        let mut harness =
-            build(&plan.source, &|all| plan.tests.selection.ids(all), base, &interrupt)?;
+        let needs = Needs {
+            suites: &|all| plan.tests.selection.ids(all),
+            isolation: plan.tests.world.isolation,
+        };
+        let mut harness = build(&plan.source, needs, base, &interrupt)?;
         if outputs.gives_points() {
             harness = harness.checking_determinism();
         }
@@ -157,11 +158,10 @@ impl Call<'_> {
             let _ = screen.print(&screen.wrapped(&heading));
         }
         let shares = Shares::new(session.jobs.shares());
-        let mut reporter = progress::reporter(self.base.progress);
+        let mut reporter = ProgressReporter::new(self.base.progress);
         let (cancel, deadline) = (interrupt.cancel(), grading.deadline);
         let folder = logs.folder().to_owned();
-        let report =
-            grading.report(&session, about, logs, &shares.join(), cancel, reporter.as_mut());
+        let report = grading.report(&session, about, logs, &shares.join(), cancel, &mut reporter);
         let mut report = self.marked(report);
         if self.plan.source.has_traces() {
             let aftermath = interrupt.cancel_aftermath();
@@ -284,12 +284,14 @@ fn heading(session: &Session, grading: &Grading<'_>, about: &reports::Session) -
     let suites = grading.suites.iter().filter(|suite| suite.implemented);
     let tests: usize = suites.map(|suite| suite.tests.len()).sum();
     let clock = clocks(session.tests.iter().map(|test| test.clock), about.clock);
+    let isolation = about.sandbox.as_ref().and_then(|sandbox| sandbox.isolation);
+    let isolation = isolation.map(|it| format!(", isolation {it}")).unwrap_or_default();
     let shard = match session.shard {
         Shard::ALL => String::new(),
         shard => format!(", of which {} in shard {shard}", count(session.all_planned())),
     };
     format!(
-        "{}: {}, {} each{shard}, {} at a time, {clock} clock, seed {}\n",
+        "{}: {}, {} each{shard}, {} at a time, {clock} clock{isolation}, seed {}\n",
         grading.harness.catalogue.submission,
         plural(tests as u64, "test"),
         plural(session.count, "run"),

@@ -9,6 +9,7 @@ use reports::exploration::{
     Conclusion, Exploration, FailedRun, Part, SCHEMA, Undetermined, Violation,
 };
 use reports::model::Warning;
+use reports::units::rounded;
 use reports::{Sandbox, Seed, Submission};
 use scenario::ParseError;
 
@@ -16,6 +17,7 @@ use super::drawn::DrawnRun;
 use super::findings::{self, Ended, Findings};
 use super::plan::Search;
 use super::shrink::Shrunk;
+use crate::lab::Labs;
 use crate::session::replay_line::{Origin, ReplayLine, ReplayTarget};
 use crate::session::{EXPLORE, about};
 
@@ -36,7 +38,7 @@ pub(crate) struct About<'a> {
 /// joined with others.
 pub(crate) fn account(search: &Search, about: About<'_>, mut findings: Findings) -> Exploration {
     let About { submission, origin, terms, sandbox, started, interrupted } = about;
-    let violations = findings.violations();
+    let (violations, lab) = (findings.violations(), Labs::explored());
     let found = Exploration {
         schema: SCHEMA.to_owned(),
         tool: about::tool(),
@@ -46,11 +48,12 @@ pub(crate) fn account(search: &Search, about: About<'_>, mut findings: Findings)
         outcome: Conclusion::Undetermined,
         interrupted,
         servers: search.options.servers.clone(),
+        suite: lab.starter.suites.first().filter(|_| lab.folder.is_some()).cloned(),
         policy: search.policy,
         runs: findings.runs,
         commits: findings.commits,
-        wall_s: micros(findings.wall.as_secs_f64()),
-        virtual_s: micros(findings.virtual_s),
+        wall_s: rounded(findings.wall.as_secs_f64(), 6),
+        virtual_s: rounded(findings.virtual_s, 6),
         mixes: findings.mixes.len() as u64,
         properties: findings.properties.listed(findings.runs - findings.undetermined),
         violations: violations.into_iter().map(|found| violation(origin, found)).collect(),
@@ -78,7 +81,7 @@ pub(crate) fn add_shrunk(origin: &Origin, violation: &mut Violation, shrunk: Shr
     violation.reproduced = shrunk.reproduced;
     violation.shrunk = shrunk.smallest.map(|smallest| case(origin, &smallest));
     violation.tries = shrunk.tries;
-    violation.shrink_s = micros(shrunk.wall.as_secs_f64());
+    violation.shrink_s = rounded(shrunk.wall.as_secs_f64(), 6);
 }
 
 /// The run that a report tells of, with all of its record that the report has.
@@ -110,7 +113,7 @@ fn case(origin: &Origin, ended: &Ended) -> FailedRun {
         seed: Seed(drawn.seed),
         policy: drawn.policy,
         history: record.as_ref().map(|record| record.history.clone()).unwrap_or_default(),
-        virtual_s: record.as_ref().map(|record| micros(record.virtual_s)),
+        virtual_s: record.as_ref().map(|record| rounded(record.virtual_s, 6)),
         trace_hash: hash.filter(|hash| !hash.is_empty()),
         replay: replay(origin, ended),
     }
@@ -123,11 +126,8 @@ pub(crate) fn replay(origin: &Origin, ended: &Ended) -> String {
         seed: ended.drawn.seed,
         clock: Clock::Sim,
         policy: ended.drawn.policy,
+        isolation: origin.explored,
         limits: Limits::default(),
     }
     .to_string()
-}
-
-pub(super) fn micros(seconds: f64) -> f64 {
-    (seconds * 1e6).round() / 1e6
 }

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use protocol::{Clock, Failure, FailureKind, Policy, Request};
+use protocol::{Clock, Failure, FailureKind, Isolation, Policy, Request};
 use reports::groups::Key;
 use runner::shares::{Holder, Load};
 use runner::{Allowance, CancelToken, Program, RunResult};
 use scenario::{Options, Scenario};
 
+use crate::build::Harness;
 use crate::plan::jobs::Jobs;
 use crate::plan::seeds;
 use crate::session::EXPLORE;
@@ -94,14 +95,23 @@ pub(crate) fn is_violation(result: &RunResult) -> bool {
 #[derive(Debug)]
 pub(crate) struct ExploreWorkers<'a> {
     /// The harness.
-    pub(crate) program: Program,
+    program: Program,
+    /// Resources of a run, which has one process unless all are isolated.
+    allowance: Allowance,
     /// Runs at a time.
     pub(crate) jobs: Jobs,
     /// Their part of the machine.
     pub(crate) holder: &'a Holder<'a>,
 }
 
-impl ExploreWorkers<'_> {
+impl<'a> ExploreWorkers<'a> {
+    /// Workers for runs of `harness`.
+    pub(crate) fn new(harness: &Harness, jobs: Jobs, holder: &'a Holder<'a>) -> Self {
+        let isolation = harness.isolation.unwrap_or(Isolation::Full).of_run(false, Clock::Sim);
+        let allowance = Allowance { nodes: true, ..Allowance::for_test(Clock::Sim, 0.0) };
+        Self { program: harness.program(), allowance: allowance.with(isolation), jobs, holder }
+    }
+
     /// Makes the runs that `next` gives, each known by a number, and hands each end to `on_end`,
     /// until there is no next or `cancel` stops it. `notice` sees each end before the next run
     /// begins in its place.
@@ -112,8 +122,7 @@ impl ExploreWorkers<'_> {
         cancel: &CancelToken,
         mut on_end: impl FnMut(u64, DrawnRun, RunResult),
     ) {
-        let allowance = Allowance { nodes: true, ..Allowance::for_test(Clock::Sim, 0.0) };
-        let drawn = DrawnRuns { workers: self, next, notice, allowance };
+        let drawn = DrawnRuns { workers: self, next, notice };
         pool::run_all(&drawn, self.jobs.simulated() as u64, self.holder, cancel, |message| {
             if let Message::Finished((number, drawn), result) = message {
                 on_end(number, drawn, *result);
@@ -139,7 +148,6 @@ struct DrawnRuns<'a, N, E> {
     workers: &'a ExploreWorkers<'a>,
     next: N,
     notice: E,
-    allowance: Allowance,
 }
 
 impl<N, E> Work for DrawnRuns<'_, N, E>
@@ -169,8 +177,8 @@ where
         }
     }
 
-    fn allowance(&self, _: &Self::Job) -> &Allowance {
-        &self.allowance
+    fn allowance(&self, _: &Self::Job) -> Allowance {
+        self.workers.allowance.clone()
     }
 
     fn ended(&self, (run, drawn): &Self::Job, result: &RunResult, _: &CancelToken) {

@@ -9,20 +9,21 @@ use super::drawn::{DrawnRun, ExploreWorkers, is_violation};
 use super::findings::Findings;
 use super::guide::Guide;
 use super::plan::Search;
-use super::progress::Progress;
+use super::progress::show_findings;
+use crate::terminal::Progress;
 
 /// Explores as `search` says, and gathers what that brings.
 pub(crate) fn explore_runs(
     search: &Search,
     workers: &ExploreWorkers<'_>,
     cancel: &CancelToken,
-    progress: &mut Progress,
+    progress: &Progress,
 ) -> Findings {
     let start = Instant::now();
     let mut findings = Findings::default();
     each(search, workers, cancel, |run, drawn, result| {
         findings.take(run, drawn, result);
-        progress.ran(&findings);
+        show_findings(progress, &findings);
     });
     findings.wall = start.elapsed();
     findings

@@ -10,11 +10,12 @@ use super::drawn::{DrawnRun, ExploreWorkers, is_violation};
 use super::exploration::each;
 use super::findings::{Ended, Findings, Violation};
 use super::plan::{Effort as Work, SHRINK, Search};
-use super::progress::Progress;
+use super::progress::show_findings;
 use super::shrink::{Shrunk, shrink};
 use crate::build::exploration::TEST;
 use crate::cli::values::Extent;
 use crate::session::collect::Collector;
+use crate::terminal::Progress;
 
 /// For how long its suite explores where nobody says it.
 const USUAL: Extent = Extent::Time(Duration::from_secs(10));
@@ -34,7 +35,7 @@ pub(crate) fn explore(
     workers: &ExploreWorkers<'_>,
     collector: &mut Collector<'_>,
     cancel: &CancelToken,
-    progress: &mut Progress,
+    progress: &Progress,
 ) {
     let mut findings = Findings::default();
     each(search, workers, cancel, |run, drawn, result| {
@@ -42,7 +43,7 @@ pub(crate) fn explore(
             collector.explored(&outcome(run, &drawn, &result));
         }
         findings.take(run, drawn, result);
-        progress.ran(&findings);
+        show_findings(progress, &findings);
     });
     let Some(first) = findings.violations().into_iter().next() else { return };
     let effort = Work { time: SHRINK, runs: None };

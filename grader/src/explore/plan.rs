@@ -1,11 +1,11 @@
 //! The flags of `grader explore`, resolved.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use protocol::Policy;
+use protocol::{Clock, Isolation, Policy};
 use reports::Shard;
+use reports::terms::{self, Terms};
 use scenario::Options;
 
 use crate::build::Harness;
@@ -13,6 +13,8 @@ use crate::cli::ExploreArgs;
 use crate::cli::values::{Count, Seed};
 use crate::exit::Result;
 use crate::intake;
+use crate::lab::Labs;
+use crate::plan::isolation;
 use crate::plan::jobs::Jobs;
 use crate::plan::submission::Source;
 use crate::plan::{self, Base};
@@ -32,7 +34,7 @@ pub(crate) struct Effort {
 }
 
 /// Which runs are made, and how many.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct Search {
     /// Most runs; none for as many as there is time for.
     pub(crate) runs: Option<u64>,
@@ -52,6 +54,23 @@ pub(crate) struct Search {
     pub(crate) shard: Shard,
 }
 
+impl Default for Search {
+    fn default() -> Self {
+        let options = Options { servers: Labs::explored().explore_servers.clone(), until: None };
+        let (runs, time, policy, shard) = (None, None, None, Shard::default());
+        Self {
+            runs,
+            time,
+            seed: 0,
+            options,
+            policy,
+            keep_going: false,
+            ends_at_warnings: false,
+            shard,
+        }
+    }
+}
+
 impl Search {
     /// Most runs that are made here; none for as many as there is time for.
     pub(crate) fn own_runs(&self) -> Option<u64> {
@@ -64,6 +83,8 @@ impl Search {
 pub(crate) struct ExplorePlan {
     /// Source of the program that makes the runs.
     pub(crate) source: Source,
+    /// Whether servers have processes of their own.
+    pub(crate) isolation: Isolation,
     /// Which runs are made.
     pub(crate) search: Search,
     /// Runs at a time.
@@ -84,12 +105,12 @@ pub(crate) struct ExplorePlan {
 
 impl ExplorePlan {
     /// Resolves the flags. Of the settings file only what says nothing of tests counts: the
-    /// submission, `jobs` and `seed`.
+    /// submission, `isolation`, `jobs` and `seed`.
     pub(crate) fn new(args: ExploreArgs, base: &Base) -> Result<Self> {
         let settings = &base.settings;
         let runs = args.runs.map(Count::get);
         let time = args.time.map(|span| span.0).or(runs.is_none().then_some(TIME));
-        let mut options = Options::default();
+        let mut options = Search::default().options;
         if !args.servers.is_empty() {
             options.servers = args.servers;
         }
@@ -106,8 +127,16 @@ impl ExplorePlan {
             shard: shard.unwrap_or_default(),
         };
         let part = |shard: Shard| format!("found-{}-of-{}.json", shard.number(), shard.of()).into();
+        let source = intake::source(&args.submission, base)?.with_contracts()?;
+        let is_shared = shard.is_some() || !args.merge.is_empty();
+        let is_own = isolation::is_own(&source, &args.submission, settings) && !is_shared;
+        let asked = args.isolation.isolation.or(settings.isolation).unwrap_or_default();
+        // An exploration has no tests, and so no first runs.
+        let isolation = isolation::resolve(asked, is_own).of_run(false, Clock::Sim);
+        isolation::check(isolation, &source)?;
         Ok(Self {
-            source: intake::source(&args.submission, base)?.with_contracts()?,
+            source,
+            isolation,
             search,
             jobs: Jobs::new(args.batch.jobs.or(settings.jobs))?,
             shrink: (!args.no_shrink).then(|| Effort {
@@ -123,11 +152,11 @@ impl ExplorePlan {
     }
 
     /// All that the runs follow from, each under its name.
-    pub(crate) fn terms(&self, harness: &Harness) -> Result<BTreeMap<String, String>> {
+    pub(crate) fn terms(&self, harness: &Harness) -> Result<Terms> {
         let Search { runs, time, seed, options, policy, keep_going, .. } = &self.search;
         let servers: Vec<String> = options.servers.iter().map(ToString::to_string).collect();
         let time = time.map(|time| humantime::format_duration(time).to_string());
-        let terms = [
+        let mut terms = terms::from([
             ("the grader's version", env!("CARGO_PKG_VERSION").to_owned()),
             ("--seed", Seed(*seed).to_string()),
             ("--runs", runs.map_or_else(String::new, |runs| runs.to_string())),
@@ -135,9 +164,7 @@ impl ExplorePlan {
             ("--servers", servers.join(",")),
             ("--policy", policy.map_or_else(String::new, |policy| policy.to_string())),
             ("--keep-going", keep_going.to_string()),
-        ];
-        let mut terms: BTreeMap<String, String> =
-            terms.map(|(name, value)| (name.to_owned(), value)).into();
+        ]);
         terms.extend(harness.made_with(&self.source)?);
         Ok(terms)
     }

@@ -10,27 +10,32 @@ use reports::distinct::Distinct;
 use reports::exploration::{Exploration, Violation};
 use reports::groups::Key;
 use reports::model::Warning;
+use reports::origins::Origins;
 use reports::properties::Properties;
+use reports::terms::{self, Terms};
+use reports::units::rounded;
 
-use super::account::{micros, told};
+use super::account::told;
 use super::drawn::way;
 use super::findings::UNJUDGED;
 use super::plan::ExplorePlan;
-use crate::exit::{Result, SETUP, Stop};
+use crate::exit::{self, Result, SETUP, Stop};
 use crate::files::{self, FOUND_CAP, Links};
-use crate::plan::terms::{difference, of_the_grader};
 use crate::terminal;
 
-/// What other machines found, by shard, each with its file.
+/// The findings of other machines.
 #[derive(Debug, Default)]
-pub(crate) struct OtherShards(BTreeMap<Shard, (PathBuf, Exploration)>);
+pub(crate) struct OtherShards {
+    origins: Origins<Shard>,
+    found: Vec<(PathBuf, Exploration)>,
+}
 
 impl OtherShards {
     /// Reads the files that `plan` names. Unless a seed was given, the plan gets the one from
     /// there.
     ///
     /// # Errors
-    /// When a file has no findings of a shard, or two have those of the same.
+    /// When a file has no findings of a shard, or its shard does not fit the others.
     pub(crate) fn read(plan: &mut ExplorePlan) -> Result<Self> {
         let mut others = Self::default();
         for file in &plan.merge {
@@ -44,44 +49,32 @@ impl OtherShards {
                 terminal::warn(&format!("{file} was stopped early: shard {shard} is made anew"));
                 continue;
             }
-            if let Some((twin, _)) = others.0.get(&shard) {
-                let (file, twin) = (file.display(), twin.display());
-                return Err(Stop::usage(format!("{file} and {twin} are both shard {shard}")));
-            }
-            others.0.insert(shard, (file.clone(), found));
+            others.origins.add_shard(shard, file).map_err(exit::unmergeable)?;
+            others.found.push((file.clone(), found));
         }
         Ok(others)
     }
 
     /// The shards that are missing; all that `plan` means where none is there.
     pub(crate) fn missing(&self, plan: &ExplorePlan) -> Vec<Shard> {
-        let Some(first) = self.0.keys().next() else { return vec![plan.search.shard] };
-        first.siblings().filter(|shard| !self.0.contains_key(shard)).collect()
+        if self.found.is_empty() { vec![plan.search.shard] } else { self.origins.missing() }
     }
 
-    /// The findings.
+    /// Returns the findings.
     ///
     /// # Errors
-    /// When some were made on other terms than these, or in another number of shards.
-    pub(crate) fn on(self, terms: &BTreeMap<String, String>) -> Result<Vec<Exploration>> {
-        let of = self.0.keys().next().map(|shard| shard.of());
-        let mut terms = terms.clone();
-        // If no shard is missing, none is made here, so another grader may have made them all.
-        if let Some((first, (_, Exploration { part: Some(part), .. }))) = self.0.first_key_value()
-            && first.siblings().all(|shard| self.0.contains_key(&shard))
-        {
-            terms.extend(of_the_grader(&part.terms));
-        }
-        for (shard, (file, found)) in &self.0 {
-            let other = found.part.as_ref().and_then(|part| difference(&part.terms, &terms));
-            let number = || format!("it is shard {shard}, and there is one of {}", of.unwrap_or(0));
-            let why = other.or_else(|| (Some(shard.of()) != of).then(number));
-            if let Some(why) = why {
-                let file = file.display();
-                return Err(Stop::usage(format!("{file} was made in another way: {why}")));
+    /// When some were made on other terms than `expected`.
+    pub(crate) fn on(self, expected: &Terms) -> Result<Vec<Exploration>> {
+        let mut expected = expected.clone();
+        let parts = self.found.iter().filter_map(|(file, it)| Some((file, it.part.as_ref()?)));
+        for (index, (file, part)) in parts.enumerate() {
+            // If no shard is missing, none is made here, so another grader may have made them all.
+            if index == 0 && self.origins.missing().is_empty() {
+                expected.extend(terms::of_the_grader(&part.terms));
             }
+            terms::check(file, &part.terms, &expected).map_err(exit::unmergeable)?;
         }
-        Ok(self.0.into_values().map(|(_, found)| found).collect())
+        Ok(self.found.into_iter().map(|(_, found)| found).collect())
     }
 }
 
@@ -121,12 +114,12 @@ pub(crate) fn join(mut parts: Vec<Exploration>) -> Exploration {
     for found in parts {
         let started = joined.started.min(found.started);
         let end = |of: &Exploration| of.started.duration_since(started).as_secs_f64() + of.wall_s;
-        joined.wall_s = micros(end(&joined).max(end(&found)));
+        joined.wall_s = rounded(end(&joined).max(end(&found)), 6);
         joined.started = started;
         joined.interrupted |= found.interrupted;
         joined.runs = joined.runs.saturating_add(found.runs);
         joined.commits = joined.commits.saturating_add(found.commits);
-        joined.virtual_s = micros(joined.virtual_s + found.virtual_s);
+        joined.virtual_s = rounded(joined.virtual_s + found.virtual_s, 6);
         let (all, more) = (&mut joined.undetermined, found.undetermined);
         all.runs = all.runs.saturating_add(more.runs);
         all.messages.extend(more.messages);

@@ -17,7 +17,8 @@ use scenario::{Millis, shrink};
 use super::drawn::{DrawnRun, ExploreWorkers, way};
 use super::findings::Ended;
 use super::plan::Effort;
-use super::progress::Progress;
+use super::progress::show_shrunk;
+use crate::terminal::Progress;
 
 /// How candidates are tried.
 #[derive(Clone, Copy, Debug)]
@@ -56,7 +57,7 @@ pub(crate) fn shrink(
     found: &Ended,
     effort: Effort,
     cancel: &CancelToken,
-    progress: &mut Progress,
+    progress: &Progress,
 ) -> Shrunk {
     let start = Instant::now();
     let mut work = Shrinking {
@@ -79,7 +80,7 @@ pub(crate) fn shrink(
             while work.step(round) {
                 smaller = true;
                 work.cut_the_end();
-                progress.shrunk(&work.best.drawn.scenario, work.tries);
+                show_shrunk(progress, &work.best.drawn.scenario, work.tries);
             }
         }
     }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use jiff::civil::Date;
 use protocol::harmless;
 use reports::class::{HandedIn, Platform};
 
@@ -78,7 +79,9 @@ impl Download {
         let mut names: Vec<Option<FileName>> = items.iter().map(facts).collect();
         if !are_canvas_names(names.iter().flatten()) {
             let is_canvas = |name: &mut FileName| name.platform == Platform::Canvas;
-            names.iter_mut().for_each(|name| drop(name.take_if(is_canvas)));
+            for name in &mut names {
+                name.take_if(is_canvas);
+            }
         }
         let mut places = BTreeMap::new();
         for (item, name) in items.into_iter().zip(names) {
@@ -168,23 +171,33 @@ fn metadata(items: &[Item]) -> Result<BTreeMap<String, Submission>> {
 /// The facts in the name of `item`. People, too, call a folder `lab_3_2_final`.
 fn facts(item: &Item) -> Option<FileName> {
     FileName::read(&item.name()).filter(|name| {
-        let has_long_ids = name.user.len() >= 3 && name.rank >= 100;
-        name.platform != Platform::Canvas || has_long_ids || !item.path.is_dir()
+        name.platform != Platform::Canvas || has_long_ids(name) || !item.path.is_dir()
     })
 }
 
 /// Whether names that look like Canvas's are. Otherwise `lee_2026_12_lab.zip` and
 /// `kim_2026_12_lab.zip` would be two attempts of one student.
 fn are_canvas_names<'a>(names: impl Iterator<Item = &'a FileName>) -> bool {
-    let (mut owners, mut archives) = (BTreeMap::new(), BTreeSet::new());
-    for name in names.filter(|name| name.platform == Platform::Canvas) {
-        if *owners.entry(&name.user).or_insert(&name.owner) != &name.owner {
-            return false;
-        }
-        let original = without_copy_number(&name.original, true).0;
-        archives.extend(archive::stem(&original).map(str::to_owned));
-    }
-    owners.len() > 1 || archives.len() <= 1
+    let names: Vec<&FileName> = names.filter(|name| name.platform == Platform::Canvas).collect();
+    let (mut owners, mut files) = (BTreeMap::new(), BTreeMap::new());
+    // An id has one owner, and a file one name, whether it is unpacked or not.
+    let are_ids = names.iter().all(|name| {
+        let stem = archive::stem(&name.original).unwrap_or(&name.original);
+        *owners.entry(&name.user).or_insert(&name.owner) == &name.owner
+            && (name.rank == 0 || *files.entry((&name.user, name.rank)).or_insert(stem) == stem)
+    });
+    let is_date = |name: &&FileName| {
+        name.user.len() == 8 && name.user.starts_with("20") && name.user.parse::<Date>().is_ok()
+    };
+    // One student's files have ids of a real Canvas, which numbers those that have one name.
+    let originals: BTreeSet<&String> = names.iter().map(|name| &name.original).collect();
+    let is_one_student = names.len() == 1
+        || (names.iter().all(|name| has_long_ids(name)) && names.len() <= originals.len() + 1);
+    are_ids && !names.iter().all(is_date) && (owners.len() > 1 || is_one_student)
+}
+
+fn has_long_ids(name: &FileName) -> bool {
+    name.user.len() >= 3 && name.rank >= 100
 }
 
 /// Why `item` is nobody's work, if it is not.

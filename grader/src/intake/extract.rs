@@ -210,7 +210,7 @@ impl Extraction {
         let folder = if entry.kind == Kind::Folder { path } else { path.parent().unwrap_or(path) };
         if folder.as_os_str() != self.made {
             fs::create_dir_all(folder)?;
-            self.made = folder.to_owned();
+            folder.clone_into(&mut self.made);
         }
         if entry.kind == Kind::Folder {
             return Ok(());

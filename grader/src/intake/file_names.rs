@@ -82,7 +82,9 @@ pub(super) fn without_copy_number(name: &str, with_dash: bool) -> (String, u64) 
         let number = found.get(2).or(found.get(3).filter(|_| with_dash))?;
         Some((format!("{}{}", &found[1], &found[4]), number.as_str().parse().ok()?))
     });
-    copy.unwrap_or_else(|| (name.to_owned(), 0))
+    // A copy may be handed in twice: `raft (1)-1.go`.
+    let again = |(name, number): (String, u64)| (without_copy_number(&name, false).0, number);
+    copy.map_or_else(|| (name.to_owned(), 0), again)
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use protocol::harmless;
 
-use super::starter::Starters;
+use super::starter::{Starters, rust_files};
 use super::workspace::Workspace;
 use crate::build::manifest::{Manifest, inherited_edition};
 use crate::exit::Result;
@@ -84,11 +84,19 @@ impl Finder {
         };
         // Whoever spoiled the Cargo.toml is told so, whatever else there is.
         let is_work = |one: &Found<Source>| match &one.package {
-            Ok(source) => !lacks_library(source),
+            Ok(source) => !self.is_partial(source),
             Err(_) => package::may_be_submission(&one.path) && !matches!(self.lab, Lab::Go(_)),
         };
         let is_work = others.iter().any(is_work);
-        Finds { found: others, is_work, notes: starters.iter().map(note).collect() }
+        let mut notes: Vec<String> = starters.iter().map(note).collect();
+        let is_below =
+            |one: &Found<Source>| matches!(one.package, Ok(Source::Go(_))) && one.path != folder;
+        if others.iter().all(is_below) && handed_in::is_package(folder) {
+            notes.push(
+                "the Go files at the top are not graded, but those in the lab's folder".into(),
+            );
+        }
+        Finds { found: others, is_work, notes }
     }
 
     fn any(&self, folder: &Path, root: &Path) -> Vec<Found<Source>> {
@@ -113,21 +121,47 @@ impl Finder {
         }
     }
 
-    /// The package that the source files in `folder` make with the starter, if `finds` there has
-    /// no whole package.
+    /// The folder with single Rust files, if `finds` in `folder` has no whole package of the
+    /// student's; and the untouched starters in it.
+    fn single_files<'a>(
+        &self,
+        folder: &'a Path,
+        finds: &'a Finds,
+    ) -> Option<(&'a Path, Vec<&'a Path>)> {
+        let paths = || finds.found.iter().map(|one| one.path.as_path()).collect();
+        match &finds.found[..] {
+            _ if matches!(self.lab, Lab::Go(_)) || folder.is_symlink() || finds.is_work => None,
+            [Found { package: Ok(source), path }] if self.is_partial(source) => {
+                Some((path, vec![]))
+            }
+            [Found { package: Err(_), path }] if path.join(Manifest::FILE).exists() => None,
+            [Found { package: Err(_), .. }] => Some((folder, Vec::new())),
+            _ => Some((folder, paths())),
+        }
+    }
+
+    /// Whether there are such files.
+    pub(super) fn has_single_files(&self, folder: &Path, finds: &Finds) -> bool {
+        let found = self.single_files(folder, finds);
+        found.is_some_and(|(folder, starters)| !rust_files(folder, &starters).is_empty())
+    }
+
+    /// Whether `source` is a package that lacks files which the starter has.
+    pub(super) fn is_partial(&self, source: &Source) -> bool {
+        let lacks_module = |package: &Package| self.starters.has_missing_module(&package.path);
+        lacks_library(source) || matches!(source, Source::Package(it) if lacks_module(it))
+    }
+
+    /// The package that the single files in `folder` make with the starter.
     pub(super) fn laid_over_starter(
         &self,
         folder: &Path,
         finds: &Finds,
         workspace: &Workspace,
     ) -> Result<Option<Finds>> {
-        let folder = match &finds.found[..] {
-            _ if matches!(self.lab, Lab::Go(_)) || folder.is_symlink() => return Ok(None),
-            [Found { package: Ok(source), path }] if lacks_library(source) => path,
-            [Found { package: Err(_), path }] if !path.join(Manifest::FILE).exists() => folder,
-            _ => return Ok(None),
-        };
-        let Some((package, note)) = self.starters.lay_over(folder, workspace)? else {
+        let Some((folder, starters)) = self.single_files(folder, finds) else { return Ok(None) };
+        let written = rust_files(folder, &starters);
+        let Some((package, note)) = self.starters.lay_over(folder, written, workspace)? else {
             return Ok(None);
         };
         let found = self.any(&package, &package);

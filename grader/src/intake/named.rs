@@ -26,14 +26,14 @@ pub(crate) fn source(args: &SubmissionArgs, base: &Base) -> Result<Source> {
     else {
         return base.source(args);
     };
+    let starter = args.starter.starter.as_deref().or(settings.starter.as_deref());
     let is_file = place.is_file() && !place.ends_with("Cargo.toml");
     let plain = match (!is_file).then(|| base.source(args)) {
-        Some(Ok(source)) if !lacks_library(&source) => return Ok(source),
+        Some(Ok(source)) if !lacks_library(&source) && starter.is_none() => return Ok(source),
         Some(Err(stop)) if stop.code != USAGE || !place.is_dir() => return Err(stop),
         plain => plain,
     };
     let tests = args.go.tests.as_deref().or(settings.go.tests.as_deref());
-    let starter = args.starter.starter.as_deref().or(settings.starter.as_deref());
     let real = place.canonicalize().unwrap_or_else(|_| files::absolute(place));
     let lab = match tests {
         Some(tests) => Lab::Go(Course::read(tests, &settings.go, Some(&real))?),

@@ -29,7 +29,7 @@ const MAX_FILES: usize = 200;
 const MAX_DEPTH: usize = 6;
 
 /// Texts of files, by their paths in a package.
-type Files = BTreeMap<PathBuf, String>;
+pub(super) type Files = BTreeMap<PathBuf, String>;
 
 static MODULE: LazyLock<Regex> = LazyLock::new(|| {
     let declaration = r"(?m)^[ \t]*(?:#\[.*\][ \t]*)?(?:pub(?:\(\w+\))?\s+)?mod\s+(\w+)\s*;";
@@ -69,13 +69,13 @@ impl Starters {
                 let is_ours = |labs: Labs| {
                     // Templates are filled in only when the plain files fit.
                     let fits = labs.each().all(|lab| {
-                        let module = folder.join("src").join(lab.name);
-                        lab.files.iter().all(|(name, text)| has(&module.join(name), text))
+                        let module = folder.join("src").join(lab.module());
+                        lab.starter.files.iter().all(|(name, text)| has(&module.join(name), text))
                     });
                     fits && has_sources(&ours(labs, &package.name))
                 };
                 self.course.as_ref().is_some_and(|(files, _)| has_sources(files))
-                    || Labs::singly().chain([Labs::ALL]).any(is_ours)
+                    || Labs::singly().chain([Labs::built_in()]).any(is_ours)
             }
             Source::Command(_) => language::all().iter().any(|language| {
                 let own = |(name, _): &&(&str, &str)| [language.source, "node.toml"].contains(name);
@@ -86,26 +86,57 @@ impl Starters {
         }
     }
 
-    /// Lays the Rust files in `folder` over the starter, in `workspace`. Returns the package's
+    /// Whether the package in `folder` declares a module of a starter, and has no file for it.
+    pub(super) fn has_missing_module(&self, folder: &Path) -> bool {
+        let is_missing = |file: &Path| {
+            let module = if file.ends_with("mod.rs") {
+                file.with_file_name("")
+            } else {
+                file.with_extension("")
+            };
+            let files = |module: &Path| {
+                ["mod.rs", "lib.rs"]
+                    .map(|it| module.join(it))
+                    .into_iter()
+                    .chain([module.with_extension("rs")])
+            };
+            let module = folder.join(module.components().collect::<PathBuf>());
+            let declaration = format!("mod {};", module.file_name().unwrap_or_default().display());
+            let declares = |file: PathBuf| {
+                let text = files::text(&file, SETTINGS_CAP, Links::Refused).unwrap_or_default();
+                text.lines().any(|line| line.trim_start_matches("pub ").trim_end() == declaration)
+            };
+            files(&module).all(|it| it.symlink_metadata().is_err())
+                && files(module.parent().unwrap_or(folder)).any(declares)
+        };
+        match &self.course {
+            Some((files, _)) => files.keys().filter(|it| is_rust(it)).any(|it| is_missing(it)),
+            None => Labs::all().each().any(|lab| {
+                lab.starter
+                    .files
+                    .iter()
+                    .any(|(name, _)| is_missing(&Path::new("src").join(lab.module()).join(name)))
+            }),
+        }
+    }
+
+    /// Lays the files `written` in `folder` over the starter, in `workspace`. Returns the package's
     /// folder and a sentence about it; none if no file has a place there.
     pub(super) fn lay_over(
         &self,
         folder: &Path,
+        written: Files,
         workspace: &Workspace,
     ) -> Result<Option<(PathBuf, String)>> {
-        let written = rust_files(folder);
         if written.is_empty() {
             return Ok(None);
         }
-        let (starter, library, whose) = match &self.course {
-            Some((files, library)) => {
-                (files.clone(), library.clone(), "the course's starter".into())
-            }
-            None => {
-                let labs = likeliest(&written);
-                let whose = format!("the starter of `grader new {}`", labs.name());
-                (ours(labs, &format!("my-{}", labs.name())), LIBRARY.into(), whose)
-            }
+        let (starter, library, whose) = if let Some((files, library)) = &self.course {
+            (files.clone(), library.clone(), "the course's starter".into())
+        } else {
+            let labs = likeliest(&written);
+            let whose = format!("the starter of `grader new {}`", labs.name());
+            (ours(labs, &format!("my-{}", labs.name())), LIBRARY.into(), whose)
         };
         let mut package = starter.clone();
         package.retain(|file, _| !is_rust(file));
@@ -195,7 +226,7 @@ fn ours(labs: Labs, name: &str) -> Files {
 fn likeliest(written: &Files) -> Labs {
     let lines: BTreeSet<&str> = written.values().flat_map(|it| it.lines().map(str::trim)).collect();
     let likeness = |labs: &Labs| {
-        let files = || labs.each().flat_map(|lab| lab.files);
+        let files = || labs.each().flat_map(|lab| &lab.starter.files);
         let own: BTreeSet<&str> = files().flat_map(|(_, it)| it.lines().map(str::trim)).collect();
         let named = files().filter(|(name, _)| written.keys().any(|file| file.ends_with(name)));
         let mentions = written.iter().map(|(file, text)| {
@@ -204,11 +235,17 @@ fn likeliest(written: &Files) -> Labs {
         own.intersection(&lines).filter(|line| line.len() > 20).count()
             + 5 * (named.count() + mentions.sum::<usize>())
     };
-    Labs::singly().rev().max_by_key(likeness).unwrap_or(Labs::ALL)
+    Labs::singly().rev().max_by_key(likeness).unwrap_or_else(Labs::built_in)
 }
 
-/// The Rust files in `folder`; of `raft.rs` and `raft (1).rs`, the later one.
-fn rust_files(folder: &Path) -> Files {
+/// The Rust files in `folder` that are no sources of the `starters` there; of `raft.rs` and
+/// `raft (1).rs`, the later one.
+pub(super) fn rust_files(folder: &Path, starters: &[&Path]) -> Files {
+    let is_given = |file: &Path| {
+        starters
+            .iter()
+            .any(|it| file.starts_with(it.join("src")) || file.starts_with(it.join("tests")))
+    };
     let is_inside =
         |it: &PathBuf| !it.ancestors().take_while(|up| *up != folder).any(Path::is_symlink);
     let folders = search::below(folder, MAX_DEPTH).into_iter().filter(is_inside);
@@ -219,7 +256,7 @@ fn rust_files(folder: &Path) -> Files {
         let text = files::text(&path, SETTINGS_CAP, Links::Refused).ok()?;
         Some((copy, path.strip_prefix(folder).ok()?.with_file_name(name), text))
     };
-    let paths = entries.map(|entry| entry.path()).filter(|path| is_rust(path));
+    let paths = entries.map(|entry| entry.path()).filter(|path| is_rust(path) && !is_given(path));
     let all: BTreeSet<_> = paths.take(MAX_FILES).filter_map(read).collect();
     all.into_iter().map(|(_, file, text)| (file, text)).collect()
 }

@@ -258,63 +258,70 @@ impl Search<'_> {
         mut places: Vec<Place>,
         mut archives: Vec<Part>,
     ) -> Result<Option<(Place, Finds)>> {
-        let mut seen: Vec<(Place, Finds)> = Vec::new();
+        let (mut work, mut rest) = (Vec::new(), Vec::new());
         for nesting in 0.. {
             places.sort_by(|a, b| (a.age, &a.name).cmp(&(b.age, &b.name)));
-            let look = |place: Place| {
+            for place in places {
                 let finds = self.finder.all(&place.folder, &place.root);
-                (place, finds)
-            };
-            let (mut work, rest): (Vec<_>, Vec<_>) =
-                places.into_iter().map(look).partition(|(_, finds)| finds.is_work);
-            if let Some((place, finds)) = work.pop() {
-                if !work.is_empty() {
-                    self.note_latest(work.len() + 1, &place.name);
-                }
-                let unused =
-                    |part: &Part| format!("{} is not used: {} counts", part.shown(), place.name);
-                self.notes.extend(archives.iter().map(unused));
-                return Ok(Some((place, finds)));
+                let is_beside =
+                    |part: &Part| !finds.found.iter().any(|it| part.path.starts_with(&it.path));
+                let inside = self.latest(&archives_in(&place));
+                archives.extend(inside.into_iter().filter(|it| !finds.is_work || is_beside(it)));
+                if finds.is_work { &mut work } else { &mut rest }.push((place, finds));
             }
-            for (place, _) in &rest {
-                archives.extend(self.latest(&archives_in(place)));
-            }
-            seen.extend(rest);
-            let limit = match () {
-                () if archives.is_empty() => break,
-                () if nesting == MAX_NESTING => {
-                    format!("{MAX_NESTING} archives inside of each other")
-                }
-                () if self.archives + archives.len() > MAX_ARCHIVES => {
-                    format!("{MAX_ARCHIVES} archives")
-                }
-                () => String::new(),
+            let (later, earlier): (Vec<_>, Vec<_>) =
+                archives.into_iter().partition(|part| is_later(part.rank, &work));
+            self.notes.extend(earlier.iter().map(|part| format!("{} is not used", part.shown())));
+            let limit = if nesting == MAX_NESTING {
+                Some(format!("{MAX_NESTING} archives inside of each other"))
+            } else {
+                (self.archives + later.len() > MAX_ARCHIVES)
+                    .then(|| format!("{MAX_ARCHIVES} archives"))
             };
-            if !limit.is_empty() {
+            if let Some(limit) = limit.filter(|_| !later.is_empty()) {
                 self.failures.push(format!("there are more than {limit}; hand in one archive"));
                 break;
+            } else if later.is_empty() {
+                break;
             }
-            places = Vec::new();
-            for archive in std::mem::take(&mut archives) {
-                places.extend(self.unpack(&archive)?);
-            }
+            let unpacked = later.iter().map(|archive| self.unpack(archive));
+            places = unpacked.filter_map(Result::transpose).collect::<Result<_>>()?;
+            archives = Vec::new();
         }
-        self.last_resort(seen)
+        self.choose(work, rest)
     }
 
-    /// Single files over the starter; or else a starter as it is; or the innermost complaint.
-    fn last_resort(&self, mut seen: Vec<(Place, Finds)>) -> Result<Option<(Place, Finds)>> {
-        for at in (0..seen.len()).rev() {
-            let (place, finds) = &seen[at];
-            if let Some(laid) =
+    /// The latest of the places with `work`, among which single files in the `rest` may be; or else
+    /// a starter as it is; or the innermost complaint.
+    fn choose(
+        &mut self,
+        mut work: Vec<(Place, Finds)>,
+        mut rest: Vec<(Place, Finds)>,
+    ) -> Result<Option<(Place, Finds)>> {
+        for at in (0..rest.len()).rev() {
+            let (place, finds) = &rest[at];
+            if !is_later(place.age.0, &work) {
+                if self.finder.has_single_files(&place.folder, finds) {
+                    self.notes.push(format!("the single files in {} are not used", place.name));
+                }
+            } else if let Some(laid) =
                 self.finder.laid_over_starter(&place.folder, finds, self.workspace)?
             {
-                return Ok(Some((seen.swap_remove(at).0, laid)));
+                work.push((rest.remove(at).0, laid));
             }
         }
-        let with_any = seen.iter().rposition(|(_, finds)| finds.has_any());
-        Ok(with_any.or(seen.len().checked_sub(1)).map(|at| seen.swap_remove(at)))
+        work.sort_by_key(|(place, _)| place.age);
+        if let [_, .., (last, _)] = &work[..] {
+            self.note_latest(work.len(), &last.name);
+        }
+        let with_any = rest.iter().rposition(|(_, finds)| finds.has_any());
+        Ok(work.pop().or_else(|| Some(rest.swap_remove(with_any.or(rest.len().checked_sub(1))?))))
     }
+}
+
+/// Whether a part of this `rank` is a later attempt than all `work` that was found.
+fn is_later(rank: u64, work: &[(Place, Finds)]) -> bool {
+    work.iter().all(|(place, _)| place.age.0 < rank)
 }
 
 /// The archives in `place`; links are none.

@@ -111,12 +111,22 @@ mod tests {
     }
 
     /// All that may be in it, so that what is new in the workspace stays here until it is named.
-    const EMBEDDED: [&str; 10] = [
+    const EMBEDDED: [&str; 20] = [
+        "backends",
         "docs",
         "engine",
         "grader",
         "labrpc",
-        "labs/inputs",
+        "labs/bank/api",
+        "labs/bank/suite",
+        "labs/mapreduce/api",
+        "labs/mapreduce/inputs",
+        "labs/mapreduce/suite",
+        "labs/raft/api",
+        "labs/raft/suite",
+        "labs/raft/trace",
+        "labs/weather/api",
+        "labs/weather/suite",
         "reports",
         "sdk/go/go.mod",
         "sdk/go/lab",
@@ -131,8 +141,14 @@ mod tests {
         let tests: Vec<PathBuf> = crates.map(|(path, _)| path.with_file_name("tests")).collect();
         for (path, _) in &all {
             let is_in = |folders: &[PathBuf]| folders.iter().any(|folder| path.starts_with(folder));
+            let is_starter =
+                path.iter().nth(2).is_some_and(|it| it == "starter" || it == "lab.toml");
             let is_common = path.components().count() == 1;
-            assert!(is_common || is_in(&EMBEDDED.map(PathBuf::from)), "{}", path.display());
+            assert!(
+                is_common || is_starter || is_in(&EMBEDDED.map(PathBuf::from)),
+                "{}",
+                path.display()
+            );
             assert!(!is_in(&tests), "{}", path.display());
         }
     }

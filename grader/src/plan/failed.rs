@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::num::NonZeroU64;
 
-use protocol::Limits;
+use protocol::{Isolation, Limits};
 use reports::model::TestReport;
 use reports::units::{count, plural};
 use reports::{TestVerdict, replay};
@@ -47,6 +47,11 @@ pub(super) fn select(mut args: TestArgs, source: &Source, base: &Base) -> Result
     args.batch.seed = args.batch.seed.or(Some(Seed(report.seed.0)));
     args.world.clock = args.world.clock.or(Some(report.clock));
     args.world.policy = args.world.policy.or(report.policy);
+    let isolation = report.sandbox.as_ref().and_then(|sandbox| sandbox.isolation);
+    // `none` is not taken over: this call may give points.
+    let isolated =
+        isolation.filter(|it| *it == Isolation::Full && report.tests().any(|it| it.planned > 1));
+    args.world.isolation.isolation = args.world.isolation.isolation.or(isolated);
     let planned = report.tests().map(|test| test.planned).max().and_then(NonZeroU64::new);
     args.count = args.count.or(planned.map(Count));
     let mut plan = TestPlan::new(args, &base.settings)?;

@@ -50,7 +50,7 @@ impl fmt::Display for LimitRules {
 impl LimitRules {
     /// `flags`, and what the settings file says.
     pub(crate) fn new(flags: Limits, settings: &Settings) -> Self {
-        let tests = settings.tests.iter().map(|(id, limits)| (id.clone(), (*limits).into()));
+        let tests = settings.tests.iter().map(|(id, limits)| (id.clone(), limits.of_run()));
         Self {
             flags,
             all: settings.limits.into(),
@@ -77,7 +77,7 @@ impl LimitRules {
     /// its suite, of all tests.
     pub(crate) fn overrides(&self, test: &str) -> Limits {
         let suite = test.split_once('/').map_or(test, |(suite, _)| suite);
-        let of_suite = self.suites.get(suite).map_or_else(Limits::default, |suite| suite.limits());
+        let of_suite = self.suites.get(suite).map_or_else(Limits::default, SuiteSettings::limits);
         let of_test = self.tests.get(test).copied().unwrap_or_default();
         let earlier = self.earlier.get(test).copied().unwrap_or_default();
         self.flags.or(earlier).or(of_test).or(of_suite).or(self.all)

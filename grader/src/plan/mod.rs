@@ -4,6 +4,7 @@ pub(crate) mod command;
 pub(crate) mod embedded;
 mod failed;
 pub(crate) mod go;
+pub(crate) mod isolation;
 pub(crate) mod jobs;
 pub(crate) mod late;
 pub(crate) mod limits;
@@ -12,7 +13,6 @@ pub(crate) mod search;
 pub(crate) mod seeds;
 pub(crate) mod select;
 pub(crate) mod submission;
-pub(crate) mod terms;
 pub(crate) mod toolkit;
 pub(crate) mod world;
 
@@ -27,6 +27,7 @@ use crate::cli::{GlobalArgs, RunArgs, SubmissionArgs, TestArgs};
 use crate::exit::{Result, SETUP, Stop, UNCONFINED};
 use crate::files::{absolute, current_folder};
 use crate::history::Store;
+use crate::lab;
 use crate::settings::{Settings, Unnamed};
 use crate::terminal::{self, Detail, ProgressMode};
 use command::Servers;
@@ -63,6 +64,7 @@ impl Base {
         let folder = current_folder()?;
         let settings =
             Settings::find(args.config.as_deref(), args.profile.as_deref(), &folder, unnamed)?;
+        lab::register(&settings.build.labs)?;
         let named_toolkit = args.toolkit.clone().or_else(|| settings.toolkit.clone());
         let sandbox = Sandbox::new(args.sandbox.or(settings.sandbox).unwrap_or_default().into())
             .map_err(|missing| Stop::new(UNCONFINED, missing.to_string()))?;
@@ -209,8 +211,14 @@ pub(crate) struct TestPlan {
 
 impl Plan {
     /// Resolves the flags.
-    pub(crate) fn new(mut args: RunArgs, source: Source, base: &Base) -> Result<Self> {
+    pub(crate) fn new(
+        mut args: RunArgs,
+        source: Source,
+        base: &Base,
+        gives_points: bool,
+    ) -> Result<Self> {
         let settings = &base.settings;
+        let is_own = isolation::is_own(&source, &args.submission, settings);
         args.tests.names = args.names;
         let no_run = args.tests.no_run;
         let shard = args.shard.with_seed(args.tests.batch.seed.or(settings.seed))?;
@@ -220,13 +228,21 @@ impl Plan {
             TestPlan::new(args.tests, settings)?
         };
         tests.shard = shard.unwrap_or(Shard::ALL);
+        tests.selection.whole_labs = gives_points;
+        let marking = Marking::new(settings)?;
+        // With one run of each test, all are first runs.
+        let has_more = tests.count > 1 || tests.explore.is_some();
+        if is_own && has_more && !gives_points && !marking.is_set && shard.is_none() {
+            tests.world.trust();
+        }
+        isolation::check(tests.world.isolation, &source)?;
         let part = |shard: Shard| {
             let usual = || format!("part-{}-of-{}.jsonl", shard.number(), shard.of()).into();
             absolute(&args.part.unwrap_or_else(usual))
         };
         Ok(Self {
             source,
-            marking: Marking::new(settings)?,
+            marking,
             tests,
             part: shard.map(part),
             logs: args.logs.or_else(|| settings.logs.clone()),

@@ -281,19 +281,19 @@ fn lab_means(catalogue: &Catalogue, name: &str, suite: &SuiteInfo, whole: bool) 
 fn is_unasked(catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
     let all = &catalogue.suites;
     let is_there = |lab: &Lab| all.iter().any(|suite| lab.has(suite) && suite.implemented);
-    let mut own = Labs::ALL.each().filter(|lab| lab.has(suite)).peekable();
-    own.peek().is_some() && !own.any(is_there) && Labs::ALL.each().any(is_there)
+    let mut own = Labs::all().each().filter(|lab| lab.has(suite)).peekable();
+    own.peek().is_some() && !own.any(is_there) && Labs::all().each().any(is_there)
 }
 
 /// The names of the labs to which `suites` belong.
 pub(crate) fn labs_of(suites: &[SuiteInfo]) -> Vec<&'static str> {
-    let labs = Labs::ALL.each().filter(|lab| suites.iter().any(|suite| lab.has(suite)));
+    let labs = Labs::all().each().filter(|lab| suites.iter().any(|suite| lab.has(suite)));
     labs.map(|lab| lab.name).collect()
 }
 
 /// Whether `name` is that of the lab to which `suite` belongs.
 fn is_of_lab(suite: &SuiteInfo, name: &str) -> bool {
-    Labs::ALL.each().any(|lab| lab.name.eq_ignore_ascii_case(name) && lab.has(suite))
+    Labs::all().each().any(|lab| lab.name.eq_ignore_ascii_case(name) && lab.has(suite))
 }
 
 /// Whether `part` stands in `name`, in capitals or not.

@@ -7,6 +7,7 @@ use anyhow::{Error, anyhow};
 use reports::{remarks, replay};
 
 use crate::exit::{Result, Stop};
+use crate::lab::Labs;
 use crate::package::Package;
 use crate::plan::command::Servers;
 use crate::plan::go::course::Course;
@@ -81,11 +82,15 @@ impl GoPackage {
 }
 
 impl Source {
-    /// The package that `given` names, or else the package in `folder`. The root of a clone stands
-    /// for its reference solutions. Anywhere else nobody asked for those: a student in the wrong
+    /// The package that `given` names, or else the package in `folder`. The root of a clone or of
+    /// a lab stands for its reference. Anywhere else nobody asked for that: a student in the wrong
     /// folder would be told that everything passes.
     pub(crate) fn find(given: Option<&Path>, folder: &Path, toolkit: &Toolkit) -> Result<Self> {
         let place = folder.join(given.unwrap_or(Path::new("")));
+        let own = Labs::all().each().filter_map(|lab| lab.folder.as_deref());
+        if let Some(lab) = own.filter(|_| given.is_none()).find(|lab| *lab == folder) {
+            return Package::read(&lab.join("reference")).map(Self::Package).map_err(Stop::usage);
+        }
         if let Some(course) = GoPackage::of_course(&place) {
             return Ok(Self::Go(course));
         }
@@ -112,8 +117,18 @@ impl Source {
         package.map(Self::Package).map_err(Stop::usage)
     }
 
-    /// The toolkit's reference solutions.
+    /// The reference solution of the course's own lab, or else those of the toolkit.
     pub(crate) fn reference(toolkit: &Toolkit) -> Result<Self> {
+        let own = Labs::all().each().filter_map(|lab| Some(lab.folder.as_ref()?.join("reference")));
+        match &own.collect::<Vec<_>>()[..] {
+            [] => {}
+            [one] => return Package::read(one).map(Self::Package).map_err(Stop::usage),
+            [first, ..] => {
+                let first = first.display();
+                let why = format!("the course has several labs; name a reference: -S {first}");
+                return Err(Stop::usage(why));
+            }
+        }
         let Some(reference) = toolkit.reference() else {
             return Err(Stop::usage(format!(
                 "no reference solutions in the toolkit at {}: only a clone of it has them; name it \

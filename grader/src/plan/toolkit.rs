@@ -1,5 +1,6 @@
 //! Where the toolkit is: in the workspace that this command was built in, or inside this command.
 
+use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 
 use toml::Table;
@@ -7,6 +8,7 @@ use toml::Table;
 use super::embedded;
 use crate::exit::{Result, SETUP, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
+use crate::lab::Lab;
 
 /// The toolkit's folder.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,6 +73,11 @@ impl Toolkit {
         Some(self.package("reference")).filter(|folder| folder.join("Cargo.toml").is_file())
     }
 
+    /// The folder of `lab`, with its bugs and variants.
+    pub(crate) fn folder_of(&self, lab: &Lab) -> PathBuf {
+        lab.folder.clone().unwrap_or_else(|| self.root.join("labs").join(lab.name))
+    }
+
     /// The solution of the lab of this name whose rules can be broken, if there is one: package and
     /// folder.
     pub(crate) fn breakable(&self, lab: &str) -> Option<(String, PathBuf)> {
@@ -108,12 +115,18 @@ pub(crate) fn is_copy(root: &Path) -> bool {
 /// The folder of a package of the workspace in `root`: what `[workspace.dependencies]` says, so
 /// that nobody else has to know it.
 pub(crate) fn package(root: &Path, name: &str) -> PathBuf {
-    let manifest = files::text(&root.join("Cargo.toml"), SETTINGS_CAP, Links::Followed);
-    let manifest = manifest.unwrap_or_default();
-    let manifest = manifest.parse::<Table>().unwrap_or_default();
-    let dependencies = manifest.get("workspace").and_then(|all| all.get("dependencies"));
-    let path = dependencies.and_then(|all| all.get(name)?.get("path")?.as_str());
-    root.join(path.unwrap_or(name))
+    // Every command asks several times, and to parse the manifest takes milliseconds.
+    thread_local!(static LAST: RefCell<(String, Table)> = RefCell::default());
+    let text = files::text(&root.join("Cargo.toml"), SETTINGS_CAP, Links::Followed);
+    let text = text.unwrap_or_default();
+    LAST.with_borrow_mut(|(last, manifest)| {
+        if *last != text {
+            (*manifest, *last) = (text.parse().unwrap_or_default(), text);
+        }
+        let dependencies = manifest.get("workspace").and_then(|all| all.get("dependencies"));
+        let path = dependencies.and_then(|all| all.get(name)?.get("path")?.as_str());
+        root.join(path.unwrap_or(name))
+    })
 }
 
 /// The workspace that this command was built in, if the command still lies in it, or is called from

@@ -1,8 +1,9 @@
 //! The world in which tests run.
 
-use protocol::{Clock, Policy};
+use protocol::{Clock, Isolation, Policy};
 
 use crate::cli::WorldArgs;
+use crate::plan::isolation;
 use crate::plan::limits::LimitRules;
 use crate::settings::Settings;
 
@@ -13,6 +14,10 @@ pub(crate) struct World {
     pub(crate) clock: Clock,
     /// Policy that decides which thread runs next under the simulated clock.
     pub(crate) policy: Policy,
+    /// Whether servers have processes of their own.
+    pub(crate) isolation: Isolation,
+    /// The isolation that was asked for.
+    asked: Isolation,
     /// Verbosity of the logs.
     pub(crate) vlevel: u8,
     /// Limits for each run.
@@ -22,11 +27,24 @@ pub(crate) struct World {
 impl World {
     /// Resolves the flags: flag or environment, else settings file, else default.
     pub(crate) fn new(args: &WorldArgs, settings: &Settings) -> Self {
+        let asked = args.isolation.isolation.or(settings.isolation).unwrap_or_default();
         Self {
+            isolation: isolation::resolve(asked, false),
+            asked,
             clock: args.clock.or(settings.clock).unwrap_or(Clock::Sim),
             policy: args.policy.or(settings.policy).unwrap_or_default(),
             vlevel: args.vlevel.or(settings.vlevel).unwrap_or(0),
             limits: LimitRules::new(args.limits(), settings),
         }
+    }
+
+    /// This world on another clock.
+    pub(crate) fn on(&self, clock: Clock) -> Self {
+        Self { clock, ..self.clone() }
+    }
+
+    /// Says that the code is the caller's own, and that the result is no grade.
+    pub(crate) fn trust(&mut self) {
+        self.isolation = isolation::resolve(self.asked, true);
     }
 }

@@ -2,9 +2,11 @@
 //! the toolkit in it.
 
 use super::draft::{Draft, File};
-use super::gradescope;
+use super::{course, gradescope};
 use crate::cli::Ci;
+use crate::exit::Result;
 use crate::plan::embedded::ARCHIVE;
+use crate::settings::Settings;
 
 /// Where the workflows of GitHub and GitLab look for the grader's sources.
 const SOURCES: &str = "ci/grader.tar.gz";
@@ -14,7 +16,7 @@ pub(super) const GITHUB: &str = include_str!("../../templates/ci/github-grader.y
 pub(super) const GITLAB: &str = include_str!("../../templates/ci/gitlab-grader.yml");
 
 /// The settings file of an autograder.
-pub(super) const SETTINGS: &str = include_str!("../../templates/ci/grader.toml");
+const SETTINGS: &str = include_str!("../../templates/ci/grader.toml");
 
 /// The template `text`, with the beginning of its jobs.
 pub(super) fn with_grader(text: &str, setup: &str) -> String {
@@ -27,26 +29,36 @@ pub(super) fn sources() -> File {
 }
 
 /// The files that `service` needs besides those of `draft`.
-pub(crate) fn files(service: Ci, draft: &Draft<'_>) -> Vec<File> {
-    match service {
+pub(crate) fn files(service: Ci, draft: &Draft<'_>, settings: &Settings) -> Result<Vec<File>> {
+    let graded_by = course::for_autograder(draft.render(SETTINGS), settings)?;
+    let within = |folder: &str| -> Vec<File> {
+        let moved = |file: &File| File::new(format!("{folder}/{}", file.path), &*file.contents);
+        graded_by.iter().map(moved).collect()
+    };
+    let workflow = |path: &str, text: &str, setup: &str| {
+        let text = draft.render(&with_grader(text, setup));
+        if !settings.build.has_course() {
+            return vec![File::new(path, text), sources()];
+        }
+        let text = text.replace("grader run", "grader run --config ci/course/grader.toml");
+        [vec![File::new(path, text), sources()], within("ci/course")].concat()
+    };
+    Ok(match service {
         Ci::GitHub => {
-            let workflow = include_str!("../../templates/ci/github.yml");
-            let workflow = draft.render(&with_grader(workflow, GITHUB));
-            vec![File::new(".github/workflows/grade.yml", workflow), sources()]
+            let text = include_str!("../../templates/ci/github.yml");
+            workflow(".github/workflows/grade.yml", text, GITHUB)
         }
         Ci::GitLab => {
-            let pipeline = include_str!("../../templates/ci/gitlab.yml");
-            let pipeline = draft.render(&with_grader(pipeline, GITLAB));
-            vec![File::new(".gitlab-ci.yml", pipeline), sources()]
+            workflow(".gitlab-ci.yml", include_str!("../../templates/ci/gitlab.yml"), GITLAB)
         }
-        Ci::Gradescope => vec![File::new("autograder.zip", gradescope::for_drafts(draft))],
+        Ci::Gradescope => {
+            vec![File::new("autograder.zip", gradescope::for_drafts(draft, graded_by.clone()))]
+        }
         Ci::Classroom50 => {
-            let script = include_str!("../../templates/ci/autograder.py");
-            vec![
-                File::new("classroom50/autograder.py", draft.render(script)),
-                File::new("classroom50/grader.toml", draft.render(SETTINGS)),
-                File::new("classroom50/toolkit.tar.gz", ARCHIVE),
-            ]
+            let script = draft.render(include_str!("../../templates/ci/autograder.py"));
+            let script = File::new("classroom50/autograder.py", script);
+            let toolkit = File::new("classroom50/toolkit.tar.gz", ARCHIVE);
+            [vec![script, toolkit], within("classroom50")].concat()
         }
-    }
+    })
 }

@@ -1,7 +1,6 @@
 //! All files of a new package.
 
 use minijinja::{Value, context};
-use protocol::Contract;
 
 use super::{devcontainer, template};
 use crate::lab::{Lab, Labs, toolkit_crate};
@@ -62,8 +61,10 @@ impl Draft<'_> {
         let suites = self.render(include_str!("../../templates/common/suites.rs"));
         files.push(File::new("tests/suites.rs", suites));
         for lab in self.labs.each() {
-            let path = |name| format!("src/{}/{name}", lab.name);
-            files.extend(lab.files.iter().map(|(name, text)| File::new(path(name), *text)));
+            let path = |name| format!("src/{}/{name}", lab.module());
+            files.extend(
+                lab.starter.files.iter().map(|(name, text)| File::new(path(name), &**text)),
+            );
         }
         files
     }
@@ -78,13 +79,16 @@ impl Draft<'_> {
     }
 
     fn values(&self) -> Value {
-        let lab = |lab: &'static Lab| context! { readme => lab.readme };
-        // Only a server in Rust can be looked into.
-        let runs = |contract| self.language.is_none() || contract != Contract::RaftInternals;
-        let suites = self.labs.suites().filter(|(_, contract)| runs(*contract));
-        let suites: Vec<&str> = suites.map(|(id, _)| id).collect();
-        let mut modules: Vec<&str> = self.labs.each().map(|lab| lab.name).collect();
+        let lab = |lab: &'static Lab| context! { readme => &*lab.starter.readme };
+        let suites = self.labs.each().flat_map(|Lab { starter, .. }| {
+            let runs = |id: &&String| self.language.is_none() || !starter.only_in_rust.contains(id);
+            starter.suites.iter().filter(runs).map(String::as_str)
+        });
+        let suites: Vec<&str> = suites.collect();
+        let own_suite = self.labs.each().flat_map(|lab| &lab.crates).find(|own| !own.is_api);
+        let mut modules: Vec<String> = self.labs.each().map(Lab::module).collect();
         modules.sort_unstable();
+        let calls = self.labs.each().flat_map(|lab| &lab.starter.calls);
         context! {
             go => false,
             name => self.name,
@@ -93,11 +97,13 @@ impl Draft<'_> {
             title => self.labs.title(),
             labs => self.labs.each().map(lab).collect::<Vec<Value>>(),
             modules,
-            calls => self.labs.each().flat_map(|lab| lab.calls).copied().collect::<Vec<&str>>(),
+            calls => calls.map(String::as_str).collect::<Vec<&str>>(),
             dependencies => self.labs.dependencies(),
             harness => toolkit_crate("harness"),
             suite => self.labs.first_suite(),
             suites,
+            own_suite => own_suite.map(|own| &*own.name),
+            own_library => own_suite.map(|own| own.name.replace('-', "_")),
             packages => self.language.map(|language| language.packages),
             install => self.language.and_then(|language| language.install),
             source => self.language.map(|language| language.source),
@@ -109,7 +115,6 @@ impl Draft<'_> {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
     use std::path::Path;
 
     use toml::Table;
@@ -119,34 +124,13 @@ mod tests {
     const LABS: [&str; 5] = ["raft", "weather", "bank", "mapreduce", "all"];
 
     fn draft(labs: &str) -> Vec<File> {
-        let labs = labs.parse().expect("a lab");
+        let labs = Labs::named(labs).expect("a lab");
         Draft { labs, name: "my-lab", lock: b"", language: None }.files()
     }
 
     fn text(files: &[File], path: &str) -> String {
         let file = files.iter().find(|file| file.path == path).expect("a file of that name");
         String::from_utf8(file.contents.clone()).expect("a text")
-    }
-
-    #[test]
-    fn every_template_is_in_use() {
-        let files = draft("all");
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("templates");
-        for lab in &LABS[..4] {
-            let used: BTreeSet<String> = files
-                .iter()
-                .filter_map(|file| file.path.strip_prefix(&format!("src/{lab}/")))
-                .map(str::to_owned)
-                .collect();
-            let there: BTreeSet<String> = root
-                .join(lab)
-                .read_dir()
-                .expect("a folder")
-                .map(|entry| entry.expect("an entry").file_name().to_string_lossy().into_owned())
-                .filter(|name| name != "README.md")
-                .collect();
-            assert_eq!(used, there, "{lab}");
-        }
     }
 
     #[test]
@@ -163,7 +147,7 @@ mod tests {
     #[test]
     fn services_install_the_language() {
         let language = Some("go".parse().expect("a language"));
-        let labs = "raft".parse().expect("a lab");
+        let labs = Labs::named("raft").expect("a lab");
         let draft = Draft { labs, name: "my-lab", lock: b"", language };
         for template in ["gitlab.yml", "setup.sh"] {
             let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("templates/ci");

@@ -8,7 +8,6 @@ use minijinja::context;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
-use super::ci::SETTINGS;
 use super::draft::{Draft, File};
 use super::template::render;
 use crate::build::go::carried::Carried;
@@ -54,14 +53,14 @@ const PLUGS_IN: [(&str, &str); 3] = [
     ("check/apps/app.go", "package main\n\nimport _ \"net/rpc\"\n"),
 ];
 
-/// The archive for submissions that are made like `draft`.
-pub(super) fn for_drafts(draft: &Draft<'_>) -> Vec<u8> {
-    let files = vec![
+/// The archive for submissions that are made like `draft`, and graded by these files.
+pub(super) fn for_drafts(draft: &Draft<'_>, graded_by: Vec<File>) -> Vec<u8> {
+    let mut files = vec![
         File::program("setup.sh", draft.render(SETUP)),
         File::program("run_autograder", render(RUN, context! { go => false })),
-        File::new(FILE, draft.render(SETTINGS)),
-        File::new("toolkit.tar.gz", ARCHIVE),
     ];
+    files.extend(graded_by);
+    files.push(File::new("toolkit.tar.gz", ARCHIVE));
     zipped(&files).expect("memory takes what is written to it")
 }
 

@@ -9,6 +9,7 @@
 //! | [`draft`] | all files of a package, from the templates |
 //! | [`devcontainer`] | a Linux for students on other systems |
 //! | [`ci`] | files for a course's machines |
+//! | [`course`] | a new lab, and copies of a course's own labs and tests |
 //! | [`gradescope`] | the archive for Gradescope |
 //! | [`cluster`] | files for several machines that share the work of one command |
 //! | [`template`] | how a template is filled in |
@@ -18,6 +19,7 @@
 
 pub(crate) mod ci;
 pub(crate) mod cluster;
+pub(crate) mod course;
 pub(crate) mod devcontainer;
 pub(crate) mod draft;
 pub(crate) mod folder;

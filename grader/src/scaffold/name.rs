@@ -12,9 +12,10 @@ const WORDS: &str = "abstract alloc as async await become box break const contin
                      yield";
 
 /// Crates that a submission is linked with, and the name that it has there.
-const CRATES: &str = "confine contracts grader harness inputs labrpc labrt protocol reports runner \
-                      node node_protocol scenario shared_features style submission \
-                      submission_deps suites trace_events";
+const CRATES: &str = "bank_api bank_suite confine contracts grader harness inputs json_lines \
+                      labapi labkit labrpc labrt mapreduce_api mapreduce_suite node protocol \
+                      raft_api raft_suite raft_trace reports runner scenario shared_features \
+                      style submission submission_deps weather_api weather_suite";
 
 /// The name of the package in the folder `path`: the one given, or else made of the folder's.
 ///

@@ -20,6 +20,7 @@ pub(crate) fn tool() -> reports::Tool {
 /// How far runs of this submission are confined on this clock, as reports say it.
 pub(crate) fn confinement(harness: &Harness, clock: Clock) -> reports::Sandbox {
     let mut sandbox = sandbox(&harness.sandbox, harness.may_run_before_main());
+    sandbox.isolation = harness.isolation;
     if clock == Clock::Real || !harness.can_do_without_clocks() {
         let clocks = Kind::Clocks.to_string();
         sandbox.protections.retain(|protection| protection.name != clocks);
@@ -59,7 +60,11 @@ pub(crate) fn sandbox(sandbox: &Sandbox, may_run_before_main: bool) -> reports::
     let of_run =
         [Reported::new("nothing left running", orphans), Reported::new("memory and disk", watched)];
     let protections = sandbox.protections().into_iter().map(of_process).chain(of_run);
-    reports::Sandbox { mode: sandbox.mode().to_string(), protections: protections.collect() }
+    reports::Sandbox {
+        mode: sandbox.mode().to_string(),
+        isolation: None,
+        protections: protections.collect(),
+    }
 }
 
 /// Name and path of the submission, as reports give them.

@@ -1,11 +1,11 @@
 //! Takes in the runs for the report, and keeps the logs that it will name.
 
+use protocol::trace::stderr::PREFIX;
 use protocol::{Clock, Failure, FailureKind};
 use reports::groups::OUTPUT_LINES;
 use reports::part::Line;
 use reports::{Aggregate, Noted, RunOutcome, SourceCheck, TestVerdict};
 use runner::{Ending, RunResult};
-use trace_events::stderr::PREFIX;
 
 use super::Session;
 use super::interim::Interim;
@@ -134,6 +134,7 @@ impl<'a> Collector<'a> {
             seed: session.seed_of(job),
             clock,
             policy: session.policy,
+            isolation: session.isolation_of(job.test, session.seed_of(job)),
             limits: test.overrides,
         }
         .to_string()

@@ -7,7 +7,7 @@
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
-use protocol::{Contract, FailureKind};
+use protocol::FailureKind;
 use runner::RunResult;
 
 use super::queue::Turn;
@@ -62,7 +62,7 @@ fn hung(result: &RunResult) -> bool {
 
 impl HangTracker {
     /// With these tests, each given by the contract that it is about.
-    pub(crate) fn new(tests: impl Iterator<Item = Option<Contract>>) -> Self {
+    pub(crate) fn new<'a>(tests: impl Iterator<Item = Option<&'a str>>) -> Self {
         let mut known = Vec::new();
         let place = |contract| {
             known.iter().position(|other| *other == contract).unwrap_or_else(|| {
@@ -164,7 +164,7 @@ mod tests {
 
     #[test]
     fn who_only_hangs_in_one_lab_is_tested_in_the_others() {
-        let labs = [[Some(Contract::Raft); 9], [Some(Contract::Bank); 9]];
+        let labs = [[Some("raft"); 9], [Some("bank"); 9]];
         let hang_tracker = HangTracker::new(labs.into_iter().flatten());
         (0..ALL_HOPELESS).for_each(|test| hang(&hang_tracker, test, 1));
         assert_eq!([8, 9].map(|test| hang_tracker.gave_up(test)), [true, false]);

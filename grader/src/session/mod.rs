@@ -24,12 +24,11 @@ pub(crate) mod unfinished;
 use std::ops::Range;
 
 use protocol::{
-    Clock, Contract, Effort, FailureKind, Limits, Policy, Request, SuiteInfo, SuiteKind,
+    Clock, Effort, FailureKind, Isolation, Limits, Policy, Request, SuiteInfo, SuiteKind,
 };
 use reports::Shard;
 use runner::shares::{Holder, Load};
 use runner::{Allowance, CancelToken, Program, RunResult};
-
 use scenario::Scenario;
 
 use crate::plan::jobs::Jobs;
@@ -67,6 +66,8 @@ pub(crate) struct Session {
     pub(crate) shard: Shard,
     /// Policy that decides which thread runs next under the simulated clock.
     pub(crate) policy: Policy,
+    /// Whether servers have processes of their own; none where there is no choice.
+    pub(crate) isolation: Option<Isolation>,
     /// Verbosity of the logs.
     pub(crate) vlevel: u8,
     /// Decides which tests are given up.
@@ -79,7 +80,7 @@ pub(crate) struct PlannedTest {
     /// Full id.
     pub(crate) id: String,
     /// The contract that it is about.
-    pub(crate) contract: Option<Contract>,
+    pub(crate) contract: Option<String>,
     /// Limits that replace the test's own.
     pub(crate) overrides: Limits,
     /// The clock that it runs on.
@@ -111,7 +112,7 @@ impl PlannedTest {
                     let time_s = test.limits.time_s.unwrap_or(TIME_LIMIT_S);
                     Self {
                         id: test.id.clone(),
-                        contract: suite.needs,
+                        contract: suite.needs.clone(),
                         overrides: world.limits.overrides(&test.id),
                         clock,
                         allowance: Allowance {
@@ -126,6 +127,15 @@ impl PlannedTest {
             .collect()
     }
 
+    /// How one of its runs is hosted. A test that starts processes itself always has them.
+    pub(crate) fn hosting(&self, isolation: Isolation, is_first: bool) -> Isolation {
+        if self.allowance.processes {
+            Isolation::Full
+        } else {
+            isolation.of_run(is_first, self.clock)
+        }
+    }
+
     /// A scenario of an exploration in place of a test.
     pub(crate) fn of_scenario(scenario: &Scenario, world: &World) -> Self {
         let overrides = world.limits.overrides(EXPLORE);
@@ -133,7 +143,7 @@ impl PlannedTest {
         let time_s = overrides.time_s.unwrap_or(safety_s + TIME_LIMIT_S);
         let allowance = Allowance { nodes: true, ..Allowance::for_test(world.clock, time_s) };
         let load = Load::of(world.clock, Effort::Usual);
-        let (id, contract) = (EXPLORE.to_owned(), Some(Contract::Raft));
+        let (id, contract) = (EXPLORE.to_owned(), None);
         Self { id, contract, overrides, clock: world.clock, allowance, load }
     }
 }
@@ -163,6 +173,17 @@ impl Session {
     /// The seed of a run.
     pub(crate) fn seed_of(&self, job: Job) -> u64 {
         seeds::of_run(self.seed, &self.tests[job.test].id, job.iteration)
+    }
+
+    /// How the run of the test with this index and this seed is hosted, if there is a choice.
+    fn isolation_of(&self, test: usize, seed: u64) -> Option<Isolation> {
+        let is_first = seed == self.seed_of(Job { test, iteration: 0 });
+        self.isolation.map(|isolation| self.tests[test].hosting(isolation, is_first))
+    }
+
+    /// The resources of that run.
+    fn allowance_of(&self, test: usize, seed: u64) -> Allowance {
+        self.tests[test].allowance.with(self.isolation_of(test, seed).unwrap_or(Isolation::Full))
     }
 
     /// The request to the harness for a run.
@@ -262,8 +283,8 @@ impl pool::Work for Runs<'_> {
         self.session.request(*job, nonce)
     }
 
-    fn allowance(&self, job: &Job) -> &Allowance {
-        &self.session.tests[job.test].allowance
+    fn allowance(&self, job: &Job) -> Allowance {
+        self.session.allowance_of(job.test, self.session.seed_of(*job))
     }
 
     fn on_next_clock(&self, job: &Job, result: &RunResult) -> Option<NextClock<'_>> {

@@ -22,7 +22,7 @@ pub(crate) trait Work: Sync {
     /// The request to the program for a run.
     fn request(&self, job: &Self::Job, nonce: String) -> Request;
     /// Resources of the machine that the run's process may use.
-    fn allowance(&self, job: &Self::Job) -> &Allowance;
+    fn allowance(&self, job: &Self::Job) -> Allowance;
     /// How the run is made again if its clock could not judge it, as `result` says; none where it
     /// did, or there is no other clock.
     fn on_next_clock(&self, _job: &Self::Job, _result: &RunResult) -> Option<NextClock<'_>> {
@@ -101,7 +101,7 @@ fn run_worker<W: Work>(
         // The receiver outlives us: it reads until the last worker has ended.
         let _ = to.send(Message::Started(job.clone()));
         let request = |nonce| work.request(&job, nonce);
-        let result = run_judged(work.program(&job), request, work.allowance(&job), cancel);
+        let result = run_judged(work.program(&job), request, &work.allowance(&job), cancel);
         let (result, _taken) = match work.on_next_clock(&job, &result) {
             None => (result, taken),
             Some(next) => {

@@ -9,10 +9,11 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use confine::Mode;
-use protocol::{Clock, Limits, Policy};
+use protocol::{Clock, Isolation, Limits, Policy};
 use reports::replay;
 use scenario::Scenario;
 
+use crate::build::Harness;
 use crate::files::absolute;
 use crate::plan::Base;
 use crate::plan::submission::{GoPackage, Source};
@@ -28,22 +29,27 @@ pub(crate) struct Origin {
     config: Option<PathBuf>,
     /// Whether runs were not to be confined.
     unconfined: bool,
+    /// How the runs of an exploration are hosted, if there is a choice.
+    pub(crate) explored: Option<Isolation>,
 }
 
 impl Origin {
     /// The origin of runs of the program from `source`.
-    pub(crate) fn new(source: &Source, base: &Base) -> Self {
+    pub(crate) fn new(source: &Source, harness: &Harness, base: &Base) -> Self {
         let is_built = matches!(source, Source::Package(_) | Source::Command(_));
         let config = match source {
             Source::Package(_) => base.settings.of_build(),
             Source::Go(_) => base.settings.of_go(),
-            Source::Command(_) | Source::Harness(_) => None,
+            Source::Command(_) | Source::Harness(_) => {
+                base.settings.of_build().filter(|_| base.settings.build.has_course())
+            }
         };
         Self {
             source: source.clone(),
             toolkit: base.named_toolkit().filter(|_| is_built),
             config: config.map(Path::to_owned),
             unconfined: base.sandbox.mode() == Mode::Off,
+            explored: harness.isolation.map(|it| it.of_run(false, Clock::Sim)),
         }
     }
 
@@ -104,6 +110,8 @@ pub(crate) struct ReplayLine<'a> {
     pub(crate) clock: Clock,
     /// Policy of the run.
     pub(crate) policy: Policy,
+    /// How it is hosted; none where there is no choice.
+    pub(crate) isolation: Option<Isolation>,
     /// Limits that replace the test's own.
     pub(crate) limits: Limits,
 }
@@ -127,6 +135,9 @@ impl ReplayLine<'_> {
         }
         option("--seed", self.seed.to_string());
         option("--clock", self.clock.to_string());
+        if let Some(isolation) = self.isolation {
+            option("--isolation", isolation.to_string());
+        }
         if self.policy != Policy::default() && self.clock == Clock::Sim {
             option("--policy", self.policy.to_string());
         }
@@ -173,7 +184,7 @@ mod tests {
     use crate::package::Package;
 
     fn origin(source: Source) -> Origin {
-        Origin { source, toolkit: None, config: None, unconfined: false }
+        Origin { source, toolkit: None, config: None, unconfined: false, explored: None }
     }
 
     fn line<'a>(origin: &'a Origin, what: ReplayTarget<'a>) -> ReplayLine<'a> {
@@ -183,6 +194,7 @@ mod tests {
             seed: u64::MAX,
             clock: Clock::Sim,
             policy: Policy::default(),
+            isolation: None,
             limits: Limits::default(),
         }
     }

@@ -12,7 +12,7 @@ use anyhow::{Context, Error, Result, ensure};
 use protocol::{Clock, Request};
 use reports::model::{ComparedRun, FailureGroup, Seed};
 use reports::{Report, Timeline};
-use runner::{Allowance, CancelToken, RunResult, run_once};
+use runner::{CancelToken, RunResult, run_once};
 
 use super::Session;
 use super::hang_tracker::hangs;
@@ -109,8 +109,8 @@ impl Repeater<'_> {
             trace: Some(trace.path().to_owned()),
             ..session.request(Job { test, iteration: 0 }, nonce)
         };
-        let allowance: &Allowance = &session.tests[test].allowance;
-        let result = run_once(&session.program, &request, allowance, cancel);
+        let result =
+            run_once(&session.program, &request, &session.allowance_of(test, seed), cancel);
         ensure!(is_same(&result), "seed {seed} did not give the same run again");
         let trace = trace.read(&result)?;
         if trace.events.is_empty() {

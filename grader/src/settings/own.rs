@@ -39,7 +39,11 @@ const ALLOWED: &[&str] = &[
 pub(super) fn check(text: &str, file: &Path, package: &Path) -> Result<()> {
     // What is no TOML is refused where it is read.
     let Ok(table) = text.parse::<Table>() else { return Ok(()) };
-    let is_allowed = |key: &&String| ALLOWED.contains(&key.as_str());
+    // It may raise the isolation, and only at its top, where no profile takes that back.
+    let is_raised = table.get("isolation").and_then(Value::as_str) == Some("full")
+        && !table.contains_key(profile::KEY);
+    let is_allowed =
+        |key: &&String| ALLOWED.contains(&key.as_str()) || (*key == "isolation" && is_raised);
     let profiles = table.get(profile::KEY).and_then(Value::as_table);
     let in_profiles = profiles.into_iter().flat_map(Table::values).filter_map(Value::as_table);
     let keys = table.keys().filter(|key| *key != profile::KEY || profiles.is_none());

@@ -11,8 +11,10 @@ use crate::suggest::hint;
 /// Key of the table that holds the profiles.
 pub(super) const KEY: &str = "profile";
 
-/// Keys that no profile may set. A replay must find the same `build` without being told a profile.
-const REFUSED: &[&str] = &["build", KEY];
+/// Keys that no profile may set. A replay must find the same tests without being told a profile.
+const REFUSED: &[&str] = &["build", "labs", KEY];
+/// The same for the keys of one suite or test.
+const REFUSED_INSIDE: &[&str] = &["limits", "scenario"];
 
 /// The settings in `text` with those of the profile `name`. `text` was read as [`Settings`] before,
 /// so its values are valid.
@@ -35,7 +37,12 @@ pub(super) fn with(name: &str, text: &str, file: &Path) -> Result<Settings> {
         let hint = hint(name, known.iter().copied());
         return Err(wrong(format!("there is no profile `{name}`{hint}; {has}")));
     };
-    if let Some(key) = REFUSED.iter().find(|key| chosen.contains_key(**key)) {
+    let tables = ["suites", "tests"].iter().filter_map(|key| chosen.get(*key)?.as_table());
+    let inside = tables.flat_map(Table::values).filter_map(Value::as_table).flat_map(Table::keys);
+    let inside = inside.filter(|key| REFUSED_INSIDE.contains(&key.as_str()));
+    if let Some(key) =
+        chosen.keys().filter(|key| REFUSED.contains(&key.as_str())).chain(inside).next()
+    {
         return Err(wrong(format!("the profile `{name}` sets `{key}`, which no profile may set")));
     }
     merge(&mut all, chosen);
@@ -69,6 +76,8 @@ mod tests {
         part2 = 30
         [profile.bad]
         build.allow-unsafe = true
+        [profile.worse]
+        suites.part2.limits.tries = 9
     ";
 
     fn chosen(name: &str) -> Result<Settings> {
@@ -88,12 +97,13 @@ mod tests {
     fn an_unknown_profile_is_named_with_those_that_are_there() {
         let why = chosen("nigt").expect_err("unknown").message;
         let expected = "grader.toml: there is no profile `nigt` (did you mean `night`?); it has \
-                        bad, night";
+                        bad, night, worse";
         assert_eq!(why, expected);
         let why = crate::settings::parse::<Settings>("[profile]\nnight = 3\n");
         let why = why.expect_err("wrong").to_string();
         assert!(why.ends_with("expected a table of settings, in `night = 3`"), "{why}");
         let why = chosen("bad").expect_err("refused").message;
         assert_eq!(why, "grader.toml: the profile `bad` sets `build`, which no profile may set");
+        assert!(chosen("worse").expect_err("refused").message.contains("sets `limits`"));
     }
 }

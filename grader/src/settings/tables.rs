@@ -7,6 +7,7 @@ use std::str::FromStr;
 use protocol::Limits;
 use reports::score::Flaky;
 use reports::unobserved::Unobserved;
+use scenario::Scenario;
 use serde::Deserialize;
 
 use super::reading::{moment, test_flags, text, word};
@@ -26,9 +27,49 @@ pub(crate) struct BuildSettings {
     /// Crates that it may depend on besides those that the toolkit has for it, as in a
     /// `Cargo.toml`.
     pub(crate) dependencies: toml::Table,
+    /// The folders that `labs` names, absolute.
+    #[serde(skip)]
+    pub(crate) labs: Vec<PathBuf>,
+    /// What `[suites]` and `[tests]` change in the suites themselves, by id.
+    #[serde(skip)]
+    pub(crate) changes: BTreeMap<String, Change>,
+}
+
+/// What a course changes in a suite or a test.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Change {
+    /// The scenario of a test that it adds.
+    pub(crate) scenario: Option<Scenario>,
+    /// What that test shows.
+    pub(crate) description: Option<String>,
+    /// Values of limits that have a name.
+    pub(crate) limits: BTreeMap<String, Amount>,
+}
+
+/// The value of a limit, from 0 to a billion.
+#[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
+#[serde(try_from = "f64")]
+pub(crate) struct Amount(pub(crate) f64);
+
+impl TryFrom<f64> for Amount {
+    type Error = &'static str;
+
+    fn try_from(value: f64) -> Result<Self, Self::Error> {
+        (0.0..=1e9).contains(&value).then_some(Self(value)).ok_or("expected 0 to a billion")
+    }
 }
 
 impl BuildSettings {
+    /// Whether the course has labs, tests or limits of its own.
+    pub(crate) fn has_course(&self) -> bool {
+        !self.labs.is_empty() || !self.changes.is_empty()
+    }
+
+    /// The scenarios that are tests, by their full ids.
+    pub(crate) fn scenarios(&self) -> impl Iterator<Item = (&String, &Scenario)> {
+        self.changes.iter().filter_map(|(id, change)| Some((id, change.scenario.as_ref()?)))
+    }
+
     /// Whether a submission may have code that runs before `main`. The crates that the toolkit has
     /// for it have none.
     pub(crate) fn may_run_before_main(&self) -> bool {
@@ -294,8 +335,41 @@ pub(crate) struct LimitSettings {
     pub(crate) busy_limit: Option<u64>,
 }
 
+/// Settings for one test, which a scenario makes a new one.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
+pub(crate) struct TestSettings {
+    /// See `--time-limit`.
+    pub(crate) time_limit: Option<Seconds>,
+    /// See `--rpc-limit`.
+    pub(crate) rpc_limit: Option<u64>,
+    /// See `--byte-limit`.
+    pub(crate) byte_limit: Option<u64>,
+    /// See `--busy-limit`.
+    pub(crate) busy_limit: Option<u64>,
+    /// Values for the limits that `grader list --steps` names: `{ idle-rpcs = 80 }`.
+    pub(crate) limits: BTreeMap<String, Amount>,
+    /// A scenario, as `grader explore` prints it. It becomes a test with this id.
+    #[serde(deserialize_with = "text")]
+    pub(crate) scenario: Option<Scenario>,
+    /// One line about what that test shows.
+    pub(crate) description: Option<String>,
+    /// Points of the test, as in `[points.tests]`.
+    pub(crate) points: Option<Points>,
+    /// Whether students do not see its result, as in `hidden`.
+    pub(crate) hidden: bool,
+}
+
+impl TestSettings {
+    /// The limits of a run.
+    pub(crate) fn of_run(&self) -> Limits {
+        let Self { time_limit, rpc_limit, byte_limit, busy_limit, .. } = *self;
+        LimitSettings { time_limit, rpc_limit, byte_limit, busy_limit }.into()
+    }
+}
+
 /// Settings for one suite.
-#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub(crate) struct SuiteSettings {
     /// See `--time-limit`; for each test of the suite.
@@ -306,6 +380,8 @@ pub(crate) struct SuiteSettings {
     pub(crate) byte_limit: Option<u64>,
     /// See `--busy-limit`; for each test of the suite.
     pub(crate) busy_limit: Option<u64>,
+    /// Values for the limits that `grader list --steps` names, for each test of the suite.
+    pub(crate) limits: BTreeMap<String, Amount>,
     /// Seconds within which one iteration of the suite should end.
     pub(crate) budget: Option<Seconds>,
 }
@@ -323,7 +399,7 @@ impl From<LimitSettings> for Limits {
 
 impl SuiteSettings {
     /// The limits of the suite's tests.
-    pub(crate) fn limits(self) -> Limits {
+    pub(crate) fn limits(&self) -> Limits {
         LimitSettings {
             time_limit: self.time_limit,
             rpc_limit: self.rpc_limit,

@@ -52,7 +52,7 @@ const HEADINGS: [(Column, &str); 15] = [
     (
         Column::Submitted,
         "submitted submittedat submittedon submissiontime submissiondate submissiontimestamp \
-         datesubmitted timesubmitted handedin turnedin lastmodifiedsubmission timestamp",
+         datesubmitted timesubmitted handedin turnedin lastmodifiedsubmission",
     ),
     (
         Column::Due,

@@ -133,7 +133,9 @@ fn sheets(bytes: &[u8]) -> Result<Vec<Grid>> {
         if let Sheets::Xlsx(book) = &mut book {
             // Cell by cell: a stray one in the last line would make a range of gigabytes.
             let mut cells = book.worksheet_cells_reader(name).ok();
-            while let Some(cell) = cells.as_mut().map_or(Ok(None), |cells| cells.next_cell())? {
+            while let Some(cell) =
+                cells.as_mut().map_or(Ok(None), calamine::XlsxCellReader::next_cell)?
+            {
                 put(cell.get_position(), &cell.get_value().clone().into())?;
             }
         } else {

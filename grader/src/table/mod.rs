@@ -137,7 +137,7 @@ impl Table {
             let is_taken = self.headings.iter().any(|other| other.eq_ignore_ascii_case(&name));
             ensure!(!is_taken || meaning.is_none(), "two columns are called `{name}`; remove one");
             if is_taken || name.is_empty() {
-                name = format!("{name} (column {})", at + 1).trim().to_owned();
+                name = format!("{name}{}(column {})", if is_taken { " " } else { "" }, at + 1);
             }
             self.headings.push(name);
             self.meanings.push(meaning);

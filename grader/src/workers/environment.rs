@@ -9,7 +9,7 @@ use runner::shares::Load;
 use super::Turn;
 use crate::build::go::GoBuilder;
 use crate::build::rust::RustBuilder;
-use crate::build::{self, Harness, trial};
+use crate::build::{self, Harness, Needs, trial};
 use crate::exit::Result;
 use crate::grading::Grading;
 use crate::plan::go::course::Course;
@@ -17,10 +17,11 @@ use crate::plan::submission::Source;
 use crate::plan::{Base, TestPlan};
 use crate::session::early_stop::Enough;
 use crate::session::logs::Logs;
-use crate::session::progress::Quiet;
+use crate::session::progress::ProgressReporter;
 use crate::session::queue::Order;
 use crate::session::timelines;
 use crate::signals::Interrupt;
+use crate::terminal::ProgressMode;
 
 /// Settings and builder that all submissions share.
 pub(crate) struct Environment<'a> {
@@ -73,14 +74,14 @@ pub(crate) struct GradeOptions<'a> {
 
 impl Environment<'_> {
     /// Builds a submission. A failure is blamed on it only if the machine passes the [trial].
-    pub(crate) fn build(&self, source: &Source) -> Result<Harness> {
-        self.build_for(source, &build::all)
-    }
-
-    fn build_for(&self, source: &Source, wanted: build::Wanted<'_>) -> Result<Harness> {
+    pub(crate) fn build(&self, source: &Source, needs: Needs<'_>) -> Result<Harness> {
         let built = match (source, &self.builder) {
-            (Source::Package(package), Builder::Rust(builder)) => builder.harness(package),
-            (Source::Go(package), Builder::Go(builder, _)) => builder.harness(package, wanted),
+            (Source::Package(package), Builder::Rust(builder)) => {
+                builder.harness(package, needs.isolation)
+            }
+            (Source::Go(package), Builder::Go(builder, _)) => {
+                builder.harness(package, needs.suites)
+            }
             (Source::Command(servers), Builder::Rust(builder)) => {
                 builder.judge_of(servers).map(Harness::checking_determinism)
             }
@@ -113,7 +114,10 @@ impl Environment<'_> {
         // How long a build takes depends on what the machine has compiled before, such as Go's own
         // library. Builds have time limits of their own.
         let core = holder.take_untimed(Load::Core);
-        let harness = self.build_for(source, &|all| plan.selection.ids(all))?;
+        let harness = self.build(
+            source,
+            Needs { suites: &|all| plan.selection.ids(all), isolation: plan.world.isolation },
+        )?;
         drop(core);
         let mut grading = Grading::new(plan, source, &harness, self.base)?;
         grading.enough = options.enough;
@@ -129,7 +133,8 @@ impl Environment<'_> {
         let logs = Logs::prepare(None, || logs)?;
         let about = grading.about(&logs, self.base);
         let folder = logs.folder().to_owned();
-        let mut report = grading.report(&session, about, logs, holder, cancel, &mut Quiet);
+        let quiet = &mut ProgressReporter::new(ProgressMode::None);
+        let mut report = grading.report(&session, about, logs, holder, cancel, quiet);
         if report.interrupted && self.interrupt.signal().is_none() {
             let _core = holder.take_untimed(Load::Core);
             self.trial(source, "")?;

@@ -56,6 +56,7 @@ bash "$root/toolkit/grader/build/all.sh"
 
 # Whether it works here shows now, and not with the first submission.
 warm=$(mktemp -d)
+cd "$root/source"
 "$grader" new {{ lab }} "$warm/warm"
 "$grader" list --submission "$warm/warm" > "$root/source/tests.txt"
 rm -rf "$warm"

@@ -34,15 +34,15 @@ fn add_bug(dir: &TestDir, name: &str, way: &str, test: &str) {
         "title = 'It does what is wrong'\nbreaks = 'Thou shalt not'\nsuites = ['bank']\ntests = \
          ['{test}']\norigin = 'Haste'\n"
     );
-    write(dir, &format!("testing/bugs/bank/{name}/bug.toml"), &about);
-    write(dir, &format!("testing/bugs/bank/{name}/changes.toml"), &change(way));
+    write(dir, &format!("labs/bank/bugs/{name}/bug.toml"), &about);
+    write(dir, &format!("labs/bank/bugs/{name}/changes.toml"), &change(way));
 }
 
 /// Adds a variant whose runs end in this way.
 fn add_variant(dir: &TestDir, name: &str, way: &str) {
     let about = "title = 'Another way'\ndiffers = 'In everything'\n";
-    write(dir, &format!("testing/variants/bank/{name}/variant.toml"), about);
-    write(dir, &format!("testing/variants/bank/{name}/changes.toml"), &change(way));
+    write(dir, &format!("labs/bank/variants/{name}/variant.toml"), about);
+    write(dir, &format!("labs/bank/variants/{name}/changes.toml"), &change(way));
 }
 
 #[test]
@@ -110,7 +110,7 @@ fn several_machines_audit_a_corpus_as_one_does() {
     let some = found(&audit("--merge whole.json --only fails", "some.json")).0;
     assert_eq!(some.map(|entries| entries.len()), [1, 0]);
     grader(&dir, "audit --count 5 --merge 2.json").assert().code(2).stderr_eq(str![[r#"
-error: 2.json was made in another way: --count was 4 and is 5
+error: 2.json was made in another way: --count was "4" and is "5"
 
 "#]]);
 }
@@ -121,7 +121,7 @@ fn a_waste_is_caught_by_runs_that_warn_of_it() {
     for name in ["wastes", "wastes-unsaid"] {
         add_bug(&dir, name, "wasteful", "bank/one");
     }
-    let about = dir.path("toolkit/testing/bugs/bank/wastes/bug.toml");
+    let about = dir.path("toolkit/labs/bank/bugs/wastes/bug.toml");
     let text = fs::read_to_string(&about).expect("a text") + "warns = true\n";
     fs::write(&about, text).expect("written");
     grader(&dir, "audit --count 4 --seed 1 --json audit.json").assert().code(119);
@@ -206,7 +206,7 @@ fn an_entry_that_no_longer_fits_is_an_error_before_anything_is_built() {
     add_bug(&dir, "stale", "half", "bank/one");
     write_submission(&dir.path("toolkit/bank"), "bank", &library("better"));
     grader(&dir, "audit").assert().code(96).stdout_eq("").stderr_eq(str![[r#"
-error: [..]/toolkit/testing/bugs/bank/stale/changes.toml: change 1 no longer finds its text in src/lib.rs
+error: [..]/toolkit/labs/bank/bugs/stale/changes.toml: change 1 no longer finds its text in src/lib.rs
 
 "#]]);
 }

@@ -529,7 +529,7 @@ fn the_harness_in_go_passes_its_tests() {
     if dir().is_none() {
         return;
     }
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/build/go/harness");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../backends/go/judge");
     let mut test = process::Command::new("go");
     test.args(["test", "-trimpath", "."]).current_dir(folder).env("GO111MODULE", "off");
     test.env("GOCACHE", target().join("grader/go/build")).env("CGO_ENABLED", "0");

@@ -15,6 +15,7 @@ mod go;
 mod gradescope;
 mod history;
 mod intake;
+mod isolation;
 mod lines;
 mod machine;
 mod mounts;

@@ -293,15 +293,18 @@ fn bench_shows_each_figure_and_what_to_reach() {
 switch_sim_ns                    62    at most    100   reached       one context switch of a lab thread, simulated
 rpc_sim_ns                      700    at most   1000   reached       one serial RPC, simulated, encoding included
 rpc_real_ns                   20000    at most  10000   not reached   the same on the real clock
-round_trip_ns                  3000    at most   4000   reached       a message to another process on the same core and back, without the toolkit
-rpc_node_ns                   12000    at most  15000   reached       one serial RPC between two servers in processes of their own
+round_trip_ns                  3000                                   a message to another process on the same core and back, without the toolkit
+rpc_node_ns                   12000                                   one serial RPC between two servers in processes of their own
+rpc_node_round_trips           4.00    at most      4   reached       that RPC in such round trips
 node_life_us                    900    at most    500   not reached   microseconds to start and end such a process
 speedup_part2                  2100   at least    600   reached       virtual seconds per wall second of part2, with its servers in processes
 speedup_4b                      900   at least    300   reached       the same for 4b
 checkers_percent_part2           12    at most     25   reached       per cent by which the checkers slow part2 down
 checkers_percent_4b              18    at most     25   reached       the same for 4b
-runs_per_s_part2 [..] at least    150 [..]reached [..] runs of part2's tests a second, each in a new process, all cores
+runs_per_s_part2 [..] at least    150 [..]reached [..] runs of part2's tests a second, isolated, all cores
+runs_per_s_part2_shared [..] at least    600 [..]reached [..] the same with one process for each run
 explore_runs_per_s [..] at least    100 [..]reached [..] explored runs a second, 5 servers and 10 virtual seconds each, all cores
+explore_runs_per_s_shared [..] at least    400 [..]reached [..] the same with one process for each run
 submission_build_s [..] at most      2 [..]reached [..] seconds to build a submission when the suites are built already
 class_submissions_per_min [..] at least      3 [..]reached [..] submissions a minute of a class of 10, 33 tests 20 times each
 mr_wc_vs_sequential            1.62   at least    1.5   reached       MapReduce's word count of 100 MB by 2 workers, against the sequential runner

@@ -184,7 +184,7 @@ error: whole.json has no shard: `grader explore --shard` writes them
     refused(
         "--runs 4 --merge found-1-of-2.json found-1-of-2.json",
         str![[r#"
-error: found-1-of-2.json and found-1-of-2.json are both shard 1/2
+error: found-1-of-2.json has shard 1/2, which found-1-of-2.json has already
 
 "#]],
     );

@@ -145,7 +145,7 @@ pub(crate) fn dir_with_suites(suites: &str) -> TestDir {
     package(&toolkit.join("node"), &manifest("node", contracts), &versioned(NODE));
     let judge = "[dependencies]\nnode = { path = '../node' }\n\
                  [[bin]]\nname = 'judge'\npath = 'src/main.rs'";
-    package(&toolkit.join("harness"), &manifest("harness", judge), "");
+    package(&toolkit.join("harness"), &manifest("harness", judge), "pub use node::main;");
     dir.write("toolkit/harness/src/main.rs", &versioned(JUDGE).replace("SUITES", suites));
     package(&toolkit.join("submission-deps"), &manifest("submission-deps", contracts), "");
     package(&toolkit.join("extra"), &manifest("extra", ""), "pub const NAME: &str = \"extra\";");

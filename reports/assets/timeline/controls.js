@@ -104,6 +104,7 @@ const timelineKey = () =>
     el("summary", { textContent: "How to read it" }),
     el("p", {
       textContent:
+        "Other labs than Raft have their events at equal distances, and neither roles nor logs. " +
         "Lanes: F follower, C candidate (dashed), L leader (thick). Solid arrows are requests, " +
         "dotted ones answers; dashed ones with a cross did not arrive. ▲ applies a command, ▼ " +
         "accepts one, ▮ log. Cross-hatched: crashed; hatched: disconnected or partitioned.",

@@ -52,9 +52,41 @@ const newFilter = () => ({
   words: "",
 });
 
+// The distance of two events in a sequence diagram, in place of microseconds.
+const STRIDE = 1000;
+
+// A run as a sequence diagram, since bursts of messages seconds apart show nothing on an axis of
+// time. `real` turns a place in it back into a time.
+const asSequence = (raw) => {
+  const { after_us: after, takes_us: takes, kind } = raw.events;
+  const hidden = [Kind.callEnd, Kind.idle, Kind.idleAnswer, Kind.logTrace];
+  const strides = kind.map((it) => (hidden.includes(it) ? 0 : STRIDE));
+  const sums = (parts, sum) => parts.map((part) => (sum += part));
+  const [times, places] = [sums(after, raw.start_us), sums(strides, 0)];
+  const end = (places.at(-1) ?? 0) + STRIDE;
+  const first = (sorted, value) => {
+    let [low, high] = [0, sorted.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      [low, high] = sorted[middle] < value ? [middle + 1, high] : [low, middle];
+    }
+    return low;
+  };
+  const place = (us) => (us >= raw.end_us ? end : places[first(times, us)] ?? end);
+  const moved = (span) => ({ ...span, from_us: place(span.from_us), to_us: place(span.to_us) });
+  const takes_us = takes.map((us, i) => (us && Math.max(0, place(times[i] + us) - places[i])));
+  const spans = [raw.roles, raw.absences, raw.network];
+  const [roles, absences, network] = spans.map((all) => all.map(moved));
+  const events = { ...raw.events, after_us: strides, takes_us };
+  const real = (at) => times[first(places, at)] ?? raw.end_us;
+  return { ...raw, start_us: 0, end_us: end, roles, absences, network, events, real };
+};
+
 class Timeline {
-  constructor(raw, filter) {
+  constructor(stored, filter) {
+    const raw = stored.is_sequence ? asSequence(stored) : stored;
     const { events } = raw;
+    this.real = raw.real ?? ((us) => us);
     const count = events.kind.length;
     this.raw = raw;
     this.count = count;

@@ -146,6 +146,7 @@ class Painter {
       ctx.lineTo(x + width, y);
       ctx.stroke();
       ctx.setLineDash([]);
+      if (this.line.raw.is_sequence) continue;
       ctx.fillStyle = ink(role);
       const letter = role[0].toUpperCase();
       const name = term === 0 ? letter : `${letter} term ${term}`;
@@ -230,8 +231,23 @@ class Painter {
         drawn.set(way, x);
       }
       this.mark(i, false);
+      if (line.raw.is_sequence) this.caption(i);
     }
     if (line.selected !== null) this.mark(line.selected, true);
+  }
+
+  // The words of an event: in its lane, or at the start of its arrow.
+  caption(i) {
+    const { ctx, line, place, view } = this;
+    const [x, stride] = [this.x(line.at[i]), this.x(view.from + STRIDE) - GUTTER];
+    if (line.server[i] < 0 || x < GUTTER || stride < 30) return;
+    const isMessage = line.fate[i] !== Fate.none;
+    const down = isMessage ? (line.peer[i] > line.server[i] ? 1 : -1) : 0;
+    const text = isMessage ? line.words(i).replace(/^[^:]*: /, "") : line.words(i);
+    const room = Math.min(4 * stride, place.width - GUTTER);
+    const from = Math.min(x + 5, place.width - Math.min(room, ctx.measureText(text).width) - 4);
+    ctx.fillStyle = ink(isMessage ? "soft" : "ink");
+    this.label(text, from, place.y(line.server[i]) + down * 20, room);
   }
 
   mark(i, isChosen) {
@@ -420,7 +436,7 @@ class Painter {
     const about = (view.to - view.from) / Math.max(2, (place.width - GUTTER) / 110);
     const power = 10 ** Math.floor(Math.log10(about));
     const step = power * [1, 2, 5, 10].find((factor) => factor * power >= about);
-    const digits = Math.max(0, 6 - Math.floor(Math.log10(step)));
+    const digits = this.line.raw.is_sequence ? 4 : Math.max(0, 6 - Math.floor(Math.log10(step)));
     ctx.fillStyle = ink("paper");
     ctx.fillRect(0, place.top + place.lanes, place.width, BAND);
     ctx.strokeStyle = ctx.fillStyle = ink("soft");
@@ -432,7 +448,7 @@ class Painter {
       ctx.lineTo(x, place.top + place.lanes + 4);
       ctx.stroke();
       ctx.fillText(
-        `${(at / 1e6).toFixed(digits)} s`,
+        `${(this.line.real(at) / 1e6).toFixed(digits)} s`,
         Math.min(x + 3, place.width - 60),
         place.top + place.lanes + 12,
       );

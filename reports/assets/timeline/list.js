@@ -22,7 +22,7 @@ class EventList {
     if (!this.box.open) return;
     const rows = [];
     if (line.raw.failure !== null && line.end <= view.to) {
-      const textContent = `${seconds(line.end)}  ✗ ${line.raw.failure[0]}`;
+      const textContent = `${seconds(line.real(line.end))}  ✗ ${line.raw.failure[0]}`;
       rows.push(el("li", { className: "tl-fails", textContent }));
     }
     const first = line.firstAt(view.from);

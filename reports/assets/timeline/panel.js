@@ -72,7 +72,7 @@ class Panel {
   }
 
   logParts(name) {
-    if (this.line.servers === 0) return [];
+    if (this.line.servers === 0 || this.line.raw.is_sequence) return [];
     if (this.line.raw.logs === null) return [`The logs of ${name} are not known.`];
     this.logCanvas = el("canvas", { className: "tl-logs" });
     this.logCanvas.setAttribute("role", "img");
@@ -123,7 +123,7 @@ class Panel {
       ? "Too many events to tell apart: zoom in."
       : "Point at an event.";
     const { when, what } =
-      i === null ? { when: seconds(view.cursor), what: hint } : eventWords(line, i);
+      i === null ? { when: seconds(line.real(view.cursor)), what: hint } : eventWords(line, i);
     this.detail.replaceChildren(el("b", { textContent: when }), ` ${what}`);
   }
 

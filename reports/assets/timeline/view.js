@@ -36,7 +36,7 @@ class View {
   // can be told apart.
   toFailure() {
     const { line } = this;
-    const [ENOUGH, LONGEST] = [30, 2e6];
+    const [ENOUGH, LONGEST] = [line.raw.is_sequence ? 16 : 30, 2e6];
     let [i, seen] = [line.count, 0];
     while (i > 0 && seen < ENOUGH && line.end - line.at[i - 1] < LONGEST) {
       i -= 1;

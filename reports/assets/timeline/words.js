@@ -4,7 +4,7 @@ const seconds = (us) => `${(us / 1e6).toFixed(6)} s`;
 const eventWords = (line, i) => {
   const server = line.server[i];
   const who = server < 0 || line.servers === 0 ? "" : `server ${server}: `;
-  return { when: seconds(line.at[i]), what: `${who}${line.words(i)}` };
+  return { when: seconds(line.real(line.at[i])), what: `${who}${line.words(i)}` };
 };
 
 // The state of a server at a moment.
@@ -28,7 +28,8 @@ const story = ({ raw }) => {
     many(raw.roles.filter((span) => span.role === "candidate").length, "election"),
     many(raw.absences.filter((span) => span.why === "crashed").length, "crash", "crashes"),
   ].flat();
-  const end = `${raw.failure === null ? "ends" : "fails"} at ${(raw.end_us / 1e6).toFixed(3)} s`;
+  const last = raw.real?.(raw.end_us) ?? raw.end_us;
+  const end = `${raw.failure === null ? "ends" : "fails"} at ${(last / 1e6).toFixed(3)} s`;
   const left = spaced(raw.left_out);
   const notes = [
     raw.left_out > 0 ? ` Too many events: the first ${left} are left out.` : "",

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::interval::Rate;
 use crate::model::TestReport;
+use crate::units::rounded;
 use crate::verdict::TestVerdict;
 
 /// A bug counts as caught when the chance that all runs miss it is below 1 − this.
@@ -66,8 +67,8 @@ impl Detection {
             caught,
             rate,
             runs_99: runs_until(SURE, share),
-            iteration_s: to_microseconds(iteration_s),
-            found_in_s: (caught > 0).then(|| to_microseconds(iteration_s / share)),
+            iteration_s: rounded(iteration_s, 6),
+            found_in_s: (caught > 0).then(|| rounded(iteration_s / share, 6)),
         })
     }
 
@@ -94,10 +95,6 @@ fn runs_until(sure: f64, rate: f64) -> Option<u64> {
         return Some(1);
     }
     Some(((1.0 - sure).ln() / (-rate).ln_1p()).ceil() as u64)
-}
-
-fn to_microseconds(seconds: f64) -> f64 {
-    (seconds * 1e6).round() / 1e6
 }
 
 #[cfg(test)]

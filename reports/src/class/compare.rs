@@ -13,7 +13,7 @@ use crate::score::Score;
 use crate::table::{Align, Cell, Table};
 use crate::terminal::text::{TextStyle, plain};
 use crate::terminal::{Options, Page};
-use crate::units::{count, percent, plural};
+use crate::units::{count, percent, plural, rounded};
 
 /// The schema of such a comparison.
 pub const SCHEMA: &str = "lab-class-comparison/1";
@@ -223,10 +223,10 @@ fn table(changed: &[&Compared]) -> Table {
     for one in changed {
         let change = match one.gain() {
             Some(gain) if gain > 0.0 => {
-                Cell::new(format!("+{}", hundredths(gain)), TextStyle::Good)
+                Cell::new(format!("+{}", rounded(gain, 2)), TextStyle::Good)
             }
             Some(gain) if gain < 0.0 => {
-                Cell::new(format!("−{}", hundredths(-gain)), TextStyle::Bad)
+                Cell::new(format!("−{}", rounded(-gain, 2)), TextStyle::Bad)
             }
             Some(_) => "0".into(),
             None => "–".into(),
@@ -249,8 +249,4 @@ fn points(grade: Option<Grade>) -> Cell {
     let Some(Grade { status, score }) = grade else { return "–".into() };
     let points = format!("{} of {}", score.points, score.of);
     if status == Status::Graded { points.into() } else { format!("{status}, {points}").into() }
-}
-
-fn hundredths(points: f64) -> f64 {
-    (points * 100.0).round() / 100.0
 }

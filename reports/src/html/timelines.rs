@@ -7,7 +7,8 @@ use std::sync::Arc;
 use thiserror::Error;
 
 use crate::model::Report;
-use crate::timeline::file::{Payload, ReadError};
+use crate::stored::ReadError;
+use crate::timeline::file::Payload;
 
 /// Bytes that all timelines of a page may take.
 const ROOM: usize = 4 << 20;

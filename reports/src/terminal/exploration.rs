@@ -56,6 +56,11 @@ fn violation(page: &mut Page, number: usize, found: &Violation, exploration: &Ex
     lines(page, INDENT + 2, &case.history);
     page.blank();
     page.verbatim(INDENT, "replay", TextStyle::Command, Some(&case.replay));
+    page.blank();
+    page.wrapped(INDENT, "To keep it as a test, add this to the course's grader.toml:");
+    let id = format!("{}/found-{number}", exploration.suite.as_deref().unwrap_or("regressions"));
+    page.line(&format!("{:1$}[tests.{id:?}]", "", INDENT + 2));
+    page.line(&format!("{:2$}scenario = {:?}", "", case.scenario, INDENT + 2));
 }
 
 fn lines(page: &mut Page, indent: usize, lines: &[String]) {

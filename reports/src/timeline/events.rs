@@ -344,7 +344,7 @@ fn kind(what: &EventKind) -> Kind {
             Reply::Vote { .. } => Kind::NoVote,
             Reply::Append { success: true, .. } => Kind::Accept,
             Reply::Append { .. } => Kind::Refuse,
-            Reply::Other => Kind::Answer,
+            Reply::Text(_) | Reply::Other => Kind::Answer,
         },
         EventKind::CallEnd(_) => Kind::CallEnd,
         EventKind::Accepted { .. } => Kind::Command,

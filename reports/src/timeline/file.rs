@@ -2,7 +2,7 @@
 
 use std::io;
 use std::io::{Read, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
@@ -11,45 +11,12 @@ use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use serde::Deserialize;
-use thiserror::Error;
 
-use super::{SCHEMA_NAME, SCHEMA_VERSION, Timeline, schema_id};
+use super::{SCHEMA_NAME, SCHEMA_VERSION, Timeline};
+use crate::stored::{ReadError, Stored};
 
 /// Most bytes that a file unpacks to. A full timeline of the longest words stays under it.
 const UNPACKED_CAP: u64 = 256 << 20;
-
-/// A file is no timeline that can be drawn.
-#[derive(Debug, Error)]
-pub enum ReadError {
-    /// The file cannot be read.
-    #[error("the timeline {} {reason}", path.display())]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// Why, as the rest of a sentence.
-        reason: files::Unreadable,
-    },
-    /// The file is something else, or damaged.
-    #[error("{} is not a timeline: {reason}", path.display())]
-    NotTimeline {
-        /// The file.
-        path: PathBuf,
-        /// Description of the fault.
-        reason: String,
-    },
-    /// The file is a timeline of a later schema.
-    #[error(
-        "{} is a timeline of schema {schema}, and this version reads up to {}: use a newer version",
-        path.display(),
-        schema_id()
-    )]
-    Newer {
-        /// The file.
-        path: PathBuf,
-        /// Schema of the file.
-        schema: String,
-    },
-}
 
 /// A timeline as it goes into a page: compressed, in letters.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -90,23 +57,16 @@ impl Timeline {
     /// the file.
     pub fn read(path: &Path) -> Result<Self, ReadError> {
         let bytes = files::bytes(path, UNPACKED_CAP, Links::Followed);
-        let path = || path.to_owned();
-        let bytes = bytes.map_err(|reason| ReadError::Unreadable { path: path(), reason })?;
-        let not_timeline = |reason: String| ReadError::NotTimeline { path: path(), reason };
-        let json = unpacked(&bytes).map_err(|reason| not_timeline(reason.to_string()))?;
-        let head: Head =
-            serde_json::from_slice(&json).map_err(|reason| not_timeline(reason.to_string()))?;
-        match version(&head.schema) {
-            Some(later) if later > SCHEMA_VERSION => {
-                return Err(ReadError::Newer { path: path(), schema: head.schema });
-            }
-            Some(_) => {}
-            None => return Err(not_timeline(format!("its schema is {:?}", head.schema))),
+        let file = Stored { kind: "timeline", path };
+        let bytes = bytes.map_err(|why| file.unreadable(why))?;
+        let json = unpacked(&bytes).map_err(|why| file.invalid(why))?;
+        let Head { schema } = serde_json::from_slice(&json).map_err(|why| file.invalid(why))?;
+        if file.version(&schema, SCHEMA_NAME, SCHEMA_VERSION)?.is_none() {
+            return Err(file.invalid(format!("its schema is {schema:?}")));
         }
-        let timeline: Self =
-            serde_json::from_slice(&json).map_err(|reason| not_timeline(reason.to_string()))?;
+        let timeline: Self = serde_json::from_slice(&json).map_err(|why| file.invalid(why))?;
         let flaw = timeline.events.flaw().or_else(|| timeline.logs.as_ref()?.flaw());
-        flaw.map_or(Ok(timeline), |flaw| Err(not_timeline(flaw)))
+        flaw.map_or(Ok(timeline), |flaw| Err(file.invalid(flaw)))
     }
 }
 
@@ -114,11 +74,6 @@ impl Timeline {
 #[derive(Deserialize)]
 struct Head {
     schema: String,
-}
-
-/// The version in `lab-timeline/1`.
-fn version(schema: &str) -> Option<u32> {
-    schema.strip_prefix(SCHEMA_NAME)?.strip_prefix('/')?.parse().ok()
 }
 
 fn packed(timeline: &Timeline) -> Vec<u8> {

@@ -1,7 +1,7 @@
 //! One run as a picture shows it: servers as lanes, messages as arrows, what happened in between.
 //!
 //! A [`Timeline`] is made of a run's [`Trace`], kept in a small file, and drawn by the script of
-//! the HTML page. Its file format is documented in `docs/timeline.md`.
+//! the HTML page. Its file format is documented in `docs/formats.md`.
 //!
 //! | module | what |
 //! | --- | --- |
@@ -62,6 +62,10 @@ pub struct Timeline {
     /// The logs of the servers; none when they are too long, or in a file of an earlier release.
     #[serde(default)]
     pub logs: Option<Logs>,
+    /// Whether it is of another lab than Raft. Then it has no roles and logs to speak of, and its
+    /// events are drawn at equal distances.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_sequence: bool,
     /// The events, in order.
     pub events: Events,
 }
@@ -148,6 +152,7 @@ impl Timeline {
             start_us,
             end_us,
             left_out,
+            is_sequence: trace.has_objects(),
             is_cut: trace.is_cut,
             failure: failure.map(|lines| lines.iter().map(|line| words(line)).collect()),
             roles: spans.roles,

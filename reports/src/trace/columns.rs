@@ -44,7 +44,7 @@ pub fn write(
 ) -> io::Result<()> {
     let rows = rows::rows(&digest::entries(trace, selection));
     let mut page = Page::new(trace, selection, options, out);
-    page.legend()?;
+    page.legend(trace)?;
     page.heading()?;
     for row in &rows {
         page.row(row)?;
@@ -149,13 +149,16 @@ impl<'a> Page<'a> {
         }
     }
 
-    fn legend(&mut self) -> io::Result<()> {
+    fn legend(&mut self, trace: &Trace) -> io::Result<()> {
         if self.columns.is_empty() {
             return Ok(());
         }
-        let legend = "┃ leader, ? candidate, │ follower, ┇ ┊ the same, but cut off, · down; → \
-                      sends; t3: term 3; 4 (t2): index 4, of term 2; [I] the submission's log, \
-                      level info";
+        let legend = if trace.has_objects() {
+            "│ runs, ┊ is cut off, · down; → sends; [I] the submission's log, level info"
+        } else {
+            "┃ leader, ? candidate, │ follower, ┇ ┊ the same, but cut off, · down; → sends; t3: \
+             term 3; 4 (t2): index 4, of term 2; [I] the submission's log, level info"
+        };
         for line in wrap(legend, self.width.max(LEAST_ACROSS)) {
             let line = self.painter.paint(TextStyle::Dim, &line);
             writeln!(self.out, "{line}")?;

@@ -1,8 +1,9 @@
 //! The events of a run, in order, each with its time and its server.
 
-pub use trace_events::log::Level;
-use trace_events::log::Target;
-pub use trace_events::{Message, NetworkMode, Position, Reply};
+pub use protocol::trace::NetworkMode;
+pub use protocol::trace::log::Level;
+use protocol::trace::log::Target;
+pub use raft_trace::{Message, Position, Reply};
 
 /// A server's number, from 0.
 pub type Server = usize;
@@ -23,6 +24,15 @@ pub struct Trace {
     pub is_cut: bool,
     /// How the run ended; none while that is not known.
     pub end: Option<End>,
+}
+
+impl Trace {
+    /// Whether its servers are objects of some lab's contract, and so no Rafts.
+    pub fn has_objects(&self) -> bool {
+        let is_told =
+            |event: &Event| matches!(&event.what, EventKind::Other { kind, .. } if kind.is_empty());
+        self.events.iter().any(is_told)
+    }
 }
 
 /// How a run ended.
@@ -87,7 +97,7 @@ pub enum EventKind {
     },
     /// Anything else, by the name of its kind: what a submission put into the trace.
     Other {
-        /// The name.
+        /// The name; empty for a call or an event of a lab's contract.
         kind: String,
         /// Text of the event.
         text: String,

@@ -10,7 +10,7 @@ use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
 
 use protocol::harmless;
-use trace_events::{Accepted, Applied, NetworkMode, ServerName, Step, TraceEvent};
+use protocol::trace::{Accepted, Applied, NetworkMode, ServerName, Step, TraceEvent};
 
 use super::cluster::Cluster;
 use super::model::{
@@ -105,11 +105,11 @@ impl Trace {
     }
 }
 
-type Line = trace_events::Line<String>;
+type Line = protocol::trace::Line<String>;
 
 /// Reads a line and makes its texts harmless; `None` for an event of the runtime.
 fn read_line(bytes: &[u8]) -> Result<Option<Line>, serde_json::Error> {
-    if trace_events::line::is_of_the_runtime(bytes) {
+    if protocol::trace::line::is_of_the_runtime(bytes) {
         return Ok(None);
     }
     let mut line: Line = serde_json::from_slice(bytes)?;
@@ -179,6 +179,10 @@ impl Reader {
                 let (level, text) = (Level::of(line.object)?, text.to_owned());
                 self.push(line.ns, of_label(&line.label), EventKind::Log { level, text });
             }
+            TraceEvent::Told => {
+                let (kind, text) = (String::new(), text.to_owned());
+                self.push(line.ns, server(line), EventKind::Other { kind, text });
+            }
             TraceEvent::Start
             | TraceEvent::Crash
             | TraceEvent::Stop
@@ -230,7 +234,7 @@ impl Reader {
     fn tell_request(&mut self, line: &Line) -> Option<()> {
         let from = server(line)?;
         let call = u32::try_from(line.data).ok()?;
-        let trace_events::Request { to, message } = trace_events::Request::read(&line.text)?;
+        let raft_trace::Request { to, message } = raft_trace::Request::read(&line.text)?;
         let role = self.roles.sends(from, &message);
         self.tell_role(line.ns, from, role);
         let before = self.asked.insert((from, to), message.clone());

@@ -44,7 +44,7 @@ impl Roles {
             (_, Reply::Vote { term, .. } | Reply::Append { term, .. }) => {
                 self.reaches(server, *term)
             }
-            (_, Reply::Other) => None,
+            (_, Reply::Text(_) | Reply::Other) => None,
         }
     }
 

@@ -1,7 +1,7 @@
 //! Entries as rows of text. What several servers do alike at about the same moment is one row.
 
 use super::digest::{DigestEntry, Entry};
-use super::model::{Event, EventKind, Server};
+use super::model::{Event, EventKind, Message, Server};
 use super::words::{self, Label};
 use crate::terminal::text::TextStyle;
 
@@ -74,7 +74,7 @@ fn place(entry: &Entry<'_>) -> Place {
 }
 
 /// The entries after entry `i` in which other servers do the same. None is moved before anything
-/// else that its server does, nor before a change of role or what concerns all.
+/// else that its server does, nor before a barrier or what concerns all.
 fn alike(entries: &[Entry<'_>], sayings: &[Label], taken: &[bool], i: usize) -> Vec<usize> {
     let until_ns = entries[i].at_ns.saturating_add(TOGETHER_NS);
     let mut alike = Vec::new();
@@ -85,7 +85,7 @@ fn alike(entries: &[Entry<'_>], sayings: &[Label], taken: &[bool], i: usize) -> 
         let same = saying.text == sayings[i].text && !busy.contains(&saying.server);
         if same && saying.server.is_some() {
             alike.push(other);
-        } else if saying.server.is_none() || is_role(&entries[other]) {
+        } else if saying.server.is_none() || is_barrier(&entries[other]) {
             break;
         }
         busy.push(saying.server);
@@ -93,8 +93,13 @@ fn alike(entries: &[Entry<'_>], sayings: &[Label], taken: &[bool], i: usize) -> 
     alike
 }
 
-fn is_role(entry: &Entry<'_>) -> bool {
-    matches!(entry.what, DigestEntry::One(Event { what: EventKind::Role(_), .. }))
+/// Whether `entry` is a change of role, or a request that may be the cause of anything.
+fn is_barrier(entry: &Entry<'_>) -> bool {
+    matches!(
+        entry.what,
+        DigestEntry::One(Event { what: EventKind::Role(_), .. })
+            | DigestEntry::Request { message: Message::Other { .. }, .. }
+    )
 }
 
 #[cfg(test)]

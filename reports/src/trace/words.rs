@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use trace_events::log::Target;
+use protocol::trace::log::Target;
 
 use super::digest::{DigestEntry, Entry, Idle};
 use super::model::{
@@ -71,6 +71,7 @@ fn one(event: &Event) -> Label {
         EventKind::Applied { index, command } => (TextStyle::Command, applies(*index, &[command])),
         EventKind::Agreed(text) => (TextStyle::Good, text.clone()),
         EventKind::Log { level, text } => log(*level, text),
+        EventKind::Other { kind, text } if kind.is_empty() => (TextStyle::Plain, text.clone()),
         EventKind::Other { kind, text } => (TextStyle::Plain, format!("{kind}: {text}")),
     };
     Label { server: event.server, style, text }
@@ -194,6 +195,7 @@ fn answer(answer: &Answer) -> (TextStyle, String) {
             format!("refuses {from}: has no {}, send from {next}", place(*prev)),
         ),
         (Reply::Append { .. }, _) => (TextStyle::Doubtful, format!("refuses {from}")),
+        (Reply::Text(text), _) => (TextStyle::Plain, format!("answers {from}: {text}")),
         (Reply::Other, _) => (TextStyle::Plain, format!("answers {from}")),
     };
     match answer.arrival {

@@ -2,9 +2,9 @@
 
 #![allow(dead_code, reason = "each test takes what it needs")]
 
+use protocol::trace::{Kind, Line, Step, TraceEvent};
 use reports::Trace;
 use reports::trace::model::End;
-use trace_events::{Kind, Line, Step, TraceEvent};
 
 /// A trace being written, as the runtime writes it.
 #[derive(Default)]

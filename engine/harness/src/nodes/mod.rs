@@ -1,58 +1,41 @@
 //! The servers of a submission, each in a process of its own.
 //!
 //! This process is then the *judge*: it links no code of the submission, or at least runs none. In
-//! place of a submission, the suites get stand-ins, which pass each call on to a [node](::node),
-//! and each message of a node to the network.
+//! place of a submission, the suites get one whose objects are [nodes](::node).
 //!
 //! | module | what |
 //! | --- | --- |
-//! | `template` | the process from which nodes are split off |
 //! | `node` | one node: the events for it, how it gets them, and what it does |
-//! | `output_reader` | its reports and its output, in the order in which they come |
-//! | `server` | the stand-in for a Raft server |
-//! | `bank` | the stand-in for a bank |
-//! | `weather` | the stand-in for a weather aggregator |
-//! | `stand_in` | common parts of the stand-ins |
 //! | `affinity` | the processor core that all of them share |
 
 pub(crate) mod affinity;
-mod bank;
 mod node;
-pub(crate) mod output_reader;
-mod server;
-mod stand_in;
-pub(crate) mod template;
-mod weather;
 
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::{DefaultHasher, Hasher};
 use std::io;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Weak};
 
+use ::node::spawner::Spawner;
 use confine::Seal;
-use contracts::Submission;
+use labapi::Submission;
+use labapi::host::Launch;
+use labkit::bookkeeping::Lock;
 use labrt::waits::Thread;
 use labrt::world::Busy;
-use node_protocol::{Clock, Object, Policy, Start, VERSION};
-use protocol::NodeProgram;
+use protocol::node::{Object, Start, VERSION};
+use protocol::{Clock, NodeProgram, Policy};
 
-use node::Node;
-use template::{Life, Template};
-
-/// The most busy threads that a run tells of.
-const MOST_BUSY: usize = 20;
+use self::node::{Common, Node};
 
 /// All nodes of one run.
 pub(crate) struct Nodes {
-    template: Template,
+    common: Arc<Common>,
     settings: Settings,
-    /// Has taken in what no node may know.
-    secret: DefaultHasher,
     /// How many were begun.
     begun: AtomicU64,
-    living: Mutex<Vec<Arc<Node>>>,
-    busy: Mutex<Vec<Busy>>,
+    all: Lock<Vec<Weak<Node>>>,
 }
 
 /// Settings that nodes get, apart from what they host.
@@ -79,11 +62,11 @@ impl Nodes {
         settings: Settings,
         secret: &str,
     ) -> io::Result<Arc<Self>> {
-        let template = Template::start(program, role, settings.clock)?;
+        let spawner = Spawner::start(program, role, settings.clock)?;
         let mut hasher = DefaultHasher::new();
         hasher.write(secret.as_bytes());
-        let (begun, living, busy) = (AtomicU64::new(0), Mutex::default(), Mutex::default());
-        Ok(Arc::new(Self { template, settings, secret: hasher, begun, living, busy }))
+        let common = Arc::new(Common { spawner, secret: hasher, busy: Lock::default() });
+        Ok(Arc::new(Self { common, settings, begun: AtomicU64::new(0), all: Lock::default() }))
     }
 
     /// Nodes that come from `program` and are not confined, to be measured.
@@ -96,32 +79,27 @@ impl Nodes {
             affinity::take(core);
         }
         let program = NodeProgram { path: program.to_owned(), seal, locks: None, anew: false };
-        let (clock, policy) = (Clock::Simulated, Policy::Random(40));
+        let (clock, policy) = (Clock::Sim, Policy::default());
         let settings = Settings { seed, clock, policy, verbosity: 0, logs: false };
         Self::of(&program, role, settings, "")
     }
 
-    /// What this life must not know.
-    fn secret(&self, life: Life) -> DefaultHasher {
-        let mut secret = self.secret.clone();
-        life.hash(&mut secret);
-        secret
-    }
-
     /// A submission all of whose objects are nodes.
     pub(crate) fn submission(self: &Arc<Self>) -> Submission {
-        let [servers, bare, banks, aggregators] = [(); 4].map(|()| Arc::clone(self));
-        Submission::new("nodes")
-            .raft_from(move |config| server::make(&servers, config))
-            .raft_internals_from(move |state| server::build(&bare, state))
-            .bank_from(move || bank::make(&banks))
-            .weather_from(move |solution, k, period, get_weather_data| {
-                weather::host(&aggregators, solution, k, period, get_weather_data)
-            })
+        let nodes = Arc::clone(self);
+        Submission::remote(Arc::new(move |launch| {
+            let node = Node::begin(&nodes.common, nodes.start(&launch), launch);
+            let mut all = nodes.all.lock();
+            all.retain(|node| node.strong_count() > 0);
+            all.push(Arc::downgrade(&node));
+            drop(all);
+            node.await_ready();
+            node
+        }))
     }
 
-    fn living(&self) -> MutexGuard<'_, Vec<Arc<Node>>> {
-        self.living.lock().unwrap_or_else(PoisonError::into_inner)
+    fn living(&self) -> Vec<Arc<Node>> {
+        self.all.lock().iter().filter_map(Weak::upgrade).filter(|node| node.lives()).collect()
     }
 
     /// Returns what the threads of each living node are doing, while the world stands still or is
@@ -130,32 +108,31 @@ impl Nodes {
         self.living().iter().map(|node| node.threads()).collect()
     }
 
-    fn hear_of(&self, thread: Busy) {
-        let mut busy = self.busy.lock().unwrap_or_else(PoisonError::into_inner);
-        if busy.len() < MOST_BUSY && !busy.iter().any(|known| known.thread == thread.thread) {
-            busy.push(thread);
-        }
-    }
-
     /// Their threads that look again and again instead of waiting, one of each name.
     pub(crate) fn busy(&self) -> Vec<Busy> {
-        self.busy.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.common.busy.lock().clone()
     }
 
     /// Ends them all, and waits until they have ended.
     pub(crate) fn stop(&self) {
-        self.template.stop();
-        for node in self.living().iter() {
+        self.common.spawner.stop();
+        for node in self.living() {
             node.printed.pass_on();
         }
     }
 
     /// How a new node is to begin.
-    fn start(&self, name: &str, object: Object) -> Start {
+    fn start(&self, launch: &Launch) -> Start {
+        let object = Object {
+            kind: launch.kind.clone(),
+            init: launch.init.clone().into(),
+            peers: launch.peers.len(),
+            saved: launch.storage.load().to_vec().into(),
+        };
         let Settings { seed, clock, policy, verbosity, logs } = self.settings;
         let number = self.begun.fetch_add(1, Ordering::Relaxed);
         let seed = mix(seed, number);
-        let name = name.to_owned();
+        let name = launch.name.to_string();
         Start { version: VERSION, name, clock, seed, policy, verbosity, logs, object }
     }
 }

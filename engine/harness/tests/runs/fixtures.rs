@@ -7,15 +7,15 @@ use std::process::{Command, exit};
 use std::sync::Arc;
 
 use contracts::Submission;
+use labkit::{Context, Failure, Lab, Suite, Test};
 use labrpc::{ClientEnd, Server, Service};
 use labrt::sync::Mutex;
 use labrt::thread;
 use labrt::time::Duration;
 use labrt::trace::{Kind, emit};
-use protocol::{Clock, Contract, FailureKind, PROTOCOL};
+use protocol::{Clock, FailureKind, PROTOCOL};
+use raft_suite::{Setup, on_cluster};
 use rand::Rng;
-use suites::raft::{Setup, on_cluster};
-use suites::{Context, Failure, Suite, Test};
 use tracing::debug;
 
 /// It implements no contract: all that happens here is in the tests.
@@ -70,7 +70,9 @@ pub(crate) const EXPECTED: &[(&str, Clock, Expected)] = &[
     ("tiny/no-such-test", Clock::Sim, Fail(FailureKind::Internal)),
 ];
 
-pub(crate) const SUITES: &[Suite] = &[
+pub(crate) const LABS: &[Lab] = &[Lab::of(SUITES)];
+
+const SUITES: &[Suite] = &[
     Suite {
         id: "tiny",
         title: "Tiny fixtures",
@@ -145,7 +147,7 @@ pub(crate) const SUITES: &[Suite] = &[
             }),
             test("draws", |ctx| Err(Failure::check(draws(ctx)))),
         ],
-        ..Suite::USUAL
+        ..raft_suite::USUAL
     },
     Suite {
         id: "other",
@@ -153,10 +155,10 @@ pub(crate) const SUITES: &[Suite] = &[
         course: "none",
         budget_s: 1.0,
         together: None,
-        needs: Some(Contract::Raft),
+        needs: Some("raft"),
         knobs: labrpc::Knobs::comp385(),
         tests: &[test("needs-raft", |ctx| on_cluster(ctx, Setup::comp385(3), |_| Ok(())))],
-        ..Suite::USUAL
+        ..raft_suite::USUAL
     },
     Suite {
         id: "wall",
@@ -164,7 +166,7 @@ pub(crate) const SUITES: &[Suite] = &[
         needs: None,
         clock: Some(labrt::Clock::Real),
         tests: &[test("passes", passes)],
-        ..Suite::USUAL
+        ..raft_suite::USUAL
     },
     Suite {
         id: "exact",
@@ -181,7 +183,7 @@ pub(crate) const SUITES: &[Suite] = &[
             }
             Ok(())
         })],
-        ..Suite::USUAL
+        ..raft_suite::USUAL
     },
 ];
 

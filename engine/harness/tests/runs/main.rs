@@ -30,7 +30,7 @@ fn main() -> ExitCode {
         return nodes::play(&mischief);
     }
     if is_set(AS_HARNESS) || is_set(protocol::RUN_MARKER) {
-        return harness::main_with(fixtures::SUITES, fixtures::submission);
+        return harness::main_of(fixtures::LABS, fixtures::submission);
     }
     if let Err(why) = runner::addresses::fix() {
         eprintln!("note: {why}");

@@ -3,20 +3,21 @@
 use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
 use std::process::{ExitCode, exit};
-use std::sync::Arc;
 use std::time::Duration;
 
+use bank_api::BankError;
+use bank_api::object::Accounts;
 use confine::Seal;
-use contracts::weather::{Solution, WeatherReport};
+use labapi::{Env, decode, encode};
+use labkit::{Context, Failure, Lab, Suite, Test};
 use libtest_mimic::Trial;
 use nix::sys::signal::{SigSet, Signal};
 use node::Pipes;
-use node_protocol::bank::Answer;
-use node_protocol::{Call, Event, Output, Report, Turn, Value};
-use protocol::{Clock, Contract, FailureKind, Request};
+use protocol::node::{Call, Event, Output, Report, Turn, Value};
+use protocol::{Clock, FailureKind, Request};
+use raft_api::object as raft;
+use raft_suite::{Setup, on_cluster};
 use runner::{Allowance, CancelToken, Program, RunResult, run_once};
-use suites::raft::{Setup, on_cluster};
-use suites::{Context, Failure, Suite, Test};
 
 use crate::check;
 use crate::processes::request;
@@ -24,7 +25,9 @@ use crate::processes::request;
 /// In the environment of a run: what its nodes do.
 pub(crate) const MISCHIEF: &str = "NODE_MISCHIEF";
 
-/// A test that wants a leader, one that wants an account, and one that wants a report.
+const LABS: &[Lab] = &[Lab::of(SUITES)];
+
+/// A test that wants a leader, and one that wants an account.
 const SUITES: &[Suite] = &[
     Suite {
         id: "nodes",
@@ -38,34 +41,19 @@ const SUITES: &[Suite] = &[
             run: |ctx| on_cluster(ctx, Setup::comp385(3), |cluster| cluster.one_leader().map(drop)),
             ..Test::USUAL
         }],
-        ..Suite::USUAL
+        ..raft_suite::USUAL
     },
     Suite {
         id: "banks",
         title: "A bank in a process of its own",
         course: "none",
-        needs: Some(Contract::Bank),
+        needs: Some("bank"),
         tests: &[Test {
             id: "open",
             course_name: "TestOpen",
-            description: "An account that was opened is empty",
+            description: "An account is opened",
             time_limit_s: 5.0,
             run: open_account,
-            ..Test::USUAL
-        }],
-        ..Suite::USUAL
-    },
-    Suite {
-        id: "aggregators",
-        title: "A weather aggregator in a process of its own",
-        course: "none",
-        needs: Some(Contract::Weather),
-        tests: &[Test {
-            id: "report",
-            course_name: "TestReport",
-            description: "An aggregator that does not run reports nothing",
-            time_limit_s: 5.0,
-            run: expect_no_report,
             ..Test::USUAL
         }],
         ..Suite::USUAL
@@ -73,22 +61,9 @@ const SUITES: &[Suite] = &[
 ];
 
 fn open_account(ctx: &Context) -> Result<(), Failure> {
-    let instance = ctx.submission().make_bank().expect("the suite needs one");
-    let balance = instance.bank.create_account(1).and_then(|()| instance.bank.balance(1));
-    match balance {
-        Ok(0) => Ok(()),
-        other => Err(Failure::check(format!("expected an empty account, saw {other:?}"))),
-    }
-}
-
-fn expect_no_report(ctx: &Context) -> Result<(), Failure> {
-    let second = Duration::from_secs(1);
-    let stations = Arc::new(|id, batch| WeatherReport { value: 0.0, id, batch });
-    let host = ctx.submission().host_aggregator(Solution::Channels, 1, second, stations);
-    match host.expect("the suite needs one").report(second) {
-        None => Ok(()),
-        Some(report) => Err(Failure::check(format!("expected no report, saw {report:?}"))),
-    }
+    let bank = ctx.submission().start::<Accounts>("bank", &(), Env::default());
+    let created = bank.expect("the suite needs one").call(&bank_api::Call::Create(1));
+    created.map(drop).map_err(|error: BankError| Failure::check(error.to_string()))
 }
 
 /// Mischief of a node, and how the run of a test then ends: the kind of failure, and a part of its
@@ -97,21 +72,16 @@ type Mischief = (&'static str, FailureKind, &'static str);
 
 const OF_BANKS: &[Mischief] = &[
     ("is-not-there", FailureKind::NotImplemented, "does not implement"),
-    ("answers-another-question", FailureKind::Crash, "a call was answered by Leads"),
-    ("answers-another-operation", FailureKind::Crash, "balance(1) was answered by Done"),
+    ("answers-another-question", FailureKind::Crash, "a call was answered by Done"),
+    ("answers-in-another-type", FailureKind::Crash, "an answer does not decode"),
+    ("asks-a-peer", FailureKind::Crash, "it sends to server 9, but the number of servers is 0"),
     ("never-answers", FailureKind::Deadlock, "nothing is left that could wake one"),
     ("wants-all-the-time", FailureKind::TimeLimit, "had not ended after 5 virtual seconds"),
 ];
 
-const OF_AGGREGATORS: &[Mischief] = &[
-    ("is-not-there", FailureKind::NotImplemented, "does not implement"),
-    ("answers-another-question", FailureKind::Crash, "a call was answered by Done"),
-    ("asks-a-peer", FailureKind::Crash, "it sends to server 9, but the number of servers is 0"),
-    ("never-answers", FailureKind::Deadlock, "nothing is left that could wake one"),
-];
-
 const OF_SERVERS: &[Mischief] = &[
-    ("asks-a-station", FailureKind::Crash, "it asks a weather station, but there are none"),
+    ("tells-what-is-no-event", FailureKind::Crash, "an event does not decode"),
+    ("answers-another-call", FailureKind::Crash, "a call was answered by Timer"),
     ("says-nothing-and-ends", FailureKind::Exit, "status 0"),
     ("ends-by-a-signal", FailureKind::Abort, "aborted"),
     (
@@ -168,7 +138,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         .flat_map(|clock| {
             let servers = of("nodes/elect", clock, OF_SERVERS);
             let banks = of("banks/open", clock, OF_BANKS);
-            servers.chain(banks).chain(of("aggregators/report", clock, OF_AGGREGATORS))
+            servers.chain(banks)
         })
         .collect()
 }
@@ -185,7 +155,7 @@ fn run_with(test: &str, clock: Clock, mischief: &str) -> RunResult {
 /// Is the run, or the process from which its nodes come.
 pub(crate) fn play(mischief: &str) -> ExitCode {
     if std::env::var_os(protocol::RUN_MARKER).is_some() {
-        return harness::main_with(SUITES, crate::fixtures::submission);
+        return harness::main_of(LABS, crate::fixtures::submission);
     }
     let control = std::io::stdin().as_fd().try_clone_to_owned().unwrap();
     let seal = || Seal::default().enforce();
@@ -239,17 +209,17 @@ fn begin(mischief: &str, report: &mut Report, pipes: &mut Pipes) {
             let asked = SigSet::from(Signal::SIGALRM);
             let asked = asked.thread_block().and_then(|()| asked.wait());
             asked.expect("a signal that can be blocked");
-            Output::Ready { methods: vec!["Raft.RequestVote".to_owned()], open: false }
+            Output::Ready { methods: vec!["Raft.RequestVote".to_owned()], features: Vec::new() }
         }
         "thinks-for-long" => {
             std::thread::sleep(Duration::from_secs(4));
             verdict(Some(labrt::world::VerdictKind::Deadlock), "after four seconds")
         }
         "blames-what-nobody-knows" => verdict(None, "sunspots"),
-        _ => Output::Ready { methods: vec!["Raft.RequestVote".to_owned()], open: false },
+        _ => Output::Ready { methods: vec!["Raft.RequestVote".to_owned()], features: Vec::new() },
     });
-    if mischief == "asks-a-station" {
-        report.events.push(Output::Ask { id: 0, station: 0, batch: 0 });
+    if mischief == "tells-what-is-no-event" {
+        report.events.push(Output::Event(vec![0xff].into()));
     }
     if matches!(mischief, "writes-to-nobody" | "asks-a-peer") {
         let method = "Raft.RequestVote".to_owned();
@@ -257,24 +227,18 @@ fn begin(mischief: &str, report: &mut Report, pipes: &mut Pipes) {
     }
 }
 
-/// A server that never leads, or a bank that knows one answer.
+/// A server that never leads, or a bank that does not answer.
 fn answer(mischief: &str, event: Event) -> Option<Output> {
-    match event {
-        Event::Call { id, call: Call::Bank(_) } => {
-            let answer = Ok(Answer::Done);
-            let value = match mischief {
-                "answers-another-question" => Value::Leads(0, false),
-                "answers-another-operation" => Value::Bank { answer, logged: None },
-                _ => return None,
-            };
-            Some(Output::Returned { id, value })
+    let Event::Call { id, call: Call::Object(call) } = event else { return None };
+    let answer = |answer: raft::Answer| Value::Answer(encode(&answer).into());
+    let value = match mischief {
+        "answers-another-question" => Value::Done,
+        "answers-in-another-type" => Value::Answer(encode(&"good morning").into()),
+        "answers-another-call" => answer(raft::Answer::Timer(Duration::ZERO)),
+        _ if matches!(decode(&call), Some(raft::Call::Leads)) => {
+            answer(raft::Answer::Leads(0, false))
         }
-        Event::Call { id, .. } if mischief == "answers-another-question" => {
-            Some(Output::Returned { id, value: Value::Done })
-        }
-        Event::Call { id, call: Call::Leads } => {
-            Some(Output::Returned { id, value: Value::Leads(0, false) })
-        }
-        _ => None,
-    }
+        _ => return None,
+    };
+    Some(Output::Returned { id, value })
 }

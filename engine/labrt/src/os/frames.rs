@@ -132,7 +132,7 @@ pub(crate) fn place_of(panic: &Location<'_>) -> Option<String> {
     place(Path::new(panic.file()), panic.line(), panic.column())
 }
 
-/// `deposit` of `<mine::Account as contracts::Bank>::deposit::{closure#0}`.
+/// `deposit` of `<mine::Account as api::Ledger>::deposit::{closure#0}`.
 fn bare(function: &str) -> Option<String> {
     let mut depth = 0_usize;
     let is_outside = |c: &char| {
@@ -158,8 +158,7 @@ fn is_hash(part: &str) -> bool {
 /// this crate or the one that writes its trace.
 fn is_users(file: &Path) -> bool {
     let shown = super::places::shown(file);
-    let of_labrt =
-        ["labrt/src", "trace-events/src"].iter().any(|it| super::places::is_in(shown, it));
+    let of_labrt = ["labrt/src", "protocol/src"].iter().any(|it| super::places::is_in(shown, it));
     let of_toolchain = file.starts_with("/rustc") || file.starts_with("library");
     let text = file.to_string_lossy();
     let of_registry = text.contains("/registry/src/") || text.contains("/rustlib/src/");
@@ -174,8 +173,8 @@ mod tests {
     #[test]
     fn a_function_is_told_by_its_bare_name() {
         for (function, name) in [
-            ("<mine::Account as contracts::Bank>::deposit::{closure#0}", "deposit"),
-            ("mine::Raft::tick::{{closure}}::h0123456789abcdef", "tick"),
+            ("<mine::Account as api::Ledger>::deposit::{closure#0}", "deposit"),
+            ("mine::Server::tick::{{closure}}::h0123456789abcdef", "tick"),
             ("mine::sum::<alloc::vec::Vec<u8>>", "sum"),
             ("deposit", "deposit"),
         ] {
@@ -192,7 +191,7 @@ mod tests {
         }
         assert!(!is_users(Path::new("/home/me/.cargo/registry/src/index/rand/src/lib.rs")));
         assert!(!is_users(Path::new("/build/glibc/nptl/pthread_create.c")));
-        assert!(is_users(Path::new("/home/me/lab/src/raft.rs")));
+        assert!(is_users(Path::new("/home/me/lab/src/server.rs")));
         assert!(is_users(Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/verdicts.rs"))));
     }
 }

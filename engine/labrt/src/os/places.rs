@@ -8,8 +8,8 @@ use std::path::{Component, Path};
 const PROGRAMS: [&str; 2] = ["grader", "programs"];
 const SOURCE: &str = "source";
 
-/// `file` as it is shown: `src/raft.rs` of a submission that was built apart,
-/// `engine/suites/src/lib.rs` of the toolkit, and anything else as it is.
+/// `file` as it is shown: `src/server.rs` of a submission that was built apart,
+/// `engine/labkit/src/lib.rs` of the toolkit, and anything else as it is.
 pub(crate) fn shown(file: &Path) -> &Path {
     let toolkit = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2);
     in_submission(file)
@@ -33,10 +33,13 @@ pub(super) fn is_in(file: &Path, folder: &str) -> bool {
 
 /// Whether `file` belongs to code that judges a submission, or is lent to it.
 pub(super) fn is_judges(file: &Path) -> bool {
-    const BESIDE: [&str; 4] = ["contracts", "harness", "node", "suites"];
+    const BESIDE: [&str; 5] = ["contracts", "harness", "labapi", "labkit", "node"];
     let shown = shown(file);
+    let part = shown.strip_prefix("labs").ok().and_then(|lab| lab.iter().nth(1));
     in_submission(file).is_none()
-        && (shown.starts_with("labrpc") || BESIDE.iter().any(|name| is_in(shown, name)))
+        && (["labrpc", "backends"].iter().any(|folder| shown.starts_with(folder))
+            || part.is_some_and(|part| part == "api" || part == "suite")
+            || BESIDE.iter().any(|name| is_in(shown, name)))
 }
 
 /// The path in the submission's folder: what follows `grader/programs/NAME/source`.
@@ -61,14 +64,15 @@ mod tests {
 
     #[test]
     fn a_submissions_file_is_shown_as_the_submission_has_it() {
-        let built = "/home/me/.cache/target/grader/programs/mine-0123/source/src/deep/raft.rs";
-        assert_eq!(shown(Path::new(built)), Path::new("src/deep/raft.rs"));
+        let built = "/home/me/.cache/target/grader/programs/mine-0123/source/src/deep/server.rs";
+        assert_eq!(shown(Path::new(built)), Path::new("src/deep/server.rs"));
         let own = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/lib.rs");
         assert_eq!(shown(&own), Path::new("engine/labrt/src/lib.rs"));
-        for other in ["/home/me/lab/src/raft.rs", "/a/grader/programs/mine/source", "src/lib.rs"] {
+        for other in ["/home/me/lab/src/server.rs", "/a/grader/programs/mine/source", "src/lib.rs"]
+        {
             assert_eq!(shown(Path::new(other)), Path::new(other));
         }
         assert!(!is_judges(Path::new(built)) && !is_judges(Path::new("src/suites.rs")));
-        assert!(is_judges(Path::new("engine/suites/src/lib.rs")));
+        assert!(is_judges(Path::new("engine/labkit/src/lib.rs")));
     }
 }

@@ -175,7 +175,7 @@ mod program {
     }
 
     /// Each crate is compiled in several parts, and each part has its places and a name like
-    /// `src/lib.rs/@/raft.0123456789abcdef-cgu.0`. What cannot be read is left out.
+    /// `src/lib.rs/@/mine.0123456789abcdef-cgu.0`. What cannot be read is left out.
     fn crates(dwarf: &Dwarf<Bytes>) -> Vec<(gimli::Range, PathBuf)> {
         let text = |bytes: Bytes| String::from_utf8_lossy(bytes.slice()).into_owned();
         let (mut found, mut parts) = (Vec::new(), dwarf.units());
@@ -233,7 +233,9 @@ mod program {
             let start = about.dlpi_addr as usize;
             let end = |header: &libc::Elf64_Phdr| (header.p_vaddr + header.p_memsz) as usize;
             let loaded = headers.iter().filter(|header| header.p_type == libc::PT_LOAD);
-            *to = (start, start..start + loaded.map(end).max().unwrap_or_default());
+            // A program at fixed addresses has its address 0 at 0, where nothing of it is.
+            let first = loaded.clone().map(|header| header.p_vaddr as usize).min().unwrap_or(0);
+            *to = (start, start + first..start + loaded.map(end).max().unwrap_or_default());
             // The first is the program itself.
             1
         }

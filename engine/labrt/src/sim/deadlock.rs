@@ -61,7 +61,7 @@ fn find(
 }
 
 /// Describes what a thread waits for: `server 1/ticker waits for lock 4 held by server 1/applier
-/// (taken at apply.rs:3:9) at raft.rs:10:5`. The number tells apart locks that are taken in the
+/// (taken at apply.rs:3:9) at server.rs:10:5`. The number tells apart locks that are taken in the
 /// same line.
 pub(super) fn describe(task: &Task, core: &Core) -> String {
     let label = task.label();

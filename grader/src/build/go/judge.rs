@@ -23,20 +23,20 @@ use crate::terminal::Activity;
 
 /// The part of it that is also in the submissions' programs.
 const FILES: &[(&str, &str)] = &[
-    ("bubble.go", include_str!("harness/bubble.go")),
-    ("clock.go", include_str!("harness/clock.go")),
-    ("failure.go", include_str!("harness/failure.go")),
-    ("gobuild.go", include_str!("harness/gobuild.go")),
-    ("goroutines.go", include_str!("harness/goroutines.go")),
-    ("harness.go", include_str!("harness/harness.go")),
-    ("judge.go", include_str!("harness/judge.go")),
-    ("lab.go", include_str!("harness/lab.go")),
-    ("one.go", include_str!("harness/one.go")),
-    ("output.go", include_str!("harness/output.go")),
-    ("watchdog.go", include_str!("harness/watchdog.go")),
-    ("protocol.go", include_str!("harness/protocol.go")),
-    ("temp.go", include_str!("harness/temp.go")),
-    ("trace.go", include_str!("harness/trace.go")),
+    ("bubble.go", go_source!("judge/bubble.go")),
+    ("clock.go", go_source!("judge/clock.go")),
+    ("failure.go", go_source!("judge/failure.go")),
+    ("gobuild.go", go_source!("judge/gobuild.go")),
+    ("goroutines.go", go_source!("judge/goroutines.go")),
+    ("harness.go", go_source!("judge/harness.go")),
+    ("judge.go", go_source!("judge/judge.go")),
+    ("lab.go", go_source!("judge/lab.go")),
+    ("one.go", go_source!("judge/one.go")),
+    ("output.go", go_source!("judge/output.go")),
+    ("watchdog.go", go_source!("judge/watchdog.go")),
+    ("protocol.go", go_source!("judge/protocol.go")),
+    ("temp.go", go_source!("judge/temp.go")),
+    ("trace.go", go_source!("judge/trace.go")),
 ];
 
 /// The program itself: its second argument is what it has to know of a submission.

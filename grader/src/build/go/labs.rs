@@ -137,10 +137,12 @@ impl GoBuilder<'_> {
         Ok(Harness {
             program,
             parts: Vec::new(),
-            _files: (vec![placed], None),
+            files: (vec![placed], None),
             sandbox: self.base.sandbox.clone(),
             catalogue: joined(&[], ""),
             notes: Vec::new(),
+            isolation: None,
+            course: None,
             toolkit_time: Duration::ZERO,
         })
     }
@@ -174,7 +176,13 @@ fn rename(suite: &mut SuiteInfo, lab: &str, taken: &mut Vec<String>) {
 
 fn joined(parts: &[Part], submission: &str) -> Catalogue {
     let suites = parts.iter().flat_map(|part| part.catalogue.suites.clone()).collect();
-    Catalogue { protocol: PROTOCOL, submission: submission.to_owned(), sources: Vec::new(), suites }
+    Catalogue {
+        limits: std::collections::BTreeMap::new(),
+        protocol: PROTOCOL,
+        submission: submission.to_owned(),
+        sources: Vec::new(),
+        suites,
+    }
 }
 
 /// The failure of each test of the lab in `folder`, whose build has ended with `stop`.

@@ -32,6 +32,13 @@
 //! | `sample` | a known-good lab, with which the machine is tried |
 //! | `harness/` | the part in Go: it judges a run, and runs the test in another process |
 
+/// The text of a file in `backends/go`.
+macro_rules! go_source {
+    ($path:literal) => {
+        include_str!(concat!("../../../../backends/go/", $path))
+    };
+}
+
 pub(crate) mod carried;
 mod command;
 mod compile;
@@ -206,10 +213,12 @@ impl<'a> GoBuilder<'a> {
         Ok(Harness {
             program: Program { network: network.is_allowed, ..program },
             parts: Vec::new(),
-            _files: (placed, Some(stage)),
+            files: (placed, Some(stage)),
             sandbox: self.base.sandbox.clone(),
             catalogue,
             notes: notes.chain(self.race.then(|| RACES.to_owned())).collect(),
+            isolation: None,
+            course: None,
             toolkit_time: Duration::ZERO,
         })
     }

@@ -29,25 +29,25 @@ const FITS_MACHINE: bool =
 const ARCH: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
 
 /// The changes, and the file of ours that stands in place of one of Go's.
-const CHANGES: &str = include_str!("runtime/changes.toml");
-const CLOCK: (&str, &str) = ("runtime/time_fake.go", include_str!("runtime/clock.go"));
+const CHANGES: &str = go_source!("runtime/changes.toml");
+const CLOCK: (&str, &str) = ("runtime/time_fake.go", go_source!("runtime/clock.go"));
 
 /// Files that are added.
 const ADDED: [(&str, &str); 8] = [
-    ("runtime/grader_kernel.go", include_str!("runtime/kernel.go")),
-    ("runtime/grader_pace.go", include_str!("runtime/pace.go")),
-    ("runtime/grader_process.go", include_str!("runtime/process.go")),
-    ("runtime/grader_watch.go", include_str!("runtime/watch.go")),
-    ("runtime/grader_work.go", include_str!("runtime/work.go")),
-    ("runtime/grader_world.go", include_str!("runtime/world.go")),
-    ("syscall/grader_process.go", include_str!("runtime/syscall_process.go")),
-    ("syscall/grader_temp.go", include_str!("runtime/syscall_temp.go")),
+    ("runtime/grader_kernel.go", go_source!("runtime/kernel.go")),
+    ("runtime/grader_pace.go", go_source!("runtime/pace.go")),
+    ("runtime/grader_process.go", go_source!("runtime/process.go")),
+    ("runtime/grader_watch.go", go_source!("runtime/watch.go")),
+    ("runtime/grader_work.go", go_source!("runtime/work.go")),
+    ("runtime/grader_world.go", go_source!("runtime/world.go")),
+    ("syscall/grader_process.go", go_source!("runtime/syscall_process.go")),
+    ("syscall/grader_temp.go", go_source!("runtime/syscall_temp.go")),
 ];
 
 /// A further file, with what differs from version to version: since 1.26, and before.
 const CALLS: &str = "runtime/grader_calls.go";
-const CALLS_NOW: &str = include_str!("runtime/calls.go");
-const CALLS_1_25: &str = include_str!("runtime/calls_1_25.go");
+const CALLS_NOW: &str = go_source!("runtime/calls.go");
+const CALLS_1_25: &str = go_source!("runtime/calls_1_25.go");
 
 /// The folder with the changed files, and the list that tells Go about them.
 const FOLDER: &str = "runtime";

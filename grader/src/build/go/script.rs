@@ -16,12 +16,12 @@ use crate::plan::submission::GoPackage;
 
 /// The interpreter.
 const FILES: &[(&str, &str)] = &[
-    ("bash.go", include_str!("shell/bash.go")),
-    ("builtins.go", include_str!("shell/builtins.go")),
-    ("expand.go", include_str!("shell/expand.go")),
-    ("jobs.go", include_str!("shell/jobs.go")),
-    ("run.go", include_str!("shell/run.go")),
-    ("shell.go", include_str!("shell/shell.go")),
+    ("bash.go", go_source!("shell/bash.go")),
+    ("builtins.go", go_source!("shell/builtins.go")),
+    ("expand.go", go_source!("shell/expand.go")),
+    ("jobs.go", go_source!("shell/jobs.go")),
+    ("run.go", go_source!("shell/run.go")),
+    ("shell.go", go_source!("shell/shell.go")),
 ];
 
 /// The folder of the staged module with the generated package.

@@ -60,7 +60,13 @@ pub(super) fn catalogue(
         });
     }
     let submission = package.to_owned();
-    Ok(Catalogue { protocol: PROTOCOL, submission, sources: Vec::new(), suites })
+    Ok(Catalogue {
+        limits: std::collections::BTreeMap::new(),
+        protocol: PROTOCOL,
+        submission,
+        sources: Vec::new(),
+        suites,
+    })
 }
 
 /// The course's own suites, each of which has a test.

@@ -114,7 +114,7 @@ fn build_s(toolkit: &Toolkit, folder: &TempDir, base: &Base, interrupt: &Interru
             .map_err(|error| not_measured("the compiler", error.to_string()))?;
         let package = Package::read(&folder.path().join("class/right-1")).map_err(Stop::usage)?;
         let start = Instant::now();
-        builder.program(&package)?;
+        builder.programs(&package, protocol::Isolation::Full)?;
         seconds.push(start.elapsed().as_secs_f64());
     }
     seconds.sort_by(f64::total_cmp);

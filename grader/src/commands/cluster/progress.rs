@@ -9,42 +9,7 @@ use protocol::SuiteKind;
 use reports::part::Part;
 
 use crate::class::journal;
-use crate::terminal::{self, ProgressMode, style};
-
-/// The bar for what is known of all shards, and the lines above it.
-pub(super) struct Progress(terminal::Progress);
-
-impl Progress {
-    pub(super) fn new(mode: ProgressMode) -> Self {
-        let template = "{spinner} waiting for the first result, {elapsed}";
-        Self(terminal::Progress::new(mode, None, template))
-    }
-
-    /// Shows how many results there are.
-    pub(super) fn show(&self, parts: &Parts) {
-        let Some(bar) = self.0.bar() else { return };
-        let done = parts.results();
-        match parts.all {
-            _ if done == 0 => {}
-            Some((all, _)) if done >= all => {
-                bar.set_style(style("{spinner} all shards are made, and are merged, {elapsed}"));
-            }
-            Some((all, what)) => {
-                bar.set_length(all);
-                let template = "{bar:24} {pos} of {len} WHAT, {elapsed} (about {eta} left)";
-                bar.set_style(style(&template.replace("WHAT", what)));
-            }
-            None => bar.set_style(style("{spinner} {pos} submissions graded, {elapsed}")),
-        }
-        bar.set_position(done);
-        bar.tick();
-    }
-
-    /// Shows a line that stays.
-    pub(super) fn line(&self, line: &str) {
-        self.0.line(line);
-    }
-}
+use crate::terminal::{Progress, counter, style};
 
 /// The parts in a folder, as far as they were read.
 pub(super) struct Parts {
@@ -82,6 +47,25 @@ impl Parts {
             }
         }
         self
+    }
+
+    /// Shows on the bar how many results there are.
+    pub(super) fn show(&self, progress: &Progress) {
+        let Some(bar) = &progress.bar else { return };
+        let done = self.results();
+        match self.all {
+            _ if done == 0 => {}
+            Some((all, _)) if done >= all => {
+                bar.set_style(style("{spinner} all shards are made, and are merged, {elapsed}"));
+            }
+            Some((all, what)) => {
+                bar.set_length(all);
+                bar.set_style(style(&counter(what)));
+            }
+            None => bar.set_style(style("{spinner} {pos} submissions graded, {elapsed}")),
+        }
+        bar.set_position(done);
+        bar.tick();
     }
 
     fn results(&self) -> u64 {

@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use crossbeam_channel::{RecvTimeoutError, bounded};
 
-use super::progress::{Parts, Progress};
+use super::progress::Parts;
 use crate::exit::{self, Result, SETUP, Stop};
 use crate::files::{self, Links};
 use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
-use crate::terminal::{self, ProgressMode, Screen};
+use crate::terminal::{self, Progress, ProgressMode, Screen};
 
 /// What the jobs said who build and merge, and the code of the last one that had to say something.
 const BUILT: &str = "build.log";
@@ -60,13 +60,13 @@ pub(super) fn submit(folder: &Path, mode: ProgressMode) -> Result<u8> {
 fn wait(folder: &Path, mode: ProgressMode, interrupt: &Interrupt) -> std::io::Result<End> {
     let mut command = Command::new(folder.join("submit.sh"));
     command.arg("--wait");
-    let progress = &Progress::new(mode);
+    let progress = &Progress::new(mode, None, "{spinner} waiting for the first result, {elapsed}");
     let (stop, stopped) = bounded::<()>(0);
     thread::scope(|scope| {
         scope.spawn(move || {
             let mut parts = Parts::new(folder);
             while stopped.recv_timeout(PAUSE) == Err(RecvTimeoutError::Timeout) {
-                progress.show(parts.look());
+                parts.look().show(progress);
             }
         });
         let end = process::run(&mut command, interrupt, None, |line| match line {

@@ -125,6 +125,11 @@ fn on_top(typed: &WorldArgs, recorded: WorldArgs) -> WorldArgs {
     WorldArgs {
         clock: typed.clock.or(recorded.clock),
         policy: typed.policy.or(recorded.policy),
+        isolation: if typed.isolation.isolation.is_some() {
+            typed.isolation
+        } else {
+            recorded.isolation
+        },
         vlevel: typed.vlevel.or(recorded.vlevel),
         time_limit: typed.time_limit.or(recorded.time_limit),
         rpc_limit: typed.rpc_limit.or(recorded.rpc_limit),

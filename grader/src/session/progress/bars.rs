@@ -2,16 +2,12 @@
 
 use std::borrow::Cow;
 use std::fmt;
-use std::time::Duration;
 
 use console::truncate_str;
-use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
+use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressState};
 
-use super::ask::StatusListener;
-use super::status::Status;
-use super::{FAILED, new_failure, new_overrun, styled};
+use super::{FAILED, styled};
 use crate::session::Session;
-use crate::session::event::{Event, Reporter};
 use crate::terminal::{self, Screen, style};
 
 /// With more tests than this, only the bar for all is shown: the rest would not fit on a screen.
@@ -20,93 +16,68 @@ const MOST_BARS: usize = 20;
 /// Columns before the run that began last.
 const LATEST_INDENT: usize = 2;
 
-/// The bars.
-#[derive(Default)]
-pub(crate) struct Bars {
+/// The bars. Dropping them clears the screen: the table that follows replaces them.
+pub(super) struct Bars {
     screen: MultiProgress,
-    all: Option<Bar>,
-    /// The run that began last: where a session hangs, and on which seed.
-    latest: Option<ProgressBar>,
-    /// Ids of the tests.
-    ids: Vec<String>,
-    status: Status,
-    /// Answers who asks, and keeps what is typed out of the bars.
-    asking: Option<StatusListener>,
-    /// How to ask, where that is possible.
-    hint: &'static str,
     /// By test; empty when there are too many.
     tests: Vec<Bar>,
+    total: Bar,
+    /// The run that began last: where a session hangs, and on which seed.
+    latest: ProgressBar,
 }
 
-impl Reporter for Bars {
-    fn see(&mut self, event: &Event<'_>) {
-        self.status.see(event);
-        match event {
-            Event::Started(session) => self.start(session),
-            Event::RunStarted { job, seed } => {
-                if let Some(latest) = &self.latest {
-                    let run =
-                        format!("{}{}, run {}", self.hint, self.ids[job.test], job.iteration + 1);
-                    let with_seed = format!("{run}, seed {seed}");
-                    // A part of a seed is of no use.
-                    let words = cut(&with_seed, LATEST_INDENT);
-                    let words = if words == with_seed { words } else { cut(&run, LATEST_INDENT) };
-                    latest.set_message(words.into_owned());
-                }
-            }
-            Event::RunFinished { job, outcome, noted } => {
-                for bar in self.tests.get_mut(job.test).into_iter().chain(&mut self.all) {
-                    bar.count(noted.passed);
-                }
-                if let Some(line) = new_failure(outcome, noted) {
-                    // A terminal that is gone shows nothing, and nothing is lost.
-                    let _ = self.screen.println(cut(&colored(line), 0));
-                }
-                if let Some(overrun) = &noted.overrun {
-                    let _ = self.screen.println(colored(new_overrun(overrun)));
-                }
-            }
-            Event::TestDecided { .. } => {}
-            // The table that follows says it all once more, and better.
-            Event::Ended => {
-                if let Some(all) = &self.all {
-                    all.shown.disable_steady_tick();
-                }
-                self.asking = None;
-                let _ = self.screen.clear();
-                self.screen.set_draw_target(ProgressDrawTarget::hidden());
+impl Bars {
+    /// Draws the bars of the tests above `total`, the bar for all runs.
+    pub(super) fn new(session: &Session, total: &ProgressBar) -> Self {
+        let screen = MultiProgress::new();
+        let ids = || session.tests.iter().map(|test| test.id.as_str());
+        let width = ids().map(str::len).max().unwrap_or(0);
+        let one = style(&format!("{{prefix:{width}}} {{bar:10}} {{pos}}/{{len}} {{wide_msg}}"));
+        let bar = |(test, id): (usize, &str)| {
+            let shown = match session.planned(test) {
+                // Another shard has all runs of this test.
+                0 => ProgressBar::hidden(),
+                runs => screen.add(ProgressBar::new(runs).with_style(one.clone())),
+            };
+            shown.set_prefix(id.to_owned());
+            Bar { shown, failed: 0 }
+        };
+        let fits = session.tests.len() <= MOST_BARS;
+        let tests = if fits { ids().enumerate().map(bar).collect() } else { Vec::new() };
+        let sums = style("{spinner} {bar:20} {pos}/{len} runs{left} {wide_msg}");
+        total.set_style(sums.with_key("left", left));
+        let total = Bar { shown: screen.add(total.clone()), failed: 0 };
+        let latest = screen.add(ProgressBar::new_spinner());
+        latest.set_style(style(&format!("{:LATEST_INDENT$}{{wide_msg}}", "")));
+        Self { screen, tests, total, latest }
+    }
+
+    /// Names the run that began last, with its seed if all of that fits.
+    pub(super) fn show_latest(&self, run: &str, seed: u64) {
+        let with_seed = format!("{run}, seed {seed}");
+        let words = cut(&with_seed, LATEST_INDENT);
+        let words = if words == with_seed { words } else { cut(run, LATEST_INDENT) };
+        self.latest.set_message(words.into_owned());
+    }
+
+    /// Counts a run of `test` that ended.
+    pub(super) fn count(&mut self, test: usize, passed: bool) {
+        for bar in self.tests.get_mut(test).into_iter().chain([&mut self.total]) {
+            bar.shown.inc(1);
+            if !passed {
+                bar.failed += 1;
+                let failed = styled(FAILED, format_args!("{} failed", bar.failed));
+                bar.shown.set_message(colored(failed));
             }
         }
     }
 }
 
-impl Bars {
-    fn start(&mut self, session: &Session) {
-        let (status, screen) = (self.status.clone(), self.screen.clone());
-        // Without an answer the bars still tell how far it is.
-        self.asking = StatusListener::begin(true, move || {
-            let _ = screen.println(status.text().trim_end());
-        })
-        .ok();
-        if self.asking.as_ref().is_some_and(StatusListener::has_keys) {
-            self.hint = "press a key to see all workers; latest: ";
-        }
-        let ids = || session.tests.iter().map(|test| test.id.as_str());
-        let width = ids().map(str::len).max().unwrap_or(0);
-        if session.tests.len() <= MOST_BARS {
-            let one = style(&format!("{{prefix:{width}}} {{bar:10}} {{pos}}/{{len}} {{wide_msg}}"));
-            let bar = |(test, id)| Bar::new(&self.screen, id, session.planned(test), &one);
-            self.tests = ids().enumerate().map(bar).collect();
-        }
-        let sums =
-            style("{spinner} {bar:20} {pos}/{len} runs{left} {wide_msg}").with_key("left", left);
-        let all = Bar::new(&self.screen, "", session.all_planned(), &sums);
-        all.shown.enable_steady_tick(Duration::from_millis(100));
-        self.all = Some(all);
-        let latest = self.screen.add(ProgressBar::new_spinner());
-        latest.set_style(style(&format!("{:LATEST_INDENT$}{{wide_msg}}", "")));
-        self.latest = Some(latest);
-        self.ids = ids().map(str::to_owned).collect();
+impl Drop for Bars {
+    fn drop(&mut self) {
+        // A terminal that is gone has nothing to clear.
+        let _ = self.screen.clear();
+        self.screen.set_draw_target(ProgressDrawTarget::hidden());
     }
 }
 
@@ -124,7 +95,7 @@ fn left(state: &ProgressState, text: &mut dyn fmt::Write) {
 }
 
 /// `text` cut to what fits into a line of the window after `used` columns.
-fn cut(text: &str, used: usize) -> Cow<'_, str> {
+pub(super) fn cut(text: &str, used: usize) -> Cow<'_, str> {
     truncate_str(text, Screen::Stderr.width().saturating_sub(used), "…")
 }
 
@@ -141,24 +112,4 @@ fn colored(text: String) -> String {
 struct Bar {
     shown: ProgressBar,
     failed: u64,
-}
-
-impl Bar {
-    fn new(screen: &MultiProgress, prefix: &str, runs: u64, style: &ProgressStyle) -> Self {
-        let shown = ProgressBar::new(runs).with_style(style.clone());
-        // Another shard may have all runs of a test.
-        let shown = if runs > 0 { screen.add(shown) } else { ProgressBar::hidden() };
-        shown.set_prefix(prefix.to_owned());
-        Self { shown, failed: 0 }
-    }
-
-    fn count(&mut self, passed: bool) {
-        self.shown.inc(1);
-        if passed {
-            return;
-        }
-        self.failed += 1;
-        let failed = styled(FAILED, format_args!("{} failed", self.failed));
-        self.shown.set_message(colored(failed));
-    }
 }

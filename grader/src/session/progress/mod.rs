@@ -3,32 +3,113 @@
 
 mod ask;
 mod bars;
-mod lines;
 mod status;
 
 use std::fmt;
+use std::sync::Arc;
 
 use anstyle::{AnsiColor, Style};
 use protocol::{Failure, FailureKind};
-use reports::{Noted, Overrun, RunOutcome};
+use reports::{Noted, Overrun, RunOutcome, TestVerdict};
 
+use self::ask::StatusListener;
+use self::bars::Bars;
+use self::status::Status;
+use super::Session;
 use super::event::{Event, Reporter};
-use crate::terminal::ProgressMode;
+use crate::terminal::{Progress, ProgressMode};
 
-/// The reporter that shows progress in this way.
-pub(crate) fn reporter(mode: ProgressMode) -> Box<dyn Reporter> {
-    match mode.settled() {
-        ProgressMode::Bar => Box::new(bars::Bars::default()),
-        ProgressMode::Plain | ProgressMode::Auto => Box::new(lines::Lines::default()),
-        ProgressMode::None => Box::new(Quiet),
+/// Shows the progress of a session from its start to its end.
+pub(crate) struct ProgressReporter {
+    mode: ProgressMode,
+    view: Option<View>,
+}
+
+impl ProgressReporter {
+    pub(crate) fn new(mode: ProgressMode) -> Self {
+        Self { mode, view: None }
     }
 }
 
-/// Shows nothing.
-pub(crate) struct Quiet;
+impl Reporter for ProgressReporter {
+    fn see(&mut self, event: &Event<'_>) {
+        match (event, &mut self.view) {
+            (Event::Started(session), view) if self.mode != ProgressMode::None => {
+                *view = Some(View::new(session, self.mode));
+            }
+            (Event::Ended, view) => *view = None,
+            (_, Some(view)) => view.see(event),
+            (_, None) => {}
+        }
+    }
+}
 
-impl Reporter for Quiet {
-    fn see(&mut self, _: &Event<'_>) {}
+/// What is on the screen while a session runs. Dropping it clears the bars.
+struct View {
+    /// Answers keys and the signal, and keeps what is typed out of the bars.
+    listener: Option<StatusListener>,
+    progress: Arc<Progress>,
+    bars: Option<Bars>,
+    status: Arc<Status>,
+}
+
+impl View {
+    fn new(session: &Session, mode: ProgressMode) -> Self {
+        let progress = Progress::new(mode, Some(session.all_planned()), "");
+        let bars = progress.bar.as_ref().map(|total| Bars::new(session, total));
+        let (progress, status) = (Arc::new(progress.spinning()), Arc::new(Status::new(session)));
+        let answer = {
+            let (progress, status) = (Arc::clone(&progress), Arc::clone(&status));
+            move || progress.line(&status.text())
+        };
+        // Progress is still shown if questions cannot be heard.
+        let listener = StatusListener::begin(bars.is_some(), answer).ok();
+        Self { listener, progress, bars, status }
+    }
+
+    fn see(&mut self, event: &Event<'_>) {
+        let Self { listener, progress, bars, status } = self;
+        status.see(event);
+        match (event, bars) {
+            (Event::RunStarted { job, seed }, Some(bars)) => {
+                let has_keys = listener.as_ref().is_some_and(StatusListener::has_keys);
+                let hint = if has_keys { "press a key to see all workers; latest: " } else { "" };
+                let run = format!("{hint}{}, run {}", status.tests[job.test], job.iteration + 1);
+                bars.show_latest(&run, *seed);
+            }
+            (Event::RunFinished { job, outcome, noted }, bars) => {
+                if let Some(bars) = bars {
+                    bars.count(job.test, noted.passed);
+                }
+                match new_failure(outcome, noted) {
+                    Some(line) if bars.is_some() => progress.line(&bars::cut(&line, 0)),
+                    Some(line) => progress.line(&line),
+                    None => {}
+                }
+                if let Some(overrun) = &noted.overrun {
+                    progress.line(&new_overrun(overrun));
+                }
+                progress.heartbeat(|| status.counts());
+            }
+            (Event::TestDecided { test, verdict: TestVerdict::NotImplemented, .. }, None) => {
+                let word = styled(UNWRITTEN, "todo ");
+                progress.line(&format!("{word} {} is not implemented", status.tests[*test]));
+            }
+            (Event::TestDecided { test, verdict, runs, failed, figures }, None) => {
+                let word = match verdict {
+                    TestVerdict::Pass => styled(PASSED, "pass "),
+                    TestVerdict::Flaky => styled(FAILED, "flaky"),
+                    TestVerdict::Undetermined => styled(FAILED, "?    "),
+                    TestVerdict::Fail | TestVerdict::NotImplemented => styled(FAILED, "fail "),
+                };
+                let (id, passed) = (&status.tests[*test], runs - failed);
+                let middle = if *runs > 1 { "median " } else { "" };
+                let figures = figures.map_or_else(String::new, |f| format!(": {middle}{f}"));
+                progress.line(&format!("{word} {id} {passed} of {runs}{figures}"));
+            }
+            _ => {}
+        }
+    }
 }
 
 /// Style of what failed.

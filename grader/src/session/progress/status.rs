@@ -1,82 +1,75 @@
-//! Tells people who ask what each worker is doing.
+//! How far a session is, and what each worker is doing.
 
 use std::collections::BTreeMap;
-use std::fmt::Write;
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
 
 use reports::units::{duration, plural};
 
+use crate::session::Session;
 use crate::session::event::Event;
 
-/// The state at the moment. Copies share it.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Status(Arc<Mutex<State>>);
-
-#[derive(Debug, Default)]
-struct State {
-    tests: Vec<String>,
+/// The state of a session, shared with the thread that answers questions.
+pub(super) struct Status {
+    /// Ids of the tests.
+    pub(super) tests: Vec<String>,
     seed: u64,
     planned: u64,
-    ended: u64,
-    failed: u64,
-    started: Option<Instant>,
-    /// Runs that are under way, by test and iteration.
-    running: BTreeMap<(usize, u64), Running>,
+    started: Instant,
+    runs: Mutex<Runs>,
 }
 
-/// A run that has begun and not ended.
-#[derive(Debug)]
-struct Running {
-    seed: u64,
-    since: Instant,
+#[derive(Default)]
+struct Runs {
+    ended: u64,
+    failed: u64,
+    /// Start and seed of the runs that are under way, by test and iteration.
+    running: BTreeMap<(usize, u64), (Instant, u64)>,
 }
 
 impl Status {
-    /// Takes notice of `event`.
-    pub(super) fn see(&self, event: &Event<'_>) {
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        match event {
-            Event::Started(session) => {
-                state.tests = session.tests.iter().map(|test| test.id.clone()).collect();
-                state.seed = session.seed;
-                state.planned = session.all_planned();
-                state.started = Some(Instant::now());
-            }
-            Event::RunStarted { job, seed } => {
-                let running = Running { seed: *seed, since: Instant::now() };
-                state.running.insert((job.test, job.iteration), running);
-            }
-            Event::RunFinished { job, noted, .. } => {
-                state.running.remove(&(job.test, job.iteration));
-                state.ended += 1;
-                state.failed += u64::from(!noted.passed);
-            }
-            Event::TestDecided { .. } | Event::Ended => {}
+    pub(super) fn new(session: &Session) -> Self {
+        Self {
+            tests: session.tests.iter().map(|test| test.id.clone()).collect(),
+            seed: session.seed,
+            planned: session.all_planned(),
+            started: Instant::now(),
+            runs: Mutex::default(),
         }
     }
 
-    /// The answer, in lines: how far the session is, and each run that is under way, the oldest
-    /// first.
-    pub(super) fn text(&self) -> String {
-        let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let took = state.started.map_or(Duration::ZERO, |started| started.elapsed());
-        let mut text = format!(
-            "{} of {}, {} failed, after {}, seed {}\n",
-            state.ended,
-            plural(state.planned, "run"),
-            state.failed,
-            duration(took.as_secs_f64()),
-            state.seed
-        );
-        let mut running: Vec<_> = state.running.iter().collect();
-        running.sort_by_key(|(_, run)| run.since);
-        for ((test, iteration), Running { seed, since }) in running {
-            let (id, number) = (&state.tests[*test], iteration + 1);
-            let age = duration(since.elapsed().as_secs_f64());
-            // Writing to a string cannot fail.
-            let _ = writeln!(text, "  {id}, run {number}, seed {seed}: for {age}");
+    /// Records a run that starts or ends.
+    pub(super) fn see(&self, event: &Event<'_>) {
+        let mut runs = self.runs();
+        if let Event::RunStarted { job, seed } = event {
+            runs.running.insert((job.test, job.iteration), (Instant::now(), *seed));
+        } else if let Event::RunFinished { job, noted, .. } = event {
+            runs.running.remove(&(job.test, job.iteration));
+            runs.ended += 1;
+            runs.failed += u64::from(!noted.passed);
         }
-        text
+    }
+
+    /// "3 of 20 runs, 1 failed".
+    pub(super) fn counts(&self) -> String {
+        let runs = self.runs();
+        format!("{} of {}, {} failed", runs.ended, plural(self.planned, "run"), runs.failed)
+    }
+
+    /// The counts, and a line for each run that is under way, the oldest first.
+    pub(super) fn text(&self) -> String {
+        let age = |since: Instant| duration(since.elapsed().as_secs_f64());
+        let head = format!("{}, after {}, seed {}", self.counts(), age(self.started), self.seed);
+        let mut running = Vec::from_iter(self.runs().running.clone());
+        running.sort_by_key(|(_, (since, _))| *since);
+        let lines = running.into_iter().map(|((test, iteration), (since, seed))| {
+            let (id, number) = (&self.tests[test], iteration + 1);
+            format!("\n  {id}, run {number}, seed {seed}: for {}", age(since))
+        });
+        std::iter::once(head).chain(lines).collect()
+    }
+
+    fn runs(&self) -> MutexGuard<'_, Runs> {
+        self.runs.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

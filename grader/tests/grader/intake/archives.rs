@@ -45,7 +45,7 @@ fn a_bad_archive_costs_only_its_own_row() {
     let long_name = [header("././@LongLink", EntryType::GNULongName, 1 << 40), vec![b'a'; 2 << 20]];
     let download = zip(&[
         file("clash.zip", zip(&[file("src", ""), package("", "good")])),
-        file("cut.tar.gz", &gzip(&header("a", EntryType::Regular, 5000))),
+        file("cut.tar.gz", gzip(&header("a", EntryType::Regular, 5000))),
         file("deep.zip", deep),
         file("escapes.tar", escapes.concat()),
         package("good/", "good"),

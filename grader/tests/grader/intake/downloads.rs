@@ -100,6 +100,16 @@ fn a_folder_may_mix_all_that_students_hand_in() {
                 "class/gus.zip",
                 zip(&[file("raft\\Cargo.toml", MANIFEST), file("raft\\lib.rs", library("good"))]),
             ),
+            package("class/hal/lab2/", "bad"),
+            file("class/hal/lab3.zip", ""),
+            file("class/ida/Cargo.toml", MANIFEST),
+            file("class/ida/src/lib.rs", &module),
+            file("class/ida/src/way.rs", way.replace("half", "bad")),
+            file("class/ida/way.rs", way),
+            file("class/jo/Cargo.toml", MANIFEST),
+            file("class/jo/src/lib.rs", library("good") + "mod way;\n"),
+            file("class/lab_3_1001_raft.zip", ""),
+            file("class/lab_3_1002_raft.zip", ""),
             file("class/README.txt", ""),
             file("class/__MACOSX/ann/._x", ""),
             file("class/labs/grader/templates/python/node.toml", "command = 'python3 raft.py'"),
@@ -112,7 +122,7 @@ fn a_folder_may_mix_all_that_students_hand_in() {
         overview(&dir, "class class --starter starter --html"),
         str![[r#"
 warning: not used in class: README.txt, __MACOSX, labs (a copy of the toolkit)
-class: 3 archives; 4 folders
+class: 5 archives; 7 folders
 
 "#]]
     );
@@ -122,10 +132,15 @@ class: 3 archives; 4 folders
 ann||4.0|
 bob||4.0|of 2 attempts, the latest counts: `lab3a-handin.tar.gz`
 cy||3.0|laid over the course's starter: way.rs; no module is in notes.rs
-dee||0.0|`dee.zip` is not used: `dee` counts
+dee||0.0|`dee.zip` is not used
 eve||0.0|`eve.rar` is no zip or tar.gz file; hand in one of those
 fay||4.0|the untouched starter in `./handout` is not graded
 gus||4.0|laid over the course's starter: lib.rs
+hal||0.0|`lab3.zip` is not used
+ida||3.0|laid over the course's starter: way.rs
+jo||4.0|laid over the course's starter: src/lib.rs
+lab_3_1001_raft||0.0|`lab_3_1001_raft.zip` is no zip or tar.gz file; hand in one of those
+lab_3_1002_raft||0.0|`lab_3_1002_raft.zip` is no zip or tar.gz file; hand in one of those
 
 "#]]
     );

@@ -56,13 +56,15 @@ fn from_canvas_back_to_canvas() {
         file("leeann_501_9001_raft.zip", zip(&[package("", "bad")])),
         file("leeann_501_9007_raft-1.zip", zip(&[package("", "good")])),
         file("müllerjo_LATE_502_9002_lib-2.rs", library("half")),
+        file("müllerjo_502_8000_old.zip", zip(&[package("", "good")])),
         file("goneguy_599_9003_text.html", ""),
     ]);
     let gradebook = "Student,ID,SIS User ID,SIS Login ID,Section,Lab 1 (71),Lab 2 (72),\
         Current Score\n\
         ,,,,,Manual Posting,,\n    Points Possible,,,,,10.00,20.00,(read only)\n\
         \"Müller, Jo\",502,501,jo,A,7.00,,70\n=cmd(),503,U3,cy,A,,,\n\
-        \"Lee, Ann\",501,U1,ann,B,9.00,,90\n";
+        \"Lee, Ann\",501,U1,ann,B,9.00,,90\n\
+        Excused,504,U4,dee,B,,EX,\nBy mail,505,U5,eve,B,,18.00,\n";
     let starter =
         [package("starter/", "bad"), file("grader.toml", format!("starter = 'starter'\n{LATE}"))];
     put(&dir, &[file("class.zip", download), file("gradebook.csv", gradebook), starter.concat()]);
@@ -72,7 +74,7 @@ fn from_canvas_back_to_canvas() {
 warning: handed in but not in gradebook.csv, and graded all the same: 599 (goneguy)
 warning: left out of canvas.csv: 599 (not on the platform's list)
 class.zip: a download from Canvas, with 3 uploads
-gradebook.csv: 3 students, matched by `ID`; only copied to the summary: `Section`, `Lab 1 (71)`, `Lab 2 (72)`, `Current Score`
+gradebook.csv: 5 students, matched by `ID`; only copied to the summary: `Section`, `Lab 1 (71)`, `Lab 2 (72)`, `Current Score`
 due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says
 
 "#]]
@@ -80,20 +82,26 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
     assert_data_eq!(
         rows(&dir),
         str![[r#"
-502|Müller, Jo|2.7|Canvas marks it as late without a time, so it counts as handed in 1 day late, which takes off 10 %; laid over the course's starter: lib.rs
+502|Müller, Jo|2.7|Canvas marks it as late without a time, so it counts as handed in 1 day late, which takes off 10 %; of 2 attempts, the latest counts: the upload; laid over the course's starter: lib.rs
 503|=cmd()|0.0|nothing was handed in
 501|Lee, Ann|4.0|of 2 attempts, the latest counts: `leeann_501_9007_raft-1.zip`
+504|Excused|0.0|nothing was handed in
+505|By mail|0.0|nothing was handed in
 599|goneguy|0.0|no submission in class-grades/submissions/599/files: there is no Cargo.toml
 
 "#]]
     );
     let grades =
         |points: [f64; 3]| ["501", "502", "503"].map(str::to_owned).into_iter().zip(points);
-    assert_eq!(canvas_imports(&dir), ("s".to_owned(), grades([4.0, 2.7, 0.0]).collect()));
+    let absent = ["504", "505"].map(|id| (id.to_owned(), 0.0));
+    assert_eq!(
+        canvas_imports(&dir),
+        ("s".to_owned(), grades([4.0, 2.7, 0.0]).chain(absent).collect())
+    );
     assert_data_eq!(
         said(&dir, "report class-grades --export canvas --assignment 72", 0),
         str![[r#"
-warning: left out of canvas.csv: 599 (not on the platform's list)
+warning: left out of canvas.csv: 504 (keeps the platform's EX), 505 (keeps the platform's 18.00), 599 (not on the platform's list)
 3 grades to import in class-grades/canvas.csv, in the column `Lab 2 (72)`, scaled from 4 points to its 20
 
 "#]]

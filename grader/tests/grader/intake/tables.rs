@@ -114,7 +114,7 @@ warning: an exception gives cy 5 points, more than the 4 that there are
     assert_data_eq!(
         rows(&dir),
         str![[r#"
-lab3-ann||3.5|+0.5 points by hand
+lab3-ann||3.5|+0.5 by hand
 lab3-bob||3.0|
 cy||5.0|nothing was handed in; decided by hand
 

@@ -6,7 +6,6 @@
 //! | `links` | links and anchors, and the table of contents |
 //! | `repeated` | the parts of pages that the code writes |
 //! | `settings` | the keys of `grader.toml`, in such a part |
-//! | `suites` | a suite and its tests, in such a part |
 
 #![allow(clippy::disallowed_methods, reason = "it reads files")]
 
@@ -14,4 +13,3 @@ mod files;
 mod links;
 mod repeated;
 mod settings;
-mod suites;

@@ -1,7 +1,7 @@
 //! The parts of pages that the code writes. Each stands between two comments:
 //!
 //! ```text
-//! <!-- from the code: part1 -->
+//! <!-- from the code: settings -->
 //! …
 //! <!-- end -->
 //! ```
@@ -9,7 +9,6 @@
 use std::fs;
 
 use snapbox::Data;
-use snapbox::data::DataFormat;
 
 use crate::files::{pages, root};
 
@@ -29,19 +28,15 @@ fn filled(page: &str, mut text_of: impl FnMut(&str) -> String) -> String {
     filled + rest
 }
 
-/// Text in the code under a name: a suite's id, or `settings`.
+/// Text in the code under a name.
 fn text_of(name: &str) -> String {
-    if name == "settings" {
-        return crate::settings::describe();
-    }
-    let suite = suites::all().iter().find(|suite| suite.id == name);
-    crate::suites::describe(suite.unwrap_or_else(|| panic!("there is no suite {name}")))
+    assert_eq!(name, "settings", "the code writes no such part");
+    crate::settings::describe()
 }
 
 #[test]
 fn pages_say_what_the_code_says() {
-    let mut missing: Vec<&str> = suites::all().iter().map(|suite| suite.id).collect();
-    missing.push("settings");
+    let mut missing = vec!["settings"];
     for path in pages(&root().join("docs")) {
         let page = filled(&fs::read_to_string(&path).expect("a page"), |name| {
             missing.retain(|id| *id != name);
@@ -54,12 +49,14 @@ fn pages_say_what_the_code_says() {
 
 #[test]
 fn a_new_package_names_the_suites_of_the_courses() {
-    let of_courses = suites::all().iter().filter(|suite| suite.course != "the toolkit");
-    let lines = of_courses.filter_map(|suite| Some(serde_json::json!([suite.id, suite.needs?])));
-    let lines: Vec<String> = lines.map(|line| format!("  {line}")).collect();
-    let file = root().join("grader/templates/suites.json");
-    let expected = Data::read_from(&file, Some(DataFormat::Text)).raw();
-    snapbox::assert_data_eq!(format!("[\n{}\n]\n", lines.join(",\n")), expected);
+    let labs = ["raft", "weather", "bank", "mapreduce"];
+    let read = |lab| fs::read_to_string(root().join(format!("labs/{lab}/lab.toml"))).expect(lab);
+    let named = labs.map(read).map(|text| text.parse::<toml::Table>().expect("TOML"));
+    let named = named.iter().flat_map(|lab| lab["starter"]["suites"].as_array().expect("a list"));
+    let of_courses =
+        harness::suites().filter(|it| it.course != "the toolkit" && it.needs.is_some());
+    let of_courses: Vec<_> = of_courses.map(|suite| Some(suite.id)).collect();
+    assert_eq!(named.map(toml::Value::as_str).collect::<Vec<_>>(), of_courses);
 }
 
 #[test]

@@ -49,7 +49,7 @@ pub(crate) fn describe() -> String {
 fn structs(source: &str) -> BTreeMap<&str, Vec<Field>> {
     let mut structs = BTreeMap::new();
     let mut name = "";
-    let mut words = Vec::new();
+    let (mut words, mut is_key) = (Vec::new(), true);
     for line in source.lines() {
         if let Some(rest) = line.strip_prefix("pub(crate) struct ") {
             name = rest.split([' ', '(']).next().unwrap_or_default();
@@ -57,6 +57,8 @@ fn structs(source: &str) -> BTreeMap<&str, Vec<Field>> {
             words.clear();
         } else if let Some(text) = line.strip_prefix("    /// ") {
             words.push(text);
+        } else if line == "    #[serde(skip)]" && name != "Settings" {
+            is_key = false;
         } else if let Some(field) = line.strip_prefix("    pub(crate) ")
             && let Some((key, kind)) = field.strip_suffix(',').and_then(|it| it.split_once(": "))
         {
@@ -65,7 +67,9 @@ fn structs(source: &str) -> BTreeMap<&str, Vec<Field>> {
                 kind: kind.to_owned(),
                 words: take(&mut words).join(" "),
             };
-            structs.get_mut(name).expect("it began").push(field);
+            if std::mem::replace(&mut is_key, true) {
+                structs.get_mut(name).expect("it began").push(field);
+            }
         }
     }
     structs
@@ -98,7 +102,8 @@ fn help<'a>(page: &'a str, flag: &str) -> (&'a str, String) {
         (written.split(' ').next() == Some(flag)).then_some(written)
     });
     let mut help = String::new();
-    for line in lines.take_while(|line| !line.starts_with("[env")).filter(|line| !line.is_empty()) {
+    let is_over = |line: &str| line.starts_with("[env") || line.starts_with("--");
+    for line in lines.take_while(|line| !is_over(line)).filter(|line| !line.is_empty()) {
         let is_listed = line == "Possible values:" || line.starts_with("- ");
         help += if is_listed { "<br>" } else { " " };
         help += line;

@@ -5,21 +5,21 @@ use std::hash::{DefaultHasher, Hasher};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use ::node::threads::received;
+use ::node::output_reader::OutputReader;
+use ::node::spawner::Pipes;
+use labapi::host::Launch;
 use labrt::host;
 use labrt::thread;
 use labrt::time::Duration;
 use labrt::waits::Thread;
 use labrt::world;
-use node_protocol::frame::{Broken, Receiver, Sender};
-use node_protocol::{Event, Output, Report, Turn};
 use protocol::Failure;
+use protocol::node::frame::{Broken, Receiver, Sender};
+use protocol::node::{Event, Output, Report, Turn};
 use rand::RngExt;
 
-use super::super::output_reader::OutputReader;
-use super::super::template::Pipes;
 use super::outputs::broken;
-use super::{Connections, Node, nanos};
+use super::{Node, nanos};
 use crate::outcome::{self, Awaited};
 
 /// Waits until a node says what is wrong with it, and returns that as a failure.
@@ -52,7 +52,7 @@ pub(super) struct Turns {
     secret: DefaultHasher,
     /// How many there were.
     count: u64,
-    /// See [`StartedLife`](super::super::template::StartedLife).
+    /// See [`StartedLife`](::node::spawner::StartedLife).
     is_stuck: Arc<AtomicBool>,
 }
 
@@ -90,11 +90,7 @@ impl Node {
     }
 
     /// Takes in what it does until it is over, on the real clock.
-    pub(super) fn listen(
-        self: &Arc<Self>,
-        mut from: Receiver<OutputReader>,
-        connections: &Connections,
-    ) {
+    pub(super) fn listen(self: &Arc<Self>, mut from: Receiver<OutputReader>, launch: &Launch) {
         if let Line::Open(to) = &self.line {
             self.hand_over(to);
         }
@@ -109,16 +105,16 @@ impl Node {
                     let name = Arc::clone(&self.name);
                     world::end(Awaited(Box::new(move || verdict(&name, from))));
                 }
-                self.take(output, connections);
+                self.take(output, launch);
             }
         }
     }
 
     /// Gives it its turns until it is over, on the simulated clock.
-    pub(super) fn take_turns(self: &Arc<Self>, connections: &Connections) {
+    pub(super) fn take_turns(self: &Arc<Self>, launch: &Launch) {
         let mut wakes = None;
         loop {
-            self.wait_for_work(wakes, connections.comes_last);
+            self.wait_for_work(wakes, launch.gathers_calls);
             let events = {
                 let mut inbox = self.inbox();
                 if inbox.is_over {
@@ -138,7 +134,7 @@ impl Node {
             // It may say what it likes, and gets no more time than it was given, and a step.
             let took = then.saturating_sub(now).min(until - now + STEP_NS);
             let worked = took.saturating_sub(waited);
-            if now + took > next && !connections.comes_last {
+            if now + took > next && !launch.gathers_calls {
                 // It has a machine to itself: who wants to run meanwhile does not wait for it, and
                 // so learns nothing of it.
                 thread::sleep(Duration::from_nanos(took));
@@ -150,7 +146,7 @@ impl Node {
             }
             wakes = wants.map(|at| Duration::from_nanos(at.max(now + took)));
             for output in events {
-                self.take(output, connections);
+                self.take(output, launch);
             }
         }
     }
@@ -187,7 +183,7 @@ impl Node {
         let Ok(mut turns) = turns.try_lock() else { return Vec::new() };
         let report = turns.exchange(Turn { events: vec![Event::Look], ..Turn::default() });
         match report.map(|report| report.events).unwrap_or_default().pop() {
-            Some(Output::Threads(threads)) => received(threads),
+            Some(Output::Threads(threads)) => threads,
             _ => Vec::new(),
         }
     }

@@ -1,37 +1,42 @@
 //! Outputs of a node, and their effects.
 
 use std::io::ErrorKind;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use ::node::answer;
 use ::node::template::order;
+use labapi::Process;
+use labapi::host::Launch;
 use labrpc::ClientEnd;
 use labrt::thread::Builder;
 use labrt::time::Duration;
 use labrt::trace;
 use labrt::world::{self, Busy};
 use labrt::{exit_by, exit_now, host};
-use node_protocol::frame::Broken;
-use node_protocol::{Event, MAKING, Output, Value};
+use protocol::node::frame::Broken;
+use protocol::node::{Event, MAKING, Output};
+use protocol::trace::TraceEvent;
 use protocol::{Failure, FailureKind};
-use trace_events::TraceEvent;
 
-use super::{Connections, Node, Ready, internal};
+use super::{Node, Ready, internal};
 use crate::outcome;
+
+/// The most busy threads that a run tells of.
+const MOST_BUSY: usize = 20;
 
 impl Node {
     /// Handles an output of the node.
-    pub(super) fn take(self: &Arc<Self>, output: Output, connections: &Connections) {
+    pub(super) fn take(self: &Arc<Self>, output: Output, launch: &Launch) {
         match output {
-            Output::Ready { methods, open } => {
+            Output::Ready { methods, features } => {
                 self.inbox().calls.remove(&MAKING);
-                self.ready.set(Some(Ready { methods, open }));
+                let _ = self.ready.set(Ready { methods, features });
+                self.is_made.set(true);
             }
             Output::Absent => {
-                self.ready.set(None);
+                self.is_made.set(false);
             }
-            Output::Returned { id, mut value } => {
-                self.complete(&mut value);
+            Output::Returned { id, value } => {
                 let caller = self.inbox().calls.remove(&id);
                 if let Some(caller) = caller {
                     caller.answer.set(value);
@@ -44,33 +49,18 @@ impl Node {
                 }
             }
             Output::Send { id, to, method, body, within } => {
-                let Some(peer) = connections.peers.get(to).cloned() else {
-                    let servers = connections.peers.len();
+                let Some(peer) = launch.peers.get(to).cloned() else {
+                    let servers = launch.peers.len();
                     self.broke(&format!(
                         "it sends to server {to}, but the number of servers is {servers}"
                     ));
                 };
                 self.send(id, peer, method, body, within);
             }
-            Output::Ask { id, station, batch } => {
-                let Some(stations) = connections.stations.clone() else {
-                    self.broke("it asks a weather station, but there are none");
-                };
-                let node = Arc::clone(self);
-                Builder::new().name("station").spawn(move || {
-                    let report = stations(station, batch);
-                    node.post(|_, _| Event::Told { id, report });
-                });
-            }
-            Output::Save(state) => {
-                if let Some(persister) = &connections.persister {
-                    persister.save(state);
-                }
-            }
-            Output::Apply(message) => {
-                if let Some(apply) = &connections.apply {
-                    // Who reads them may have lost interest.
-                    let _ = apply.send(message);
+            Output::Save(state) => launch.storage.save(state),
+            Output::Event(event) => {
+                if !(launch.events)(event.into_vec()) {
+                    self.broke("an event does not decode");
                 }
             }
             Output::Log { at, thread, severity, text } => {
@@ -78,27 +68,18 @@ impl Node {
                 trace::relay(at, &thread, TraceEvent::Log, severity.into(), format_args!("{text}"));
             }
             Output::Note(note) => world::note(note),
-            Output::Busy { thread, at } => self.nodes.hear_of(Busy { thread, at }),
+            Output::Busy { thread, at } => {
+                let mut busy = self.common.busy.lock();
+                if busy.len() < MOST_BUSY && !busy.iter().any(|known| known.thread == thread) {
+                    busy.push(Busy { thread, at });
+                }
+            }
             Output::Verdict { kind, message, location, details } => {
                 world::end(outcome::found_by_runtime(kind, message, location, details));
             }
             // The verdict comes next; and who looks at its threads takes the answer himself.
             Output::Ends | Output::Threads(_) => {}
         }
-    }
-
-    /// Adds to a state the part of the log that it was told before.
-    fn complete(&self, value: &mut Value) {
-        let Value::State { kept, state } = value else { return };
-        let mut log = self.log.lock().unwrap_or_else(PoisonError::into_inner);
-        let known = log.len();
-        match usize::try_from(*kept) {
-            Ok(kept) if kept <= known => log.truncate(kept),
-            _ => self.broke(&format!("it refers to {kept} log entries, but has sent only {known}")),
-        }
-        log.append(&mut state.log);
-        state.log.clone_from(&log);
-        *kept = 0;
     }
 
     /// Carries a request to a peer, and the reply back, on a thread of its own. It works for
@@ -125,7 +106,7 @@ impl Node {
     pub(super) fn died(&self, why: &Broken) -> ! {
         if matches!(why, Broken::Closed) {
             let how = host::stand_still(|| {
-                let how = self.nodes.template.how(self.life);
+                let how = self.common.spawner.how(self.life);
                 self.printed.pass_on();
                 how
             });
@@ -142,11 +123,6 @@ impl Node {
             }
             _ => self.broke(&why.to_string()),
         }
-    }
-
-    /// Ends the run: the node has broken the protocol.
-    pub(in super::super) fn broke(&self, why: &str) -> ! {
-        world::end(broken(&self.name, why))
     }
 }
 

@@ -8,7 +8,7 @@ use super::survey::{Build, Findings, Survey};
 use super::syntax::{Parsed, parse};
 
 /// The command that is put before each verdict, remark and `go build`; see
-/// `build/go/shell/run.go`.
+/// `backends/go/shell/run.go`.
 const MARKER: &str = "grader_says";
 
 /// One test of a script.

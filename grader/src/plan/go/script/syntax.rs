@@ -1,4 +1,4 @@
-//! The syntax tree of a bash script. The interpreter in `build/go/shell/` gets it as JSON.
+//! The syntax tree of a bash script. The interpreter in `backends/go/shell/` gets it as JSON.
 //!
 //! Constructs that the interpreter lacks are read as far as it takes to find their end, so that a
 //! script with them can still be split and given to bash.

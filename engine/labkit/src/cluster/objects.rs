@@ -1,0 +1,162 @@
+//! Servers that are the objects of a contract, with their messages and events in the trace.
+
+use std::fmt;
+use std::sync::{Arc, Weak};
+
+use labapi::{Contract, Env, Events, Instance, encode};
+use labrpc::tap::{HandleTap, SendTap};
+use labrpc::{Answer, Carrier, ClientEnd, Server, describe};
+use labrt::sync::Slot;
+use labrt::time::Duration;
+use labrt::trace;
+use protocol::trace::{Request, Text, TraceEvent};
+
+use super::{Birth, Change, Cluster, Life, ServerId, Servers, Shared};
+use crate::{Context, Result};
+
+/// The servers of a cluster, as objects of the contract `C`.
+pub struct Objects<C: Contract> {
+    init: Box<dyn Fn(ServerId) -> C::Init + Send + Sync>,
+    check: Box<dyn Fn(ServerId, C::Event) -> Result + Send + Sync>,
+}
+
+impl<C: Contract> Cluster<Objects<C>> {
+    /// Starts and connects `size` servers. Each life is made from what `init` gives for its server.
+    /// `check` sees every event of a living server, must not wait, and ends the run by an error.
+    pub fn of(
+        ctx: &Context,
+        size: usize,
+        init: impl Fn(ServerId) -> C::Init + Send + Sync + 'static,
+        check: impl Fn(ServerId, C::Event) -> Result + Send + Sync + 'static,
+    ) -> Result<Self> {
+        Self::new(ctx, size, || Objects { init: Box::new(init), check: Box::new(check) })
+    }
+
+    /// Calls `server`. None when it does not run, crashes meanwhile, or exceeds `timeout`.
+    pub fn call(&self, server: ServerId, call: &C::Call, timeout: Duration) -> Option<C::Answer> {
+        let (instance, life) = self.instance(server)?;
+        // A caller that waits must not keep a crashed node alive.
+        let borrowed = instance.borrowed();
+        drop(instance);
+        tell(server, 0, format_args!("called: {call:?}"));
+        let answer = borrowed.call_timeout(call, timeout).filter(|_| self.is_alive(life))?;
+        if size_of::<C::Answer>() > 0 {
+            tell(server, trace::payload_hash(&encode(&answer)), format_args!("returns {answer:?}"));
+        }
+        Some(answer)
+    }
+}
+
+/// Writes into the column of `server`.
+fn tell(server: ServerId, hash: u64, text: fmt::Arguments<'_>) {
+    trace::emit(TraceEvent::Told, server as u32, hash, text);
+}
+
+impl<C: Contract> Servers for Objects<C> {
+    type Instance = Instance<C>;
+
+    fn start(cluster: &Cluster<Self>, birth: Birth) -> Result<(Instance<C>, Server)> {
+        let Birth { life, peers, storage } = birth;
+        let shared = Arc::downgrade(&cluster.0);
+        let events = Events::new(move |event: C::Event| {
+            // Beside the test, the threads of a crashed life go on.
+            let Some(cluster) = shared.upgrade().map(Cluster).filter(|it| it.is_alive(life)) else {
+                return;
+            };
+            let hash = trace::payload_hash(&encode(&event));
+            tell(life.server, hash, format_args!("{event:?}"));
+            if let Err(failure) = (cluster.lab().check)(life.server, event) {
+                cluster.ctx().fail(failure);
+            }
+        });
+        let (ctx, init) = (cluster.ctx(), (cluster.lab().init)(life.server));
+        let until_crash = |end: ClientEnd| {
+            let (name, cluster) = (end.name().to_owned(), Arc::downgrade(&cluster.0));
+            ClientEnd::over(name, Arc::new(UntilCrash { end, cluster, life }))
+        };
+        let peers = peers.into_iter().map(until_crash).collect();
+        let env = Env { peers, storage, events };
+        let instance = ctx.submission().start::<C>(&cluster.name(life.server), &init, env);
+        let instance = instance.ok_or_else(|| ctx.failure(format!("no `{}` is there", C::KIND)))?;
+        let server = instance.services().into_iter().fold(Server::new(), Server::service);
+        let tap = Remarks { from: life.server, to: life.server, describe: C::describe };
+        Ok((instance, server.describing(C::DESCRIBED).tapped(Arc::new(tap))))
+    }
+
+    fn tap(&self, from: Life, to: ServerId, end: ClientEnd) -> ClientEnd {
+        end.tapped(Arc::new(Remarks { from: from.server, to, describe: C::describe }))
+    }
+
+    fn separate_saves(instance: &Instance<C>, count: u32) {
+        instance.separate_saves(count);
+    }
+
+    fn changed(&self, change: Change) {
+        if let Change::Saved(life, bytes) = change {
+            let server = life.server as u32;
+            trace::remark(TraceEvent::Told, server, 0, format_args!("saves {bytes} bytes"));
+        }
+    }
+}
+
+impl<C: Contract> fmt::Debug for Objects<C> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Objects").field(&C::KIND).finish()
+    }
+}
+
+/// A way to a peer. Beside the test, the threads of a crashed life go on; here they stop for good,
+/// so that their retries count against no limit.
+struct UntilCrash<S: Servers> {
+    end: ClientEnd,
+    cluster: Weak<Shared<S>>,
+    life: Life,
+}
+
+impl<S: Servers> Carrier for UntilCrash<S> {
+    fn carry(&self, method: &str, request: Vec<u8>) -> Answer {
+        if !self.cluster.upgrade().is_some_and(|it| Cluster(it).is_alive(self.life)) {
+            Slot::<()>::new().wait();
+        }
+        self.end.exchange(method, request)
+    }
+}
+
+/// Writes messages into the full trace, in their lab's words. Remarks change no hash.
+struct Remarks {
+    from: ServerId,
+    to: ServerId,
+    describe: fn(&str, &str) -> String,
+}
+
+impl Remarks {
+    fn words(&self, method: &str, message: &[u8]) -> String {
+        let json = describe::split(message).1.unwrap_or_default();
+        let words = (self.describe)(method, &String::from_utf8_lossy(json));
+        format!("{} {words}", method.rsplit('.').next().unwrap_or(method))
+    }
+}
+
+impl SendTap for Remarks {
+    fn sent(&self, call: u32, method: &str, request: &[u8]) {
+        if trace::is_full() {
+            let text = self.words(method, request);
+            let request = Request { to: self.to, message: Text(&text) };
+            let from = self.from as u32;
+            trace::remark(TraceEvent::Request, from, call.into(), format_args!("{request}"));
+        }
+    }
+}
+
+impl HandleTap for Remarks {
+    fn around(&self, call: u32, method: &str, _: &[u8], handle: &dyn Fn() -> Answer) -> Answer {
+        let answer = handle();
+        if trace::is_full() {
+            let text =
+                answer.as_ref().map_or_else(ToString::to_string, |it| self.words(method, it));
+            let (at, reply) = (self.to as u32, Text(&text));
+            trace::remark(TraceEvent::Answer, at, call.into(), format_args!("{reply}"));
+        }
+        answer
+    }
+}

@@ -1,0 +1,307 @@
+//! Carries out the events of a scenario on any cluster.
+
+use std::collections::VecDeque;
+
+use labrt::thread;
+use labrt::time::{Duration, Instant};
+pub use scenario::Trigger;
+use scenario::{
+    Action, Back, Event, Millis, Scenario, TRIGGER_TIMEOUT, TRIGGER_TIMEOUT_IN_ALL, Victim,
+};
+
+use crate::cluster::{ServerId, Servers, name_servers};
+use crate::{Cluster, Result};
+
+const NONE_IN_TIME: &str = ": there was none in time";
+
+/// What the words of a scenario mean in a lab. An event that finds nobody does nothing.
+pub trait Workload {
+    /// Gives each of `servers` so many fresh requests. Returns what is to follow `submit` in the
+    /// history: `: server 2 accepts 7`.
+    fn submit(&mut self, servers: &[ServerId], count: u32) -> String;
+
+    /// The running server that `leader` stands for.
+    fn leader(&self) -> Option<ServerId> {
+        None
+    }
+
+    /// Waits for the next server that does this, for at most `timeout`.
+    fn next(&self, trigger: Trigger, timeout: Duration) -> Option<ServerId> {
+        let _ = (trigger, timeout);
+        None
+    }
+
+    /// `server` has started again, and is not connected yet.
+    fn restarted(&self, server: ServerId) {
+        let _ = server;
+    }
+
+    /// It is connected.
+    fn rejoined(&self) {}
+}
+
+/// Carries out the events of one scenario.
+pub struct Player<'a, S: Servers, W> {
+    cluster: &'a Cluster<S>,
+    /// The lab's part.
+    pub workload: W,
+    began: Instant,
+    /// Time for which the scenario stood still, since it waited for what a server was to do.
+    waited: Duration,
+    /// Crashed servers, those that have been away the longest first.
+    crashed: VecDeque<ServerId>,
+    /// Servers that run and are disconnected, likewise.
+    disconnected: VecDeque<ServerId>,
+}
+
+impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
+    /// A player of a cluster that has just been started.
+    pub fn new(cluster: &'a Cluster<S>, workload: W) -> Self {
+        let (crashed, disconnected) = (VecDeque::new(), VecDeque::new());
+        let (began, waited) = (Instant::now(), Duration::ZERO);
+        Self { cluster, workload, began, waited, crashed, disconnected }
+    }
+
+    /// Gives the cluster the scenario's network, plays the scenario, and then heals everything.
+    pub fn play_and_heal(&mut self, scenario: &Scenario) -> Result {
+        self.cluster.reliable(!scenario.network.is_unreliable());
+        self.cluster.long_reordering(scenario.network.late > 0);
+        self.play(scenario)?;
+        self.tell("the network heals");
+        self.heal_network();
+        self.heal_all()
+    }
+
+    /// Carries out the events, each at its time, and waits for the end of the scenario.
+    pub fn play(&mut self, scenario: &Scenario) -> Result {
+        for Event { at, action } in &scenario.events {
+            self.sleep_until(*at);
+            let done = self.carry_out(action)?;
+            self.tell(&format!("{action}{done}"));
+        }
+        self.sleep_until(scenario.until);
+        Ok(())
+    }
+
+    /// Makes the network reliable, and ends all partitions.
+    pub fn heal_network(&self) {
+        self.cluster.reliable(true);
+        self.cluster.long_reordering(false);
+        self.cluster.mend();
+    }
+
+    /// Brings back every server that is away.
+    pub fn heal_all(&mut self) -> Result {
+        self.tell("every server comes back");
+        self.cluster.ctx().network().long_delays(false);
+        self.start(Back::All)?;
+        self.connect(Back::All);
+        Ok(())
+    }
+
+    fn sleep_until(&self, at: Millis) {
+        let at = millis(at) + self.waited;
+        let left = at.saturating_sub(self.began.elapsed());
+        if !left.is_zero() {
+            thread::sleep(left);
+        }
+    }
+
+    /// Adds a line to the history of the run.
+    pub fn tell(&self, what: &str) {
+        let at = self.began.elapsed().as_secs_f64();
+        self.cluster.ctx().did(format!("{at:8.3} s  {what}"));
+    }
+
+    /// Does it, and says to whom it was done where the action does not.
+    fn carry_out(&mut self, action: &Action) -> Result<String> {
+        Ok(match action {
+            Action::Submit { to, count } => {
+                let servers = self.find(*to);
+                self.workload.submit(&servers, *count)
+            }
+            Action::Crash(victim) => {
+                let servers = self.find(*victim);
+                for server in &servers {
+                    self.crash(*server);
+                }
+                named(*victim, &servers)
+            }
+            Action::Restart(victim) => {
+                let servers = self.find(*victim);
+                for server in &servers {
+                    self.crash(*server);
+                }
+                for server in &servers {
+                    self.come_back(*server)?;
+                }
+                named(*victim, &servers)
+            }
+            Action::CrashAfterSave { nth, restarts } => {
+                let (cluster, running) = (self.cluster, self.cluster.running());
+                let Some(server) = self
+                    .wait(|_, timeout| cluster.crash_after_save(&running, *nth, timeout, || ()))
+                else {
+                    return Ok(NONE_IN_TIME.to_owned());
+                };
+                self.crash(server);
+                if *restarts {
+                    self.come_back(server)?;
+                }
+                format!(": server {server}")
+            }
+            Action::Start(back) => {
+                let servers = self.start(*back)?;
+                brought_back(*back, &servers)
+            }
+            Action::Disconnect(victim) => {
+                let servers = self.find(*victim);
+                for server in &servers {
+                    self.disconnect(*server);
+                }
+                named(*victim, &servers)
+            }
+            Action::Connect(back) => {
+                let servers = self.connect(*back);
+                brought_back(*back, &servers)
+            }
+            Action::Partition(groups) => self.partition(groups),
+            Action::Cut { from, to } => self.cut(*from, *to),
+            Action::Heal => {
+                self.cluster.mend();
+                self.connect(Back::All);
+                String::new()
+            }
+        })
+    }
+
+    /// The servers that run and are meant.
+    fn find(&mut self, victim: Victim) -> Vec<ServerId> {
+        match victim {
+            Victim::Leader => self.workload.leader().into_iter().collect(),
+            Victim::Server(server) => {
+                Some(server).filter(|server| self.cluster.is_running(*server)).into_iter().collect()
+            }
+            Victim::Others => {
+                let leader = self.workload.leader();
+                let running = self.cluster.running().into_iter();
+                running.filter(|server| Some(*server) != leader).collect()
+            }
+            Victim::All => self.cluster.running(),
+            Victim::Next(trigger) => {
+                self.wait(|workload, timeout| workload.next(trigger, timeout)).into_iter().collect()
+            }
+        }
+    }
+
+    /// Waits for a server, for the time that is left; the scenario stands still meanwhile.
+    fn wait(&mut self, next: impl FnOnce(&W, Duration) -> Option<ServerId>) -> Option<ServerId> {
+        let begins = Instant::now();
+        let left = millis(TRIGGER_TIMEOUT_IN_ALL).saturating_sub(self.waited);
+        let server = next(&self.workload, left.min(millis(TRIGGER_TIMEOUT)));
+        self.waited += begins.elapsed();
+        server
+    }
+
+    fn crash(&mut self, server: ServerId) {
+        self.cluster.crash(server);
+        self.disconnected.retain(|other| *other != server);
+        self.crashed.push_back(server);
+    }
+
+    /// Starts and connects a crashed server.
+    fn come_back(&mut self, server: ServerId) -> Result {
+        self.crashed.retain(|other| *other != server);
+        self.cluster.start(server)?;
+        self.workload.restarted(server);
+        self.cluster.connect(server);
+        self.workload.rejoined();
+        Ok(())
+    }
+
+    fn start(&mut self, back: Back) -> Result<Vec<ServerId>> {
+        let servers = of(&self.crashed, back);
+        servers.iter().try_for_each(|server| self.come_back(*server))?;
+        Ok(servers)
+    }
+
+    fn disconnect(&mut self, server: ServerId) {
+        self.cluster.disconnect(server);
+        if !self.disconnected.contains(&server) {
+            self.disconnected.push_back(server);
+        }
+    }
+
+    fn connect(&mut self, back: Back) -> Vec<ServerId> {
+        let servers = of(&self.disconnected, back);
+        for server in &servers {
+            self.disconnected.retain(|other| other != server);
+            self.cluster.connect(*server);
+        }
+        servers
+    }
+
+    fn partition(&self, groups: &[Vec<Victim>]) -> String {
+        let leader = groups.iter().flatten().any(|victim| *victim == Victim::Leader);
+        let leader = leader.then(|| self.workload.leader()).flatten();
+        let one = |victim: &Victim| match victim {
+            Victim::Server(server) => Some(*server),
+            _ => leader,
+        };
+        let groups: Vec<Vec<ServerId>> =
+            groups.iter().map(|group| group.iter().filter_map(one).collect()).collect();
+        self.cluster.partition(&groups);
+        leader.map_or_else(String::new, |leader| named(Victim::Leader, &[leader]))
+    }
+
+    fn cut(&self, from: Victim, to: Victim) -> String {
+        let one = |victim| match victim {
+            Victim::Server(server) => Some(server),
+            _ => self.workload.leader(),
+        };
+        let (Some(from_server), Some(to_server)) = (one(from), one(to)) else {
+            return named(Victim::Leader, &[]);
+        };
+        self.cluster.cut(from_server, to_server);
+        match (from, to) {
+            (Victim::Server(_), Victim::Server(_)) => String::new(),
+            (Victim::Server(_), _) => named(to, &[to_server]),
+            _ => named(from, &[from_server]),
+        }
+    }
+}
+
+fn millis(time: Millis) -> Duration {
+    Duration::from_millis(time.0.into())
+}
+
+/// Those of `away` that are meant.
+fn of(away: &VecDeque<ServerId>, back: Back) -> Vec<ServerId> {
+    match back {
+        Back::Longest => away.front().copied().into_iter().collect(),
+        Back::Server(server) => away.iter().copied().filter(|other| *other == server).collect(),
+        Back::All => away.iter().copied().collect(),
+    }
+}
+
+/// ": server 2", or what it means that there is nobody; nothing for a server that has a number
+/// already and was found.
+fn named(victim: Victim, servers: &[ServerId]) -> String {
+    match (victim, servers) {
+        (Victim::Leader, []) => ": there is no leader".to_owned(),
+        (Victim::Server(_), []) => ": it is not running".to_owned(),
+        (Victim::Next(_), []) => NONE_IN_TIME.to_owned(),
+        (_, []) => ": no server is running".to_owned(),
+        (Victim::Server(_), _) => String::new(),
+        _ => format!(": {}", name_servers(servers)),
+    }
+}
+
+/// The same for those that come back.
+fn brought_back(back: Back, servers: &[ServerId]) -> String {
+    match (back, servers) {
+        (_, []) => ": no server was away".to_owned(),
+        (Back::Server(_), _) => String::new(),
+        _ => format!(": {}", name_servers(servers)),
+    }
+}

@@ -1,0 +1,41 @@
+//! What a server keeps over a crash: the events of each transaction.
+
+use std::collections::BTreeMap;
+
+use labapi::{Env, decode, encode};
+use two_phase_commit_api::{Decision, Event, Txn};
+
+pub struct Log(BTreeMap<Txn, Vec<Event>>);
+
+impl Log {
+    /// Loads the log and emits it again, as the contract asks.
+    pub fn recover(env: &Env<Event>) -> Self {
+        let log = Self(decode(&env.storage.load()).unwrap_or_default());
+        log.0.values().flatten().for_each(|&event| env.events.emit(event));
+        log
+    }
+
+    /// Saves first, so that nobody hears of something that a crash can undo.
+    pub fn write(&mut self, env: &Env<Event>, event: Event) {
+        let (Event::Prepared(txn) | Event::Decided(txn, _)) = event;
+        self.0.entry(txn).or_default().push(event);
+        env.storage.save(encode(&self.0));
+        env.events.emit(event);
+    }
+
+    pub fn contains(&self, txn: Txn) -> bool {
+        self.0.contains_key(&txn)
+    }
+
+    pub fn decision(&self, txn: Txn) -> Option<Decision> {
+        match self.0.get(&txn)?.last()? {
+            Event::Prepared(_) => None,
+            Event::Decided(_, decision) => Some(*decision),
+        }
+    }
+
+    /// The transactions that are prepared and not decided.
+    pub fn in_doubt(&self) -> Vec<Txn> {
+        self.0.keys().copied().filter(|&txn| self.decision(txn).is_none()).collect()
+    }
+}

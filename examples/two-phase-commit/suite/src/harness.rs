@@ -1,0 +1,101 @@
+//! A cluster under the checker, with the steps that tests and scenarios share.
+
+use std::sync::Arc;
+
+use labkit::bookkeeping::Lock;
+use labkit::cluster::{Objects, ServerId};
+use labkit::expect::equal;
+use labkit::player::{Player, Workload};
+use labkit::{Cluster, Context, Limit, Result, Scenario};
+use labrt::rand::rng;
+use labrt::thread::sleep;
+use labrt::time::{Duration, Instant};
+use rand::RngExt;
+use two_phase_commit_api::{COORDINATOR, Call, Decision, TwoPhaseCommit, Txn, Vote};
+
+use crate::checker::Checker;
+
+/// Generous, since an RPC sent before the network healed can take 7 s to fail.
+pub const DECIDE: Limit = Limit::new("decide-s", 15.0, "seconds to decide on a healthy network");
+const CALL_TIMEOUT: Duration = Duration::from_secs(1);
+
+pub struct Harness {
+    pub cluster: Cluster<Objects<TwoPhaseCommit>>,
+    checker: Arc<Lock<Checker>>,
+}
+
+impl Harness {
+    pub fn new(ctx: &Context, servers: usize) -> Result<Self> {
+        let checker = Arc::new(Lock::new(Checker::new(servers)));
+        let (lives, events) = (Arc::clone(&checker), Arc::clone(&checker));
+        let init = move |server| {
+            lives.lock().started(server);
+            server
+        };
+        let check = move |server, event| events.lock().observe(server, event);
+        Ok(Self { cluster: Cluster::of(ctx, servers, init, check)?, checker })
+    }
+
+    /// Starts a transaction in which servers 1, 2 and so on vote like this.
+    pub fn begin(&self, votes: &[Vote]) -> Txn {
+        let begun = self.cluster.is_running(COORDINATOR);
+        let txn = self.checker.lock().add(votes, begun);
+        for (server, &vote) in (1..).zip(votes) {
+            self.cluster.call(server, &Call::Execute(txn, vote), CALL_TIMEOUT);
+        }
+        self.cluster.call(COORDINATOR, &Call::Begin(txn), CALL_TIMEOUT);
+        txn
+    }
+
+    /// Runs a transaction that only its votes may decide, and waits for all earlier ones too.
+    pub fn transact(&self, votes: &[Vote]) -> Result {
+        let txn = self.begin(votes);
+        self.settle()?;
+        self.expect(txn, if votes.contains(&Vote::No) { Decision::Abort } else { Decision::Commit })
+    }
+
+    pub fn expect(&self, txn: Txn, decision: Decision) -> Result {
+        let seen = self.checker.lock().decision(txn);
+        equal(&format!("the decision of transaction {txn}"), seen, Some(decision))
+    }
+
+    /// Waits until no server owes a decision.
+    pub fn settle(&self) -> Result {
+        let (began, limit) = (Instant::now(), DECIDE.time());
+        loop {
+            let Some((server, txn)) = self.checker.lock().undecided() else { return Ok(()) };
+            if began.elapsed() > limit {
+                let what = format!("server {server} has emitted no decision of transaction {txn}");
+                return Err(self.cluster.ctx().overdue(format!("{what} within {limit:?}")));
+            }
+            sleep(Duration::from_millis(10));
+        }
+    }
+
+    /// Mostly yes, because only a commit can be lost.
+    pub fn random_votes(&self) -> Vec<Vote> {
+        let vote = |_| if rng().random_bool(0.9) { Vote::Yes } else { Vote::No };
+        (1..self.cluster.size()).map(vote).collect()
+    }
+}
+
+impl Workload for &Harness {
+    fn submit(&mut self, servers: &[ServerId], count: u32) -> String {
+        if !servers.contains(&COORDINATOR) {
+            return ": it does not reach the coordinator".into();
+        }
+        let txns: Vec<Txn> = (0..count).map(|_| self.begin(&self.random_votes())).collect();
+        format!(": transactions {txns:?}")
+    }
+
+    fn leader(&self) -> Option<ServerId> {
+        self.cluster.is_running(COORDINATOR).then_some(COORDINATOR)
+    }
+}
+
+/// Plays a scenario. Afterwards its transactions must be decided, and a new one must commit.
+pub fn play(ctx: &Context, scenario: &Scenario) -> Result {
+    let harness = Harness::new(ctx, scenario.servers)?;
+    Player::new(&harness.cluster, &harness).play_and_heal(scenario)?;
+    harness.transact(&vec![Vote::Yes; scenario.servers - 1])
+}

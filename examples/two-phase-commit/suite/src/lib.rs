@@ -1,0 +1,111 @@
+//! The tests of two-phase commit.
+
+mod checker;
+mod harness;
+
+use labapi::Contract;
+use labkit::cluster::ServerId;
+use labkit::{Context, Explorer, Lab, Result, Suite, Test};
+use labrt::thread::sleep;
+use labrt::time::Duration;
+use two_phase_commit_api::Vote::{No, Yes};
+use two_phase_commit_api::{COORDINATOR, Decision, TwoPhaseCommit, VOTE_TIMEOUT};
+
+use crate::harness::{DECIDE, Harness, play};
+
+/// The lab, as the judge knows it.
+pub const LAB: Lab = Lab {
+    suites: &[SUITE],
+    explorer: Some(Explorer { needs: TwoPhaseCommit::KIND, recovery_s: 30.0, play }),
+};
+
+const SUITE: Suite = Suite {
+    id: "two-phase-commit",
+    title: "Two-phase commit with crashes",
+    course: "example",
+    needs: Some(TwoPhaseCommit::KIND),
+    budget_s: 120.0,
+    limits: &[DECIDE],
+    tests: &[
+        test("commit", "All commit if all vote yes", commit),
+        test("abort", "One no aborts, and so does a missing vote", abort),
+        test("lost-messages", "The votes decide, although RPCs get lost", lost_messages),
+        test("participant-crashes", "A yes outlives a crash", participant_crashes),
+        test("coordinator-crashes", "A restart leaves nobody in doubt", coordinator_crashes),
+        test("coordinator-down", "Prepared participants wait, however long", coordinator_down),
+    ],
+    ..Suite::USUAL
+};
+
+const fn test(id: &'static str, description: &'static str, run: fn(&Context) -> Result) -> Test {
+    Test { id, description, run, ..Test::USUAL }
+}
+
+fn commit(ctx: &Context) -> Result {
+    let harness = Harness::new(ctx, 3)?;
+    (0..3).try_for_each(|_| harness.transact(&[Yes, Yes]))
+}
+
+fn abort(ctx: &Context) -> Result {
+    let harness = Harness::new(ctx, 3)?;
+    ctx.at("Participants vote no");
+    [[No, Yes], [Yes, No], [No, No]].iter().try_for_each(|votes| harness.transact(votes))?;
+    ctx.at("A participant cannot be reached");
+    harness.cluster.disconnect(2);
+    let txn = harness.begin(&[Yes, Yes]);
+    harness.settle()?;
+    harness.expect(txn, Decision::Abort)
+}
+
+fn lost_messages(ctx: &Context) -> Result {
+    let harness = Harness::new(ctx, 5)?;
+    harness.cluster.reliable(false);
+    (0..20).try_for_each(|_| harness.transact(&harness.random_votes()))
+}
+
+fn participant_crashes(ctx: &Context) -> Result {
+    let harness = Harness::new(ctx, 3)?;
+    crash_while_voting(&harness, 1)?;
+    crash_after_each_save(&harness, 2, Duration::from_millis(100))
+}
+
+fn coordinator_crashes(ctx: &Context) -> Result {
+    let harness = Harness::new(ctx, 3)?;
+    crash_while_voting(&harness, COORDINATOR)?;
+    crash_after_each_save(&harness, COORDINATOR, Duration::from_millis(100))
+}
+
+/// In one round the coordinator has saved a commit that nobody has heard of, so a participant that
+/// gives up and aborts breaks agreement.
+fn coordinator_down(ctx: &Context) -> Result {
+    crash_after_each_save(&Harness::new(ctx, 3)?, COORDINATOR, VOTE_TIMEOUT * 10)
+}
+
+/// Restarts `victim` while server 1 is prepared and the vote of server 2 is missing.
+fn crash_while_voting(harness: &Harness, victim: ServerId) -> Result {
+    let cluster = &harness.cluster;
+    cluster.ctx().at(format!("Restart server {victim} while a vote is missing"));
+    // Otherwise the vote could time out while one RPC to server 2 hangs.
+    cluster.ctx().network().long_delays(false);
+    cluster.disconnect(2);
+    harness.begin(&[Yes, Yes]);
+    sleep(VOTE_TIMEOUT / 4);
+    cluster.restart(victim)?;
+    cluster.connect(2);
+    harness.transact(&[Yes, Yes])
+}
+
+/// Solutions differ in what they save, so each of the first saves of a transaction gets a round.
+fn crash_after_each_save(harness: &Harness, victim: ServerId, downtime: Duration) -> Result {
+    let cluster = &harness.cluster;
+    (1..=3).try_for_each(|nth| {
+        cluster.ctx().at(format!("Crash server {victim} after save {nth} of a transaction"));
+        cluster.crash_after_save(&[victim], nth, VOTE_TIMEOUT, || {
+            harness.begin(&[Yes, Yes]);
+        });
+        sleep(downtime);
+        // Also if it saved less often: it must remember the finished transaction.
+        cluster.restart(victim)?;
+        harness.transact(&[Yes, Yes])
+    })
+}

@@ -1,0 +1,70 @@
+//! The folders that a course's `labs` names: a lab, or one crate with more tests for ours.
+
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use anyhow::{Context, Result};
+use toml::Table;
+
+use super::FILE;
+
+/// A crate of a course.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Crate {
+    /// The name of its package.
+    pub(crate) name: String,
+    /// Its folder.
+    pub(crate) folder: PathBuf,
+    /// Whether submissions link it. Else it has a `LAB`, and only the judge does.
+    pub(crate) is_api: bool,
+}
+
+/// The crates in `folder`, each before those that depend on it.
+pub(crate) fn crates(folder: &Path) -> Result<Vec<Crate>> {
+    let read = |folder: PathBuf, is_api| {
+        let file = folder.join("Cargo.toml");
+        let shown = file.display();
+        let text = fs::read_to_string(&file).with_context(|| format!("cannot read {shown}"))?;
+        let manifest: Option<Table> = text.trim_start_matches('\u{feff}').parse().ok();
+        let name = manifest.as_ref().and_then(|it| it.get("package")?.get("name")?.as_str());
+        let name = name.with_context(|| format!("{shown} is no manifest of a package"))?;
+        Ok(Crate { name: name.to_owned(), folder: folder.clone(), is_api })
+    };
+    if folder.join(FILE).is_file() {
+        [read(folder.join("api"), true), read(folder.join("suite"), false)].into_iter().collect()
+    } else {
+        Ok(vec![read(folder.to_owned(), false)?])
+    }
+}
+
+/// All that grading needs of `folder`, by path: neither a solution nor what was built.
+pub(crate) fn files(folder: &Path) -> Result<Vec<(String, String)>> {
+    let parts: &[&str] = if folder.join(FILE).is_file() {
+        &[FILE, "api/Cargo.toml", "api/src", "suite/Cargo.toml", "suite/src", "starter"]
+    } else {
+        &["Cargo.toml", "src"]
+    };
+    let mut files = Vec::new();
+    for part in parts {
+        let failed = || format!("cannot read {}", folder.join(part).display());
+        add(folder, (*part).to_owned(), &mut files).with_context(failed)?;
+    }
+    files.sort();
+    Ok(files)
+}
+
+fn add(folder: &Path, path: String, files: &mut Vec<(String, String)>) -> io::Result<()> {
+    let place = folder.join(&path);
+    if !place.is_dir() {
+        files.push((path, fs::read_to_string(place)?));
+        return Ok(());
+    }
+    for entry in fs::read_dir(place)? {
+        let name = entry?.file_name().to_string_lossy().into_owned();
+        // Editors and file managers leave such files.
+        if !name.starts_with('.') {
+            add(folder, format!("{path}/{name}"), files)?;
+        }
+    }
+    Ok(())
+}

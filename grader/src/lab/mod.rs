@@ -1,0 +1,307 @@
+//! The labs, ours and a course's own, as their `lab.toml` describes them.
+
+pub(crate) mod course;
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::{LazyLock, OnceLock};
+
+use anyhow::{Context, anyhow, ensure};
+use protocol::{SuiteInfo, SuiteKind};
+use serde::Deserialize;
+use toml::Table;
+
+use self::course::Crate;
+use crate::exit::{Result, Stop};
+use crate::suggest::hint;
+
+/// The kind of Raft's contract, which servers in other languages implement.
+pub(crate) const RAFT: &str = "raft";
+/// The kind of the contract that opens a Raft to tests of single rules.
+pub(crate) const RAFT_INTERNALS: &str = "raft-internals";
+
+/// The file that describes a lab.
+pub(crate) const FILE: &str = "lab.toml";
+
+/// A lab.
+#[derive(Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct Lab {
+    /// Name of the lab and of its module.
+    #[serde(deserialize_with = "name")]
+    pub(crate) name: Name,
+    /// Title: what the lab is about.
+    pub(crate) title: String,
+    /// Kinds of the contracts that a solution implements; scenarios are played to the first.
+    pub(crate) contracts: Vec<String>,
+    /// Sizes of the clusters that an exploration draws; none where it is not explored.
+    #[serde(default)]
+    pub(crate) explore_servers: Vec<usize>,
+    /// What `grader new` writes.
+    pub(crate) starter: Starter,
+    /// Its folder, if it is a course's own.
+    #[serde(skip)]
+    pub(crate) folder: Option<PathBuf>,
+    /// Its API and its suite then.
+    #[serde(skip)]
+    pub(crate) crates: Vec<Crate>,
+}
+
+/// Serde would borrow a plain `&str` from the file.
+type Name = &'static str;
+
+fn name<'a, D: serde::Deserializer<'a>>(from: D) -> Result<Name, D::Error> {
+    let name = String::deserialize(from)?;
+    let wrong = || serde::de::Error::custom("a lab's name has only a to z, digits and hyphens");
+    is_name(&name).then(|| &*name.leak()).ok_or_else(wrong)
+}
+
+/// Whether `text` can be the name of a lab, a suite or a test.
+pub(crate) fn is_name(text: &str) -> bool {
+    let is_plain = |it: char| it.is_ascii_lowercase() || it.is_ascii_digit() || it == '-';
+    !text.is_empty() && text.chars().all(is_plain)
+}
+
+/// What `grader new` writes for a lab.
+#[derive(Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct Starter {
+    /// The suites that a student is told of, in the order in which one works on them.
+    pub(crate) suites: Vec<String>,
+    /// Those of them that a server in another language cannot pass.
+    #[serde(default)]
+    pub(crate) only_in_rust: Vec<String>,
+    /// The calls by which the package says that it implements the lab.
+    pub(crate) calls: Vec<String>,
+    /// The crates that it depends on: the toolkit's, the lab's API, and keys of [`LIBRARIES`].
+    crates: Vec<String>,
+    /// The lab's section of the package's README.
+    #[serde(skip)]
+    pub(crate) readme: String,
+    /// The lab's files: the name within its module, and the text.
+    #[serde(skip)]
+    pub(crate) files: Vec<(String, String)>,
+}
+
+impl Lab {
+    /// The lab with these files, each with its path in the lab's folder.
+    fn of(files: &[(impl AsRef<str>, impl AsRef<str>)]) -> anyhow::Result<Self> {
+        let files = || files.iter().map(|(path, text)| (path.as_ref(), text.as_ref()));
+        let (_, text) = files().find(|(path, _)| *path == FILE).context("there is none")?;
+        let text = text.trim_start_matches('\u{feff}');
+        let mut lab: Self = toml::from_str(text).map_err(|why| anyhow!("{}", why.message()))?;
+        ensure!(!lab.contracts.is_empty(), "`contracts` is empty; name the kind of its contract");
+        let is_size = |servers| (1..=scenario::MAX_SERVERS).contains(servers);
+        let most = scenario::MAX_SERVERS;
+        ensure!(lab.explore_servers.iter().all(is_size), "a cluster has 1 to {most} servers");
+        for (path, text) in files() {
+            match path.strip_prefix("starter/") {
+                Some("README.md") => text.clone_into(&mut lab.starter.readme),
+                Some(name) => lab.starter.files.push((name.to_owned(), text.to_owned())),
+                None => {}
+            }
+        }
+        Ok(lab)
+    }
+
+    /// The course's lab in `folder`.
+    fn read(folder: &Path) -> anyhow::Result<Self> {
+        let lab = Self::of(&course::files(folder)?)?;
+        let crates = course::crates(folder)?;
+        let is_known = |name: &&String| {
+            LIBRARIES.iter().any(|(known, _)| known == name)
+                || toolkit_folder(name).is_some()
+                || crates.iter().any(|own| own.name == **name)
+        };
+        if let Some(unknown) = lab.starter.crates.iter().find(|name| !is_known(name)) {
+            let known = LIBRARIES.map(|(name, _)| name).join(", ");
+            anyhow::bail!(
+                "`crates` has `{unknown}`; name its API, the toolkit's crates or {known}"
+            );
+        }
+        Ok(Self { folder: Some(folder.to_owned()), crates, ..lab })
+    }
+
+    /// The name of its module in a package.
+    pub(crate) fn module(&self) -> String {
+        self.name.replace('-', "_")
+    }
+
+    /// Whether the suite runs solutions of it.
+    pub(crate) fn has(&self, suite: &SuiteInfo) -> bool {
+        suite.kind == SuiteKind::Runs && self.contracts.iter().any(|kind| suite.tests_kind(kind))
+    }
+}
+
+/// The files of each of our labs; `build.rs` lists them.
+const BUILT_IN: &[&[(&str, &str)]] = include!(concat!(env!("OUT_DIR"), "/labs.rs"));
+
+fn built_in() -> Vec<Lab> {
+    BUILT_IN.iter().map(|files| Lab::of(files).expect("a tested lab")).collect()
+}
+
+/// Our labs and then the course's, once the settings are read.
+static WITH_COURSE: OnceLock<Vec<Lab>> = OnceLock::new();
+
+/// Makes the labs in these folders known. A crate that only adds tests is no lab.
+pub(crate) fn register(folders: &[PathBuf]) -> Result<()> {
+    let mut all = built_in();
+    for folder in folders.iter().filter(|folder| folder.join(FILE).is_file()) {
+        let wrong = |why: String| Stop::usage(format!("{}: {why}", folder.join(FILE).display()));
+        let lab = Lab::read(folder).map_err(|why| wrong(format!("{why:#}")))?;
+        let clashes = |other: &&Lab| {
+            other.name == lab.name || other.contracts.iter().any(|it| lab.contracts.contains(it))
+        };
+        if let Some(other) = all.iter().find(clashes) {
+            let name = other.name;
+            return Err(wrong(format!("the lab `{name}` has that name or contract; take another")));
+        }
+        all.push(lab);
+    }
+    let _ = WITH_COURSE.set(all);
+    Ok(())
+}
+
+/// The word for all of our labs at once.
+const ALL: &str = "all";
+
+/// The folder of the toolkit's crate `name`.
+fn toolkit_folder(name: &str) -> Option<&'static str> {
+    static WORKSPACE: LazyLock<Table> =
+        LazyLock::new(|| include_str!("../../../Cargo.toml").parse().expect("cargo has read it"));
+    WORKSPACE["workspace"]["dependencies"].get(name)?.get("path")?.as_str()
+}
+
+/// The toolkit's crate `name`, as a dependency in a submission's `Cargo.toml`.
+pub(crate) fn toolkit_crate(name: &str) -> String {
+    // The only other one is the API of a course's lab, which a package has a copy of.
+    let path = toolkit_folder(name).map_or("api".into(), |folder| format!("toolkit/{folder}"));
+    format!(r#"{{ path = "{path}" }}"#)
+}
+
+/// Other people's crates that a submission depends on, each as its line in `Cargo.toml`.
+const LIBRARIES: [(&str, &str); 6] = [
+    ("csv", r#""1.4""#),
+    ("postcard", r#"{ version = "1.1", features = ["use-std"] }"#),
+    ("rand", r#"{ version = "0.10.4", default-features = false, features = ["std"] }"#),
+    ("serde", r#"{ version = "1.0", features = ["derive", "rc"] }"#),
+    ("tempfile", r#""3.27""#),
+    ("tracing", r#""0.1.44""#),
+];
+
+/// One lab, or several.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Labs(&'static [Lab]);
+
+impl Labs {
+    /// Ours and the course's.
+    pub(crate) fn all() -> Self {
+        static OURS: LazyLock<Vec<Lab>> = LazyLock::new(built_in);
+        Self(WITH_COURSE.get().unwrap_or_else(|| &OURS))
+    }
+
+    /// Ours.
+    pub(crate) fn built_in() -> Self {
+        Self(&Self::all().0[..BUILT_IN.len()])
+    }
+
+    /// The course's own; none where it has none.
+    pub(crate) fn of_course() -> Option<Self> {
+        Some(Self(&Self::all().0[BUILT_IN.len()..])).filter(|labs| !labs.0.is_empty())
+    }
+
+    /// The lab that is explored: the last one that can be, so a course's own before Raft.
+    pub(crate) fn explored() -> &'static Lab {
+        Self::all().0.iter().rfind(|lab| !lab.explore_servers.is_empty()).expect("Raft can be")
+    }
+
+    /// The lab of this name, or all of ours.
+    pub(crate) fn named(text: &str) -> Result<Self> {
+        if text == ALL {
+            return Ok(Self::built_in());
+        }
+        Self::singly().find(|lab| lab.name() == text).ok_or_else(|| {
+            let names: Vec<&str> = Self::singly().map(Self::name).chain([ALL]).collect();
+            let (meant, names) = (hint(text, names.iter().copied()), names.join(", "));
+            let text = text.escape_debug();
+            Stop::usage(format!("no lab is named `{text}`{meant}; the lab is one of {names}"))
+        })
+    }
+
+    /// Each lab by itself.
+    pub(crate) fn singly() -> impl DoubleEndedIterator<Item = Self> {
+        Self::all().0.chunks(1).map(Self)
+    }
+
+    /// Each of them.
+    pub(crate) fn each(self) -> impl Iterator<Item = &'static Lab> + Clone {
+        self.0.iter()
+    }
+
+    /// The name of the lab, or of all labs together.
+    pub(crate) fn name(self) -> &'static str {
+        match self.0 {
+            [lab] => lab.name,
+            _ => ALL,
+        }
+    }
+
+    /// The title of the lab, or of all labs together.
+    pub(crate) fn title(self) -> &'static str {
+        match self.0 {
+            [lab] => &lab.title,
+            _ => "All labs: Raft, weather stations, a bank, MapReduce",
+        }
+    }
+
+    /// The suite to begin with.
+    pub(crate) fn first_suite(self) -> &'static str {
+        self.each().flat_map(|lab| &lab.starter.suites).next().map_or("", String::as_str)
+    }
+
+    /// The lines of a package's `[dependencies]`: the toolkit's crates, then the others.
+    pub(crate) fn dependencies(self) -> Vec<String> {
+        let mut names: BTreeSet<&str> =
+            self.each().flat_map(|lab| &lab.starter.crates).map(String::as_str).collect();
+        let libraries = LIBRARIES.iter().filter(|(name, _)| names.remove(name));
+        let libraries: Vec<_> = libraries.map(|(name, line)| format!("{name} = {line}")).collect();
+        let ours = names.into_iter().map(|name| format!("{name} = {}", toolkit_crate(name)));
+        ours.chain(libraries).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_submission_uses_the_versions_of_the_toolkit() {
+        let workspace: Table = include_str!("../../../Cargo.toml").parse().expect("a manifest");
+        for (name, line) in LIBRARIES {
+            let written: Table = format!("{name} = {line}").parse().expect("a dependency");
+            assert_eq!(written[name], workspace["workspace"]["dependencies"][name], "{name}");
+        }
+    }
+
+    #[test]
+    fn the_toolkits_crates_come_first() {
+        let expected = [
+            r#"contracts = { path = "toolkit/engine/contracts" }"#,
+            r#"labrt = { path = "toolkit/engine/labrt" }"#,
+            r#"tracing = "0.1.44""#,
+        ];
+        assert_eq!(Labs::named("bank").expect("a lab").dependencies(), expected);
+    }
+
+    #[test]
+    fn a_lab_has_a_name_and_all_of_them_have_one() {
+        assert_eq!(Labs::named("bank").expect("a lab").first_suite(), "bank");
+        assert_eq!(Labs::named("all").expect("labs").each().count(), 4);
+        let wrong = Labs::named("rafd").expect_err("no lab").message;
+        assert_eq!(
+            wrong,
+            "no lab is named `rafd` (did you mean `raft`?); the lab is one of raft, \
+             weather, bank, mapreduce, all"
+        );
+    }
+}

@@ -1,0 +1,111 @@
+//! A new lab, and copies of a course's own labs and tests.
+
+use std::path::Path;
+
+use minijinja::context;
+use toml::Table;
+
+use super::draft::File;
+use super::{name, template};
+use crate::exit::{Result, Stop};
+use crate::files::{self, Links, SETTINGS_CAP};
+use crate::lab::{self, Labs, course, is_name};
+use crate::settings::{FILE, Settings};
+
+macro_rules! templates {
+    ($($path:literal),* $(,)?) => {
+        &[$(($path, include_str!(concat!("../../templates/lab/", $path)))),*]
+    };
+}
+
+const LAB: &[(&str, &str)] = templates![
+    "Cargo.toml",
+    "README.md",
+    "api/Cargo.toml",
+    "api/src/lib.rs",
+    "bugs/forgets-in-a-crash/bug.toml",
+    "bugs/forgets-in-a-crash/changes.toml",
+    "grader.toml",
+    "lab.toml",
+    "reference/Cargo.toml",
+    "reference/src/lib.rs",
+    "starter/README.md",
+    "starter/mod.rs",
+    "suite/Cargo.toml",
+    "suite/src/lib.rs",
+];
+
+/// The files of a new lab.
+pub(crate) fn new_lab(name: &str) -> Result<Vec<File>> {
+    let is_taken = ["lab", "explore", "style"].contains(&name) || Labs::named(name).is_ok();
+    if is_taken || !is_name(name) || name::of_package(Some(name), Path::new("")).is_err() {
+        return Err(Stop::usage(format!(
+            "`{}` cannot be the name of a lab; name its folder like `two-phase-commit`, and not \
+             after a lab that there is",
+            name.escape_debug()
+        )));
+    }
+    let values = || context! { name, library => name.replace('-', "_") };
+    let files = LAB.iter().map(|(path, text)| File::new(*path, template::render(text, values())));
+    Ok(files.chain([File::new(".gitignore", "/target\n/toolkit\n")]).collect())
+}
+
+/// The API and the suite of a course's lab, so that `cargo test` works in a student's package.
+pub(crate) fn for_students(labs: Labs) -> Result<Vec<File>> {
+    let mut files = Vec::new();
+    for folder in labs.each().filter_map(|lab| lab.folder.as_deref()) {
+        files.extend(copy(folder, "")?);
+    }
+    files.retain(|file| file.path.starts_with("api/") || file.path.starts_with("suite/"));
+    Ok(files)
+}
+
+/// Keys of a course's settings that decide a grade, and name no file.
+const CARRIED: &str = "build clock count explore hidden late limits points policy results seed \
+                       session-time suite suite-time-limit suites test tests";
+
+/// The settings file of an autograder, which begins with `usual`, and the labs that it names. Where
+/// the course has tests of its own, its settings come along.
+pub(super) fn for_autograder(usual: String, settings: &Settings) -> Result<Vec<File>> {
+    let Settings { labs, suites, tests, .. } = settings;
+    let has_own = !(labs.is_empty() && suites.is_empty() && tests.is_empty());
+    let Some(file) = settings.file.as_ref().filter(|_| has_own) else {
+        return Ok(vec![File::new(FILE, usual)]);
+    };
+    let wrong = |why: String| Stop::usage(format!("{} {why}", file.path.display()));
+    let text = files::text(&file.path, SETTINGS_CAP, Links::Followed);
+    let own = text.map_err(|why| wrong(why.to_string()))?.parse::<Table>();
+    let own = own.map_err(|why| wrong(format!("is not TOML: {}", why.message())))?;
+    let mut all: Table = usual.parse().expect("a tested template");
+    if settings.suite.is_empty() && may_have_new_suites(settings) {
+        let example = r#"`suite = ["part2", "regressions"]`"#;
+        return Err(wrong(format!("adds tests, so name the suites that are graded: {example}")));
+    }
+    all.extend(own.into_iter().filter(|(key, _)| CARRIED.split(' ').any(|it| it == key)));
+    let (mut files, mut places) = (Vec::new(), Vec::new());
+    for folder in &settings.build.labs {
+        let place = format!(
+            "labs/{}-{}",
+            places.len() + 1,
+            folder.file_name().unwrap_or_default().display()
+        );
+        files.extend(copy(folder, &format!("{place}/"))?);
+        places.push(place);
+    }
+    all.insert("labs".to_owned(), places.into());
+    files.push(File::new(FILE, all.to_string()));
+    Ok(files)
+}
+
+/// Whether the course may have a suite that no lab's starter names.
+fn may_have_new_suites(settings: &Settings) -> bool {
+    let known = || Labs::all().each().flat_map(|lab| &lab.starter.suites);
+    let is_new = |id: &str| !known().any(|suite| id.split('/').next() == Some(suite));
+    settings.build.labs.iter().any(|folder| !folder.join(lab::FILE).is_file())
+        || settings.build.scenarios().any(|(id, _)| is_new(id))
+}
+
+fn copy(folder: &Path, prefix: &str) -> Result<Vec<File>> {
+    let files = course::files(folder).map_err(Stop::usage)?.into_iter();
+    Ok(files.map(|(path, text)| File::new(format!("{prefix}{path}"), text)).collect())
+}

@@ -1,0 +1,83 @@
+//! The tests of durable broadcast, and their checker.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use labapi::Contract;
+use labkit::bookkeeping::Lock;
+use labkit::cluster::{Objects, ServerId};
+use labkit::expect::check;
+use labkit::{Cluster, Context, Lab, Limit, Result, Suite, Test};
+use {{ library }}_api::{Broadcast, Delivered, Post};
+
+/// The lab, as the judge knows it.
+pub const LAB: Lab = Lab::of(&[Suite {
+    id: "{{ name }}",
+    title: "Durable broadcast",
+    course: "your course",
+    needs: Some(Broadcast::KIND),
+    limits: &[POST],
+    tests: &[
+        Test {
+            id: "delivers",
+            description: "Every server delivers every message once, although RPCs get lost",
+            run: delivers,
+            ..Test::USUAL
+        },
+        Test {
+            id: "remembers",
+            description: "A server that has crashed delivers no message again",
+            run: remembers,
+            ..Test::USUAL
+        },
+    ],
+    ..Suite::USUAL
+}]);
+
+const POST: Limit = Limit::new("post-s", 10.0, "seconds for one broadcast");
+const SERVERS: usize = 3;
+
+/// A cluster, and which server has delivered which message.
+struct Watched {
+    cluster: Cluster<Objects<Broadcast>>,
+    delivered: Arc<Lock<BTreeSet<(ServerId, u64)>>>,
+}
+
+impl Watched {
+    fn new(ctx: &Context) -> Result<Self> {
+        let delivered = Arc::new(Lock::new(BTreeSet::new()));
+        let seen = Arc::clone(&delivered);
+        // The checker sees every event, so a test fails at the moment of the mistake.
+        let at_most_once = move |server, Delivered(message)| {
+            let is_new = seen.lock().insert((server, message));
+            check(is_new, || format!("server {server} has delivered {message} twice"))
+        };
+        Ok(Self { cluster: Cluster::of(ctx, SERVERS, |_| (), at_most_once)?, delivered })
+    }
+
+    /// Has `from` broadcast `message`, and expects it everywhere.
+    fn post(&self, from: ServerId, message: u64) -> Result {
+        let (cluster, ctx) = (&self.cluster, self.cluster.ctx());
+        let late = || ctx.overdue(format!("server {from} has not posted {message} in time"));
+        cluster.call(from, &Post(message), POST.time()).ok_or_else(late)?;
+        cluster.servers().try_for_each(|server| {
+            let is_there = self.delivered.lock().contains(&(server, message));
+            check(is_there, || format!("server {server} has not delivered {message}"))
+        })
+    }
+}
+
+fn delivers(ctx: &Context) -> Result {
+    let watched = Watched::new(ctx)?;
+    watched.cluster.reliable(false);
+    (0..10).try_for_each(|message| watched.post(watched.cluster.random_server(), message))
+}
+
+fn remembers(ctx: &Context) -> Result {
+    let watched = Watched::new(ctx)?;
+    ctx.at("Post a message");
+    watched.post(0, 7)?;
+    ctx.at("Restart a server, and post the same again");
+    watched.cluster.restart(1)?;
+    watched.post(2, 7)
+}

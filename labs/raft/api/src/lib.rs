@@ -1,0 +1,59 @@
+//! The Raft contract: COMP385 Lab 3 and CS350 HW4.
+//!
+//! Section numbers (§) are those of the extended Raft paper, "In Search of an Understandable
+//! Consensus Algorithm". Log indices count from 1: index 0 is the empty sentinel before the first
+//! entry, and its term is 0. Servers of a cluster of `n` are numbered `0..n`.
+//!
+//! | module | what |
+//! | --- | --- |
+//! | [`rpc`] | the messages of Figure 2: RequestVote and AppendEntries; PreVote |
+//! | [`server`] | the black-box trait every integration suite drives |
+//! | [`internals`] | the white-box trait of `p2unit` |
+//! | [`state`] | a server's state, in that trait |
+//! | [`command`] | what clients ask the state machine to do, and the message that applies it |
+//! | [`object`] | a server as an object that a node can host |
+
+pub mod command;
+pub mod internals;
+pub mod object;
+pub mod rpc;
+pub mod server;
+pub mod state;
+
+/// The stable storage of one server (Figure 2, "Persistent state on all servers").
+pub mod persister {
+    pub use labapi::Persister;
+}
+
+pub use command::{ApplyMsg, Command};
+pub use internals::RaftInternals;
+pub use persister::Persister;
+pub use rpc::{
+    APPEND_ENTRIES, AppendEntriesArgs, AppendEntriesReply, Entry, PRE_VOTE, REQUEST_VOTE,
+    RequestVoteArgs, RequestVoteReply, SERVICE,
+};
+pub use server::{Config, Process, Raft, RaftInstance};
+pub use state::{Follower, Role, Started, State};
+
+/// A term: 0 before the first election, then counted upwards (§5.1).
+pub type Term = u64;
+
+/// A position in the log: 1 is the first entry, 0 the sentinel before it (Figure 2).
+pub type LogIndex = u64;
+
+/// A server's number within its cluster: `0..n`.
+pub type ServerId = usize;
+
+/// The [filter](labrpc::describe::Filter) of a Raft cluster: it picks messages of the contract's
+/// methods that have a type of the submission's own, so that the checkers can read them by name.
+pub fn needs_description(method: &str, message: &str) -> bool {
+    use std::any::type_name;
+    let in_contract = match method {
+        REQUEST_VOTE | PRE_VOTE => {
+            [type_name::<RequestVoteArgs>(), type_name::<RequestVoteReply>()]
+        }
+        APPEND_ENTRIES => [type_name::<AppendEntriesArgs>(), type_name::<AppendEntriesReply>()],
+        _ => return false,
+    };
+    !in_contract.contains(&message)
+}

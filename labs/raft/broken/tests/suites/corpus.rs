@@ -1,0 +1,136 @@
+//! Each bug of `labs/raft/bugs` is caught by the tests that are meant for it.
+
+use std::collections::BTreeSet;
+use std::fmt::Write;
+use std::fs;
+
+use broken_raft::{RIGHT, bugs, closed, submission};
+use raft_suite::p2unit;
+
+use crate::run::{About, Found, Run, find, folder, run};
+
+/// Seeds with which a bug is looked for: not every run loses a race.
+const SEEDS: u64 = 8;
+
+#[test]
+fn the_papers_rules_pass_every_test_without_a_warning() {
+    for suite in harness::suites() {
+        if !matches!(suite.needs, Some("raft" | "raft-internals")) {
+            continue;
+        }
+        for test in suite.tests {
+            for (seed, make) in [submission, closed, closed].into_iter().enumerate() {
+                let Run { failed, warnings, .. } = run(make(RIGHT), (suite, test), seed as u64);
+                assert_eq!(failed, None, "{} with seed {seed}", test.course_name);
+                assert_eq!(warnings, [""; 0], "{} with seed {seed}", test.course_name);
+            }
+        }
+    }
+}
+
+/// The tests that are meant for the bug and miss it with every seed.
+fn blind(bug: &'static str) -> Vec<String> {
+    let about = About::of(bug);
+    let is_blind = |test: &&Found| {
+        !(0..SEEDS).any(|seed| about.is_seen_in(&run(submission(bug), **test, seed)))
+    };
+    let blind = about.tests.iter().filter(is_blind);
+    blind.map(|(suite, test)| format!("{bug}: {}/{}", suite.id, test.id)).collect()
+}
+
+#[test]
+fn each_bug_is_caught_by_each_test_that_is_meant_for_it() {
+    let blind: Vec<String> = bugs().flat_map(blind).collect();
+    assert_eq!(blind, [""; 0]);
+}
+
+/// An entry of the corpus without sources of its own is a bug of this Raft, and each of them has an
+/// entry.
+#[test]
+fn each_bug_is_described() {
+    let mut described = BTreeSet::new();
+    for entry in fs::read_dir(folder()).expect("a folder") {
+        let entry = entry.expect("an entry").path();
+        if !entry.join("changes.toml").exists() && !entry.join("src").exists() {
+            described.insert(entry.file_name().expect("a name").to_string_lossy().into_owned());
+        }
+    }
+    assert_eq!(described, bugs().map(str::to_owned).collect());
+}
+
+/// The snapshot has the tests of `p2unit` that each bug fails, after what people read of the first
+/// of them. When it changes, look whether each test still fails only for bugs that it is about.
+#[test]
+fn each_test_of_p2unit_finds_a_bug() {
+    let (mut told, mut finders) = (String::new(), BTreeSet::new());
+    for bug in bugs() {
+        let tests = p2unit::SUITE
+            .tests
+            .iter()
+            .map(|test| (test.id, run(submission(bug), (&p2unit::SUITE, test), 1)));
+        let failed: Vec<_> = tests.filter(|(_, run)| run.failed.is_some()).collect();
+        if let Some((_, Run { failed: Some((_, message)), account, .. })) = failed.first() {
+            let _ = writeln!(told, "{bug}: {message}\n    {}", account.join("\n    "));
+        }
+        for (id, _) in failed {
+            let _ = writeln!(told, "  {id}");
+            finders.insert(id);
+        }
+    }
+    insta::assert_snapshot!(told);
+    let idle = p2unit::SUITE.tests.iter().map(|test| test.id).filter(|id| !finders.contains(id));
+    assert_eq!(idle.collect::<Vec<_>>(), [""; 0]);
+}
+
+#[test]
+fn the_courses_commit_index_on_an_empty_log_passes_with_a_warning() {
+    let test = find("p2unit/append-entries-empty-log");
+    let Run { failed, warnings, .. } =
+        run(submission("takes-over-the-leaders-commit-index"), test, 1);
+    assert_eq!((failed, &warnings[..]), (None, &["course value, not the paper's".to_owned()][..]));
+}
+
+/// Bugs, tests that fail in every run, and the properties of which a failure names one. The
+/// checkers see only messages here.
+const PROPERTIES: &[(&str, &str, &[&str])] = &[
+    ("votes-twice-in-a-term", "part4/unreliable-figure8", &["one vote a term"]),
+    (
+        "votes-whatever-the-log",
+        "part2/consensus-with-quorum",
+        &["election restriction", "leader completeness"],
+    ),
+    (
+        "overwrites-its-log",
+        "part2/concurrent-consensus",
+        &["leader append-only", "log matching", "state-machine safety"],
+    ),
+    ("counts-itself-twice", "part2/concurrent-consensus", &["commit rule"]),
+    (
+        "takes-over-the-leaders-commit-index",
+        "raft-plus/minority",
+        &["commit rule", "state-machine safety"],
+    ),
+    (
+        "trusts-heartbeats",
+        "part2/partition-reconnect",
+        &["log matching", "acknowledged entries stay", "state-machine safety"],
+    ),
+    ("truncates-what-matches", "raft-plus/lost-answers", &["acknowledged entries stay"]),
+    ("applies-newest-first", "part2/rpc-efficiency", &["no gaps"]),
+    (
+        "forgets-its-log",
+        "part3/basic-persistence",
+        &["acknowledged entries stay", "election restriction"],
+    ),
+];
+
+#[test]
+fn a_failure_names_the_property_that_is_broken() {
+    for (bug, id, properties) in PROPERTIES {
+        for seed in 0..3 {
+            let run = run(closed(bug), find(id), seed);
+            let names_it = run.property.as_deref().is_some_and(|name| properties.contains(&name));
+            assert!(names_it, "{bug}: {:?} breaks {:?}", run.failed, run.property);
+        }
+    }
+}

@@ -1,0 +1,212 @@
+//! A cluster of Rafts: the kit's cluster, with those who watch it.
+
+use std::ops::Deref;
+use std::sync::Arc;
+
+use labkit::cluster::{Birth, Change, Life, Servers};
+use labkit::{Context, Result};
+use labrpc::{ClientEnd, Server};
+use labrt::channel;
+use labrt::thread::JoinHandle;
+use labrt::time::Duration;
+use raft_api::{Config, RaftInstance, ServerId, needs_description};
+use scenario::Trigger;
+
+use super::demands::{Demands, Severity, Watcher};
+use super::observe::Observers;
+use super::proxy;
+use super::safety::Safety;
+use super::situations::Situations;
+use super::traffic::{Incoming, Outgoing};
+use super::watch::Applied;
+use crate::limits::{HEARTBEATS, NEW_LEADER};
+
+/// The settings that a cluster starts with.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Setup {
+    /// Number of servers.
+    pub servers: usize,
+    /// Whether the network loses and delays messages.
+    pub unreliable: bool,
+    /// Whether a call to an unreachable server may take up to 7 s to fail, instead of 0.1 s.
+    pub long_delays: bool,
+    /// The course's demands beyond correctness.
+    pub demands: Demands,
+    /// Whether somebody looks for new situations.
+    pub situations: bool,
+}
+
+impl Setup {
+    /// A cluster of COMP385: reliable, and calls to unreachable servers hang long.
+    pub const fn comp385(servers: usize) -> Self {
+        Self {
+            servers,
+            unreliable: false,
+            long_delays: true,
+            demands: Demands::COMP385,
+            situations: false,
+        }
+    }
+
+    /// A cluster of CS350: reliable, and calls to unreachable servers hang long. Its tester
+    /// switches them on, while its network begins without them.
+    pub const fn cs350(servers: usize) -> Self {
+        Self { demands: Demands::CS350, ..Self::comp385(servers) }
+    }
+
+    /// The same on an unreliable network.
+    #[must_use]
+    pub const fn unreliable(self) -> Self {
+        Self { unreliable: true, ..self }
+    }
+}
+
+/// A cluster of Raft servers on the test's network. Clones drive the same cluster.
+#[derive(Clone, Debug)]
+pub struct Cluster(labkit::Cluster<Rafts>);
+
+impl Deref for Cluster {
+    type Target = labkit::Cluster<Rafts>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.0
+    }
+}
+
+/// Makes and watches the servers of a [`Cluster`].
+pub struct Rafts {
+    applied: Arc<Applied>,
+    pub(super) observers: Arc<Observers>,
+    /// The consequence of a call that must return at once and does not.
+    pub(super) at_once: Severity,
+}
+
+impl Servers for Rafts {
+    type Instance = RaftInstance;
+
+    fn start(cluster: &labkit::Cluster<Self>, birth: Birth) -> Result<(RaftInstance, Server)> {
+        let cluster = Cluster(cluster.clone());
+        cluster.begin(birth, |config| cluster.make(config))
+    }
+
+    fn stop(cluster: &labkit::Cluster<Self>, life: Life, instance: RaftInstance) {
+        cluster.lab().applied.retire(life.server);
+        Cluster(cluster.clone()).on_behalf(life.server, "kill", || instance.raft.kill());
+    }
+
+    fn tap(&self, from: Life, to: ServerId, end: ClientEnd) -> ClientEnd {
+        if !self.observers.tapped() {
+            return end;
+        }
+        let tap = Outgoing::new(Arc::clone(&self.observers), from, to);
+        end.tapped(Arc::new(tap)).describing(needs_description)
+    }
+
+    fn separate_saves(instance: &RaftInstance, count: u32) {
+        instance.raft.separate_saves(count);
+    }
+
+    fn changed(&self, change: Change) {
+        match change {
+            Change::Connected(server, is) => self.observers.connects(server, is),
+            Change::Reliable(is) => self.observers.reliable(is),
+            Change::Reordering(is) => self.observers.reordering(is),
+            Change::Saved(..) => {}
+            Change::CutOff(life) => self.observers.crashes(life),
+            Change::Struck(life) => self.applied.retire(life.server),
+            Change::Ending(life) => self.observers.safety.await_inspections(life.server),
+        }
+    }
+}
+
+impl Cluster {
+    /// Starts and connects `setup.servers` servers.
+    pub fn new(ctx: &Context, setup: Setup) -> Result<Self> {
+        ctx.network().reliable(!setup.unreliable);
+        ctx.network().long_delays(setup.long_delays);
+        let observers = observers(ctx, setup);
+        let rafts = || Rafts {
+            applied: Arc::new(Applied::new(ctx, setup.servers, Arc::clone(&observers))),
+            observers,
+            at_once: setup.demands.at_once,
+        };
+        labkit::Cluster::new(ctx, setup.servers, rafts).map(Self)
+    }
+
+    /// The situations that servers got into, by numbers that mean nothing else; none unless the
+    /// setup wants them.
+    pub fn situations(&self) -> Vec<u32> {
+        self.lab().observers.situations()
+    }
+
+    /// Waits for the next server that does this, for at most `timeout`; none where nobody looks
+    /// for situations.
+    pub fn next(&self, trigger: Trigger, timeout: Duration) -> Option<ServerId> {
+        self.lab().observers.next(trigger)?.wait_timeout(timeout)
+    }
+
+    pub(super) fn make(&self, config: Config) -> Option<RaftInstance> {
+        self.on_behalf(config.me, "make", || proxy::make(self.ctx().submission(), config))
+    }
+
+    /// Begins a life with the instance that `make` makes.
+    pub(super) fn begin(
+        &self,
+        Birth { life, peers, storage }: Birth,
+        make: impl FnOnce(Config) -> Option<RaftInstance>,
+    ) -> Result<(RaftInstance, Server)> {
+        let (apply, messages) = channel::bounded(0);
+        self.lab().applied.watch(life, messages);
+        self.lab().observers.starts(life);
+
+        let config = Config { peers, me: life.server, persister: storage, apply };
+        let instance =
+            make(config).ok_or_else(|| self.ctx().failure("the submission has no Raft"))?;
+        let services = Arc::clone(&instance.raft).services();
+        let mut services = services.into_iter().fold(Server::new(), Server::service);
+        if self.lab().observers.tapped() {
+            let observers = Arc::clone(&self.lab().observers);
+            let internals = instance.internals.clone();
+            if internals.is_some() {
+                observers.opens(life);
+            }
+            let tap = Arc::new(Incoming { observers, at: life, internals });
+            services = services.tapped(tap).describing(needs_description);
+        }
+        Ok((instance, services))
+    }
+
+    /// See [`labkit::Cluster::client`].
+    pub fn client<T: Send + 'static>(
+        &self,
+        name: String,
+        f: impl FnOnce(&Self) -> Result<T> + Send + 'static,
+    ) -> JoinHandle<T> {
+        self.0.client(name, |cluster| f(&Self(cluster.clone())))
+    }
+
+    /// The entries that the servers have applied.
+    pub fn applied(&self) -> &Applied {
+        &self.lab().applied
+    }
+}
+
+/// Those who watch the whole run of a cluster, as far as the test wants them.
+fn observers(ctx: &Context, setup: Setup) -> Arc<Observers> {
+    let Setup { servers, unreliable, demands, situations, .. } = setup;
+    let requests_per_s = HEARTBEATS.own().map(|own| own as u32);
+    let leader_within = NEW_LEADER.own().map(Duration::from_secs_f64);
+    let demands = Demands {
+        requests_per_s: demands.requests_per_s.map(|usual| requests_per_s.unwrap_or(usual)),
+        leader_within: demands.leader_within.map(|usual| leader_within.unwrap_or(usual)),
+        ..demands
+    };
+    let tapped = ctx.checkers();
+    let safety = Arc::new(Safety::new(ctx, servers));
+    let demands = tapped.then(|| Watcher::new(ctx, &safety, demands, servers, !unreliable));
+    let situations = (tapped && situations).then(|| Situations::new(servers));
+    let observers = Arc::new(Observers::new(safety, tapped, demands, situations));
+    let watching = Arc::clone(&observers);
+    ctx.set_watchers(move || watching.watched());
+    observers
+}

@@ -1,0 +1,26 @@
+//! The limits inside the tests, as the courses have published them.
+
+use labkit::Limit;
+
+macro_rules! limits {
+    ($($constant:ident = $name:literal, $default:literal, $about:literal;)*) => {
+        $(pub(crate) const $constant: Limit = Limit::new($name, $default, $about);)*
+        pub(crate) const ALL: &[Limit] = &[$($constant),*];
+    };
+}
+
+limits! {
+    ELECTION = "election-s", 1.0, "seconds in which an election is over; many waits are multiples";
+    AGREE = "agreement-s", 10.0, "seconds for an agreement";
+    APPLY = "apply-s", 2.0, "seconds until an accepted command is applied, or started anew";
+    WAIT_LOOKS = "commit-looks", 30.0, "looks at a started command, the later ones a second apart";
+    LEADER_LOOKS = "leader-looks", 10.0, "looks for a leader, half a second apart";
+    TRIES = "tries", 5.0, "tries of a test that an election spoils";
+    AT_ONCE = "call-s", 1.0, "seconds in which `make`, `start` and `kill` return";
+    FIRST_LEADER_RPCS = "election-rpcs", 30.0, "RPCs until the first leader, where RPCs count";
+    AGREEMENT_RPCS = "agreement-rpcs", 42.0, "RPCs for twelve commands there";
+    IDLE_RPCS = "idle-rpcs", 60.0, "RPCs in an idle second there";
+    OTHER_BYTES = "other-bytes", 50_000.0, "bytes besides the commands, where bytes are counted";
+    HEARTBEATS = "heartbeats-per-s", 10.0, "requests a second to an idle peer, in CS350's suites";
+    NEW_LEADER = "new-leader-s", 5.0, "seconds until there is a new leader, in CS350's suites";
+}

@@ -1,0 +1,301 @@
+//! Everything that can be seen of a cluster, told to those who watch the whole run.
+//!
+//! Observers run on the thread on which something happens, and never wait: they are no point of
+//! choice. What they find wrong ends the test at once.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use labkit::Watched;
+use labkit::bookkeeping::Lock;
+use labkit::cluster::Life;
+use labrt::sync::Slot;
+use raft_api::{Command, LogIndex, RaftInternals, ServerId, Started, Term};
+use scenario::Trigger;
+
+use super::demands::Watcher;
+use super::messages::Unread;
+use super::remarks;
+use super::safety::{Safety, Violation};
+use super::situations::Situations;
+use super::traffic::{Reply, Request};
+
+/// Those who watch.
+#[derive(Debug)]
+pub(super) struct Observers {
+    /// Also knows why there is no leader, and what keeps a command from being applied.
+    pub(super) safety: Arc<Safety>,
+    /// Whether they see the traffic, too.
+    tapped: bool,
+    demands: Option<Watcher>,
+    /// Where somebody looks for new ones.
+    situations: Option<Situations>,
+    /// The senders of requests that are under way and have unread parts, by call.
+    senders: Lock<BTreeMap<u32, ServerId>>,
+}
+
+impl Observers {
+    /// `demands` and `situations` need the traffic.
+    pub(super) fn new(
+        safety: Arc<Safety>,
+        tapped: bool,
+        demands: Option<Watcher>,
+        situations: Option<Situations>,
+    ) -> Self {
+        Self { safety, tapped, demands, situations, senders: Lock::default() }
+    }
+
+    /// Whether the traffic is wanted: by those who watch it, or to write it down.
+    pub(super) fn tapped(&self) -> bool {
+        self.tapped || labrt::trace::is_full()
+    }
+
+    /// How closely the run was watched so far.
+    pub(super) fn watched(&self) -> Vec<Watched> {
+        let mut watched = self.safety.watched();
+        watched.extend(self.demands.iter().flat_map(Watcher::watched));
+        watched
+    }
+
+    /// The situations that servers got into; none where nobody looks for new ones.
+    pub(super) fn situations(&self) -> Vec<u32> {
+        self.situations.as_ref().map(Situations::seen).unwrap_or_default()
+    }
+
+    /// A place for the next server that does this; none where nobody looks for situations.
+    pub(super) fn next(&self, trigger: Trigger) -> Option<Slot<ServerId>> {
+        self.situations.as_ref().map(|situations| situations.next(trigger))
+    }
+
+    /// A server was connected, or disconnected.
+    pub(super) fn connects(&self, server: ServerId, connected: bool) {
+        if let Some(demands) = &self.demands {
+            demands.connects(server, connected);
+        }
+    }
+
+    /// The network was made reliable, or unreliable.
+    pub(super) fn reliable(&self, reliable: bool) {
+        if let Some(demands) = &self.demands {
+            demands.reliable(reliable);
+        }
+    }
+
+    /// The network began, or ceased, to make replies late.
+    pub(super) fn reordering(&self, reordering: bool) {
+        if let Some(demands) = &self.demands {
+            demands.reordering(reordering);
+        }
+    }
+
+    /// The current thread is about to make a call into an instance, which must return at once.
+    pub(super) fn calls(&self, server: ServerId, call: &'static str) {
+        if let Some(demands) = &self.demands {
+            demands.calls(server, call);
+        }
+    }
+
+    /// The call has returned. Answers whether somebody was told that it takes too long.
+    pub(super) fn returned(&self) -> bool {
+        self.demands.as_ref().is_some_and(Watcher::returned)
+    }
+
+    /// An instance is about to be made.
+    pub(super) fn starts(&self, life: Life) {
+        self.safety.starts(life);
+        if let Some(demands) = &self.demands {
+            demands.starts(life);
+        }
+        if let Some(situations) = &self.situations {
+            situations.starts(life.server);
+        }
+    }
+
+    /// The instance lets us look inside.
+    pub(super) fn opens(&self, life: Life) {
+        self.safety.opens(life);
+    }
+
+    /// The instance has applied `index`, which is a violation: ends the test.
+    pub(super) fn applied_wrongly(
+        &self,
+        server: ServerId,
+        index: LogIndex,
+        violation: &Violation,
+    ) -> ! {
+        self.safety.applied_wrongly(server, index);
+        self.safety.fail(violation)
+    }
+
+    /// A life is over. Comes before its storage is copied: what was seen of it before is in the
+    /// copy.
+    pub(super) fn crashes(&self, life: Life) {
+        self.safety.crashes(life);
+        if let Some(demands) = &self.demands {
+            demands.crashes(life);
+        }
+    }
+
+    /// A request leaves; it may reach nobody.
+    pub(super) fn sent(&self, from: Life, to: ServerId, call: u32, request: &Request<'_>) {
+        remarks::sent(from.server, to, call, request);
+        if self.tapped {
+            self.safety.sent(from, to, request);
+        }
+        if let Some(demands) = &self.demands {
+            demands.sent(from, to, request);
+        }
+        if let Some(situations) = &self.situations {
+            situations.sent(from.server, request);
+        }
+    }
+
+    /// Notes the part of a leaving request that could not be read.
+    pub(super) fn unread_leaves(&self, from: ServerId, call: u32, method: &str, unread: &Unread) {
+        if let Unread::Unreadable(why) = unread {
+            self.safety.unreadable(method, "request of", why);
+        }
+        if *unread != Unread::Nothing {
+            self.senders.lock().insert(call, from);
+        }
+    }
+
+    /// Notes the unread part of a request whose handler is about to run.
+    pub(super) fn unread_request_comes(
+        &self,
+        to: ServerId,
+        call: u32,
+        method: &str,
+        unread: &Unread,
+    ) {
+        if *unread != Unread::Nothing
+            && let Some(from) = self.senders.lock().remove(&call)
+        {
+            self.safety.unread_comes(from, to, method, unread);
+        }
+    }
+
+    /// Notes the unread part of a reply that its caller is about to get.
+    pub(super) fn unread_reply_comes(
+        &self,
+        from: ServerId,
+        to: ServerId,
+        method: &str,
+        unread: &Unread,
+    ) {
+        if *unread != Unread::Nothing {
+            self.safety.unread_comes(from, to, method, unread);
+        }
+    }
+
+    /// A vote in `term` comes to the candidate that asked for it, which has not seen it yet.
+    pub(super) fn vote_comes(&self, to: Life, voter: ServerId, term: Term) {
+        if self.tapped {
+            self.safety.vote_comes(to, voter, term);
+        }
+        if let Some(situations) = &self.situations {
+            situations.vote_comes(to.server, term);
+        }
+    }
+
+    /// A leader hears from `follower` of the later term `term`, and has not seen the answer yet.
+    pub(super) fn later_term_comes(&self, to: Life, follower: ServerId, term: Term) {
+        if self.tapped {
+            self.safety.later_term_comes(to, follower, term);
+        }
+    }
+
+    /// The news that a follower holds the log of the leader of `term` up to `index` comes to that
+    /// leader, which has not seen it yet.
+    pub(super) fn acknowledgement_comes(
+        &self,
+        to: Life,
+        follower: ServerId,
+        term: Term,
+        index: LogIndex,
+    ) {
+        if self.tapped {
+            self.safety.acknowledgement_comes(to, follower, term, index);
+        }
+    }
+
+    /// An answer to an AppendEntries comes to the leader of `term`, which has not seen it yet:
+    /// `follower` holds the log that was sent, up to `last`, or refuses.
+    pub(super) fn append_answer_comes(
+        &self,
+        to: Life,
+        follower: ServerId,
+        term: Term,
+        last: Option<LogIndex>,
+    ) {
+        if let Some(demands) = &self.demands {
+            demands.answer_comes(to, follower, term, last);
+        }
+        if let Some(situations) = &self.situations {
+            situations.append_answer_comes(to.server, follower, term, last);
+        }
+    }
+
+    /// A handler is about to run. What is returned comes back when it has ended.
+    pub(super) fn begins(&self, at: Life, request: &Request<'_>) -> u64 {
+        if self.tapped { self.safety.begins(at, request) } else { 0 }
+    }
+
+    /// A handler has ended, and nobody has seen its answer yet.
+    pub(super) fn handled(
+        &self,
+        at: Life,
+        ticket: u64,
+        call: u32,
+        request: &Request<'_>,
+        reply: &Reply,
+    ) {
+        remarks::answered(at.server, call, reply);
+        if self.tapped {
+            self.safety.handled(at, ticket, request, reply);
+        }
+        if let Some(demands) = &self.demands {
+            demands.handled(at, request, reply);
+        }
+        if let Some(situations) = &self.situations {
+            situations.handled(at.server, request, reply);
+        }
+    }
+
+    /// A handler of an open instance has ended: a moment to look inside.
+    pub(super) fn look(&self, at: Life, internals: &Arc<dyn RaftInternals>) {
+        if self.tapped {
+            self.safety.look(at, internals);
+        }
+    }
+
+    /// A call into the instance is about to be made, whose answer will show a term. What is
+    /// returned goes into [`state`](Self::state) or [`accepted`](Self::accepted).
+    pub(super) fn asks(&self, life: Life) -> Term {
+        self.safety.asks(life)
+    }
+
+    /// The instance has said its term and whether it leads it.
+    pub(super) fn state(&self, life: Life, asked: Term, term: Term, leads: bool) {
+        self.safety.state(life, asked, term, leads);
+        if let Some(demands) = &self.demands {
+            demands.state(life, term, leads);
+        }
+    }
+
+    /// The instance has accepted a command as leader.
+    pub(super) fn accepted(&self, life: Life, asked: Term, command: &Command, started: Started) {
+        self.safety.accepted(life, asked, command, started);
+        if let Some(demands) = &self.demands {
+            demands.accepted(life, started);
+        }
+    }
+
+    /// The instance has applied a command.
+    pub(super) fn applied(&self, life: Life, index: LogIndex, command: &Command) {
+        self.safety.applied(life, index, command);
+        if let Some(demands) = &self.demands {
+            demands.applied();
+        }
+    }
+}

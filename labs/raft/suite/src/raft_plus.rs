@@ -1,0 +1,322 @@
+//! Tests for what the published suites do not ask: that servers know what they know from messages,
+//! that they vote once however often they restart, that their threads wait, and end, when they
+//! should, and, as warnings, what they waste.
+
+use labkit::{Suite, Test};
+use labrpc::Knobs;
+use labrpc::knobs::Chance;
+
+use crate::{
+    Setup, ballots, between_saves, elections, idle, isolation, killed, lost_leaders, on_cluster,
+    persistence, remembered, slow, small, steered, waste,
+};
+
+/// An unreliable network of this suite loses every answer, and nothing else.
+const ANSWERS_ARE_LOST: Knobs = Knobs {
+    request_loss: Chance { num: 0, den: 1 },
+    reply_loss: Chance { num: 1, den: 1 },
+    ..Knobs::comp385()
+};
+
+/// A network whose messages take a while, each way.
+const UNHURRIED: Knobs = Knobs { latency: waste::LATENCY, ..Knobs::comp385() };
+
+/// A network between distant places.
+const DISTANT: Knobs = Knobs {
+    latency: lost_leaders::LATENCY,
+    latency_least: lost_leaders::LATENCY_LEAST,
+    ..Knobs::comp385()
+};
+
+/// A network on which calls to servers that cannot be reached hang for minutes.
+const HANGING: Knobs = Knobs { unreachable_long: waste::HANGS, ..Knobs::comp385() };
+
+/// A cluster whose calls to servers that cannot be reached fail soon, so that nobody waits for
+/// them.
+const fn cluster(servers: usize) -> Setup {
+    Setup { long_delays: false, ..Setup::comp385(servers) }
+}
+
+/// The suite.
+pub const SUITE: Suite = Suite {
+    id: "raft-plus",
+    title: "Beyond the published suites: isolation, restarts during elections, threads that wait \
+            and end, waste",
+    course: "the toolkit",
+    budget_s: 700.0,
+    knobs: ANSWERS_ARE_LOST,
+    tests: &[
+        Test {
+            id: "missed-entries",
+            course_name: "TestMissedEntriesPlus",
+            description: "Servers that are cut off apply nothing, and get what they missed later",
+            steps: isolation::MISSED_ENTRIES_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(5), isolation::missed_entries),
+            ..Test::USUAL
+        },
+        Test {
+            id: "untold-commits",
+            course_name: "TestUntoldCommitsPlus",
+            description: "A server that holds entries does not apply them before it is told that \
+                          they are committed",
+            steps: isolation::UNTOLD_COMMITS_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(5), isolation::untold_commits),
+            ..Test::USUAL
+        },
+        Test {
+            id: "lonely-terms",
+            course_name: "TestLonelyTermsPlus",
+            description: "Servers that no message reaches enter new terms only to stand for \
+                          election, one at a time",
+            steps: isolation::LONELY_TERMS_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(7), isolation::lonely_terms),
+            ..Test::USUAL
+        },
+        Test {
+            id: "minority",
+            course_name: "TestMinorityPlus",
+            description: "A leader without a majority commits nothing, and learns nothing of what \
+                          the majority does",
+            steps: isolation::MINORITY_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(5), isolation::minority),
+            ..Test::USUAL
+        },
+        Test {
+            id: "no-majority",
+            course_name: "TestNoMajorityPlus",
+            description: "Three parts of a cluster, none of them a majority, elect nobody and \
+                          commit nothing",
+            steps: isolation::NO_MAJORITY_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(5), isolation::no_majority),
+            ..Test::USUAL
+        },
+        Test {
+            id: "halves",
+            course_name: "TestHalvesPlus",
+            description: "Half of an even number of servers is no majority",
+            steps: isolation::NO_MAJORITY_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(4), isolation::no_majority),
+            ..Test::USUAL
+        },
+        Test {
+            id: "one-server",
+            course_name: "TestOneServerPlus",
+            description: "A single server leads, commits, and keeps its log when it restarts",
+            steps: small::ONE_SERVER_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(1), small::one_server),
+            ..Test::USUAL
+        },
+        Test {
+            id: "two-servers",
+            course_name: "TestTwoServersPlus",
+            description: "Neither of two servers leads or commits without the other",
+            steps: small::TWO_SERVERS_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(2), small::two_servers),
+            ..Test::USUAL
+        },
+        Test {
+            id: "lost-answers",
+            course_name: "TestLostAnswersPlus",
+            description: "While every reply is lost, nothing is committed and nobody is elected, \
+                          although all requests arrive",
+            steps: isolation::LOST_ANSWERS_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(5), isolation::lost_answers),
+            ..Test::USUAL
+        },
+        Test {
+            id: "two-clusters",
+            course_name: "TestTwoClustersPlus",
+            description: "A second cluster in the same process knows nothing of the first",
+            steps: isolation::TWO_CLUSTERS_STEPS,
+            run: |ctx| isolation::two_clusters(ctx, cluster(3)),
+            ..Test::USUAL
+        },
+        Test {
+            id: "leaders-in-turn",
+            course_name: "TestLeadersInTurnPlus",
+            description: "Leaders are cut off again and again, so that former leaders must lead \
+                          again",
+            steps: elections::IN_TURN_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(3), elections::in_turn),
+            ..Test::USUAL
+        },
+        Test {
+            id: "lost-leaders",
+            course_name: "TestLostLeadersPlus",
+            description: "Three servers soon elect a new leader, although slow messages make votes \
+                          split",
+            steps: lost_leaders::LOST_LEADERS_STEPS,
+            knobs: Some(DISTANT),
+            run: |ctx| on_cluster(ctx, cluster(3), lost_leaders::lost_leaders),
+            ..Test::USUAL
+        },
+        Test {
+            id: "lost-leaders-of-seven",
+            course_name: "TestLostLeadersOfSevenPlus",
+            description: "Seven servers soon elect a new leader, although slow messages make votes \
+                          split",
+            steps: lost_leaders::LOST_LEADERS_STEPS,
+            knobs: Some(DISTANT),
+            run: |ctx| on_cluster(ctx, cluster(7), lost_leaders::lost_leaders),
+            ..Test::USUAL
+        },
+        Test {
+            id: "restarts-in-elections",
+            course_name: "TestRestartsInElectionsPlus",
+            description: "A server that has voted restarts, and meets a candidate of the same term",
+            steps: persistence::ELECTIONS_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(3), persistence::restarts_in_elections),
+            ..Test::USUAL
+        },
+        Test {
+            id: "restarts-in-new-terms",
+            course_name: "TestRestartsInNewTermsPlus",
+            description: "A server that has just heard of a later term restarts, and is still in \
+                          that term",
+            steps: remembered::NEW_TERMS_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(3), remembered::new_terms),
+            ..Test::USUAL
+        },
+        Test {
+            id: "restarts-among-candidates",
+            course_name: "TestRestartsAmongCandidatesPlus",
+            description: "A voter restarts between the ballots of four candidates, and keeps its \
+                          term and its vote",
+            steps: remembered::MANY_CANDIDATES_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(5), remembered::many_candidates),
+            ..Test::USUAL
+        },
+        Test {
+            id: "restarts-right-after",
+            course_name: "TestRestartsRightAfterPlus",
+            description: "A server restarts right after it did something, and knows what it had to \
+                          save before",
+            steps: remembered::RIGHT_AFTER_STEPS,
+            run: |ctx| {
+                on_cluster(ctx, Setup { situations: true, ..cluster(5) }, remembered::right_after)
+            },
+            ..Test::USUAL
+        },
+        Test {
+            id: "dropped-entries",
+            course_name: "TestDroppedEntriesPlus",
+            description: "Entries that a server gave up do not come back when it restarts",
+            steps: persistence::DROPPED_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(3), persistence::dropped_entries),
+            ..Test::USUAL
+        },
+        Test {
+            id: "votes-between-saves",
+            course_name: "TestVotesBetweenSavesPlus",
+            description: "A server that crashes between two saves has its vote, or a later term",
+            steps: between_saves::VOTES_STEPS,
+            time_limit_s: 300.0,
+            run: |ctx| on_cluster(ctx, cluster(5), between_saves::votes),
+            ..Test::USUAL
+        },
+        Test {
+            id: "entries-between-saves",
+            course_name: "TestEntriesBetweenSavesPlus",
+            description: "A server that crashes between two saves has every committed entry",
+            steps: between_saves::ENTRIES_STEPS,
+            time_limit_s: 300.0,
+            run: |ctx| on_cluster(ctx, cluster(3), between_saves::entries),
+            ..Test::USUAL
+        },
+        Test {
+            id: "figure8-steered",
+            course_name: "TestFigure8SteeredPlus",
+            description: "An entry of an earlier term that a majority holds is not applied, since \
+                          the next leader may replace it",
+            steps: steered::FIGURE8_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(3), steered::figure8),
+            ..Test::USUAL
+        },
+        Test {
+            id: "deposed-leader",
+            course_name: "TestDeposedLeaderPlus",
+            description: "A deposed leader commits nothing with a follower of its successor",
+            steps: steered::DEPOSED_LEADER_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(3), steered::deposed_leader),
+            ..Test::USUAL
+        },
+        Test {
+            id: "second-candidate",
+            course_name: "TestSecondCandidatePlus",
+            description: "A candidate that comes late to an election does not win it a second time",
+            steps: steered::SECOND_CANDIDATE_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(3), steered::second_candidate),
+            ..Test::USUAL
+        },
+        Test {
+            id: "slow-state-machine",
+            course_name: "TestSlowStateMachinePlus",
+            description: "Slow state machines hold up nothing else",
+            steps: slow::SLOW_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(3), slow::slow_state_machine),
+            ..Test::USUAL
+        },
+        Test {
+            id: "killed-servers-end",
+            course_name: "TestKilledServersEndPlus",
+            description: "All threads of a killed server end",
+            steps: killed::KILLED_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(3), killed::killed_servers_end),
+            ..Test::USUAL
+        },
+        Test {
+            id: "idle-servers-wait",
+            course_name: "TestIdleServersWaitPlus",
+            description: "Threads that have nothing to do sleep",
+            steps: idle::IDLE_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(3), idle::idle_servers_wait),
+            ..Test::USUAL
+        },
+        Test {
+            id: "lost-ballots",
+            course_name: "TestLostBallotsPlus",
+            description: "Warns if candidates do not repeat unanswered vote requests, or repeat \
+                          them without a pause",
+            steps: ballots::LOST_BALLOTS_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(3), ballots::lost_ballots),
+            ..Test::USUAL
+        },
+        Test {
+            id: "prompt-entries",
+            course_name: "TestPromptEntriesPlus",
+            description: "Warns if entries wait for the next heartbeat",
+            steps: waste::PROMPT_STEPS,
+            knobs: Some(UNHURRIED),
+            run: |ctx| on_cluster(ctx, cluster(3), waste::prompt_entries),
+            ..Test::USUAL
+        },
+        Test {
+            id: "entries-travel-once",
+            course_name: "TestEntriesTravelOncePlus",
+            description: "Warns if entries that are still on their way are sent again",
+            steps: waste::ONCE_STEPS,
+            knobs: Some(UNHURRIED),
+            run: |ctx| on_cluster(ctx, cluster(3), waste::entries_travel_once),
+            ..Test::USUAL
+        },
+        Test {
+            id: "absent-follower",
+            course_name: "TestAbsentFollowerPlus",
+            description: "Warns if a server that does not answer is sent all that it misses again \
+                          and again",
+            steps: waste::ABSENT_STEPS,
+            run: |ctx| on_cluster(ctx, Setup::comp385(3), waste::absent_follower),
+            ..Test::USUAL
+        },
+        Test {
+            id: "waiting-calls",
+            course_name: "TestWaitingCallsPlus",
+            description: "Warns if calls to a server that does not answer pile up without limit",
+            steps: waste::WAITING_STEPS,
+            knobs: Some(HANGING),
+            run: |ctx| on_cluster(ctx, Setup::comp385(3), waste::waiting_calls),
+            ..Test::USUAL
+        },
+    ],
+    ..crate::USUAL
+};

@@ -1,0 +1,308 @@
+//! The committed entries (§5.3, §5.4.2).
+//!
+//! An entry *can be committed* once a majority has acknowledged, to the leader of a term, a log
+//! that goes through it up to an entry of that term. This is found from the acknowledgements alone;
+//! the leader itself counts with what it has sent. An entry *is committed* once somebody says so,
+//! who must be able to: the leader by its commit index, or a server by applying.
+
+use raft_api::{Command, LogIndex, ServerId, Term};
+use raft_trace::Property::{CommitRule, NoGaps, StateMachineSafety};
+
+use super::State;
+use super::history::{EventKind, Moment};
+use super::server::{Leader, Shown};
+use super::violation::{Verdict, Violation};
+use crate::hashes;
+use crate::name_servers;
+use crate::traffic::{Append, Position};
+
+/// An entry that can be committed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct CommittableEntry {
+    term: Term,
+    command: u64,
+}
+
+/// The committed part of the log.
+#[derive(Debug, Default)]
+pub(super) struct Commits {
+    /// Entries that can be committed; the first has index 1.
+    possible: Vec<CommittableEntry>,
+    /// The majorities that hold these entries, in order of their ends.
+    majorities: Vec<Majority>,
+    /// For each entry that is committed, a term in or before which that happened.
+    said_in: Vec<Term>,
+}
+
+/// A majority that holds a part of the entries that can be committed.
+#[derive(Debug)]
+struct Majority {
+    /// The last index of that part; it begins after the majority before.
+    to: LogIndex,
+    /// The servers of the majority, each with what it has acknowledged, or shown as the leader.
+    holders: Vec<Moment>,
+}
+
+impl Commits {
+    /// The last index that can be committed.
+    pub(super) fn possible_to(&self) -> LogIndex {
+        self.possible.len() as LogIndex
+    }
+
+    /// The last entry that was committed before `term`.
+    pub(super) fn before(&self, term: Term) -> Position {
+        let index = match self.said_in.last() {
+            Some(last) if *last < term => self.said_in.len(),
+            _ => self.said_in.partition_point(|said| *said < term),
+        };
+        match index.checked_sub(1).and_then(|slot| self.possible.get(slot)) {
+            Some(entry) => Position { index: index as LogIndex, term: entry.term },
+            None => Position::default(),
+        }
+    }
+
+    /// The terms of the entries that can be committed.
+    #[cfg(test)]
+    pub(super) fn terms(&self) -> Vec<Term> {
+        self.possible.iter().map(|entry| entry.term).collect()
+    }
+
+    /// The hash of the command that can be committed at `index`.
+    pub(super) fn command_at(&self, index: LogIndex) -> Option<u64> {
+        self.at(index).map(|entry| entry.command)
+    }
+
+    fn at(&self, index: LogIndex) -> Option<CommittableEntry> {
+        self.possible.get(index.checked_sub(1)? as usize).copied()
+    }
+
+    /// Whether a majority that holds a log up to `end`, an entry of its leader's own term, says
+    /// more than is known.
+    ///
+    /// A later leader has all that was committed before its term (§5.4). So what could be committed
+    /// and is not in its log never was, however long it is; and what only an older leader could
+    /// commit, and is not in what is known, never will be.
+    fn is_news(&self, end: Position) -> bool {
+        match self.possible.last() {
+            Some(last) if last.term == end.term => end.index > self.possible_to(),
+            last => last.is_none_or(|last| last.term < end.term),
+        }
+    }
+
+    /// Replaces the entries after index `kept`, which can be committed no more, with `entries`,
+    /// which `holders` hold.
+    fn replace(&mut self, kept: LogIndex, entries: Vec<CommittableEntry>, holders: Vec<Moment>) {
+        self.possible.truncate(kept as usize);
+        self.possible.extend(entries.into_iter().rev());
+        for majority in &mut self.majorities {
+            majority.to = majority.to.min(kept);
+        }
+        self.majorities.push(Majority { to: self.possible_to(), holders });
+        let mut end = 0;
+        self.majorities.retain(|majority| majority.to > std::mem::replace(&mut end, majority.to));
+    }
+
+    /// The majority by which `index` can be committed.
+    pub(super) fn majority_of(&self, index: LogIndex) -> &[Moment] {
+        let first = self.majorities.partition_point(|majority| majority.to < index);
+        self.majorities.get(first).map_or(&[], |majority| &majority.holders)
+    }
+
+    /// Everything up to `index` is committed, by a leader of `term` or an earlier one.
+    fn said(&mut self, index: LogIndex, term: Term) {
+        let index = index.min(self.possible_to()) as usize;
+        if self.said_in.len() < index {
+            self.said_in.resize(index, term);
+        }
+    }
+}
+
+impl Leader {
+    /// The log that each server holds, by what it has acknowledged; the leader by what it has
+    /// shown.
+    fn held(&self) -> Vec<Shown> {
+        let mut held = self.acknowledged.clone();
+        held[self.server] = self.log;
+        held
+    }
+
+    /// Those who hold the log of this leader of `term` up to `index`, and when they said so.
+    fn holders(&self, term: Term, index: LogIndex) -> Vec<Moment> {
+        let moment = |(server, Shown { end: last, at })| {
+            let what = match self.server {
+                leader if leader == server => EventKind::Shows { term, last },
+                leader => EventKind::Acknowledges { term, leader, last },
+            };
+            Moment { at, server, what }
+        };
+        let held = self.held().into_iter().enumerate();
+        held.filter(|(_, shown)| shown.end.index >= index).map(moment).collect()
+    }
+}
+
+impl State {
+    /// Whether the votes that elect leaders travel where they are seen.
+    pub(super) fn sees_votes(&self) -> bool {
+        self.tapped && self.servers.len() > 1 && self.coverage.sees_votes()
+    }
+
+    /// Whether the entries that servers hold and commit travel where they are seen.
+    pub(super) fn sees_entries(&self) -> bool {
+        self.tapped && self.servers.len() > 1 && self.coverage.sees_entries()
+    }
+
+    /// Whether both do.
+    pub(super) fn sees_all(&self) -> bool {
+        self.sees_votes() && self.sees_entries()
+    }
+
+    /// Whether anybody has said that `index` is committed, or has applied it.
+    pub(super) fn is_said(&self, index: LogIndex) -> bool {
+        index <= self.commits.said_in.len() as LogIndex
+    }
+
+    /// `follower` has acknowledged to the leader of `term` a log that ends in `last`.
+    pub(super) fn acknowledged(&mut self, follower: ServerId, term: Term, last: Position) {
+        let majority = self.majority();
+        let Some(leader) = self.leaders.get_mut(&term) else { return };
+        leader.acknowledged[follower].grow(last);
+        if !self.commits.is_news(Position { index: last.index, term }) {
+            return;
+        }
+        let held = leader.held();
+        let mut matched: Vec<LogIndex> = held.iter().map(|shown| shown.end.index).collect();
+        matched.sort_unstable();
+        let index = matched[matched.len() - majority];
+        let end = Position { index, term };
+        // Terms do not decrease along a log, so an older term here means that none of the leader's
+        // own entries is on a majority. Only this leader makes entries of its term; what it has
+        // sent between this one and its last may not have left yet.
+        if self.chain.command(end).is_some() && self.commits.is_news(end) {
+            let holders = leader.holders(term, index);
+            self.can_commit(end, holders);
+        }
+    }
+
+    /// Everything up to `end` can be committed, since `holders` hold it.
+    fn can_commit(&mut self, end: Position, holders: Vec<Moment>) {
+        let mut entries = Vec::new();
+        let mut place = end;
+        while place.index > 0 && self.commits.at(place.index).map(|e| e.term) != Some(place.term) {
+            let (Some(command), Some(before)) =
+                (self.chain.command(place), self.chain.before(place))
+            else {
+                return;
+            };
+            entries.push(CommittableEntry { term: place.term, command });
+            place = before;
+        }
+        // What could be committed and was not may be overwritten: its leader may have lost its own
+        // copy, which counts here, in a crash.
+        if place.index >= self.commits.said_in.len() as LogIndex {
+            self.commits.replace(place.index, entries, holders);
+        }
+    }
+
+    /// Whether `index` cannot be committed by the messages that were read, but may be by others.
+    pub(super) fn is_hidden_commit(&mut self, index: LogIndex) -> bool {
+        index > self.commits.possible_to() && self.excuses_commit(index)
+    }
+
+    /// A leader says in an AppendEntries up to where the log is committed.
+    pub(super) fn claims(&mut self, server: ServerId, append: &Append) -> Verdict {
+        if !self.sees_entries() || append.commit == 0 || self.is_hidden_commit(append.commit) {
+            return Ok(());
+        }
+        self.coverage.count(CommitRule);
+        let (commit, term) = (append.commit, append.term);
+        if commit > self.commits.said_in.len() as LogIndex {
+            self.history.add(server, EventKind::Claims { term, commit });
+        }
+        let who = || {
+            format!("server {server}, leader of term {term}, says that index {commit} is committed")
+        };
+        if commit > self.commits.possible_to() {
+            return Err(self.uncommitted(who(), commit).servers([server]).terms([term]));
+        }
+        if commit > self.servers[server].commit_heard {
+            return Err(self.unheard(who(), server, CommitRule).index(commit).terms([term]));
+        }
+        self.commits.said(commit, term);
+        let told = &mut self.servers[server].commit_told;
+        *told = (*told).max(commit);
+        let later: Vec<Term> = self.leaders.range(term + 1..).map(|(later, _)| *later).collect();
+        later.into_iter().try_for_each(|later| self.is_complete(later))
+    }
+
+    /// A state machine applies `command`.
+    pub(super) fn applies(
+        &mut self,
+        server: ServerId,
+        index: LogIndex,
+        command: &Command,
+    ) -> Verdict {
+        self.coverage.count(NoGaps);
+        self.coverage.count(StateMachineSafety);
+        self.history.add(server, EventKind::Applies { index });
+        let hash = hashes::command_hash(command);
+        let is_possible = self.commits.command_at(index) == Some(hash);
+        if !self.sees_entries() || !is_possible && self.excuses_commit(index) {
+            return Ok(());
+        }
+        self.coverage.count(CommitRule);
+        let Some(entry) = self.commits.at(index) else {
+            let who = format!("server {server} applies index {index}");
+            return Err(self.uncommitted(who, index).servers([server]));
+        };
+        if entry.command != hash {
+            let message = format!(
+                "server {server} applies {command} at index {index}; a majority holds another \
+                 command there, in an entry of term {}",
+                entry.term
+            );
+            return Err(Violation::new(StateMachineSafety, message)
+                .servers([server])
+                .terms([entry.term])
+                .index(index));
+        }
+        self.was_brought(server, Position { index, term: entry.term }, command)?;
+        self.has_heard_of_commit(server, index)?;
+        let latest = self.leaders.last_key_value().map_or(entry.term, |(term, _)| *term);
+        self.commits.said(index, latest);
+        Ok(())
+    }
+
+    /// Somebody takes `index` as committed, which it cannot be: says what is wanting, by what the
+    /// latest leader could know.
+    pub(super) fn uncommitted(&self, who: String, index: LogIndex) -> Violation {
+        let why = self.leaders.iter().next_back().map_or_else(
+            || "nobody has led yet".to_owned(),
+            |(term, leader)| self.is_wanting(*term, leader, index),
+        );
+        Violation::new(CommitRule, format!("{who}; {why}")).index(index)
+    }
+
+    fn is_wanting(&self, term: Term, leader: &Leader, index: LogIndex) -> String {
+        let holds =
+            |(server, shown): (ServerId, Shown)| (shown.end.index >= index).then_some(server);
+        let holders: Vec<ServerId> =
+            leader.held().into_iter().enumerate().filter_map(holds).collect();
+        let server = leader.server;
+        if holders.len() >= self.majority() {
+            return format!(
+                "a majority holds it, but it is an entry of an earlier term: it is committed only \
+                 together with an entry of term {term}, which server {server} leads (§5.4.2)"
+            );
+        }
+        let others: Vec<ServerId> = holders.into_iter().filter(|other| *other != server).collect();
+        let who = match others.as_slice() {
+            [] => "no other server has".to_owned(),
+            [one] => format!("only server {one} has"),
+            others => format!("only {} have", name_servers(others)),
+        };
+        format!(
+            "it takes a majority, and {who} acknowledged it to server {server}, leader of term \
+             {term}"
+        )
+    }
+}

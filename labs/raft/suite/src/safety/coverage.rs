@@ -1,0 +1,116 @@
+//! How closely a run was watched: a property that was not observed never counts as holding.
+
+use std::collections::BTreeSet;
+
+use labkit::Watched;
+use raft_api::{APPEND_ENTRIES, REQUEST_VOTE};
+use raft_trace::Property;
+
+/// Most methods that are named where traffic was not understood.
+const NAMED_METHODS: usize = 3;
+
+/// Counts what was checked, and what could not be.
+#[derive(Debug, Default)]
+pub(super) struct Coverage {
+    checks: [u64; Property::ALL.len()],
+    /// Methods of the opaque messages that have reached a server.
+    opaque: BTreeSet<Box<str>>,
+    /// Why votes are out of sight, with the remedy.
+    hidden_votes: Option<String>,
+    /// Why entries are out of sight, with the remedy.
+    hidden_entries: Option<String>,
+}
+
+impl Coverage {
+    /// Something was seen that could have violated `property`.
+    pub(super) fn count(&mut self, property: Property) {
+        self.checks[property as usize] += 1;
+    }
+
+    /// Notes that an opaque message of `method` has reached a server.
+    pub(super) fn opaque(&mut self, method: &str) {
+        if self.opaque.len() <= NAMED_METHODS && !self.opaque.contains(method) {
+            self.opaque.insert(method.into());
+        }
+    }
+
+    pub(super) fn has_opaque_methods(&self) -> bool {
+        !self.opaque.is_empty()
+    }
+
+    /// Stops the checks that need `method`, of which a `part` ("reply to") cannot be read.
+    pub(super) fn unreadable(&mut self, method: &str, part: &str, why: &str) {
+        let hidden =
+            if method == REQUEST_VOTE { &mut self.hidden_votes } else { &mut self.hidden_entries };
+        hidden.get_or_insert_with(|| {
+            format!("a {part} {method} {why}; give it the contract's fields, beside your own")
+        });
+    }
+
+    pub(super) fn votes_may_be_hidden(&mut self) {
+        let reason = self.travel("votes", REQUEST_VOTE);
+        self.hidden_votes.get_or_insert(reason);
+    }
+
+    pub(super) fn entries_may_be_hidden(&mut self) {
+        let reason = self.travel("entries", APPEND_ENTRIES);
+        self.hidden_entries.get_or_insert(reason);
+    }
+
+    /// "entries may travel in Raft.Install, which the checkers cannot read; send them …"
+    fn travel(&self, what: &str, method: &str) -> String {
+        let name = |opaque: &str| match opaque {
+            REQUEST_VOTE | APPEND_ENTRIES => format!("{opaque} in a form of your own"),
+            other => other.to_owned(),
+        };
+        let named: Vec<_> = self.opaque.iter().take(NAMED_METHODS).map(|it| name(it)).collect();
+        let others = if self.opaque.len() > NAMED_METHODS { " and others" } else { "" };
+        format!(
+            "{what} may travel in {}{others}, which the checkers cannot read; send them in a plain \
+             {method}",
+            named.join(", ")
+        )
+    }
+
+    pub(super) fn sees_votes(&self) -> bool {
+        self.hidden_votes.is_none()
+    }
+
+    pub(super) fn sees_entries(&self) -> bool {
+        self.hidden_entries.is_none()
+    }
+
+    /// Why votes are out of sight, with the remedy.
+    pub(super) fn hidden_votes(&self) -> Option<&str> {
+        self.hidden_votes.as_deref()
+    }
+
+    /// The account for each property. `tapped` says whether traffic was watched at all.
+    pub(super) fn watched(&self, tapped: bool) -> Vec<Watched> {
+        let watched = |property: Property| {
+            let (name, checks) = (property.name(), self.checks[property as usize]);
+            if !tapped && (property.needs_votes() || property.needs_entries()) {
+                return Watched::new(name, checks, Some("the traffic was not watched".to_owned()));
+            }
+            let entries = self.hidden_entries.as_ref().filter(|_| property.needs_entries());
+            let votes = self.hidden_votes.as_ref().filter(|_| property.needs_votes());
+            Watched::unless_hidden(name, checks, entries.or(votes).cloned())
+        };
+        // These are seen too seldom to say of a run that they held.
+        let is_told =
+            |of: &Property| !matches!(of, Property::MatchIndex | Property::LeadersAreFollowed);
+        Property::ALL.into_iter().filter(is_told).map(watched).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_property_has_its_place() {
+        for (place, property) in Property::ALL.into_iter().enumerate() {
+            assert_eq!(property as usize, place);
+        }
+    }
+}

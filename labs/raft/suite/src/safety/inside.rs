@@ -1,0 +1,230 @@
+//! The state of open servers.
+//!
+//! A look takes the server's lock and copies its log, so it is taken only now and then: the
+//! messages since the last look must be some fraction of the entries to be looked at. What is seen
+//! inside may not be in the storage yet, so nothing of it is expected to survive a crash.
+
+use std::collections::BTreeMap;
+
+use labkit::cluster::Life;
+use raft_api::{Follower, LogIndex, Role, ServerId, State as Inner, Term};
+use raft_trace::Property::{
+    AcknowledgedEntriesStay, CommitRule, LeaderAppendOnly, LogMatching, MatchIndex, OneVoteATerm,
+};
+
+use super::State;
+use super::leaders::keeps_promise;
+use super::server::Held;
+use super::violation::{Verdict, Violation};
+use crate::hashes;
+use crate::traffic::{EntrySeen, Position};
+
+/// Entries that one message pays for.
+const ENTRIES_A_MESSAGE: usize = 4;
+/// The fewest messages between two looks: each is a message to the server's process itself.
+const FEWEST_MESSAGES: usize = 4;
+
+/// The known state of a server when a look began: what is seen inside must be at least as new.
+#[derive(Clone, Debug)]
+pub(super) struct KnownState {
+    term: Term,
+    voted_for: Option<ServerId>,
+    held: Held,
+    /// The end of its log as leader of [`term`](Self::term).
+    led: Option<Position>,
+    /// How far it said, as that leader, that each follower's log matches its own.
+    matched: BTreeMap<ServerId, LogIndex>,
+}
+
+impl State {
+    /// The known state of `server`, if it is time to look into it.
+    pub(super) fn look_is_due(&mut self, server: ServerId) -> Option<KnownState> {
+        let seen = &mut self.servers[server];
+        let inside = seen.inside.as_mut()?;
+        inside.messages += 1;
+        if inside.messages < FEWEST_MESSAGES.max(inside.entries / ENTRIES_A_MESSAGE) {
+            return None;
+        }
+        inside.messages = 0;
+        Some(self.known(server))
+    }
+
+    /// The known state of `server` now.
+    pub(super) fn known(&self, server: ServerId) -> KnownState {
+        let seen = &self.servers[server];
+        let term = seen.term;
+        let led = self.leaders.get(&term).filter(|leader| leader.server == server);
+        KnownState {
+            term,
+            voted_for: seen.votes.get(&term).map(|vote| vote.candidate),
+            held: seen.held,
+            led: led.map(|leader| leader.log.end),
+            matched: led.map(|leader| leader.matched.clone()).unwrap_or_default(),
+        }
+    }
+
+    /// The life's state is `inner`, at some moment since `before`.
+    pub(super) fn inspected(&mut self, life: Life, before: KnownState, inner: &Inner) -> Verdict {
+        let server = life.server;
+        if let Some(inside) = &mut self.servers[server].inside {
+            inside.entries = inner.log.len();
+        }
+        self.says_term(server, before.term, inner.current_term)?;
+        self.vote_inside(server, &before, inner)?;
+        self.log_inside(server, &before, inner)?;
+        if inner.role == Role::Leader {
+            self.leader_inside(server, &before, inner)?;
+            self.followers_inside(server, &before, inner)?;
+        }
+        self.commits_inside(server, inner)
+    }
+
+    fn vote_inside(&mut self, server: ServerId, before: &KnownState, inner: &Inner) -> Verdict {
+        self.coverage.count(OneVoteATerm);
+        let term = inner.current_term;
+        let seen = &self.servers[server];
+        let vote = seen.votes.get(&term);
+        let known = match inner.voted_for {
+            Some(_) => vote.map(|vote| vote.candidate),
+            // It may have voted since the look began.
+            None => before.voted_for.filter(|_| term == before.term),
+        };
+        let Some(known) = known.filter(|known| inner.voted_for != Some(*known)) else {
+            return Ok(());
+        };
+        let inside = match inner.voted_for {
+            Some(other) => format!("that its vote is for server {other}"),
+            None => "that it has not voted".to_owned(),
+        };
+        let restarted = match vote {
+            Some(vote) if vote.life < seen.life => ", before its restart",
+            _ => "",
+        };
+        let message = format!(
+            "server {server} has voted for server {known} in term {term}{restarted}; its internal \
+             state says {inside}"
+        );
+        Err(Violation::new(OneVoteATerm, message).servers([server]).terms([term]))
+    }
+
+    fn log_inside(&mut self, server: ServerId, before: &KnownState, inner: &Inner) -> Verdict {
+        if !inner.log.is_empty() {
+            self.coverage.count(LogMatching);
+        }
+        let seen = |entry: &raft_api::Entry| EntrySeen {
+            term: entry.term,
+            command: hashes::command_hash(&entry.command),
+        };
+        let entries: Vec<EntrySeen> = inner.log.iter().map(seen).collect();
+        let promises = &self.promises;
+        self.chain.learn(server, Position::default(), &entries, |place, command| {
+            keeps_promise(promises, place, command)
+        })?;
+
+        let held = before.held.end;
+        let undisturbed = self.servers[server].held.disturbances == before.held.disturbances;
+        if !undisturbed || held.index == 0 || !self.coverage.sees_entries() {
+            return Ok(());
+        }
+        self.coverage.count(AcknowledgedEntriesStay);
+        if term_inside(inner, held.index) == Some(held.term) {
+            return Ok(());
+        }
+        let message = format!(
+            "server {server} has acknowledged {held}, but its log ends with {} and does not have \
+             it, and no conflicting entry has come since",
+            end_inside(inner)
+        );
+        Err(Violation::new(AcknowledgedEntriesStay, message)
+            .servers([server])
+            .terms([held.term])
+            .index(held.index))
+    }
+
+    fn leader_inside(&mut self, server: ServerId, before: &KnownState, inner: &Inner) -> Verdict {
+        let (term, end) = (inner.current_term, end_inside(inner));
+        self.leads(server, term)?;
+        if let Some(led) = before.led.filter(|led| term == before.term && end.index < led.index) {
+            let message = format!(
+                "the log of server {server}, leader of term {term}, ends with {end}; earlier in \
+                 that term it had {led}"
+            );
+            return Err(Violation::new(LeaderAppendOnly, message)
+                .servers([server])
+                .terms([term])
+                .index(led.index));
+        }
+        self.shows_log(term, end)?;
+        self.is_complete(term)
+    }
+
+    /// Checks what a leader believes of its followers' logs.
+    fn followers_inside(
+        &mut self,
+        server: ServerId,
+        before: &KnownState,
+        inner: &Inner,
+    ) -> Verdict {
+        if !self.sees_entries() {
+            return Ok(());
+        }
+        self.coverage.count(MatchIndex);
+        let term = inner.current_term;
+        let Some(leader) = self.leaders.get_mut(&term) else { return Ok(()) };
+        for Follower { id, match_index, .. } in &inner.followers {
+            let heard = leader.heard.get(*id).copied().unwrap_or_default();
+            let earlier = before.matched.get(id).filter(|_| term == before.term);
+            let wrong = if *match_index > heard {
+                match heard {
+                    0 => format!("server {id} has acknowledged nothing to it"),
+                    heard => {
+                        format!("server {id} has acknowledged no more than index {heard} to it")
+                    }
+                }
+            } else if let Some(earlier) = earlier.filter(|earlier| *earlier > match_index) {
+                format!("it was {earlier} before, and a match index never goes back within a term")
+            } else {
+                let known = leader.matched.entry(*id).or_default();
+                *known = (*known).max(*match_index);
+                continue;
+            };
+            let message = format!(
+                "server {server}, leader of term {term}: its matchIndex for server {id} is \
+                 {match_index}, but {wrong}"
+            );
+            return Err(Violation::new(MatchIndex, message).servers([server, *id]).terms([term]));
+        }
+        Ok(())
+    }
+
+    fn commits_inside(&mut self, server: ServerId, inner: &Inner) -> Verdict {
+        let (commit, applied) = (inner.commit_index, inner.last_applied);
+        if !self.sees_entries() || commit.max(applied) == 0 || self.is_hidden_commit(commit) {
+            return Ok(());
+        }
+        self.coverage.count(CommitRule);
+        if commit > self.commits.possible_to() {
+            let who = format!("server {server} takes index {commit} as committed");
+            return Err(self.uncommitted(who, commit).servers([server]));
+        }
+        let wrong = if commit > inner.log.len() as LogIndex {
+            format!("its log ends with {}", end_inside(inner))
+        } else if applied > commit {
+            format!("it has applied up to index {applied}")
+        } else {
+            return Ok(());
+        };
+        let message = format!("server {server} has commit index {commit}, but {wrong}");
+        Err(Violation::new(CommitRule, message).servers([server]).index(commit))
+    }
+}
+
+fn end_inside(inner: &Inner) -> Position {
+    let index = inner.log.len() as LogIndex;
+    Position { index, term: term_inside(inner, index).unwrap_or_default() }
+}
+
+fn term_inside(inner: &Inner, index: LogIndex) -> Option<Term> {
+    let slot = index.checked_sub(1)?;
+    inner.log.get(slot as usize).map(|entry| entry.term)
+}

@@ -1,0 +1,145 @@
+//! Each check, told what happened step by step: it finds what is wrong, and leaves alone what looks
+//! wrong and is not.
+
+mod commits;
+mod elections;
+mod explanations;
+mod logs;
+mod opaque;
+
+use labrt::time::Duration;
+use proptest::prelude::*;
+use raft_api::{
+    AppendEntriesReply, Command, Entry, Follower, LogIndex, RequestVoteArgs, RequestVoteReply,
+    ServerId, Started, Term,
+};
+use raft_trace::Property::{self, *};
+
+use super::server::{Held, Leader, Shown};
+use super::violation::Verdict;
+use super::{Life, State};
+use crate::hashes::{command_hash, int_hash};
+use crate::traffic::{Append, EntrySeen, Position, Request};
+
+/// A cluster of three as it is seen. Commands are their entries' indices unless said otherwise.
+struct Cluster(State);
+
+const NOTHING: Position = Position { index: 0, term: 0 };
+
+fn at(index: LogIndex, term: Term) -> Position {
+    Position { index, term }
+}
+
+/// AppendEntries of the leader of `term`: entries of these terms after `prev`.
+fn append(
+    term: Term,
+    leader: ServerId,
+    prev: Position,
+    terms: &[Term],
+    commit: LogIndex,
+) -> Append {
+    let commands = (prev.index + 1..).map(|index| int_hash(index.cast_signed()));
+    let entries = terms.iter().zip(commands).map(|(&term, command)| EntrySeen { term, command });
+    Append { term, leader, prev, entries: entries.collect(), commit }
+}
+
+impl Cluster {
+    fn new() -> Self {
+        let mut cluster = Self(State::new(3, true));
+        (0..3).for_each(|server| cluster.0.starts(Life { server, number: 1 }));
+        cluster
+    }
+
+    fn life(&self, server: ServerId) -> Life {
+        Life { server, number: self.0.servers[server].life }
+    }
+
+    fn restart(&mut self, server: ServerId) {
+        let life = self.life(server);
+        self.0.crashes(life);
+        self.0.starts(Life { number: life.number + 1, ..life });
+    }
+
+    fn asks(&mut self, candidate: ServerId, term: Term, last: Position) -> Verdict {
+        let args = ballot(candidate, term, last);
+        self.0.asks_for_votes(self.life(candidate), &args)?;
+        (0..3).for_each(|voter| self.0.asks(candidate, voter, term));
+        Ok(())
+    }
+
+    fn votes(
+        &mut self,
+        voter: ServerId,
+        candidate: ServerId,
+        term: Term,
+        last: Position,
+    ) -> Verdict {
+        let before = self.0.servers[voter].term;
+        let reply = RequestVoteReply { term, vote_granted: true };
+        self.0.ballot(self.life(voter), before, &ballot(candidate, term, last), &reply)
+    }
+
+    /// `candidate` becomes leader of `term` by the votes of itself and `voter`.
+    fn elect(
+        &mut self,
+        candidate: ServerId,
+        voter: ServerId,
+        term: Term,
+        last: Position,
+    ) -> Verdict {
+        self.asks(candidate, term, last)?;
+        self.votes(voter, candidate, term, last)?;
+        self.0.vote_comes(self.life(candidate), voter, term);
+        self.0.leads(candidate, term)
+    }
+
+    /// `append` is sent, and comes to `to`, which answers in its term; the leader gets the answer.
+    fn answer(&mut self, to: ServerId, append: &Append, success: bool) -> Verdict {
+        self.answer_is_lost(to, append, success)?;
+        if success {
+            let leader = self.life(append.leader);
+            self.0.acknowledgement_comes(leader, to, append.term, append.last().index);
+        }
+        Ok(())
+    }
+
+    /// The same, and the leader does not get the answer.
+    fn answer_is_lost(&mut self, to: ServerId, append: &Append, success: bool) -> Verdict {
+        self.0.leader_sends(append.leader, append)?;
+        self.0.tells(to, append);
+        let ticket = self.0.append_comes(to, append);
+        self.end(to, ticket, append, success)
+    }
+
+    fn end(&mut self, at: ServerId, ticket: u64, append: &Append, success: bool) -> Verdict {
+        let term = append.term.max(self.0.servers[at].term);
+        let reply = AppendEntriesReply { term, success, next_index: 0 };
+        self.0.append_ends(at, ticket, append, &reply)
+    }
+
+    fn applies(&mut self, server: ServerId, index: LogIndex) -> Verdict {
+        self.0.applies(server, index, &Command::Int(index.cast_signed()))
+    }
+}
+
+fn ballot(candidate_id: ServerId, term: Term, last: Position) -> RequestVoteArgs {
+    let Position { index: last_log_index, term: last_log_term } = last;
+    RequestVoteArgs { term, candidate_id, last_log_index, last_log_term }
+}
+
+/// A cluster in which server 0 leads term 1, and 1 and 2 have acknowledged two entries.
+fn replicated() -> Cluster {
+    let mut cluster = Cluster::new();
+    cluster.elect(0, 1, 1, NOTHING).unwrap();
+    for to in [1, 2] {
+        cluster.answer(to, &append(1, 0, NOTHING, &[1, 1], 0), true).unwrap();
+    }
+    cluster
+}
+
+#[track_caller]
+fn violates(verdict: Verdict, property: Property, words: &str) {
+    let violation = verdict.expect_err("it is wrong");
+    assert_eq!(violation.property, property, "{}", violation.message);
+    assert!(violation.message.contains(words), "{words:?} is not in {:?}", violation.message);
+}

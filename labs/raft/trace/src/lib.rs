@@ -1,0 +1,7 @@
+//! How a run of a Raft reads. The suites write these texts, and the reports read them.
+
+mod message;
+mod property;
+
+pub use message::{Message, Position, Reply, Request};
+pub use property::Property;

@@ -1,0 +1,215 @@
+//! Requests and replies between servers of a Raft, as fields.
+
+use std::fmt;
+use std::str::FromStr;
+
+use protocol::trace::Text;
+use protocol::trace::fields::value;
+
+/// A place in a log, and the term of what stands there. Written `index@term`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Position {
+    /// The index, from 1; 0 for before the first.
+    pub index: u64,
+    /// The term; 0 for before the first.
+    pub term: u64,
+}
+
+impl fmt::Display for Position {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}@{}", self.index, self.term)
+    }
+}
+
+impl FromStr for Position {
+    type Err = ();
+
+    fn from_str(text: &str) -> Result<Self, ()> {
+        let (index, term) = text.split_once('@').ok_or(())?;
+        Ok(Self { index: index.parse().map_err(drop)?, term: term.parse().map_err(drop)? })
+    }
+}
+
+/// A server's request to another one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Message {
+    /// For its vote.
+    Vote {
+        /// The candidate's term.
+        term: u64,
+        /// The last entry of its log.
+        last: Position,
+    },
+    /// To append entries, or none as a heartbeat.
+    Append {
+        /// The leader's term.
+        term: u64,
+        /// The entry before the new ones.
+        prev: Position,
+        /// How many entries.
+        entries: u64,
+        /// The last of them; [`prev`](Self::Append::prev) when there is none.
+        last: Position,
+        /// The leader's commit index.
+        commit: u64,
+    },
+    /// Something of the submission's own, or of another lab.
+    Other {
+        /// The method, and what its lab says of the arguments.
+        method: String,
+    },
+}
+
+impl fmt::Display for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Vote { term, last } => write!(f, "rpc=vote term={term} last={last}"),
+            Self::Append { term, prev, entries, last, commit } => write!(
+                f,
+                "rpc=append term={term} prev={prev} entries={entries} last={last} commit={commit}"
+            ),
+            Self::Other { method } => Text(method).fmt(f),
+        }
+    }
+}
+
+impl FromStr for Message {
+    type Err = ();
+
+    fn from_str(text: &str) -> Result<Self, ()> {
+        let read = || {
+            Some(match value::<String>(text, "rpc")?.as_str() {
+                "vote" => Self::Vote { term: value(text, "term")?, last: value(text, "last")? },
+                "append" => Self::Append {
+                    term: value(text, "term")?,
+                    prev: value(text, "prev")?,
+                    entries: value(text, "entries")?,
+                    last: value(text, "last")?,
+                    commit: value(text, "commit")?,
+                },
+                _ => Self::Other { method: Text::read(text)?.0.to_owned() },
+            })
+        };
+        read().ok_or(())
+    }
+}
+
+/// A request: `to=2 rpc=vote term=3 last=4@2`.
+pub type Request = protocol::trace::Request<Message>;
+
+/// A server's reply: `rpc=vote term=3 granted=true`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Reply {
+    /// To a request for its vote.
+    Vote {
+        /// The voter's term.
+        term: u64,
+        /// Whether the vote is granted.
+        granted: bool,
+    },
+    /// To a request to append.
+    Append {
+        /// The follower's term.
+        term: u64,
+        /// Whether the logs match.
+        success: bool,
+        /// Where the leader should go on.
+        next: u64,
+    },
+    /// To a request of another lab, in its words.
+    Text(String),
+    /// To something else, or an error.
+    Other,
+}
+
+impl fmt::Display for Reply {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Vote { term, granted } => write!(f, "rpc=vote term={term} granted={granted}"),
+            Self::Append { term, success, next } => {
+                write!(f, "rpc=append term={term} success={success} next={next}")
+            }
+            Self::Text(text) => Text(text).fmt(f),
+            Self::Other => f.write_str("rpc=other"),
+        }
+    }
+}
+
+impl Reply {
+    /// Reads the text of an event; none when a field is missing.
+    pub fn read(text: &str) -> Option<Self> {
+        Some(match value::<String>(text, "rpc")?.as_str() {
+            "vote" => Self::Vote { term: value(text, "term")?, granted: value(text, "granted")? },
+            "append" => Self::Append {
+                term: value(text, "term")?,
+                success: value(text, "success")?,
+                next: value(text, "next")?,
+            },
+            "other" => Text::read(text).map_or(Self::Other, |Text(it)| Self::Text(it.to_owned())),
+            _ => return None,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn positions() -> impl Strategy<Value = Position> {
+        any::<(u64, u64)>().prop_map(|(index, term)| Position { index, term })
+    }
+
+    fn messages() -> impl Strategy<Value = Message> {
+        let vote =
+            (any::<u64>(), positions()).prop_map(|(term, last)| Message::Vote { term, last });
+        let append = (any::<(u64, u64, u64)>(), positions(), positions()).prop_map(
+            |((term, entries, commit), prev, last)| Message::Append {
+                term,
+                prev,
+                entries,
+                last,
+                commit,
+            },
+        );
+        let other = any::<String>().prop_map(|method| Message::Other { method });
+        prop_oneof![vote, append, other]
+    }
+
+    fn replies() -> impl Strategy<Value = Reply> {
+        let vote = any::<(u64, bool)>().prop_map(|(term, granted)| Reply::Vote { term, granted });
+        let append = any::<(u64, bool, u64)>().prop_map(|(term, success, next)| Reply::Append {
+            term,
+            success,
+            next,
+        });
+        prop_oneof![vote, append, any::<String>().prop_map(Reply::Text), Just(Reply::Other)]
+    }
+
+    proptest! {
+        #[test]
+        fn what_is_written_is_read(to: usize, message in messages(), reply in replies()) {
+            let request = Request { to, message };
+            prop_assert_eq!(Request::read(&request.to_string()), Some(request));
+            prop_assert_eq!(Reply::read(&reply.to_string()), Some(reply));
+        }
+
+        #[test]
+        fn any_text_is_read_or_not(text: String) {
+            let _ = (Request::read(&text), Reply::read(&text));
+        }
+    }
+
+    #[test]
+    fn texts_are_read_by_people_too() {
+        let (prev, last) = (Position { index: 4, term: 2 }, Position { index: 5, term: 3 });
+        let message = Message::Append { term: 3, prev, entries: 1, last, commit: 4 };
+        assert_eq!(
+            Request { to: 2, message }.to_string(),
+            "to=2 rpc=append term=3 prev=4@2 entries=1 last=5@3 commit=4"
+        );
+        let reply = Reply::Append { term: 3, success: false, next: 2 };
+        assert_eq!(reply.to_string(), "rpc=append term=3 success=false next=2");
+    }
+}

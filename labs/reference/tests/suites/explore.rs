@@ -1,0 +1,145 @@
+//! Scenarios drawn for exploration, played to the reference: it breaks no property and always
+//! recovers, and exploration is not idle.
+
+#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "lives outside the world")]
+
+use harness::Work;
+use harness::here::{self, Run};
+use labkit::{Failure, FailureKind};
+use labrt::time::Duration;
+use labrt::world::Config;
+use raft_suite::explore;
+use scenario::{Options, Scenario};
+
+fn run(scenario: &Scenario, submission: contracts::Submission, seed: u64) -> Run {
+    here::run(
+        Work::Scenario(explore::EXPLORER, scenario.clone()),
+        submission,
+        Config::sim(seed),
+        |same| same,
+    )
+}
+
+/// Plays `scenario`. Returns what the player told, how the run ended, and how long it took from the
+/// healing on.
+fn play(scenario: &Scenario, seed: u64) -> (Vec<String>, Result<(), Failure>, Duration) {
+    let Run { result: ended, is_verdict, tally, stats } = run(scenario, raft::submission(), seed);
+    let history = tally.history;
+    assert!(!is_verdict, "{ended:?} after {history:#?}");
+    let healed = history.iter().find(|line| line.contains("the network heals")).expect("the end");
+    let healed: f64 =
+        healed.split_whitespace().next().and_then(|s| s.parse().ok()).expect("a time");
+    let healed = Duration::from_secs_f64(healed);
+    (history, ended, stats.time.saturating_sub(healed))
+}
+
+/// The terms in which a command was accepted.
+fn terms(history: &[String]) -> std::collections::BTreeSet<&str> {
+    let after = history.iter().flat_map(|line| line.split("in term ").skip(1));
+    after.filter_map(|rest| rest.split([',', ' ']).next()).collect()
+}
+
+#[test]
+fn the_reference_passes_and_exploration_is_not_idle() {
+    const RUNS: u64 = 150;
+    let (mut committed, mut changed_leader, mut crashed_leader) = (0, 0, 0);
+    let mut slowest = Duration::ZERO;
+    for seed in 0..RUNS {
+        let scenario = Scenario::draw(seed, &Options::default());
+        let (history, ended, recovery) = play(&scenario, seed);
+        slowest = slowest.max(recovery);
+        assert_eq!(ended, Ok(()), "seed {seed}: {scenario}\n{history:#?}");
+        let has = |text: &str| history.iter().any(|line| line.contains(text));
+        committed += u64::from(!has("committed so far: 0"));
+        changed_leader += u64::from(terms(&history).len() > 1);
+        crashed_leader += u64::from(has("crash leader: server"));
+    }
+    eprintln!(
+        "of {RUNS} runs {committed} committed in the safety phase, {changed_leader} had commands \
+         accepted in two terms or more, {crashed_leader} crashed a leader; the slowest recovery \
+         took {slowest:?}"
+    );
+    assert!(slowest < explore::RECOVERY / 2, "{slowest:?}");
+    assert!(committed > RUNS / 2, "{committed}");
+    assert!(changed_leader > RUNS / 4, "{changed_leader}");
+    assert!(crashed_leader > RUNS / 8, "{crashed_leader}");
+}
+
+#[test]
+fn events_do_what_they_say() {
+    let text = "servers 5; until 6s; 1 submit; 1.5 disconnect leader; 1.6 submit 0; 3 connect; 3.1 \
+                partition leader 1; 3.2 submit all x2; 3.4 heal; 4 crash 2; 4.1 crash 2; 4.2 \
+                start; 4.3 start; 5 cut leader to 3; 5.2 restart all; 5.21 restart voter; \
+                5.8 crash winner; 5.9 heal";
+    let (history, ended, _) = play(&text.parse().expect("a scenario"), 3);
+    assert_eq!(ended, Ok(()));
+    let history = history.join("\n");
+    for told in [
+        "submit: server ",
+        " accepts 1 at index 1 in term 1",
+        "disconnect leader: server ",
+        "connect: server ",
+        "partition leader 1: server ",
+        "crash 2\n",
+        "crash 2: it is not running",
+        "start: server 2",
+        "start: no server was away",
+        "cut leader to 3: server ",
+        "restart all: servers 0, 1, 2, 3 and 4",
+        "restart voter: server ",
+        "crash winner: ",
+        "the network heals; committed so far: ",
+        "all servers are to agree on command ",
+    ] {
+        assert!(history.contains(told), "{told:?} is not in\n{history}");
+    }
+}
+
+#[test]
+fn no_progress_is_a_failure_of_its_own_kind() {
+    for (away, message, step) in [
+        ("", "no progress after everything has healed: ", "After everything has healed"),
+        ("; 0.5 crash 0", "no progress while a minority is away: ", "While a minority is away"),
+    ] {
+        let scenario: Scenario = format!("servers 3; until 1s{away}").parse().expect("a scenario");
+        let failure = run(&scenario, deaf::submission(), 1).result.expect_err("no progress");
+        assert_eq!(failure.kind, FailureKind::Liveness);
+        assert!(failure.message.starts_with(message), "{failure}");
+        assert_eq!(failure.step.as_deref(), Some(step));
+    }
+}
+
+/// A Raft that does nothing wrong, and nothing else.
+mod deaf {
+    use std::sync::Arc;
+
+    use contracts::Submission;
+    use contracts::raft::{Command, Config, Raft, Started, Term};
+    use labrpc::Service;
+
+    struct Deaf;
+
+    pub(super) fn submission() -> Submission {
+        Submission::new("deaf").raft::<Deaf>()
+    }
+
+    impl Raft for Deaf {
+        fn make(_: Config) -> Arc<Self> {
+            Arc::new(Self)
+        }
+
+        fn start(&self, _: Command) -> Option<Started> {
+            None
+        }
+
+        fn state(&self) -> (Term, bool) {
+            (0, false)
+        }
+
+        fn kill(&self) {}
+
+        fn services(self: Arc<Self>) -> Vec<Service> {
+            Vec::new()
+        }
+    }
+}

@@ -1,0 +1,6 @@
+//! The suites against the references, in this process.
+
+mod common;
+mod explore;
+mod open;
+mod reference;

@@ -1,0 +1,118 @@
+//! The suites against the references, in both worlds, and against one that is open and shy.
+
+use labkit::Test;
+use labrt::world::Config;
+
+use crate::common::{self, Run, find, raft_suites};
+
+fn run(test: &'static Test, config: Config) -> Run {
+    let both = raft::submission().bank::<bank::Bank>();
+    common::run(test, both, config)
+}
+
+#[test]
+fn the_reference_passes_every_test_on_the_simulated_clock() {
+    for suite in raft_suites() {
+        for test in suite.tests {
+            for seed in 0..5 {
+                let Run { result, mut tally, stats, .. } = run(test, Config::sim(seed));
+                assert_eq!(result, Ok(()), "{} with seed {seed}", test.course_name);
+                assert!(stats.time.as_secs_f64() < test.time_limit_s, "{}", test.course_name);
+                assert_eq!(tally.warnings, [""; 0], "{}", test.course_name);
+                if suite.needs == Some("raft") {
+                    assert_eq!(tally.steps.pop().as_deref(), Some("End: stop all servers"));
+                    assert_eq!(tally.steps, test.steps, "{}", test.course_name);
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn the_same_seed_gives_the_same_run_and_another_seed_another() {
+    for test in raft_suite::part2::SUITE.tests {
+        let hash = |seed| run(test, Config::sim(seed)).stats.hash;
+        let (once, again, other) = (hash(1), hash(1), hash(2));
+        assert_eq!(once, again, "{}", test.course_name);
+        assert_ne!(once, other, "{}", test.course_name);
+    }
+}
+
+#[test]
+fn commits_are_counted() {
+    let run = run(find("TestConsensusNoFailurePart2"), Config::sim(1));
+    assert_eq!(run.tally.commits, 3);
+}
+
+#[test]
+fn demands_that_are_met_were_watched() {
+    let run = run(find("TestInitialElection4A"), Config::sim(1));
+    let checks = |demand: &str| {
+        let mut watched = run.tally.watched.iter();
+        let watched = watched.find(|watched| watched.property == demand).expect("a demand");
+        watched.not_observed.is_none().then_some(watched.checks)
+    };
+    assert!(checks("few heartbeats") > Some(20), "{:?}", run.tally.watched);
+    assert_eq!(checks("new leader in time"), Some(1), "{:?}", run.tally.watched);
+}
+
+#[test]
+fn every_id_and_course_name_is_unique_and_every_test_is_complete() {
+    let tests: Vec<&Test> = harness::suites().flat_map(|suite| suite.tests).collect();
+    for test in &tests {
+        let same = tests.iter().filter(|other| other.course_name == test.course_name);
+        assert_eq!(same.count(), 1, "{}", test.course_name);
+        assert!(!test.id.is_empty() && !test.description.is_empty(), "{test:?}");
+        assert!(test.time_limit_s > 0.0 && test.points > 0, "{test:?}");
+    }
+    for suite in harness::suites() {
+        for test in suite.tests {
+            let same = suite.tests.iter().filter(|other| other.id == test.id);
+            assert_eq!(same.count(), 1, "{}/{}", suite.id, test.id);
+        }
+    }
+}
+
+#[test]
+fn the_reference_passes_on_the_real_clock_what_takes_few_seconds() {
+    for course_name in ["TestElectionNoFailurePart1", "TestConsensusNoFailurePart2"] {
+        let run = run(find(course_name), Config::real(1));
+        assert_eq!(run.result, Ok(()), "{course_name}");
+    }
+}
+
+#[test]
+fn the_reference_bank_passes_every_test_and_goes_through_its_steps() {
+    for test in bank_suite::SUITE.tests {
+        for seed in 0..20 {
+            let Run { result, tally, stats, .. } = run(test, Config::sim(seed));
+            assert_eq!(result, Ok(()), "{} with seed {seed}", test.course_name);
+            assert!(stats.time.as_secs_f64() < test.time_limit_s, "{}", test.course_name);
+            assert_eq!(tally.steps, test.steps, "{}", test.course_name);
+            assert_eq!(tally.warnings, [""; 0], "{}", test.course_name);
+            for watched in tally.watched {
+                // Only a process of the bank's own can be listened to, and have its threads paused.
+                let is_observed = !["logging", "paused-transfer"].contains(&test.id);
+                assert_eq!(watched.not_observed.is_none(), is_observed, "{watched:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn the_reference_bank_passes_on_the_real_clock_what_takes_little() {
+    for course_name in ["TestFewTransfers", "TestCreateAccountOnce", "TestMoneyIsConserved"] {
+        let run = run(find(course_name), Config::real(1));
+        assert_eq!(run.result, Ok(()), "{course_name}");
+        assert_eq!(run.tally.warnings, [""; 0], "{course_name}");
+    }
+}
+
+#[test]
+fn a_check_that_the_real_clock_cannot_make_is_said_to_be_left_out() {
+    let run = run(find("TestPausedTransfer"), Config::real(1));
+    assert_eq!(run.result, Ok(()));
+    let not_observed: Vec<_> =
+        run.tally.watched.iter().map(|w| w.not_observed.as_deref()).collect();
+    assert_eq!(not_observed, [Some("threads can be paused only on the simulated clock")]);
+}

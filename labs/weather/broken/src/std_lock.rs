@@ -1,0 +1,44 @@
+//! A solution with channels that keeps its sum under a lock of the standard library's: the runtime
+//! does not see it, the source does.
+
+use std::sync::{Arc, Mutex};
+
+use contracts::weather::{GetWeatherData, WeatherReport};
+use labrt::channel::{Receiver, RecvTimeoutError, Sender};
+use labrt::time::Duration;
+use labrt::{select, thread};
+
+/// The sum and the number of the answers of a batch.
+type Sums = Arc<Mutex<(f64, u32)>>;
+
+/// Reports the average temperature of the stations `0..k` every `period`, until `quit`.
+pub fn aggregator(
+    k: usize,
+    period: Duration,
+    get_weather_data: GetWeatherData,
+    out: Sender<WeatherReport>,
+    quit: Receiver<()>,
+) {
+    for batch in 0.. {
+        let sums = Sums::default();
+        for id in 0..k {
+            let (sums, get_weather_data) = (Arc::clone(&sums), Arc::clone(&get_weather_data));
+            thread::spawn(move || {
+                let value = get_weather_data(id, batch).value;
+                if let Ok(mut sums) = sums.lock() {
+                    sums.0 += value;
+                    sums.1 += 1;
+                }
+            });
+        }
+        if quit.recv_timeout(period) != Err(RecvTimeoutError::Timeout) {
+            return;
+        }
+        let (sum, count) = sums.lock().map_or((0.0, 0), |sums| *sums);
+        let report = WeatherReport { value: sum / f64::from(count), id: 0, batch };
+        select! {
+            send(out, report) -> _ => {}
+            recv(quit) -> _ => return,
+        }
+    }
+}

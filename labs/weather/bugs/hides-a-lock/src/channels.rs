@@ -1,0 +1,1 @@
+../../../broken/src/std_lock.rs

@@ -1,0 +1,47 @@
+//! The terms of a result: the seed, settings and versions that it depends on. Results of runs,
+//! classes, explorations and audits are merged only if their terms are equal.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use crate::part::PartError;
+
+/// The value of each term, by its name. A term that is absent counts as empty.
+pub type Terms = BTreeMap<String, String>;
+
+/// Collects pairs of name and value.
+pub fn from<'a>(pairs: impl IntoIterator<Item = (&'a str, String)>) -> Terms {
+    pairs.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+}
+
+/// Describes the first term that differs.
+pub fn difference(was: &Terms, is: &Terms) -> Option<String> {
+    let show = |of: &Terms, key: &str| of.get(key).cloned().unwrap_or_default();
+    let key = was.keys().chain(is.keys()).find(|key| show(was, key) != show(is, key))?;
+    Some(format!("{key} was {:?} and is {:?}", show(was, key), show(is, key)))
+}
+
+/// Checks that `file`, which was made on the terms `was`, fits the `expected` ones.
+///
+/// # Errors
+/// When a term differs.
+pub fn check(file: &Path, was: &Terms, expected: &Terms) -> Result<(), PartError> {
+    difference(was, expected).map_or(Ok(()), |why| Err(PartError::mismatch(file, &why)))
+}
+
+/// The terms that say which grader did the work. An update changes them, and no setting can.
+const OF_THE_GRADER: [&str; 6] = [
+    "version",
+    "the grader's version",
+    "compiler",
+    "the toolkit",
+    "the toolkit's content",
+    "the judge",
+];
+
+/// Selects the terms that say which grader did the work.
+pub fn of_the_grader(terms: &Terms) -> Terms {
+    let mut terms = terms.clone();
+    terms.retain(|key, _| OF_THE_GRADER.contains(&key.as_str()));
+    terms
+}
