@@ -51,7 +51,7 @@ pub(crate) struct Settings {
     pub(crate) node: Option<String>,
     /// See `--toolkit`.
     pub(crate) toolkit: Option<PathBuf>,
-    /// Folders with the course's own labs, or with crates of more tests. Their code is trusted.
+    /// Folders with the course's own labs, tests or libraries. Their code is trusted.
     pub(crate) labs: Vec<PathBuf>,
     /// See `--suite`.
     pub(crate) suite: Vec<String>,

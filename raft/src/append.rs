@@ -41,7 +41,7 @@ impl State {
     fn merge(&mut self, first: LogIndex, mut entries: Vec<Entry>) {
         let stored = (first..)
             .zip(&entries)
-            .take_while(|(index, entry)| self.log().term_at(*index) == Some(entry.term))
+            .take_while(|(index, entry)| self.log().holds(*index, entry.term))
             .count();
         let first_new = first + stored as LogIndex;
         if stored < entries.len() && first_new <= self.log().last_index() {

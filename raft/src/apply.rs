@@ -1,7 +1,6 @@
 //! Committed entries go to the state machine, in order and without a gap (§5.3).
 
-use contracts::raft::{ApplyMsg, LogIndex};
-use labrt::channel::Sender;
+use contracts::raft::{ApplyMsg, LogIndex, Update, Updates};
 
 use crate::server::Server;
 use crate::state::State;
@@ -9,14 +8,18 @@ use crate::timing::MAX_APPLY;
 
 /// Requires the lock.
 impl State {
-    /// The next committed entries that were not applied; none when all were.
-    fn unapplied(&self) -> Vec<ApplyMsg> {
+    /// The next committed entries that were not applied; none when all were. Where the log no
+    /// longer has them, the snapshot (§7).
+    fn unapplied(&self) -> Vec<Update> {
+        if self.last_applied < self.stable.snapshot().index {
+            return vec![self.stable.snapshot().clone().into()];
+        }
         let committed = (self.commit_index - self.last_applied) as usize;
         let first = self.last_applied + 1;
         let entries = self.log().entries_from(first, committed.min(MAX_APPLY));
         (first..)
             .zip(entries)
-            .map(|(index, entry)| ApplyMsg { index, command: entry.command.clone() })
+            .map(|(index, entry)| ApplyMsg { index, command: entry.command.clone() }.into())
             .collect()
     }
 }
@@ -26,11 +29,11 @@ impl Server {
     /// The applier thread: the only one that sends, so that order needs no further care. It never
     /// sends while it holds the lock, for the state machine may be slow. When it ends, it closes
     /// the channel, of which it has the only sender.
-    pub(crate) fn apply_committed(&self, apply: Sender<ApplyMsg>) {
+    pub(crate) fn apply_committed(&self, apply: Updates) {
         let mut applied = 0;
         while let Some(messages) = self.await_committed(applied) {
             for message in messages {
-                applied = message.index;
+                applied = message.index();
                 if apply.send(message).is_err() {
                     return;
                 }
@@ -40,7 +43,7 @@ impl Server {
 
     /// Takes note that everything up to `applied` was handed over, and waits for more. `None` once
     /// the server was killed.
-    fn await_committed(&self, applied: LogIndex) -> Option<Vec<ApplyMsg>> {
+    fn await_committed(&self, applied: LogIndex) -> Option<Vec<Update>> {
         let mut state = self.lock();
         state.last_applied = applied;
         while !state.killed {
@@ -66,7 +69,7 @@ mod tests {
         while state.last_applied < state.commit_index {
             let part = state.unapplied();
             assert!(part.len() <= MAX_APPLY);
-            applied.extend(part.iter().map(|message| message.index));
+            applied.extend(part.iter().map(Update::index));
             state.last_applied = *applied.last().unwrap();
         }
         assert_eq!(applied, (1..=550).collect::<Vec<_>>());

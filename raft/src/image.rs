@@ -1,11 +1,12 @@
-//! The bytes that a server saves: a header of fixed size, then the entries one after another.
+//! The bytes that a server saves: a header of fixed size, the snapshot, then the entries one after
+//! another.
 //!
 //! The image is kept and patched rather than made anew: an append encodes one entry, a truncation
-//! cuts bytes off the end, a new term or vote overwrites the header.
+//! cuts bytes off the end, a new term or vote overwrites the header. Only a snapshot starts over.
 
 use std::fmt;
 
-use contracts::raft::{Entry, ServerId, Term};
+use contracts::raft::{Entry, ServerId, Snapshot, Term};
 use postcard::fixint;
 use serde::{Deserialize, Serialize};
 
@@ -35,10 +36,15 @@ impl Header {
     }
 }
 
+/// A snapshot, and the term of its last entry.
+pub(crate) type Base = (Snapshot, Term);
+
 /// The encoded state.
 #[derive(Clone, Debug)]
 pub(crate) struct Image {
     bytes: Vec<u8>,
+    /// Where the first entry begins in `bytes`.
+    start: usize,
     /// Where each entry ends in `bytes`.
     ends: Vec<usize>,
 }
@@ -60,23 +66,23 @@ impl fmt::Display for Corrupt {
 }
 
 impl Image {
-    /// The image of a server that has never run: the zero header and no entries.
-    pub(crate) fn new() -> Self {
-        let mut image = Self { bytes: vec![0; Header::SIZE], ends: Vec::new() };
-        image.set_header(Header::default());
-        image
+    /// An image with the zero header, this snapshot and no entries.
+    pub(crate) fn new(base: &Base) -> Self {
+        let bytes = postcard::to_stdvec(&(Header::default(), base)).expect("it can be encoded");
+        Self { start: bytes.len(), bytes, ends: Vec::new() }
     }
 
     /// Takes saved bytes apart.
     ///
     /// # Errors
     /// When the bytes are no image.
-    pub(crate) fn decode(bytes: &[u8]) -> Result<(Self, Header, Vec<Entry>), Corrupt> {
+    pub(crate) fn decode(bytes: &[u8]) -> Result<(Self, Header, Base, Vec<Entry>), Corrupt> {
         let corrupt = |at: usize, error| Corrupt { at, size: bytes.len(), error };
-        let (header, mut rest) =
-            postcard::take_from_bytes::<Header>(bytes).map_err(|e| corrupt(0, e))?;
+        let ((header, base), mut rest) =
+            postcard::take_from_bytes(bytes).map_err(|e| corrupt(0, e))?;
         let (mut ends, mut entries) = (Vec::new(), Vec::new());
         let until = |rest: &[u8]| bytes.len() - rest.len();
+        let start = until(rest);
         while !rest.is_empty() {
             let (entry, left) =
                 postcard::take_from_bytes(rest).map_err(|e| corrupt(until(rest), e))?;
@@ -85,7 +91,7 @@ impl Image {
             ends.push(until(rest));
         }
         let bytes = bytes.to_vec();
-        Ok((Self { bytes, ends }, header, entries))
+        Ok((Self { bytes, start, ends }, header, base, entries))
     }
 
     /// Overwrites term and vote.
@@ -104,7 +110,7 @@ impl Image {
     /// Keeps the first `count` entries.
     pub(crate) fn truncate(&mut self, count: usize) {
         self.ends.truncate(count);
-        self.bytes.truncate(self.ends.last().copied().unwrap_or(Header::SIZE));
+        self.bytes.truncate(self.ends.last().copied().unwrap_or(self.start));
     }
 
     /// How many entries the image holds.
@@ -127,11 +133,11 @@ mod tests {
 
     #[test]
     fn a_cut_image_is_refused_with_the_place() {
-        let mut image = Image::new();
+        let mut image = Image::new(&Base::default());
         image.push(&Entry { term: 1, command: Command::from("hello") });
         let bytes = image.bytes();
         let error = Image::decode(&bytes[..bytes.len() - 1]).unwrap_err().to_string();
-        assert!(error.starts_with("the saved state is corrupt at byte 16 of 23"), "{error}");
+        assert!(error.starts_with("the saved state is corrupt at byte 19 of 26"), "{error}");
         let error = Image::decode(&bytes[..7]).unwrap_err().to_string();
         assert!(error.starts_with("the saved state is corrupt at byte 0 of 7"), "{error}");
     }
@@ -163,7 +169,8 @@ mod tests {
         /// Patched or made anew, the bytes are the same, and they give back what went in.
         #[test]
         fn a_patched_image_equals_a_new_one(changes in prop::collection::vec(change(), 0..40)) {
-            let (mut image, mut header, mut entries) = (Image::new(), Header::default(), vec![]);
+            let mut image = Image::new(&Base::default());
+            let (mut header, mut entries) = (Header::default(), vec![]);
             for change in changes {
                 match change {
                     Change::Header(term, vote) => {
@@ -180,13 +187,13 @@ mod tests {
                         entries.truncate(count);
                     }
                 }
-                let mut fresh = Image::new();
+                let mut fresh = Image::new(&Base::default());
                 fresh.set_header(header);
                 for entry in &entries {
                     fresh.push(entry);
                 }
                 prop_assert_eq!(image.bytes(), fresh.bytes());
-                let (decoded, its_header, its_entries) = Image::decode(image.bytes()).unwrap();
+                let (decoded, its_header, _, its_entries) = Image::decode(image.bytes()).unwrap();
                 prop_assert_eq!(decoded.ends, image.ends.clone());
                 prop_assert_eq!((its_header, &its_entries), (header, &entries));
             }

@@ -87,7 +87,7 @@ impl From<raft::State> for State {
 impl State {
     /// The state as the contract has it. Who does not lead knows nothing of its followers, and
     /// answers with what it would begin with as a leader.
-    fn describe(&self) -> raft::State {
+    pub(crate) fn describe(&self) -> raft::State {
         let unknown = |id: &ServerId| Follower {
             id: *id,
             next_index: self.log().last_index() + 1,

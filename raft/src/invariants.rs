@@ -54,6 +54,7 @@ impl State {
         let (log, term) = (self.log(), self.current_term());
         assert!(self.last_applied <= self.commit_index, "applied, not committed");
         assert!(self.commit_index <= log.last_index(), "committed, not in the log");
+        assert!(self.stable.snapshot().index <= self.commit_index, "compacted, not committed");
         assert!(log.last_term() <= term, "an entry of a term to come");
         assert!(self.stable.image_follows_log(), "the image differs from the log");
         if let Some(before_last) = log.last_index().checked_sub(1).and_then(|i| log.term_at(i)) {

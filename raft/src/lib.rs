@@ -1,5 +1,6 @@
 //! The reference Raft: Figure 2 of the extended Raft paper ("In Search of an Understandable
-//! Consensus Algorithm"), with the conflict hint of §5.3. Section numbers (§) are the paper's.
+//! Consensus Algorithm"), with the conflict hint of §5.3 and the snapshots of §7. Section numbers
+//! (§) are the paper's.
 //!
 //! Read it in this order:
 //!
@@ -14,6 +15,7 @@
 //! | `progress` | a leader's view of one follower, and when it sends to it |
 //! | `commit` | when an entry is committed (§5.3, §5.4.2) |
 //! | `apply` | committed entries go to the state machine |
+//! | `snapshot` | the log is compacted; InstallSnapshot (§7, Figure 13) |
 //! | `log` | the log and its indices |
 //! | `persist`, `image` | the state that survives a crash, and its encoding |
 //! | `server`, `lock` | the server: its threads and its one lock |
@@ -53,6 +55,7 @@ mod progress;
 mod replication;
 mod role;
 mod server;
+mod snapshot;
 mod state;
 mod timer;
 pub mod timing;
@@ -60,7 +63,7 @@ mod vote;
 
 pub use server::Server;
 
-/// The reference as a submission: Raft, with its internals open to the white-box suite.
+/// The reference as a submission: Raft with snapshots, its internals open to the white-box suite.
 pub fn submission() -> contracts::Submission {
-    contracts::Submission::new("reference-raft").open_raft::<Server>()
+    contracts::Submission::new("reference-raft").open_raft::<Server>().raft_snapshots::<Server>()
 }

@@ -1,9 +1,8 @@
 //! The log (§5.3): entries at absolute indices.
 //!
 //! Index 1 is the first entry that was ever appended, whatever the log still holds. A log starts
-//! after its *base*, the last entry before the ones it holds. Without snapshots the base is the
-//! sentinel, index 0 of term 0; with them it would move on (§7), and nothing outside this file
-//! would notice.
+//! after its *base*, the last entry before the ones it holds. At first the base is the sentinel,
+//! index 0 of term 0; each snapshot moves it on (§7).
 
 use contracts::raft::{Entry, LogIndex, Term};
 
@@ -19,6 +18,28 @@ impl Log {
     /// A log whose first entry, of the given ones, comes right after the base.
     pub(crate) fn after(base_index: LogIndex, base_term: Term, entries: Vec<Entry>) -> Self {
         Self { base_index, base_term, entries }
+    }
+
+    /// The index and the term of the base.
+    pub(crate) fn base(&self) -> (LogIndex, Term) {
+        (self.base_index, self.base_term)
+    }
+
+    /// Whether the log holds a current leader's entry of `term` at `index`. Entries before the base
+    /// are committed, so they are that leader's, too (§5.4).
+    pub(crate) fn holds(&self, index: LogIndex, term: Term) -> bool {
+        index < self.base_index || self.term_at(index) == Some(term)
+    }
+
+    /// Makes the entry of `term` at `index` the base. What follows it stays only if the log holds
+    /// that entry (Figure 13, rules 6 and 7).
+    pub(crate) fn compact(&mut self, index: LogIndex, term: Term) {
+        if self.term_at(index) == Some(term) {
+            self.entries.drain(..(index - self.base_index) as usize);
+        } else {
+            self.entries.clear();
+        }
+        (self.base_index, self.base_term) = (index, term);
     }
 
     /// The index of the last entry; the base's when there is none.
@@ -75,7 +96,7 @@ impl Log {
     /// the first index of the conflicting term: one round trip then skips the whole term.
     pub(crate) fn conflict(&self, prev_index: LogIndex, prev_term: Term) -> Option<LogIndex> {
         match self.term_at(prev_index) {
-            Some(term) if term == prev_term => None,
+            _ if self.holds(prev_index, prev_term) => None,
             Some(term) => Some(self.first_index_of(term)),
             None => Some(self.last_index() + 1),
         }

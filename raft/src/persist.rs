@@ -1,8 +1,9 @@
-//! State that survives a crash: term, vote and log (Figure 2, "Persistent state on all servers").
+//! State that survives a crash: term, vote and log (Figure 2, "Persistent state on all servers"),
+//! and the snapshot before the log (§7).
 
-use contracts::raft::{Entry, LogIndex, Persister, ServerId, Term};
+use contracts::raft::{Entry, LogIndex, Persister, ServerId, Snapshot, Term};
 
-use crate::image::{Header, Image};
+use crate::image::{Base, Header, Image};
 use crate::log::Log;
 
 /// The persistent state. Each change goes through a method here, which patches the encoded image
@@ -11,6 +12,8 @@ use crate::log::Log;
 pub(crate) struct Persistent {
     current_term: Term,
     voted_for: Option<ServerId>,
+    /// Includes the entries up to the base of the log.
+    snapshot: Snapshot,
     log: Log,
     image: Image,
     changed: bool,
@@ -24,15 +27,16 @@ impl Persistent {
     /// When the storage holds something that this server cannot have written.
     pub(crate) fn restore(storage: Persister) -> Self {
         let saved = storage.load();
-        let (image, header, entries) = if saved.is_empty() {
-            (Image::new(), Header::default(), Vec::new())
+        let (image, header, (snapshot, base_term), entries) = if saved.is_empty() {
+            (Image::new(&Base::default()), Header::default(), Base::default(), Vec::new())
         } else {
             Image::decode(&saved).unwrap_or_else(|error| panic!("cannot restart: {error}"))
         };
         Self {
             current_term: header.current_term(),
             voted_for: header.voted_for(),
-            log: Log::after(0, 0, entries),
+            log: Log::after(snapshot.index, base_term, entries),
+            snapshot,
             image,
             changed: false,
             storage,
@@ -52,6 +56,11 @@ impl Persistent {
     /// The log, to be read.
     pub(crate) fn log(&self) -> &Log {
         &self.log
+    }
+
+    /// The latest snapshot; its index is 0 before the first.
+    pub(crate) fn snapshot(&self) -> &Snapshot {
+        &self.snapshot
     }
 
     /// Enters a later term, in which this server has not voted yet (§5.1).
@@ -84,6 +93,15 @@ impl Persistent {
     pub(crate) fn truncate_from(&mut self, first: LogIndex) {
         self.log.truncate_from(first);
         self.image.truncate(self.log.entries().len());
+        self.changed = true;
+    }
+
+    /// Replaces the log up to an entry of `term` with `snapshot`. One save stores both.
+    pub(crate) fn compact(&mut self, snapshot: Snapshot, term: Term) {
+        self.log.compact(snapshot.index, term);
+        self.image = Image::new(&(snapshot.clone(), term));
+        self.log.entries().iter().for_each(|entry| self.image.push(entry));
+        self.snapshot = snapshot;
         self.changed = true;
     }
 

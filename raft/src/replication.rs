@@ -6,7 +6,9 @@
 
 use std::sync::Arc;
 
-use contracts::raft::{APPEND_ENTRIES, AppendEntriesArgs, AppendEntriesReply, LogIndex, ServerId};
+use contracts::raft::{
+    APPEND_ENTRIES, AppendEntriesArgs, AppendEntriesReply, InstallSnapshotArgs, LogIndex, ServerId,
+};
 use labrt::time::{Duration, Instant};
 use tracing::trace;
 
@@ -15,6 +17,12 @@ use crate::role::Role;
 use crate::server::Server;
 use crate::state::State;
 use crate::timing::MAX_ENTRIES;
+
+/// What a leader sends to a follower.
+enum Message {
+    Append(AppendEntriesArgs),
+    Snapshot(InstallSnapshotArgs),
+}
 
 /// Requires the lock.
 impl State {
@@ -25,7 +33,7 @@ impl State {
         }
     }
 
-    fn progress_mut(&mut self, peer: ServerId) -> Option<&mut Progress> {
+    pub(crate) fn progress_mut(&mut self, peer: ServerId) -> Option<&mut Progress> {
         match &mut self.role {
             Role::Leader { followers } => followers.iter_mut().find(|f| f.id == peer),
             _ => None,
@@ -42,10 +50,18 @@ impl State {
         Some(due)
     }
 
-    /// The next message to `peer`: heartbeat and append are the same thing.
+    fn next_message(&mut self, peer: ServerId, now: Instant) -> Message {
+        match self.next_snapshot(peer, now) {
+            Some(args) => Message::Snapshot(args),
+            None => Message::Append(self.next_append(peer, now)),
+        }
+    }
+
+    /// The next AppendEntries to `peer`: heartbeat and append are the same thing.
     fn next_append(&mut self, peer: ServerId, now: Instant) -> AppendEntriesArgs {
         let progress = self.progress(peer).expect("only a leader appends");
-        let prev = progress.next_index - 1;
+        // A silent follower is sent no snapshot, but heartbeats at the base of the log.
+        let prev = (progress.next_index - 1).max(self.stable.snapshot().index);
         let limit = if progress.is_silent(now) { 0 } else { MAX_ENTRIES };
         let entries = self.log().entries_from(prev + 1, limit).to_vec();
         let count = entries.len();
@@ -119,18 +135,21 @@ impl State {
 impl Server {
     /// The replicator of `peer`.
     pub(crate) fn replicate_to(self: &Arc<Self>, peer: ServerId) {
-        while let Some(args) = self.await_append(peer) {
-            self.spawn("append", move |server| server.send_append(peer, &args));
+        while let Some(message) = self.await_message(peer) {
+            self.spawn("append", move |server| match message {
+                Message::Append(args) => server.send_append(peer, &args),
+                Message::Snapshot(args) => server.send_snapshot(peer, &args),
+            });
         }
     }
 
     /// Sleeps until a message to `peer` is due and returns it; `None` once the server was killed.
-    fn await_append(&self, peer: ServerId) -> Option<AppendEntriesArgs> {
+    fn await_message(&self, peer: ServerId) -> Option<Message> {
         let mut state = self.lock();
         while !state.killed {
             let now = Instant::now();
             state = match state.append_due(peer, now) {
-                Some(Duration::ZERO) => return Some(state.next_append(peer, now)),
+                Some(Duration::ZERO) => return Some(state.next_message(peer, now)),
                 Some(remaining) => state.wait_timeout(&self.signals.replicate[peer], remaining),
                 None => state.wait(&self.signals.replicate[peer]),
             };

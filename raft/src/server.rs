@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use contracts::raft::{Command, Config, Persister, Raft, SERVICE, ServerId, Started, Term};
+use contracts::raft::{
+    Command, Compacted, Config, Persister, Raft, SERVICE, ServerId, Snapshot, Snapshots, Started,
+    Term, Updates,
+};
 use labrpc::{ClientEnd, Service};
 use labrt::sync::Mutex;
 use labrt::thread;
@@ -43,8 +46,8 @@ impl Server {
     }
 }
 
-impl Raft for Server {
-    fn make(config: Config) -> Arc<Self> {
+impl Snapshots for Server {
+    fn make_with_snapshots(config: Config<Updates>) -> Arc<Self> {
         let Config { peers, me, persister, apply } = config;
         let state = Self::initial_state(me, peers.len(), persister);
         let others = state.others.clone();
@@ -55,6 +58,22 @@ impl Raft for Server {
         }
         server.spawn("applier", move |server| server.apply_committed(apply));
         server
+    }
+
+    fn snapshot(&self, snapshot: Snapshot) {
+        self.lock().take_snapshot(snapshot);
+    }
+
+    fn inspect(&self) -> Option<Compacted> {
+        let state = self.lock();
+        let (last_included_index, last_included_term) = state.log().base();
+        Some(Compacted { last_included_index, last_included_term, state: state.describe() })
+    }
+}
+
+impl Raft for Server {
+    fn make(config: Config) -> Arc<Self> {
+        Self::make_with_snapshots(config.into())
     }
 
     fn start(&self, command: Command) -> Option<Started> {
@@ -71,10 +90,11 @@ impl Raft for Server {
     }
 
     fn services(self: Arc<Self>) -> Vec<Service> {
-        let voter = Arc::clone(&self);
+        let (voter, installer) = (Arc::clone(&self), Arc::clone(&self));
         vec![
             Service::new(SERVICE)
                 .method("RequestVote", move |args| voter.lock().request_vote(&args))
+                .method("InstallSnapshot", move |args| installer.lock().install_snapshot(args))
                 .method("AppendEntries", move |args| self.lock().append_entries(args)),
         ]
     }

@@ -64,8 +64,9 @@ impl State {
             me,
             others,
             role: Role::Follower,
+            // Only committed entries get into a snapshot.
+            commit_index: stable.snapshot().index,
             stable,
-            commit_index: 0,
             last_applied: 0,
             timer: ElectionTimer::start(),
             calls: Calls::new(servers),

@@ -587,6 +587,12 @@ impl TestReport {
         has(FailureKind::NeedsRealClock) && !has(FailureKind::Internal)
     }
 
+    /// Whether some of its runs do not count although the toolkit has not failed in any.
+    pub fn lacks_verdicts(&self) -> bool {
+        let has = |kind| self.failures.iter().any(|failure| failure.kind == kind);
+        self.needs_real_clock() || (has(FailureKind::Undetermined) && !has(FailureKind::Internal))
+    }
+
     /// Whether no run of it ended, so that nothing at all is known of it.
     pub fn is_not_run(&self) -> bool {
         self.verdict == TestVerdict::Undetermined && self.runs + self.errors == 0

@@ -305,7 +305,7 @@ pub(crate) fn work(report: &Report) -> String {
 
 /// Runs of these tests that do not count, in words.
 pub(crate) fn uncounted<'a>(runs: u64, mut tests: impl Iterator<Item = &'a TestReport>) -> String {
-    if tests.any(TestReport::needs_real_clock) {
+    if tests.any(TestReport::lacks_verdicts) {
         format!("{} without a verdict", count(runs))
     } else {
         format!("{} of the grader", plural(runs, "internal error"))

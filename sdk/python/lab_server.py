@@ -40,6 +40,8 @@ class Server:
     now: float
     #: Source of random numbers that depends on the run's seed alone.
     random: random.Random
+    #: A "kv-server" takes a snapshot whenever it has applied so many entries; None for never.
+    snapshot_every: "int | None"
 
     # What you write. Each of these methods may be an `async` one.
 
@@ -63,6 +65,14 @@ class Server:
     def on_state(self):
         """Return the current term, and whether this server leads it."""
         return 0, False
+
+    def on_snapshot(self, index: int, data: str) -> None:
+        """The state machine has a snapshot: keep `data`, and discard the log up to `index`."""
+        raise NotImplementedError("snapshots")
+
+    def on_call(self, op: str, key: str, value: "str | None") -> object:
+        """A "kv-client" is to "get", "put" or "append". Return the value of a get."""
+        raise NotImplementedError(op)
 
     # What you call, and wait for.
 
@@ -136,8 +146,12 @@ class Server:
         """Hand a committed command to the state machine: each once, in the order of the log."""
         self._act("apply", index=index, command=command)
 
+    def restore(self, index: int, data: str) -> None:
+        """Hand the state machine a snapshot, in place of all commands up to `index`."""
+        self._act("restore", index=index, data=data)
+
     def serve(self, method):
-        """Accept calls of a method other than RequestVote and AppendEntries. Only in `on_begin`."""
+        """Accept calls of a method other than those of Figures 2 and 13. Only in `on_begin`."""
         self._act("serve", method=method)
 
     # How it works.
@@ -162,6 +176,8 @@ class Server:
         if kind == "init":
             self.me, self.servers = event["me"], event["servers"]
             self.random = random.Random(event["seed"])
+            if "snapshot_every" in event:
+                self.snapshot_every = event["snapshot_every"]
             self._finish(self.on_begin(event["saved"]))
         elif kind == "message":
             self._finish(self.on_message(event["method"], event["args"]), event["id"])
@@ -175,6 +191,10 @@ class Server:
             self._finish(self.on_start(event["command"]), event["id"], ("index", "term"))
         elif kind == "state":
             self._finish(self.on_state(), event["id"], ("term", "leader"))
+        elif kind == "snapshot":
+            self._finish(self.on_snapshot(event["index"], event["data"]))
+        elif kind == "call":
+            self._finish(self.on_call(event["op"], event["key"], event["value"]), event["id"])
         if self._ready or self._waiting:
             self._run()
         self._act("done")
@@ -220,16 +240,23 @@ def _wait(condition):
     return True
 
 
-def run(make):
-    """Talk to the grader as the server that `make()` returns, until the process is ended."""
+def run(make, kv_server=None, kv_client=None):
+    """Talk to the grader as the server that `make()` returns, until the process is ended.
+
+    In the suite `kv`, the process is what `kv_server()` or `kv_client()` returns.
+    """
     if sys.stdin.isatty():
         sys.exit("This is a server for the grader: grader run --node 'python3 FILE'")
     events, actions = sys.stdin, sys.stdout
     # Standard output belongs to the conversation.
     sys.stdout = sys.stderr
-    server = make()
+    makers = {"kv-server": kv_server, "kv-client": kv_client}
+    server = None
     encode = json.JSONEncoder(separators=(",", ":")).encode
     for line in events:
-        answer = server._handle(json.loads(line))
+        event = json.loads(line)
+        if server is None:
+            server = (makers.get(event.get("role")) or make)()
+        answer = server._handle(event)
         actions.write("".join(encode(action) + "\n" for action in answer))
         actions.flush()

@@ -156,6 +156,7 @@ impl<'a> Conversation<'a> {
             servers: SERVERS,
             seed: SEED,
             saved: self.saved.clone(),
+            service: None,
         })
     }
 
@@ -295,6 +296,10 @@ impl<'a> Conversation<'a> {
     /// Does what an action says. An error says what is wrong with it, and what would be right.
     fn take(&mut self, action: Action, is_init: bool) -> Result<(), (String, String)> {
         match action {
+            Action::Restore { .. } => {
+                let why = "it restores a snapshot, but none was taken".to_owned();
+                Err((why, "`restore` only with what a `snapshot` event has brought".to_owned()))
+            }
             Action::Reply { id, result } => {
                 let Some(PendingEvent { what, .. }) = self.waiting.remove(&id) else {
                     let open = self.waiting.keys().map(u64::to_string).collect::<Vec<_>>();

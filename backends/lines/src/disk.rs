@@ -1,7 +1,8 @@
 //! What servers have stored, for their next lives.
 //!
 //! A server may store a value with each message, and a persister holds all values as one piece. So
-//! the values stay here, and a persister holds only the number of its disk.
+//! the values stay here, and a persister holds only the number of its disk. Where tests look at its
+//! size, zeros follow.
 
 use std::sync::Arc;
 
@@ -21,13 +22,20 @@ impl Disks {
     /// The disk of this persister; a new one where nothing was saved.
     pub(super) fn of(&self, persister: &Persister) -> Disk {
         let mut disks = self.0.lock();
-        if let Ok(number) = persister.load().as_ref().try_into() {
-            return Arc::clone(&disks[usize::from_le_bytes(number)]);
+        if let Some(number) = persister.load().first_chunk() {
+            return Arc::clone(&disks[usize::from_le_bytes(*number)]);
         }
         persister.save(disks.len().to_le_bytes());
         disks.push(Disk::default());
         Arc::clone(&disks[disks.len() - 1])
     }
+}
+
+/// Saves `persister` anew, as large as `bytes` of values are.
+pub(super) fn resize(persister: &Persister, bytes: usize) {
+    let mut state = persister.load()[..size_of::<usize>()].to_vec();
+    state.resize(bytes.max(state.len()), 0);
+    persister.save(state);
 }
 
 #[cfg(test)]

@@ -24,7 +24,14 @@ pub(super) struct Event {
 #[serde(tag = "type", rename_all = "lowercase")]
 pub(super) enum EventKind {
     /// The server begins: the first event of each process.
-    Init { me: ServerId, servers: usize, seed: u64, saved: Saved },
+    Init {
+        me: ServerId,
+        servers: usize,
+        seed: u64,
+        saved: Saved,
+        #[serde(flatten)]
+        service: Option<InService>,
+    },
     /// Another server calls a method.
     Message { id: u64, method: String, args: Value },
     /// A message of this server was answered; none if the answer did not come.
@@ -35,6 +42,18 @@ pub(super) enum EventKind {
     Start { id: u64, command: Value },
     /// The test asks for the term, and whether this server leads it.
     State { id: u64 },
+    /// The state machine has taken a snapshot.
+    Snapshot { index: LogIndex, data: String },
+    /// A client of the key/value service is to make a call.
+    Call { id: u64, op: &'static str, key: String, value: Option<String> },
+}
+
+/// What a process is in the key/value service.
+#[derive(Debug, Serialize)]
+#[serde(tag = "role", rename_all = "kebab-case")]
+pub(super) enum InService {
+    KvServer { snapshot_every: Option<u64> },
+    KvClient,
 }
 
 /// An action of a server.
@@ -51,9 +70,11 @@ pub(super) enum Action {
     Save { key: String, value: Value },
     /// Hands a committed command to the state machine.
     Apply { index: LogIndex, command: Value },
+    /// Replaces the state of the state machine with a snapshot.
+    Restore { index: LogIndex, data: String },
     /// Writes a line to the log.
     Log { text: String },
-    /// Serves a method; the two of Figure 2 are served without it.
+    /// Serves a method; those of Figures 2 and 13 are served without it.
     Serve { method: String },
     /// Nothing more is to be done about the event.
     Done,
@@ -105,16 +126,14 @@ pub(super) fn shown(method: &str, direction: Direction, body: &[u8]) -> Option<V
 /// any other travels as JSON, which describes itself to the checkers.
 pub(super) fn encoded(method: &str, direction: Direction, mut value: Value) -> Vec<u8> {
     let wanted = fields(method, direction).len();
-    if wanted == 0 {
-        return value.to_string().into_bytes();
-    }
-    if let Some(entries @ Value::Null) = value.get_mut("entries") {
+    if let Some(entries @ Value::Null) = value.get_mut("entries").filter(|_| wanted > 0) {
         // An empty list, as Go writes one that nothing was put into.
         *entries = json!([]);
     }
     let has = |value: &Value, fields| value.as_object().is_some_and(|all| all.len() == fields);
     let mut entries = value["entries"].as_array().into_iter().flatten();
-    if has(&value, wanted)
+    if wanted > 0
+        && has(&value, wanted)
         && entries.all(|entry| has(entry, 2))
         && let Ok(body) = in_contract(method, direction, value.clone())
     {
@@ -254,7 +273,8 @@ mod tests {
     fn other_bodies_are_json_as_they_are() {
         let value = json!({ "anything": [1, null] });
         let body = encoded("Raft.Mine", Direction::Result, value.clone());
-        assert_eq!(shown("Raft.Mine", Direction::Result, &body), Some(value));
+        let (delivered, _) = labrpc::describe::split(&body);
+        assert_eq!(shown("Raft.Mine", Direction::Result, delivered), Some(value));
     }
 
     #[test]

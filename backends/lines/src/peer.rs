@@ -50,7 +50,7 @@ impl<'a> Peer<'a> {
         if self.calls == 0 {
             self.program = Program::start(self.command, &self.lives).ok();
             let (me, servers) = (self.me, self.servers);
-            self.tell(EventKind::Init { me, servers, seed: 0, saved: Saved::new() });
+            self.tell(EventKind::Init { me, servers, seed: 0, saved: Saved::new(), service: None });
         }
         self.calls += 1;
         let message = EventKind::Message { id: self.calls, method: method.to_owned(), args };

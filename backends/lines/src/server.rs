@@ -14,16 +14,16 @@ use labrt::time::{Duration, Instant};
 use labrt::world;
 use protocol::{Failure, FailureKind, NodeCommand};
 use raft_api::{
-    APPEND_ENTRIES, ApplyMsg, Command, Config, Persister, REQUEST_VOTE, Raft, ServerId, Started,
-    Term,
+    APPEND_ENTRIES, ApplyMsg, Command, Config, INSTALL_SNAPSHOT, Persister, REQUEST_VOTE, Raft,
+    ServerId, Snapshot, Snapshots, Started, Term, Update, Updates,
 };
 use rand::RngExt;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::disk::Disk;
+use super::disk::{self, Disk, Disks};
 use super::lives::Lives;
-use super::message::{self, Action, Direction, Event, EventKind, StateReply};
+use super::message::{self, Action, Direction, Event, EventKind, InService, StateReply};
 use super::program::Program;
 
 /// The shortest time of a timer. One that fires at once, again and again, would stop the clock.
@@ -37,12 +37,34 @@ const POINTS: u32 = 10;
 const DELAY: Duration = Duration::from_micros(10);
 const DOUBLINGS: f64 = 10.0;
 
+/// Starts the processes of a run.
+pub(super) struct Launcher {
+    pub(super) command: NodeCommand,
+    pub(super) lives: Arc<Lives>,
+    pub(super) disks: Disks,
+    /// See [`Shared::delay`]; 0 for never.
+    pub(super) delay_one_in: u32,
+}
+
+/// What a process is started as.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Role {
+    Raft,
+    /// A Raft whose state machine takes snapshots.
+    Compacting,
+    KvServer {
+        snapshot_every: Option<u64>,
+    },
+    KvClient,
+}
+
 /// A server in another process.
 pub(super) struct Server(Arc<Shared>);
 
 /// The part of it that its threads share.
 struct Shared {
     me: ServerId,
+    role: Role,
     peers: Vec<ClientEnd>,
     disk: Disk,
     persister: Persister,
@@ -59,7 +81,7 @@ struct State {
     /// None when the server was killed.
     program: Option<Program>,
     /// Where committed entries go.
-    applied: Option<Sender<ApplyMsg>>,
+    applied: Option<Sender<Update>>,
     timers: BTreeMap<String, Instant>,
     /// Events that wait for their answer: none for one that will not come.
     waiting: BTreeMap<u64, Slot<Option<Value>>>,
@@ -69,22 +91,27 @@ struct State {
     methods: Vec<String>,
 }
 
-impl Server {
-    /// Starts a process of `command` and the threads that serve it.
-    pub(super) fn make(
-        command: &NodeCommand,
-        lives: &Arc<Lives>,
-        disk: Disk,
-        delay_one_in: u32,
-        config: Config,
-    ) -> Arc<Self> {
+impl State {
+    fn apply(&self, update: Update) {
+        if let Some(applied) = &self.applied {
+            // The reader may have ended.
+            let _ = applied.send(update);
+        }
+    }
+}
+
+impl Launcher {
+    /// Starts a process and the threads that serve it.
+    pub(super) fn launch(&self, config: Config<Updates>, role: Role) -> Arc<Server> {
+        let Self { command, lives, disks, delay_one_in } = self;
         let Config { peers, me, apply, persister } = config;
+        let disk = disks.of(&persister);
         let started = host::stand_still(|| Program::start(command, lives));
         let program = started.unwrap_or_else(|error| {
             let program = command.program.display();
             world::end(Failure::new(FailureKind::Crash, format!("cannot start {program}: {error}")))
         });
-        let (applied, entries) = channel::unbounded::<ApplyMsg>();
+        let (applied, entries) = channel::unbounded::<Update>();
         // Whoever reads them may take his time, and the server does not wait for him.
         Builder::new().name("state machine").spawn(move || {
             while let Ok(entry) = entries.recv() {
@@ -99,22 +126,23 @@ impl Server {
             timers: BTreeMap::new(),
             waiting: BTreeMap::new(),
             next: 0,
-            methods: [REQUEST_VOTE, APPEND_ENTRIES].map(str::to_owned).into(),
+            methods: [REQUEST_VOTE, APPEND_ENTRIES, INSTALL_SNAPSHOT].map(str::to_owned).into(),
         });
         let server = Arc::new(Shared {
             me,
+            role,
             peers,
             disk,
             persister,
             separate_saves: AtomicU32::new(0),
-            delay_one_in,
+            delay_one_in: *delay_one_in,
             state,
             changed: Condvar::new(),
         });
         server.begin();
         let timers = Arc::clone(&server);
         Builder::new().name("timers").spawn(move || timers.keep_time());
-        Arc::new(Self(server))
+        Arc::new(Server(server))
     }
 }
 
@@ -124,7 +152,12 @@ impl Shared {
         let mut state = self.state.lock();
         let saved = self.disk.lock().clone();
         let (me, servers, seed) = (self.me, self.peers.len(), labrt::rand::rng().random());
-        self.handle(&mut state, EventKind::Init { me, servers, seed, saved });
+        let service = match self.role {
+            Role::Raft | Role::Compacting => None,
+            Role::KvServer { snapshot_every } => Some(InService::KvServer { snapshot_every }),
+            Role::KvClient => Some(InService::KvClient),
+        };
+        self.handle(&mut state, EventKind::Init { me, servers, seed, saved, service });
     }
 
     /// Tells the process of an event; its actions. A killed server has none.
@@ -138,13 +171,17 @@ impl Shared {
     fn handle(self: &Arc<Self>, state: &mut State, what: EventKind) {
         let mut actions = self.tell(state, what);
         let is_save = |action: &Action| matches!(action, Action::Save { .. });
-        if self.separate_saves.load(Ordering::Relaxed) > 0 && actions.iter().any(is_save) {
+        let is_separate = self.separate_saves.load(Ordering::Relaxed) > 0;
+        let is_measured =
+            matches!(self.role, Role::Compacting | Role::KvServer { snapshot_every: Some(_) });
+        if (is_separate || is_measured) && actions.iter().any(is_save) {
             // The saves of one answer are one write. A crash may follow it, before all else.
             for save in actions.extract_if(.., |action| is_save(action)) {
                 self.carry_out(state, save);
             }
-            self.separate_saves.fetch_sub(1, Ordering::Relaxed);
-            self.persister.save(self.persister.load());
+            self.separate_saves.fetch_sub(is_separate.into(), Ordering::Relaxed);
+            let json = is_measured.then(|| serde_json::to_vec(&*self.disk.lock()));
+            disk::resize(&self.persister, json.and_then(Result::ok).map_or(0, |json| json.len()));
         }
         for action in actions {
             self.carry_out(state, action);
@@ -179,10 +216,13 @@ impl Shared {
             }
             Action::Apply { index, command } => {
                 let command = message::to_command(&command).unwrap_or_else(|why| self.broke(why));
-                if let Some(applied) = &state.applied {
-                    // Who reads them may have lost interest.
-                    let _ = applied.send(ApplyMsg { index, command });
-                }
+                state.apply(ApplyMsg { index, command }.into());
+            }
+            Action::Restore { .. } if self.role == Role::Raft => {
+                self.broke("it restores a snapshot, but none was taken")
+            }
+            Action::Restore { index, data } => {
+                state.apply(Snapshot { index, data: data.into_bytes().into() }.into());
             }
             Action::Log { text } => tracing::info!("{text}"),
             Action::Serve { method } if state.methods.contains(&method) => {}
@@ -270,8 +310,34 @@ impl Shared {
 
     /// Ends the run: the process has broken the protocol, or ended.
     fn broke(&self, why: impl Display) -> ! {
-        let message = format!("the program of server {} failed: {why}", self.me);
+        let kind = if self.role == Role::KvClient { "client" } else { "server" };
+        let message = format!("the program of {kind} {} failed: {why}", self.me);
         world::end(Failure::new(FailureKind::Crash, message))
+    }
+}
+
+impl Server {
+    /// Has a client make a call; the value that it returns, if any.
+    pub(super) fn operate(
+        &self,
+        op: &'static str,
+        key: String,
+        value: Option<String>,
+    ) -> Option<String> {
+        let answer = self.0.ask(|id| EventKind::Call { id, op, key, value })?;
+        if op == "get" { self.0.read("call", answer) } else { None }
+    }
+}
+
+impl Snapshots for Server {
+    fn make_with_snapshots(_config: Config<Updates>) -> Arc<Self> {
+        unreachable!("a command makes it")
+    }
+
+    fn snapshot(&self, Snapshot { index, data }: Snapshot) {
+        let data = String::from_utf8_lossy(&data).into_owned();
+        self.0.delay();
+        self.0.handle(&mut self.0.state.lock(), EventKind::Snapshot { index, data });
     }
 }
 

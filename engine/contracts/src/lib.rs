@@ -32,6 +32,7 @@
 //! | module | lab |
 //! | --- | --- |
 //! | [`raft`] | Raft: COMP385 Lab 3 and CS350 HW4 |
+//! | [`kv`] | a key/value service on Raft |
 //! | [`weather`] | weather stations: CS350 HW1 |
 //! | [`bank`] | a bank: CS350 HW2 |
 //! | [`mapreduce`] | MapReduce: CS350 HW3 |
@@ -41,4 +42,7 @@ pub mod submission;
 
 pub use submission::{BankInstance, RaftInstance, Submission};
 #[doc(inline)]
-pub use {bank_api as bank, mapreduce_api as mapreduce, raft_api as raft, weather_api as weather};
+pub use {
+    bank_api as bank, kv_api as kv, mapreduce_api as mapreduce, raft_api as raft,
+    weather_api as weather,
+};

@@ -7,9 +7,10 @@ use std::time::Duration;
 use labapi::{Contract, Env, Object};
 
 use crate::bank::{self, Answer, Bank, BankError, Call};
+use crate::kv::{self, KvClient, KvServer};
 pub use crate::mapreduce::process::MapReduce;
 use crate::mapreduce::{self, Application, Coordinator, Worker};
-use crate::raft::{self, Config, Raft, RaftInternals, State};
+use crate::raft::{self, Config, Raft, RaftInternals, Snapshots, State};
 pub use crate::raft::{Process, RaftInstance};
 use crate::weather::{self, Aggregator, AggregatorHost, Aggregators, GetWeatherData, Solution};
 
@@ -64,7 +65,7 @@ type MakeBank = Arc<dyn Fn() -> BankInstance + Send + Sync>;
 /// reported as not implemented.
 #[derive(Clone)]
 pub struct Submission {
-    /// The name, and the solutions of a course's own labs.
+    /// The name, and the solutions that need no field here.
     others: labapi::Submission,
     raft: Option<raft::object::Make>,
     raft_internals: Option<raft::object::Build>,
@@ -98,6 +99,8 @@ impl Submission {
         let ours = [
             raft::object::Server::KIND,
             raft::object::Internals::KIND,
+            raft::compacting::Compacting::KIND,
+            kv::object::Kv::KIND,
             weather::object::Weather::KIND,
             bank::object::Accounts::KIND,
             mapreduce::process::KIND,
@@ -152,6 +155,19 @@ impl Submission {
     ) -> Self {
         self.raft_internals = Some(Arc::new(build));
         self
+    }
+
+    /// Implements Raft's snapshots (suite `snapshots`), which explorations then draw, too.
+    #[must_use]
+    pub fn raft_snapshots<R: Snapshots>(self) -> Self {
+        let make: raft::compacting::Make = Arc::new(|config| R::make_with_snapshots(config));
+        Self { others: raft::compacting::implement(self.others, make), ..self }
+    }
+
+    /// Implements the key/value service (suite `kv`).
+    #[must_use]
+    pub fn kv<S: KvServer, C: KvClient>(self) -> Self {
+        Self { others: kv::object::implement::<S, C>(self.others), ..self }
     }
 
     /// Implements the weather aggregator (suite `weather`): once with channels and no lock, once

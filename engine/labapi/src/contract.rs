@@ -47,6 +47,12 @@ pub trait Contract: Sized + 'static {
         Some("call".into())
     }
 
+    /// The call that a life gets after it has crashed, so that its threads end where they share the
+    /// test's process. Nothing that it does then is seen.
+    fn last_call() -> Option<Self::Call> {
+        None
+    }
+
     /// How the arguments or the reply of an RPC between objects read in a log. `json` is the
     /// message, whatever its type.
     fn describe(method: &str, json: &str) -> String {

@@ -6,6 +6,7 @@
 //! | [`context`] | the context of a test: the submission, the network, steps, counters, warnings |
 //! | [`cluster`] | servers that crash, restart and lose their links |
 //! | [`expect`] | checks that say what was expected and what was seen |
+//! | [`history`] | records clients' operations, and checks that they are linearizable |
 //! | [`threads`] | threads that tests start and wait for |
 //! | [`bookkeeping`] | the lock of a checker's own books |
 //! | [`limit`] | limits inside tests, which a course can set |
@@ -19,6 +20,7 @@ pub mod bookkeeping;
 pub mod cluster;
 pub mod context;
 pub mod expect;
+pub mod history;
 mod knobs;
 pub mod limit;
 pub mod network;

@@ -59,6 +59,8 @@ pub enum FailureKind {
     Style,
     /// The simulated clock cannot judge the run, which says nothing about the submission.
     NeedsRealClock,
+    /// A checker has used up its steps: the run has neither passed nor failed.
+    Undetermined,
     /// The harness itself could not do its work; says nothing about the submission.
     Internal,
 }
@@ -91,6 +93,7 @@ impl fmt::Display for FailureKind {
             Self::NotImplemented => "not implemented",
             Self::Style => "style",
             Self::NeedsRealClock => "needs the real clock",
+            Self::Undetermined => "undetermined",
             Self::Internal => "internal error",
         })
     }
@@ -99,7 +102,7 @@ impl fmt::Display for FailureKind {
 impl FailureKind {
     /// Whether such a run says nothing about the submission, and does not count.
     pub fn says_nothing(self) -> bool {
-        matches!(self, Self::NeedsRealClock | Self::Internal)
+        matches!(self, Self::NeedsRealClock | Self::Undetermined | Self::Internal)
     }
 
     /// The kind, with the property that was violated where there is one: `safety violated (election

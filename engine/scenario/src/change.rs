@@ -88,7 +88,10 @@ impl Scenario {
                 self.events.retain(|event| event.at < from);
                 self.events.extend(other.events.iter().filter(|event| event.at >= from).cloned());
             }
-            Change::Conditions => (self.network, self.apply_ms) = (other.network, other.apply_ms),
+            Change::Conditions => {
+                (self.network, self.apply_ms) = (other.network, other.apply_ms);
+                self.snapshots = other.snapshots;
+            }
             Change::End => self.until.0 = draw.log(LEAST_MS, self.until.0.max(LEAST_MS)),
         }
     }

@@ -66,6 +66,8 @@ pub struct Scenario {
     /// Time that each state machine takes for a command in the safety phase; in milliseconds, up to
     /// [`MAX_MS`](network::MAX_MS).
     pub apply_ms: u32,
+    /// Commands after which a state machine takes a snapshot; 0 for never.
+    pub snapshots: u32,
     /// The end of the safety phase.
     pub until: Millis,
     /// In order of their times, none after `until`. Each number in them is below `servers`.
@@ -89,6 +91,7 @@ impl Scenario {
         let network = self.network.to_string();
         let conditions = network.split("; ").map(|part| part.split(' ').next().unwrap_or(part));
         let conditions = conditions.chain((self.apply_ms > 0).then_some("apply"));
+        let conditions = conditions.chain((self.snapshots > 0).then_some("snapshots"));
         let is_word = |word: &&str| !word.starts_with(|c: char| c.is_ascii_digit() || c == 'x');
         let events: BTreeSet<String> = self
             .events

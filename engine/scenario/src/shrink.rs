@@ -24,7 +24,9 @@ pub fn size(scenario: &Scenario) -> (usize, usize, u64, usize, usize, u32, u64) 
         scenario.events.len(),
         scenario.servers,
         scenario.commands(),
-        scenario.network.conditions() + usize::from(scenario.apply_ms > 0),
+        scenario.network.conditions()
+            + usize::from(scenario.apply_ms > 0)
+            + usize::from(scenario.snapshots > 0),
         scenario.events.iter().map(members).sum(),
         scenario.until.0,
         scenario.events.iter().map(|event| u64::from(event.at.0)).sum(),
@@ -113,6 +115,7 @@ fn with_fewer_conditions(scenario: &Scenario) -> impl Iterator<Item = Scenario> 
         .filter(move |better| better.conditions() < network.conditions())
         .map(move |network| Scenario { network, ..scenario.clone() })
         .chain((scenario.apply_ms > 0).then_some(prompt))
+        .chain((scenario.snapshots > 0).then(|| Scenario { snapshots: 0, ..scenario.clone() }))
 }
 
 /// With one event made simpler.

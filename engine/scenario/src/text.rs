@@ -176,6 +176,9 @@ impl fmt::Display for Scenario {
         if self.apply_ms > 0 {
             write!(f, "; apply {}ms", self.apply_ms)?;
         }
+        if self.snapshots > 0 {
+            write!(f, "; snapshots {}", self.snapshots)?;
+        }
         write!(f, "; until {}s", self.until)?;
         self.events.iter().try_for_each(|event| write!(f, "; {event}"))
     }
@@ -206,8 +209,8 @@ impl FromStr for Scenario {
         }
         let mut events: Vec<Event> = events.into_iter().map(|(event, _)| event).collect();
         events.sort_by_key(|event| event.at);
-        let Settings { network, apply_ms, .. } = reader;
-        Ok(Self { servers, network, apply_ms, until, events })
+        let Settings { network, apply_ms, snapshots, .. } = reader;
+        Ok(Self { servers, network, apply_ms, snapshots, until, events })
     }
 }
 
@@ -228,6 +231,7 @@ struct Settings<'a> {
     until: Option<Millis>,
     network: Network,
     apply_ms: u32,
+    snapshots: u32,
     seen: Vec<&'a str>,
 }
 
@@ -252,12 +256,17 @@ impl<'a> Settings<'a> {
             "reply-loss" => self.network.reply_loss = words.figure("%", 100)?,
             "late" => self.network.late = words.figure("%", 100)?,
             "hangs" => self.network.hangs = true,
+            "snapshots" => {
+                let expected = "the number of commands between two snapshots";
+                let word = words.next(expected)?;
+                self.snapshots = word.parse().map_err(|_| words.wrong(word, expected))?;
+            }
             "apply" => self.apply_ms = words.figure("ms", MAX_MS)?,
             _ => {
                 return Err(words.wrong(
                     name,
                     "`servers`, `latency`, `delay`, `loss`, `reply-loss`, `late`, `hangs`, \
-                     `apply`, `until`, or a time and an event",
+                     `apply`, `snapshots`, `until`, or a time and an event",
                 ));
             }
         }

@@ -73,6 +73,9 @@ impl Reference {
                 Some(version) => Table::from_iter([("version".to_owned(), version.clone())]),
                 None => bail!("the toolkit's Cargo.toml has no version of `{name}`"),
             };
+            if let Some(path) = wanted.get_mut("path") {
+                *path = toolkit.package(name).to_string_lossy().as_ref().into();
+            }
             let mut all: Vec<String> = strings(wanted.get("features"));
             all.extend(
                 features

@@ -454,7 +454,8 @@ impl RustBuilder<'_> {
         adopt_orphans();
         let mut catalogue = list::alone(placed.path(), self.sandbox, self.interrupt)?;
         for suite in &mut catalogue.suites {
-            suite.implemented = suite.needs.is_none() || suite.tests_kind(RAFT);
+            let is_named = servers.implements.iter().any(|kind| suite.tests_kind(kind));
+            suite.implemented = suite.needs.is_none() || suite.tests_kind(RAFT) || is_named;
         }
         let style = style::suite::info(style::Rule::default_points);
         catalogue.suites.push(SuiteInfo { implemented: false, ..style });

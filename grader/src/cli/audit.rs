@@ -12,8 +12,8 @@ use super::values::{Count, Span};
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("parts").args(["shard", "merge"]).multiple(true))]
 pub(crate) struct AuditArgs {
-    /// Audit only this lab: raft, weather, bank, mapreduce or a course's [default: the course's, or
-    /// all]
+    /// Audit only this lab: raft, kv, weather, bank, mapreduce or a course's [default: the
+    /// course's, or all]
     #[arg(long, value_name = "LAB")]
     pub(crate) lab: Option<String>,
     /// Audit only entries whose LAB/NAME matches this regular expression

@@ -12,6 +12,7 @@ mod cluster;
 mod explore;
 mod go;
 mod go_test_flags;
+mod linearizable;
 mod list;
 mod log;
 mod outputs;
@@ -41,6 +42,7 @@ pub(crate) use class::{ClassArgs, ExportArgs, Gradebook, StarterArgs};
 pub(crate) use cluster::{ClusterArgs, Engine};
 pub(crate) use explore::ExploreArgs;
 pub(crate) use go::{GoArgs, GoCommand, GradescopeArgs};
+pub(crate) use linearizable::{LinearizableArgs, Model};
 pub(crate) use list::ListArgs;
 pub(crate) use log::LogArgs;
 pub(crate) use outputs::{JunitFlaky, OutputArgs, ReportFiles};
@@ -230,6 +232,8 @@ pub(crate) enum Command {
     Audit(AuditArgs),
     /// Talk to a server written in any language, and say what it does wrong
     Check(CheckArgs),
+    /// Check whether a history from Jepsen, or in its format, is linearizable
+    Linearizable(LinearizableArgs),
     /// Create a starter package for a lab
     New(NewArgs),
     /// Repair a package's link to the toolkit, after a move to another machine or grader
@@ -259,6 +263,7 @@ impl Command {
             | Self::Compare(_)
             | Self::History(_)
             | Self::Show(_)
+            | Self::Linearizable(_)
             | Self::Doctor
             | Self::Go(_)
             | Self::Completions(_)

@@ -11,7 +11,7 @@ use crate::language::Language;
 /// `grader new`.
 #[derive(Debug, Args)]
 pub(crate) struct NewArgs {
-    /// The lab: raft, weather, bank, mapreduce, all, or one of the course's; or `lab` for a new lab
+    /// The lab: raft, kv, weather, bank, mapreduce, all, or a course's; or `lab` for a new lab
     pub(crate) lab: String,
     /// Folder for the package; it must be new or empty
     pub(crate) path: PathBuf,

@@ -10,6 +10,7 @@ mod doctor;
 mod explore;
 mod go;
 mod history;
+mod linearizable;
 mod link;
 mod list;
 mod merge;
@@ -34,6 +35,7 @@ pub(crate) fn carry_out(cli: Cli) -> Result<u8> {
     match &cli.command {
         Command::Completions(args) => return shell::completions(args),
         Command::Man(args) => return shell::man(args),
+        Command::Linearizable(args) => return linearizable::linearizable(args),
         _ => {}
     }
     if does_work(&cli.command) {
@@ -64,7 +66,9 @@ pub(crate) fn carry_out(cli: Cli) -> Result<u8> {
         Command::Doctor => doctor::doctor(&base),
         Command::Go(GoCommand::Install) => go::install(),
         Command::Go(GoCommand::Gradescope(args)) => go::gradescope(&args, &base),
-        Command::Completions(_) | Command::Man(_) => unreachable!("they need no settings"),
+        Command::Completions(_) | Command::Man(_) | Command::Linearizable(_) => {
+            unreachable!("they need no settings")
+        }
     }
 }
 

@@ -22,7 +22,7 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
     }
     let labs = Labs::named(&lab)?;
     if language.is_some() && labs.name() != "raft" {
-        let why = "only a Raft can be written in another language than Rust: `grader new raft …`";
+        let why = "only Raft has a starter in other languages than Rust: `grader new raft …`";
         return Err(Stop::usage(why));
     }
     folder::check(&path)?;

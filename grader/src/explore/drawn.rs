@@ -9,6 +9,7 @@ use runner::{Allowance, CancelToken, Program, RunResult};
 use scenario::{Options, Scenario};
 
 use crate::build::Harness;
+use crate::lab::Labs;
 use crate::plan::jobs::Jobs;
 use crate::plan::seeds;
 use crate::session::EXPLORE;
@@ -83,7 +84,7 @@ pub(crate) fn way(failure: &Failure) -> Key {
 
 /// Whether a failure says nothing about the submission.
 pub(crate) fn is_undetermined(failure: &Failure) -> bool {
-    matches!(failure.kind, FailureKind::Internal | FailureKind::Killed)
+    failure.kind.says_nothing() || failure.kind == FailureKind::Killed
 }
 
 /// Whether a run failed in a way that says something about the submission.
@@ -98,6 +99,8 @@ pub(crate) struct ExploreWorkers<'a> {
     program: Program,
     /// Resources of a run, which has one process unless all are isolated.
     allowance: Allowance,
+    /// Whether the submission takes snapshots.
+    pub(crate) has_snapshots: bool,
     /// Runs at a time.
     pub(crate) jobs: Jobs,
     /// Their part of the machine.
@@ -109,7 +112,12 @@ impl<'a> ExploreWorkers<'a> {
     pub(crate) fn new(harness: &Harness, jobs: Jobs, holder: &'a Holder<'a>) -> Self {
         let isolation = harness.isolation.unwrap_or(Isolation::Full).of_run(false, Clock::Sim);
         let allowance = Allowance { nodes: true, ..Allowance::for_test(Clock::Sim, 0.0) };
-        Self { program: harness.program(), allowance: allowance.with(isolation), jobs, holder }
+        let implemented = harness.catalogue.suites.iter().filter(|suite| suite.implemented);
+        let mut kinds = implemented.filter_map(|suite| suite.needs.as_ref());
+        let has_snapshots =
+            kinds.any(|kind| Labs::explored().explore_snapshots.as_ref() == Some(kind));
+        let (program, allowance) = (harness.program(), allowance.with(isolation));
+        Self { program, allowance, has_snapshots, jobs, holder }
     }
 
     /// Makes the runs that `next` gives, each known by a number, and hands each end to `on_end`,

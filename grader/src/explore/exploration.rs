@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use runner::{CancelToken, RunResult};
+use scenario::Options;
 
 use super::drawn::{DrawnRun, ExploreWorkers, is_violation};
 use super::findings::Findings;
@@ -41,6 +42,8 @@ pub(super) fn each(
     let is_over =
         || search.time.is_some_and(|time| workers.holder.used().saturating_sub(begin) >= time);
     let enough = AtomicBool::new(false);
+    let options = Options { snapshots: workers.has_snapshots, ..search.options.clone() };
+    let search = &Search { options, ..search.clone() };
     let guide = Guide::new(search);
     let ends = || enough.load(Ordering::Relaxed) || cancel.is_cancelled() || is_over();
     let next = || if ends() { None } else { guide.next(ends) };

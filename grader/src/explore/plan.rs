@@ -56,7 +56,8 @@ pub(crate) struct Search {
 
 impl Default for Search {
     fn default() -> Self {
-        let options = Options { servers: Labs::explored().explore_servers.clone(), until: None };
+        let servers = Labs::explored().explore_servers.clone();
+        let options = Options { servers, ..Options::default() };
         let (runs, time, policy, shard) = (None, None, None, Shard::default());
         Self {
             runs,

@@ -16,7 +16,7 @@ use crate::build::manifest::Manifest;
 use crate::build::sources::Sources;
 use crate::exit::{Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
-use crate::lab::Labs;
+use crate::lab::{Lab, Labs};
 use crate::language;
 use crate::plan::search;
 use crate::plan::submission::{GoPackage, Source};
@@ -68,10 +68,8 @@ impl Starters {
             Source::Package(package) => {
                 let is_ours = |labs: Labs| {
                     // Templates are filled in only when the plain files fit.
-                    let fits = labs.each().all(|lab| {
-                        let module = folder.join("src").join(lab.module());
-                        lab.starter.files.iter().all(|(name, text)| has(&module.join(name), text))
-                    });
+                    let mut files = labs.each().flat_map(Lab::starter_files);
+                    let fits = files.all(|(path, text)| has(&folder.join(path), text));
                     fits && has_sources(&ours(labs, &package.name))
                 };
                 self.course.as_ref().is_some_and(|(files, _)| has_sources(files))
@@ -111,12 +109,10 @@ impl Starters {
         };
         match &self.course {
             Some((files, _)) => files.keys().filter(|it| is_rust(it)).any(|it| is_missing(it)),
-            None => Labs::all().each().any(|lab| {
-                lab.starter
-                    .files
-                    .iter()
-                    .any(|(name, _)| is_missing(&Path::new("src").join(lab.module()).join(name)))
-            }),
+            None => Labs::all()
+                .each()
+                .flat_map(Lab::starter_files)
+                .any(|(path, _)| is_missing(path.as_ref())),
         }
     }
 

@@ -1,10 +1,10 @@
-//! The folders that a course's `labs` names: a lab, or one crate with more tests for ours.
+//! The folders that a course's `labs` names: a lab, a crate of tests, or a library for submissions.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use anyhow::{Context, Result};
-use toml::Table;
+use toml::{Table, Value};
 
 use super::FILE;
 
@@ -28,6 +28,10 @@ pub(crate) fn crates(folder: &Path) -> Result<Vec<Crate>> {
         let manifest: Option<Table> = text.trim_start_matches('\u{feff}').parse().ok();
         let name = manifest.as_ref().and_then(|it| it.get("package")?.get("name")?.as_str());
         let name = name.with_context(|| format!("{shown} is no manifest of a package"))?;
+        let path = ["metadata", "grader", "for-submissions"];
+        let package = manifest.as_ref().and_then(|it| it.get("package"));
+        let flag = path.iter().fold(package, |table, key| table?.get(key));
+        let is_api = is_api || flag.and_then(Value::as_bool) == Some(true);
         Ok(Crate { name: name.to_owned(), folder: folder.clone(), is_api })
     };
     if folder.join(FILE).is_file() {

@@ -17,6 +17,8 @@ use crate::suggest::hint;
 
 /// The kind of Raft's contract, which servers in other languages implement.
 pub(crate) const RAFT: &str = "raft";
+/// The kinds of all contracts that servers in other languages can implement.
+pub(crate) const IN_ANY_LANGUAGE: [&str; 3] = [RAFT, "raft-snapshots", "kv"];
 /// The kind of the contract that opens a Raft to tests of single rules.
 pub(crate) const RAFT_INTERNALS: &str = "raft-internals";
 
@@ -37,6 +39,8 @@ pub(crate) struct Lab {
     /// Sizes of the clusters that an exploration draws; none where it is not explored.
     #[serde(default)]
     pub(crate) explore_servers: Vec<usize>,
+    /// Kind of the contract whose solutions get scenarios with snapshots, too.
+    pub(crate) explore_snapshots: Option<String>,
     /// What `grader new` writes.
     pub(crate) starter: Starter,
     /// Its folder, if it is a course's own.
@@ -66,6 +70,8 @@ pub(crate) fn is_name(text: &str) -> bool {
 #[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Starter {
+    /// Our lab whose starter comes with it. Files in a folder of that name join its module.
+    pub(crate) builds_on: Option<String>,
     /// The suites that a student is told of, in the order in which one works on them.
     pub(crate) suites: Vec<String>,
     /// Those of them that a server in another language cannot pass.
@@ -119,12 +125,26 @@ impl Lab {
                 "`crates` has `{unknown}`; name its API, the toolkit's crates or {known}"
             );
         }
+        if let Some(base) = &lab.starter.builds_on {
+            let is_ours = built_in().iter().any(|lab| lab.name == base);
+            ensure!(is_ours, "`builds-on` has `{base}`; name a lab of the toolkit, such as raft");
+        }
         Ok(Self { folder: Some(folder.to_owned()), crates, ..lab })
     }
 
     /// The name of its module in a package.
     pub(crate) fn module(&self) -> String {
         self.name.replace('-', "_")
+    }
+
+    /// The files of its starter, each with its path in a package.
+    pub(crate) fn starter_files(&self) -> impl Iterator<Item = (String, &str)> {
+        self.starter.files.iter().map(|(name, text)| {
+            let folder = name.split_once('/').map(|(folder, _)| folder);
+            let joins_base = folder.is_some() && folder == self.starter.builds_on.as_deref();
+            let module = if joins_base { String::new() } else { self.module() + "/" };
+            (format!("src/{module}{name}"), text.as_str())
+        })
     }
 
     /// Whether the suite runs solutions of it.
@@ -238,6 +258,16 @@ impl Labs {
         self.0.iter()
     }
 
+    /// The labs whose starters a package gets: each of them, after the one that it builds on.
+    pub(crate) fn with_bases(self) -> impl Iterator<Item = &'static Lab> + Clone {
+        let is_base = move |base: &Lab| {
+            self.each().any(|lab| lab.starter.builds_on.as_deref() == Some(base.name))
+        };
+        Self::all()
+            .each()
+            .filter(move |lab| self.each().any(|own| own.name == lab.name) || is_base(lab))
+    }
+
     /// The name of the lab, or of all labs together.
     pub(crate) fn name(self) -> &'static str {
         match self.0 {
@@ -250,19 +280,19 @@ impl Labs {
     pub(crate) fn title(self) -> &'static str {
         match self.0 {
             [lab] => &lab.title,
-            _ => "All labs: Raft, weather stations, a bank, MapReduce",
+            _ => "All labs: Raft, key/value, weather, a bank, MapReduce",
         }
     }
 
     /// The suite to begin with.
     pub(crate) fn first_suite(self) -> &'static str {
-        self.each().flat_map(|lab| &lab.starter.suites).next().map_or("", String::as_str)
+        self.with_bases().flat_map(|lab| &lab.starter.suites).next().map_or("", String::as_str)
     }
 
     /// The lines of a package's `[dependencies]`: the toolkit's crates, then the others.
     pub(crate) fn dependencies(self) -> Vec<String> {
         let mut names: BTreeSet<&str> =
-            self.each().flat_map(|lab| &lab.starter.crates).map(String::as_str).collect();
+            self.with_bases().flat_map(|lab| &lab.starter.crates).map(String::as_str).collect();
         let libraries = LIBRARIES.iter().filter(|(name, _)| names.remove(name));
         let libraries: Vec<_> = libraries.map(|(name, line)| format!("{name} = {line}")).collect();
         let ours = names.into_iter().map(|name| format!("{name} = {}", toolkit_crate(name)));
@@ -296,11 +326,11 @@ mod tests {
     #[test]
     fn a_lab_has_a_name_and_all_of_them_have_one() {
         assert_eq!(Labs::named("bank").expect("a lab").first_suite(), "bank");
-        assert_eq!(Labs::named("all").expect("labs").each().count(), 4);
+        assert_eq!(Labs::named("all").expect("labs").each().count(), 5);
         let wrong = Labs::named("rafd").expect_err("no lab").message;
         assert_eq!(
             wrong,
-            "no lab is named `rafd` (did you mean `raft`?); the lab is one of raft, \
+            "no lab is named `rafd` (did you mean `raft`?); the lab is one of raft, kv, \
              weather, bank, mapreduce, all"
         );
     }

@@ -4,13 +4,14 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-use anyhow::{Context, anyhow, ensure};
+use anyhow::{Context, anyhow, bail, ensure};
 use confine::Sandbox;
 use protocol::NodeCommand;
 use serde::Deserialize;
 
 use crate::exit::{MACHINE, Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
+use crate::lab::IN_ANY_LANGUAGE;
 use crate::machine::tools::Tool;
 use crate::package::SERVERS;
 use crate::settings;
@@ -34,6 +35,8 @@ pub(crate) struct Servers {
     pub(crate) folder: PathBuf,
     /// Whether the submission says so itself, in its [`SERVERS`].
     pub(crate) is_own: bool,
+    /// Kinds of the contracts that they implement beside Raft's.
+    pub(crate) implements: Vec<String>,
 }
 
 /// The content of a [`SERVERS`].
@@ -42,6 +45,8 @@ pub(crate) struct Servers {
 struct NodeManifest {
     command: String,
     build: Option<String>,
+    #[serde(default)]
+    implements: Vec<String>,
 }
 
 impl Servers {
@@ -57,7 +62,13 @@ impl Servers {
             Some(tool) => Stop::new(MACHINE, format!("--node: {why:#}; {}", tool.advice())),
             None => Stop::usage(why.context("--node")),
         })?;
-        Ok(Self { command: command.to_owned(), build: None, folder, is_own: false })
+        Ok(Self {
+            command: command.to_owned(),
+            build: None,
+            folder,
+            is_own: false,
+            implements: Vec::new(),
+        })
     }
 
     /// Servers of the submission in `folder`, if it has a [`SERVERS`].
@@ -74,10 +85,17 @@ impl Servers {
         let shown = file.display();
         let text = files::text(file, SETTINGS_CAP, Links::Refused)
             .map_err(|why| anyhow!("{shown} {why}"))?;
-        let NodeManifest { command, build } =
+        let NodeManifest { command, build, implements } =
             settings::parse(&text).map_err(|wrong| anyhow!("{shown}{wrong:#}"))?;
         let folder = folder.canonicalize().with_context(|| shown.to_string())?;
-        Ok(Self { command, build, folder, is_own: true })
+        if let Some(unknown) = implements.iter().find(|it| !IN_ANY_LANGUAGE.contains(&it.as_str()))
+        {
+            bail!(
+                "{shown}: `implements` has {unknown:?}; name any of {}",
+                IN_ANY_LANGUAGE.join(", ")
+            );
+        }
+        Ok(Self { command, build, folder, is_own: true, implements })
     }
 
     /// The paths of the submission's files; none if they cannot be copied.

@@ -111,7 +111,7 @@ mod tests {
     }
 
     /// All that may be in it, so that what is new in the workspace stays here until it is named.
-    const EMBEDDED: [&str; 20] = [
+    const EMBEDDED: [&str; 22] = [
         "backends",
         "docs",
         "engine",
@@ -119,6 +119,8 @@ mod tests {
         "labrpc",
         "labs/bank/api",
         "labs/bank/suite",
+        "labs/kv/api",
+        "labs/kv/suite",
         "labs/mapreduce/api",
         "labs/mapreduce/inputs",
         "labs/mapreduce/suite",

@@ -60,11 +60,18 @@ impl Draft<'_> {
         ];
         let suites = self.render(include_str!("../../templates/common/suites.rs"));
         files.push(File::new("tests/suites.rs", suites));
-        for lab in self.labs.each() {
-            let path = |name| format!("src/{}/{name}", lab.module());
-            files.extend(
-                lab.starter.files.iter().map(|(name, text)| File::new(path(name), &**text)),
-            );
+        for lab in self.labs.with_bases() {
+            for (path, text) in lab.starter_files() {
+                // The module that it joins does not declare it.
+                if !path.starts_with(&format!("src/{}/", lab.module()))
+                    && let Some((folder, name)) = path.trim_end_matches(".rs").rsplit_once('/')
+                    && let Some(root) =
+                        files.iter_mut().find(|it| it.path == format!("{folder}/mod.rs"))
+                {
+                    root.contents.extend(format!("\nmod {name};\n").bytes());
+                }
+                files.push(File::new(path, text));
+            }
         }
         files
     }
@@ -80,22 +87,22 @@ impl Draft<'_> {
 
     fn values(&self) -> Value {
         let lab = |lab: &'static Lab| context! { readme => &*lab.starter.readme };
-        let suites = self.labs.each().flat_map(|Lab { starter, .. }| {
+        let suites = self.labs.with_bases().flat_map(|Lab { starter, .. }| {
             let runs = |id: &&String| self.language.is_none() || !starter.only_in_rust.contains(id);
             starter.suites.iter().filter(runs).map(String::as_str)
         });
         let suites: Vec<&str> = suites.collect();
-        let own_suite = self.labs.each().flat_map(|lab| &lab.crates).find(|own| !own.is_api);
-        let mut modules: Vec<String> = self.labs.each().map(Lab::module).collect();
+        let own_suite = self.labs.with_bases().flat_map(|lab| &lab.crates).find(|own| !own.is_api);
+        let mut modules: Vec<String> = self.labs.with_bases().map(Lab::module).collect();
         modules.sort_unstable();
-        let calls = self.labs.each().flat_map(|lab| &lab.starter.calls);
+        let calls = self.labs.with_bases().flat_map(|lab| &lab.starter.calls);
         context! {
             go => false,
             name => self.name,
             lab => self.labs.name(),
             library => self.name.replace('-', "_"),
             title => self.labs.title(),
-            labs => self.labs.each().map(lab).collect::<Vec<Value>>(),
+            labs => self.labs.with_bases().map(lab).collect::<Vec<Value>>(),
             modules,
             calls => calls.map(String::as_str).collect::<Vec<&str>>(),
             dependencies => self.labs.dependencies(),
@@ -121,7 +128,7 @@ mod tests {
 
     use super::*;
 
-    const LABS: [&str; 5] = ["raft", "weather", "bank", "mapreduce", "all"];
+    const LABS: [&str; 6] = ["raft", "kv", "weather", "bank", "mapreduce", "all"];
 
     fn draft(labs: &str) -> Vec<File> {
         let labs = Labs::named(labs).expect("a lab");

@@ -13,9 +13,10 @@ const WORDS: &str = "abstract alloc as async await become box break const contin
 
 /// Crates that a submission is linked with, and the name that it has there.
 const CRATES: &str = "bank_api bank_suite confine contracts grader harness inputs json_lines \
-                      labapi labkit labrpc labrt mapreduce_api mapreduce_suite node protocol \
-                      raft_api raft_suite raft_trace reports runner scenario shared_features \
-                      style submission submission_deps weather_api weather_suite";
+                      kv_api kv_suite labapi labkit labrpc labrt linearizability mapreduce_api \
+                      mapreduce_suite node protocol raft_api raft_suite raft_trace reports runner \
+                      scenario shared_features style submission submission_deps weather_api \
+                      weather_suite";
 
 /// The name of the package in the folder `path`: the one given, or else made of the folder's.
 ///
@@ -108,7 +109,10 @@ mod tests {
             .filter(|(path, _)| {
                 path.ends_with("Cargo.toml") && !path.starts_with("grader/templates")
             })
-            .filter_map(|(path, _)| Some(path.parent()?.file_name()?.to_str()?.to_owned()))
+            .filter_map(|(_, text)| {
+                let manifest: toml::Table = str::from_utf8(&text).ok()?.parse().ok()?;
+                Some(manifest.get("package")?.get("name")?.as_str()?.to_owned())
+            })
             .collect();
         assert!(crates.contains("harness"), "{crates:?}");
         for name in crates {

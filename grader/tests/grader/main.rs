@@ -16,6 +16,7 @@ mod gradescope;
 mod history;
 mod intake;
 mod isolation;
+mod linearizable;
 mod lines;
 mod machine;
 mod mounts;

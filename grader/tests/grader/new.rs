@@ -165,7 +165,7 @@ fn what_is_refused_leaves_nothing() {
         dir.bare("new rafd my-raft"),
         2,
         str![[r#"
-error: invalid value 'rafd' for '<LAB>': no lab has that name (did you mean `raft`?); the lab comes first, one of raft, weather, bank, mapreduce, all
+error: no lab is named `rafd` (did you mean `raft`?); the lab is one of raft, kv, weather, bank, mapreduce, all
 
 "#]],
     );

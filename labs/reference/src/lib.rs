@@ -5,6 +5,8 @@
 pub fn submission() -> contracts::Submission {
     contracts::Submission::new("reference")
         .open_raft::<raft::Server>()
+        .raft_snapshots::<raft::Server>()
+        .kv::<kv::Server, kv::Client>()
         .weather(weather::channels::aggregator, weather::mutex::aggregator)
         .bank::<bank::Bank>()
         .mapreduce::<mapreduce::Coordinator>(mapreduce::worker)

@@ -72,7 +72,7 @@ const finder = () => {
 // What a reader can leave out. A submission may have any number of topics.
 const timelineFilter = (line, filter, onChange) => {
   const MOST_TOPICS = 30;
-  const servers = Array.from({ length: line.servers }, (_, i) => check("server", i, true, `${i}`));
+  const servers = Array.from({ length: line.lanes }, (_, i) => check("server", i, true, `${i}`));
   const logTopics = line.topics.slice(0, MOST_TOPICS);
   const box = el(
     "details",
@@ -108,6 +108,11 @@ const timelineKey = () =>
         "Lanes: F follower, C candidate (dashed), L leader (thick). Solid arrows are requests, " +
         "dotted ones answers; dashed ones with a cross did not arrive. ▲ applies a command, ▼ " +
         "accepts one, ▮ log. Cross-hatched: crashed; hatched: disconnected or partitioned.",
+    }),
+    el("p", {
+      textContent:
+        "A client's lane has a bar from each call to its return. Red bars together show a " +
+        "violation; a dashed one has an unknown outcome.",
     }),
     el("p", {
       textContent:

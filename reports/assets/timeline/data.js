@@ -77,9 +77,11 @@ const asSequence = (raw) => {
   const takes_us = takes.map((us, i) => (us && Math.max(0, place(times[i] + us) - places[i])));
   const spans = [raw.roles, raw.absences, raw.network];
   const [roles, absences, network] = spans.map((all) => all.map(moved));
+  const operations = raw.operations?.map((it) => (it.to_us === null
+    ? { ...it, from_us: place(it.from_us) } : moved(it)));
   const events = { ...raw.events, after_us: strides, takes_us };
   const real = (at) => times[first(places, at)] ?? raw.end_us;
-  return { ...raw, start_us: 0, end_us: end, roles, absences, network, events, real };
+  return { ...raw, start_us: 0, end_us: end, roles, absences, network, operations, events, real };
 };
 
 class Timeline {
@@ -91,6 +93,14 @@ class Timeline {
     this.raw = raw;
     this.count = count;
     this.servers = raw.servers;
+    // Clients have their lanes below those of the servers.
+    this.clients = raw.clients ?? [];
+    this.lanes = this.servers + this.clients.length;
+    this.operations = (raw.operations ?? []).map((it) => ({
+      ...it,
+      lane: this.servers + this.clients.indexOf(it.client),
+      until: it.to_us ?? raw.end_us,
+    }));
     this.start = raw.start_us;
     this.end = raw.end_us;
     this.at = new Float64Array(count);
@@ -124,6 +134,12 @@ class Timeline {
   }
 
   words(i) { return this.texts[this.text[i]]; }
+
+  // A moment in words.
+  when(us, digits = 6) {
+    if (this.raw.is_in_lines) return `line ${Math.round(us / 1000)}`;
+    return `${(this.real(us) / 1e6).toFixed(digits)} s`;
+  }
 
   isLost(i) { return this.fate[i] >= Fate.lost && this.fate[i] <= Fate.tooLate; }
 

@@ -1,6 +1,8 @@
 // Draws a window of a timeline. It is called for each frame, so it looks only at what lies in the
 // window, and where that is too much for single marks, it draws how much there is.
 const LANE = 48;
+// The lane of a client in a history without messages.
+const THIN_LANE = 28;
 const BAND = 20;
 const GUTTER = 34;
 // More events than this a pixel are drawn as how many there are.
@@ -14,14 +16,16 @@ const STEP_GAP = 70;
 const layout = (line, width) => {
   const hasNetwork = line.raw.network.length > 0;
   const top = BAND + (hasNetwork ? BAND : 0) + 4;
-  const lanes = Math.max(1, line.servers) * LANE;
+  const lane = line.raw.is_in_lines ? THIN_LANE : LANE;
+  const lanes = Math.max(1, line.lanes) * lane;
   return {
     width,
     hasNetwork,
     top,
+    lane,
     lanes,
     height: top + lanes + BAND,
-    y: (server) => top + server * LANE + LANE / 2,
+    y: (server) => top + server * lane + lane / 2,
   };
 };
 
@@ -96,6 +100,7 @@ class Painter {
     this.isCrowded = seen > CROWDED * place.width;
     if (this.isDense) this.density(first, last);
     else this.marks(first, last);
+    paintOperations(this);
     this.ending();
     this.steps();
     this.axis();
@@ -105,9 +110,9 @@ class Painter {
 
   background() {
     const { ctx, line, place } = this;
-    for (let server = 0; server < line.servers; server += 1) {
+    for (let server = 0; server < line.lanes; server += 1) {
       ctx.fillStyle = ink(server % 2 ? "raised" : "paper");
-      ctx.fillRect(0, place.y(server) - LANE / 2, place.width, LANE);
+      ctx.fillRect(0, place.y(server) - place.lane / 2, place.width, place.lane);
     }
     for (const span of line.raw.network) {
       const drawn = this.span(span.from_us, span.to_us);
@@ -353,7 +358,7 @@ class Painter {
   density(first, last) {
     const { ctx, line, place, view } = this;
     const columns = Math.max(1, Math.floor((place.width - GUTTER) / 2));
-    const size = line.servers * columns;
+    const size = line.lanes * columns;
     const [sent, lost, rest] = [
       new Uint32Array(size),
       new Uint32Array(size),
@@ -381,7 +386,7 @@ class Painter {
       [lost, "fail", -1],
     ]) {
       ctx.fillStyle = ink(color);
-      for (let server = 0; server < line.servers; server += 1) {
+      for (let server = 0; server < line.lanes; server += 1) {
         const y = place.y(server) + up * 12;
         for (let column = 0; column < columns; column += 1) {
           const height = bar(cells, server * columns + column, up);
@@ -433,7 +438,8 @@ class Painter {
 
   axis() {
     const { ctx, place, view } = this;
-    const about = (view.to - view.from) / Math.max(2, (place.width - GUTTER) / 110);
+    const even = (view.to - view.from) / Math.max(2, (place.width - GUTTER) / 110);
+    const about = this.line.raw.is_in_lines ? Math.max(1000, even) : even;
     const power = 10 ** Math.floor(Math.log10(about));
     const step = power * [1, 2, 5, 10].find((factor) => factor * power >= about);
     const digits = this.line.raw.is_sequence ? 4 : Math.max(0, 6 - Math.floor(Math.log10(step)));
@@ -448,7 +454,7 @@ class Painter {
       ctx.lineTo(x, place.top + place.lanes + 4);
       ctx.stroke();
       ctx.fillText(
-        `${(this.line.real(at) / 1e6).toFixed(digits)} s`,
+        this.line.when(at, digits),
         Math.min(x + 3, place.width - 60),
         place.top + place.lanes + 12,
       );
@@ -463,6 +469,8 @@ class Painter {
     ctx.fillStyle = ink("ink");
     for (let server = 0; server < line.servers; server += 1)
       ctx.fillText(`S${server}`, 6, place.y(server));
+    for (const [i, client] of line.clients.entries())
+      ctx.fillText(`C${client}`, 3, place.y(line.servers + i), GUTTER - 6);
     ctx.font = "12px system-ui, sans-serif";
   }
 
@@ -513,7 +521,7 @@ const paintOverview = (ctx, line, view, width, height) => {
   const span = view.end - view.start || 1;
   const x = (us) => ((us - view.start) / span) * width;
   ctx.clearRect(0, 0, width, height);
-  const lane = height / Math.max(1, line.servers);
+  const lane = height / Math.max(1, line.lanes);
   for (const { server, from_us: from, to_us: to, role } of line.raw.roles) {
     ctx.fillStyle = ink(role === "follower" ? "follower-paper" : role);
     ctx.fillRect(x(from), server * lane, Math.max(1, x(to) - x(from)), lane - 1);
@@ -522,6 +530,11 @@ const paintOverview = (ctx, line, view, width, height) => {
     if (why === "stopped") continue;
     ctx.fillStyle = ink("away");
     ctx.fillRect(x(from), server * lane, Math.max(1, x(to) - x(from)), lane - 1);
+  }
+  for (const it of line.operations) {
+    ctx.fillStyle = ink(it.is_blamed ? "fail" : "soft");
+    const length = Math.max(it.is_blamed ? 3 : 1, x(it.to_us ?? it.from_us) - x(it.from_us));
+    ctx.fillRect(x(it.from_us), it.lane * lane, length, Math.max(1, lane - 1));
   }
   if (line.raw.failure !== null) {
     ctx.fillStyle = ink("fail");

@@ -91,7 +91,7 @@ class Panel {
     if (width === this.width) return;
     this.width = width;
     this.place = layout(this.line, width);
-    this.band = Math.max(24, Math.min(48, this.line.servers * 7));
+    this.band = Math.max(24, Math.min(48, this.line.lanes * 7));
     resize(this.canvas, width, this.place.height);
     resize(this.overview, width, this.band);
     if (this.logPainter) resize(this.logCanvas, width, this.logPainter.height);
@@ -106,7 +106,7 @@ class Panel {
     cursor.style.height = `${place.top + place.lanes - BAND}px`;
     cursor.style.left = `${painter.x(view.cursor)}px`;
     this.logPainter?.paint(this.moment, width);
-    if (this.told === null || this.toldAt !== view.cursor) this.tell(null);
+    if (this.toldAt !== view.cursor || !(this.told !== null || this.operation)) this.tell(null);
   }
 
   // What is not needed for each frame.
@@ -116,14 +116,14 @@ class Panel {
   }
 
   // Says what an event is, or what could be done.
-  tell(i) {
+  tell(i, operation = null) {
     const { line, view, painter } = this;
-    [this.told, this.toldAt] = [i, view.cursor];
+    [this.told, this.toldAt, this.operation] = [i, view.cursor, operation];
     const hint = painter.isDense
       ? "Too many events to tell apart: zoom in."
       : "Point at an event.";
-    const { when, what } =
-      i === null ? { when: seconds(line.real(view.cursor)), what: hint } : eventWords(line, i);
+    const { when, what } = operation
+      ?? (i === null ? { when: line.when(view.cursor), what: hint } : eventWords(line, i));
     this.detail.replaceChildren(el("b", { textContent: when }), ` ${what}`);
   }
 
@@ -160,7 +160,8 @@ class Panel {
       choose: (event, reach) => this.select(near(event, reach)),
       point: (event, reach) => {
         view.point(moment(event));
-        this.tell(near(event, reach));
+        const y = event.clientY - canvas.getBoundingClientRect().top;
+        this.tell(near(event, reach), operationWords(painter, moment(event), y));
         this.follow();
       },
     });

@@ -36,6 +36,17 @@ class View {
   // can be told apart.
   toFailure() {
     const { line } = this;
+    const blamed = line.operations.filter((it) => it.is_blamed);
+    // A history fails where its answers contradict each other, long before it is checked.
+    const focus = blamed.length > 0 || line.count > 0 ? blamed : line.operations.slice(-20);
+    if (focus.length > 0) {
+      const from = Math.min(...focus.map((it) => it.from_us));
+      const to = Math.max(...focus.map((it) => it.to_us ?? it.from_us));
+      const margin = Math.max(2000, (to - from) * 0.15);
+      this.set(from - margin, to + margin);
+      this.point(to);
+      return;
+    }
     const [ENOUGH, LONGEST] = [line.raw.is_sequence ? 16 : 30, 2e6];
     let [i, seen] = [line.count, 0];
     while (i > 0 && seen < ENOUGH && line.end - line.at[i - 1] < LONGEST) {

@@ -3,7 +3,8 @@ const seconds = (us) => `${(us / 1e6).toFixed(6)} s`;
 
 const eventWords = (line, i) => {
   const server = line.server[i];
-  const who = server < 0 || line.servers === 0 ? "" : `server ${server}: `;
+  const kind = server < line.servers ? "server" : "client";
+  const who = server < 0 || line.servers === 0 ? "" : `${kind} ${server}: `;
   return { when: seconds(line.real(line.at[i])), what: `${who}${line.words(i)}` };
 };
 
@@ -20,16 +21,17 @@ const stateWords = ({ raw }, server, moment) => {
 const progressWords = ({ commit, applied }) => `commit ${commit}, applied ${applied}`;
 
 // The whole run in a line, and what is missing of it.
-const story = ({ raw }) => {
+const story = (line) => {
+  const { raw } = line;
   const many = (number, one, more = `${one}s`) =>
     number === 0 ? [] : [`${number} ${number === 1 ? one : more}`];
   const parts = [
     many(raw.servers, "server"),
+    many(line.clients.length, "client"),
     many(raw.roles.filter((span) => span.role === "candidate").length, "election"),
     many(raw.absences.filter((span) => span.why === "crashed").length, "crash", "crashes"),
   ].flat();
-  const last = raw.real?.(raw.end_us) ?? raw.end_us;
-  const end = `${raw.failure === null ? "ends" : "fails"} at ${(last / 1e6).toFixed(3)} s`;
+  const end = `${raw.failure === null ? "ends" : "fails"} at ${line.when(raw.end_us, 3)}`;
   const left = spaced(raw.left_out);
   const notes = [
     raw.left_out > 0 ? ` Too many events: the first ${left} are left out.` : "",

@@ -92,6 +92,8 @@ fn heading(page: &mut Page, test: &TestReport, in_full: bool) {
         let errors = plural(test.errors, "run");
         let why = if test.needs_real_clock() {
             "cannot be judged on this clock"
+        } else if test.lacks_verdicts() {
+            "ended without a verdict"
         } else {
             "ended in an internal error of the grader"
         };

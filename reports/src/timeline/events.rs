@@ -335,7 +335,7 @@ fn kind(what: &EventKind) -> Kind {
         EventKind::Request(request) => match &request.message {
             Message::Vote { .. } => Kind::AskVote,
             Message::Append { entries: 0, .. } => Kind::Heartbeat,
-            Message::Append { .. } => Kind::Append,
+            Message::Append { .. } | Message::Snapshot { .. } => Kind::Append,
             Message::Other { .. } => Kind::Ask,
         },
         EventKind::Answer(answer) if answer.is_idle => Kind::IdleAnswer,

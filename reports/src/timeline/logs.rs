@@ -245,6 +245,11 @@ impl Reader {
                 let terms = log.terms(prev.index, entries);
                 self.sent.insert(request.call, terms);
             }
+            Message::Snapshot { last, .. } => {
+                self.room = self.room.saturating_sub(last.index as usize);
+                let terms = self.log_with(server, last)?.terms(0, last.index);
+                self.sent.insert(request.call, terms);
+            }
             Message::Other { .. } => return None,
         }
         Some(())
@@ -252,8 +257,11 @@ impl Reader {
 
     fn answers(&mut self, server: Server, answer: &Answer) -> Option<()> {
         let terms = self.sent.remove(&answer.call)?;
-        let Some(Message::Append { term: asked, prev, last, commit, .. }) = answer.message else {
-            return None;
+        let (asked, prev, last, commit) = match answer.message {
+            Some(Message::Append { term, prev, last, commit, .. }) => (term, prev, last, commit),
+            // The picture keeps the entries that a snapshot stands for.
+            Some(Message::Snapshot { term, last }) => (term, Position::default(), last, last.index),
+            _ => return None,
         };
         let log = self.log(server, prev.index.max(last.index))?;
         match answer.reply {

@@ -16,10 +16,13 @@ pub mod file;
 mod logs;
 mod spans;
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use crate::account::words;
 use crate::trace::Trace;
+use crate::trace::model::Operation;
 
 pub use events::{Events, Fate, Kind};
 pub use logs::Logs;
@@ -35,7 +38,7 @@ pub const SCHEMA_VERSION: u32 = 1;
 pub const EVENT_CAP: usize = 150_000;
 
 /// The events and states of one run. Times are virtual microseconds since the world began.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Timeline {
     /// Name and version of the schema: `lab-timeline/1`.
     pub schema: String,
@@ -66,8 +69,32 @@ pub struct Timeline {
     /// events are drawn at equal distances.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_sequence: bool,
+    /// The numbers of the clients, whose lanes follow those of the servers.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub clients: Vec<u64>,
+    /// The operations of the clients.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub operations: Vec<OperationSpan>,
+    /// Whether it shows a history from a file. Then each millisecond stands for a line.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_in_lines: bool,
     /// The events, in order.
     pub events: Events,
+}
+
+/// An operation of a client, from its call to its return.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OperationSpan {
+    /// The client's number.
+    pub client: u64,
+    /// When it is called.
+    pub from_us: u64,
+    /// When it returns; none where its outcome is unknown.
+    pub to_us: Option<u64>,
+    /// In words: `read x = "a"`.
+    pub text: String,
+    /// Whether it is one of those that show a violation.
+    pub is_blamed: bool,
 }
 
 /// A server's role for some time.
@@ -146,8 +173,22 @@ impl Timeline {
         let (start_us, end_us) = (micros(start_ns), micros(end_ns));
         let failure = trace.end.as_ref().and_then(|end| end.failure.as_ref());
         let spans = spans::Spans::of(trace, start_us, end_us);
+        let operation = |it: &Operation| OperationSpan {
+            client: it.client as u64,
+            from_us: micros(it.from_ns),
+            to_us: it.to_ns.map(micros),
+            text: words(&it.text),
+            is_blamed: it.is_blamed,
+        };
+        let operations: Vec<_> = trace.operations.iter().map(operation).collect();
+        // A lab's clients may be threads of its test, with any numbers.
+        let nodes = (trace.servers as u64..).take(trace.clients);
+        let others = operations.iter().map(|it| it.client).filter(|_| trace.clients == 0);
         Self {
             schema: schema_id(),
+            clients: nodes.chain(others.collect::<BTreeSet<_>>()).collect(),
+            operations,
+            is_in_lines: false,
             servers: trace.servers,
             start_us,
             end_us,
@@ -160,6 +201,26 @@ impl Timeline {
             network: spans.network,
             logs: Logs::of(trace, left_out, start_us),
             events: Events::of(&trace.events[left_out..], start_us),
+        }
+    }
+
+    /// The timeline of a history from a file. The times of `operations` are the numbers of lines.
+    pub fn of_history(mut operations: Vec<OperationSpan>, failure: Option<&str>) -> Self {
+        for it in &mut operations {
+            (it.from_us, it.to_us) = (it.from_us * 1000, it.to_us.map(|line| line * 1000));
+            it.text = words(&it.text);
+        }
+        let clients: BTreeSet<u64> = operations.iter().map(|it| it.client).collect();
+        let counted = operations.iter().filter(|it| it.is_blamed || failure.is_none());
+        Self {
+            schema: schema_id(),
+            start_us: operations.iter().map(|it| it.from_us).min().unwrap_or(0),
+            end_us: counted.map(|it| it.to_us.unwrap_or(it.from_us)).max().unwrap_or(0),
+            failure: failure.map(|sentence| vec![words(sentence)]),
+            clients: clients.into_iter().collect(),
+            operations,
+            is_in_lines: true,
+            ..Self::default()
         }
     }
 }

@@ -80,7 +80,7 @@ impl Spans {
                 (EventKind::Driven(driven), _) => {
                     cluster.drive(driven);
                     match driven {
-                        Driven::Start(server) => {
+                        Driven::Start(server) if *server < trace.servers => {
                             roles.set(*server, at_us, Some((RoleName::Follower, 0)));
                         }
                         Driven::Crash(server) | Driven::Stop(server) => {

@@ -89,7 +89,9 @@ impl Now {
 
 struct Page<'a> {
     events: &'a [Event],
+    /// Clients share one column, which has the number of the first.
     columns: Vec<Server>,
+    first_client: Option<Server>,
     painter: Painter,
     width: usize,
     /// Columns of the window for the time.
@@ -119,8 +121,11 @@ impl<'a> Page<'a> {
         options: Options,
         out: &'a mut dyn Write,
     ) -> Self {
+        let is_shown = |server: &Server| selection.has_server(*server);
+        let first_client =
+            (trace.servers..).take(trace.clients).find(is_shown).map(|_| trace.servers);
         let columns: Vec<Server> =
-            (0..trace.servers).filter(|server| selection.has_server(*server)).collect();
+            (0..trace.servers).filter(is_shown).chain(first_client).collect();
         let end_ns = trace.end.as_ref().map(|end| end.at_ns);
         let last_ns = end_ns.max(trace.events.last().map(|event| event.at_ns)).unwrap_or(0);
         let digits = (last_ns / 1_000_000_000).to_string().len();
@@ -142,6 +147,7 @@ impl<'a> Page<'a> {
             cluster: Cluster::default(),
             roles: vec![None; trace.servers],
             columns,
+            first_client,
             seen: 0,
             told: String::new(),
             lines: 0,
@@ -174,6 +180,7 @@ impl<'a> Page<'a> {
             .iter()
             .map(|server| {
                 let (style, text) = match self.seen {
+                    _ if Some(*server) == self.first_client => (TextStyle::Bold, "clients".into()),
                     0 => (TextStyle::Bold, format!("server {server}")),
                     _ => self.now(*server).words(*server),
                 };
@@ -198,6 +205,12 @@ impl<'a> Page<'a> {
         let Row { at_ns, place, style, text, .. } = row;
         match place {
             Place::Columns(servers) => {
+                let (clients, servers): (Vec<Server>, Vec<Server>) = servers
+                    .iter()
+                    .partition(|it| self.first_client.is_some_and(|first| **it >= first));
+                if let Some(column) = self.first_client.filter(|_| !clients.is_empty()) {
+                    self.cells(*at_ns, &[column], *style, &format!("{} {text}", list(&clients)))?;
+                }
                 let (shown, hidden): (Vec<Server>, Vec<Server>) =
                     servers.iter().partition(|server| self.columns.contains(server));
                 for server in hidden {
@@ -239,7 +252,7 @@ impl<'a> Page<'a> {
         Now {
             runs: self.cluster.runs(server),
             connected: self.cluster.is_connected(server),
-            role: self.roles[server],
+            role: self.roles.get(server).copied().flatten(),
         }
     }
 

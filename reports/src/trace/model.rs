@@ -17,6 +17,10 @@ pub type LogIndex = u64;
 pub struct Trace {
     /// Servers of the cluster; 0 where the test has none.
     pub servers: usize,
+    /// Clients of the cluster, which are numbered after the servers.
+    pub clients: usize,
+    /// The operations of the clients, in the order of their calls.
+    pub operations: Vec<Operation>,
     /// The events, in order.
     pub events: Vec<Event>,
     /// Whether the trace went on: it ends in the middle of a line, since its process was killed or
@@ -31,8 +35,26 @@ impl Trace {
     pub fn has_objects(&self) -> bool {
         let is_told =
             |event: &Event| matches!(&event.what, EventKind::Other { kind, .. } if kind.is_empty());
-        self.events.iter().any(is_told)
+        let is_raft = |event: &Event| {
+            matches!(&event.what, EventKind::Request(Request { message: Message::Vote { .. }, .. }))
+        };
+        self.events.iter().any(is_told) && !self.events.iter().any(is_raft)
     }
+}
+
+/// An operation of a client.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Operation {
+    /// The client.
+    pub client: Server,
+    /// When it is called, in virtual nanoseconds.
+    pub from_ns: u64,
+    /// When it returns, if it does.
+    pub to_ns: Option<u64>,
+    /// The operation in words.
+    pub text: String,
+    /// Whether it is one of those that show a violation.
+    pub is_blamed: bool,
 }
 
 /// How a run ended.

@@ -14,8 +14,8 @@ use protocol::trace::{Accepted, Applied, NetworkMode, ServerName, Step, TraceEve
 
 use super::cluster::Cluster;
 use super::model::{
-    Answer, Arrival, CallEnd, Driven, Event, EventKind, Failed, Fate, Level, Message, Reply,
-    Request, Role, Server, Trace,
+    Answer, Arrival, CallEnd, Driven, Event, EventKind, Failed, Fate, Level, Message, Operation,
+    Reply, Request, Role, Server, Trace,
 };
 use super::roles::Roles;
 
@@ -183,6 +183,14 @@ impl Reader {
                 let (kind, text) = (String::new(), text.to_owned());
                 self.push(line.ns, server(line), EventKind::Other { kind, text });
             }
+            TraceEvent::Snapshot | TraceEvent::Invoke | TraceEvent::Return => {
+                self.tell_operation(event, line);
+                let (kind, text) = (line.kind.clone(), text.to_owned());
+                self.push(line.ns, server(line), EventKind::Other { kind, text });
+            }
+            TraceEvent::Blame => {
+                self.trace.operations.get_mut(line.data as usize)?.is_blamed = true;
+            }
             TraceEvent::Start
             | TraceEvent::Crash
             | TraceEvent::Stop
@@ -203,6 +211,23 @@ impl Reader {
         self.trace.events.push(Event { at_ns, server, what });
     }
 
+    fn tell_operation(&mut self, event: TraceEvent, line: &Line) {
+        let operations = &mut self.trace.operations;
+        match (event, operations.get_mut(line.data as usize)) {
+            (TraceEvent::Invoke, _) => operations.push(Operation {
+                client: line.object as Server,
+                from_ns: line.ns,
+                to_ns: None,
+                text: line.text.clone(),
+                is_blamed: false,
+            }),
+            (TraceEvent::Return, Some(it)) => {
+                (it.to_ns, it.text) = (Some(line.ns), line.text.clone());
+            }
+            _ => {}
+        }
+    }
+
     fn tell_driven(&mut self, event: TraceEvent, line: &Line) -> Option<()> {
         let driven = match event {
             TraceEvent::Start => Driven::Start(server(line)?),
@@ -215,7 +240,12 @@ impl Reader {
             _ => Driven::Network { mode: NetworkMode::of(event)?, on: line.data != 0 },
         };
         if let Driven::Start(server) = driven {
-            self.trace.servers = self.trace.servers.max(server + 1);
+            let Trace { servers, clients, .. } = &mut self.trace;
+            if line.data == 0 {
+                *servers = (*servers).max(server + 1);
+            } else {
+                *clients = (*clients).max((server + 1).saturating_sub(*servers));
+            }
             self.roles.forget(server);
         }
         self.cluster.drive(&driven);

@@ -16,7 +16,9 @@ impl Roles {
     pub(super) fn sends(&mut self, server: Server, message: &Message) -> Option<Role> {
         match *message {
             Message::Vote { term, .. } => self.set(server, Role::Candidate { term }),
-            Message::Append { term, .. } => self.set(server, Role::Leader { term }),
+            Message::Append { term, .. } | Message::Snapshot { term, .. } => {
+                self.set(server, Role::Leader { term })
+            }
             Message::Other { .. } => None,
         }
     }
@@ -35,7 +37,10 @@ impl Roles {
         reply: &Reply,
     ) -> Option<Role> {
         match (message, reply) {
-            (Message::Append { term: asked, .. }, Reply::Append { term, .. }) if asked == term => {
+            (
+                Message::Append { term: asked, .. } | Message::Snapshot { term: asked, .. },
+                Reply::Append { term, .. },
+            ) if asked == term => {
                 let leader = Some(from);
                 // A leader that answers another one of its term is no follower.
                 let leads = *self.of(server) == Some(Role::Leader { term: *term });

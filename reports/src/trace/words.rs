@@ -137,6 +137,9 @@ fn request(message: &Message, to: &[(Server, Fate)]) -> String {
             };
             write!(text, ": {range} {of}{}, commit {commit}", after(*prev))
         }
+        Message::Snapshot { term, last } => {
+            write!(text, ": snapshot to {} in t{term}", place(*last))
+        }
         Message::Other { method } => write!(text, ": {method}"),
     };
     text
@@ -181,13 +184,17 @@ fn answer(answer: &Answer) -> (TextStyle, String) {
         (Reply::Append { success: true, .. }, Some(Message::Append { entries: 0, .. })) => {
             (TextStyle::Plain, format!("heartbeat from {from} ok"))
         }
-        (Reply::Append { success: true, .. }, Some(Message::Append { last, .. })) => {
-            (TextStyle::Plain, format!("has {from}'s log to {}", last.index))
-        }
+        (
+            Reply::Append { success: true, .. },
+            Some(Message::Append { last, .. } | Message::Snapshot { last, .. }),
+        ) => (TextStyle::Plain, format!("has {from}'s log to {}", last.index)),
         (Reply::Append { success: true, .. }, _) => {
             (TextStyle::Plain, format!("accepts {from}'s message"))
         }
-        (Reply::Append { term, .. }, Some(Message::Append { term: asked, .. })) if term > asked => {
+        (
+            Reply::Append { term, .. },
+            Some(Message::Append { term: asked, .. } | Message::Snapshot { term: asked, .. }),
+        ) if term > asked => {
             (TextStyle::Doubtful, format!("refuses {from}: t{asked} is over, now t{term}"))
         }
         (Reply::Append { next, .. }, Some(Message::Append { prev, .. })) => (

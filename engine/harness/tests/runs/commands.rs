@@ -96,8 +96,8 @@ fn cargo_test_fails() {
     for line in [
         "check failed: expected a leader, saw none (at step: 1. Look)\n",
         "run 1 of 1, seed 3, simulated clock: ",
-        "replay: LAB_SEED=3 LAB_CLOCK=sim LAB_POLICY=random:40 cargo test -- --exact \
-         'tiny/fails::TestTiny'\n",
+        "replay: LAB_SEED=3 LAB_CLOCK=sim LAB_POLICY=random:40 LAB_ISOLATION=full cargo test \
+         -- --exact 'tiny/fails::TestTiny'\n",
     ] {
         assert!(out.contains(line), "{line} is not in {out}");
     }

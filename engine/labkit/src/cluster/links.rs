@@ -3,12 +3,26 @@
 use std::sync::Arc;
 
 use labrpc::ClientEnd;
+use labrt::thread::Builder;
 use labrt::trace;
 use protocol::trace::TraceEvent;
 use rand::RngExt;
 
 use super::saves::SaveCrash;
 use super::{Change, Cluster, Life, ServerId, Servers};
+
+/// A request as it has left, for [`Cluster::repeat`].
+#[derive(Clone, Debug)]
+pub struct Sent {
+    /// Its sender.
+    pub from: Life,
+    /// The server that it was meant for.
+    pub to: ServerId,
+    /// Its method.
+    pub method: String,
+    /// Its encoded arguments.
+    pub request: Vec<u8>,
+}
 
 impl<S: Servers> Cluster<S> {
     /// The servers that are connected.
@@ -59,16 +73,26 @@ impl<S: Servers> Cluster<S> {
         }
     }
 
-    /// Lets servers reach only those of their own group; those in no group are one more. Ends what
-    /// was cut before.
+    /// Lets servers reach only those of their own group; those in no group are one more. A client
+    /// in no group reaches all. Ends what was cut before.
     pub fn partition(&self, groups: &[Vec<ServerId>]) {
         self.mend();
         let group = |server: ServerId| groups.iter().position(|group| group.contains(&server));
-        for from in self.servers() {
+        for from in self.servers().chain(self.clients().filter(|it| group(*it).is_some())) {
             for to in self.servers().filter(|to| group(from) != group(*to)) {
                 self.cut(from, to);
             }
         }
+    }
+
+    /// Lets a request arrive once more, whatever links are cut, as a network does that has kept a
+    /// copy. Nobody gets the reply.
+    pub fn repeat(&self, Sent { from, to, method, request }: Sent) {
+        let text = format_args!("the network repeats an earlier request");
+        trace::remark(TraceEvent::Told, from.server as u32, 0, text);
+        let (end, name) = self.fresh_end(from, to);
+        self.ctx().network().enable(&name, true);
+        Builder::new().name("repeated request").spawn(move || drop(end.exchange(&method, request)));
     }
 
     /// Ends everything that was cut, and all partitions.
@@ -76,7 +100,7 @@ impl<S: Servers> Cluster<S> {
         trace::emit(TraceEvent::Mend, 0, 0, format_args!("mend all links"));
         let network = self.ctx().network();
         let mut places = self.0.places.lock();
-        for from in self.servers() {
+        for from in self.servers().chain(self.clients()) {
             for to in std::mem::take(&mut places[from].cut) {
                 if places[from].connected
                     && places[to].connected
@@ -143,14 +167,14 @@ impl<S: Servers> Cluster<S> {
 
     /// Client ends of random names from one life to every server, not enabled yet.
     pub(super) fn fresh_ends(&self, from: Life) -> (Vec<ClientEnd>, Vec<Arc<str>>) {
+        self.servers().map(|to| self.fresh_end(from, to)).unzip()
+    }
+
+    fn fresh_end(&self, from: Life, to: ServerId) -> (ClientEnd, Arc<str>) {
         let network = self.ctx().network();
-        let mut rng = labrt::rand::rng();
-        let connected_end = |to: ServerId| {
-            let name: Arc<str> = format!("{:016x}", rng.random::<u64>()).into();
-            let end = network.make_end(Arc::clone(&name));
-            network.connect(&name, Arc::clone(&self.0.names[to]));
-            (self.lab().tap(from, to, end), name)
-        };
-        self.servers().map(connected_end).unzip()
+        let name: Arc<str> = format!("{:016x}", labrt::rand::rng().random::<u64>()).into();
+        let end = network.make_end(Arc::clone(&name));
+        network.connect(&name, Arc::clone(&self.0.names[to]));
+        (self.lab().tap(from, to, end), name)
     }
 }

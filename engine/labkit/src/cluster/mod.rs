@@ -4,6 +4,9 @@
 //! *life* of the submission's code on a server, from its start to its crash. A server *runs* while
 //! it has a living instance; it is *connected* while messages to and from it may pass.
 //!
+//! A *client* is a place like a server, numbered after the servers. It calls them, and nobody calls
+//! it.
+//!
 //! | module | what |
 //! | --- | --- |
 //! | `links` | connects and disconnects servers |
@@ -25,7 +28,8 @@ use labrt::trace;
 use protocol::trace::{ServerName, TraceEvent};
 use rand::RngExt;
 
-pub use self::objects::Objects;
+pub use self::links::Sent;
+pub use self::objects::{Objects, Words};
 use self::saves::SaveCrash;
 use crate::bookkeeping::Lock;
 use crate::{Context, Result};
@@ -106,7 +110,8 @@ pub struct Cluster<S: Servers>(Arc<Shared<S>>);
 
 struct Shared<S: Servers> {
     ctx: Context,
-    /// The servers' names on the network and on their threads: "server 2".
+    servers: usize,
+    /// The names of servers and clients on the network and on their threads: "server 2".
     names: Vec<Arc<str>>,
     places: Lock<Vec<Place<S::Instance>>>,
     lab: S,
@@ -131,7 +136,21 @@ struct Place<I> {
 impl<S: Servers> Cluster<S> {
     /// Starts and connects `size` servers.
     pub fn new(ctx: &Context, size: usize, lab: impl FnOnce() -> S) -> Result<Self> {
-        ctx.set_servers(size as u32);
+        Self::with_clients(ctx, size, 0, lab)
+    }
+
+    /// Starts and connects so many servers, and then so many clients.
+    pub fn with_clients(
+        ctx: &Context,
+        servers: usize,
+        clients: usize,
+        lab: impl FnOnce() -> S,
+    ) -> Result<Self> {
+        ctx.set_servers(servers as u32);
+        let nodes = 0..servers + clients;
+        let name = |node| {
+            if node < servers { ServerName(node).to_string() } else { format!("client {node}") }
+        };
         let place = |shared: &Weak<Shared<S>>, server| Place {
             instance: None,
             life: 0,
@@ -144,12 +163,13 @@ impl<S: Servers> Cluster<S> {
         };
         let cluster = Self(Arc::new_cyclic(|shared| Shared {
             ctx: ctx.clone(),
-            names: (0..size).map(|server| ServerName(server).to_string().into()).collect(),
-            places: Lock::new((0..size).map(|server| place(shared, server)).collect()),
+            servers,
+            names: nodes.clone().map(|node| name(node).into()).collect(),
+            places: Lock::new(nodes.clone().map(|node| place(shared, node)).collect()),
             lab: lab(),
         }));
-        cluster.servers().try_for_each(|server| cluster.start(server))?;
-        cluster.connect_all(cluster.servers());
+        nodes.clone().try_for_each(|node| cluster.start(node))?;
+        cluster.connect_all(nodes);
         Ok(cluster)
     }
 
@@ -180,7 +200,18 @@ impl<S: Servers> Cluster<S> {
 
     /// Number of servers.
     pub fn size(&self) -> usize {
-        self.0.names.len()
+        self.0.servers
+    }
+
+    /// All clients.
+    pub fn clients(&self) -> std::ops::Range<ServerId> {
+        self.size()..self.0.names.len()
+    }
+
+    /// The size of what `server` has saved, in bytes.
+    pub fn stored_bytes(&self, server: ServerId) -> usize {
+        let persister = self.0.places.lock()[server].persister.clone();
+        persister.size()
     }
 
     /// The server `distance` places after `server`; after the last comes the first.
@@ -233,7 +264,13 @@ impl<S: Servers> Cluster<S> {
         make: impl FnOnce(Birth) -> Result<(S::Instance, Server)>,
     ) -> Result {
         self.crash(server);
-        trace(TraceEvent::Start, server, "start");
+        let (is_client, name) = (server >= self.size(), &self.0.names[server]);
+        trace::emit(
+            TraceEvent::Start,
+            server as u32,
+            is_client.into(),
+            format_args!("start {name}"),
+        );
         let life = {
             let place = &mut self.0.places.lock()[server];
             (place.life, place.is_cut_off) = (place.life + 1, false);
@@ -322,7 +359,7 @@ impl<S: Servers> Cluster<S> {
     /// Stops every instance at the end of a test. It does not wait for their threads to end.
     pub fn stop(&self) {
         self.ctx().at("End: stop all servers");
-        for server in self.servers() {
+        for server in self.servers().chain(self.clients()) {
             self.end_life(server, TraceEvent::Stop, "stop");
         }
     }

@@ -11,25 +11,74 @@ use labrt::time::Duration;
 use labrt::trace;
 use protocol::trace::{Request, Text, TraceEvent};
 
-use super::{Birth, Change, Cluster, Life, ServerId, Servers, Shared};
+use super::{Birth, Change, Cluster, Life, Sent, ServerId, Servers, Shared};
+use crate::bookkeeping::Lock;
 use crate::{Context, Result};
 
 /// The servers of a cluster, as objects of the contract `C`.
 pub struct Objects<C: Contract> {
     init: Box<dyn Fn(ServerId) -> C::Init + Send + Sync>,
     check: Box<dyn Fn(ServerId, C::Event) -> Result + Send + Sync>,
+    words: Words,
+    /// Requests of clients while somebody records them.
+    recorded: Arc<Lock<Option<Recording>>>,
+}
+
+struct Recording {
+    first_client: ServerId,
+    requests: Vec<Sent>,
+}
+
+/// Writes the RPCs of another lab, on which this one builds, in that lab's form of a trace. Each
+/// function returns none for other RPCs.
+#[derive(Clone, Copy, Debug)]
+pub struct Words {
+    /// Takes the method and the request.
+    pub request: fn(&str, &[u8]) -> Option<String>,
+    /// Takes the method, the request and the reply.
+    pub reply: fn(&str, &[u8], &[u8]) -> Option<String>,
+}
+
+impl<C: Contract> Objects<C> {
+    /// Each life is made from what `init` gives for its server or client. `check` sees every event
+    /// of a living one, must not wait, and ends the run by an error.
+    pub fn new(
+        init: impl Fn(ServerId) -> C::Init + Send + Sync + 'static,
+        check: impl Fn(ServerId, C::Event) -> Result + Send + Sync + 'static,
+    ) -> Self {
+        let words = Words { request: |_, _| None, reply: |_, _, _| None };
+        Self { init: Box::new(init), check: Box::new(check), words, recorded: Arc::default() }
+    }
+
+    /// The same, with some RPCs in other words than the contract's.
+    #[must_use]
+    pub fn with_words(self, words: Words) -> Self {
+        Self { words, ..self }
+    }
+
+    fn remarks(&self, from: Life, to: ServerId) -> Arc<Remarks> {
+        let (words, recorded) = (self.words, Arc::clone(&self.recorded));
+        Arc::new(Remarks { from, to, describe: C::describe, words, recorded })
+    }
 }
 
 impl<C: Contract> Cluster<Objects<C>> {
-    /// Starts and connects `size` servers. Each life is made from what `init` gives for its server.
-    /// `check` sees every event of a living server, must not wait, and ends the run by an error.
+    /// Starts and connects `size` servers; see [`Objects::new`].
     pub fn of(
         ctx: &Context,
         size: usize,
         init: impl Fn(ServerId) -> C::Init + Send + Sync + 'static,
         check: impl Fn(ServerId, C::Event) -> Result + Send + Sync + 'static,
     ) -> Result<Self> {
-        Self::new(ctx, size, || Objects { init: Box::new(init), check: Box::new(check) })
+        Self::new(ctx, size, || Objects::new(init, check))
+    }
+
+    /// Returns the requests that clients send while `work` runs.
+    pub fn record_requests(&self, work: impl FnOnce() -> Result) -> Result<Vec<Sent>> {
+        let recorded = &self.lab().recorded;
+        *recorded.lock() = Some(Recording { first_client: self.size(), requests: Vec::new() });
+        work()?;
+        Ok(recorded.lock().take().map_or_else(Vec::new, |recording| recording.requests))
     }
 
     /// Calls `server`. None when it does not run, crashes meanwhile, or exceeds `timeout`.
@@ -79,12 +128,18 @@ impl<C: Contract> Servers for Objects<C> {
         let instance = ctx.submission().start::<C>(&cluster.name(life.server), &init, env);
         let instance = instance.ok_or_else(|| ctx.failure(format!("no `{}` is there", C::KIND)))?;
         let server = instance.services().into_iter().fold(Server::new(), Server::service);
-        let tap = Remarks { from: life.server, to: life.server, describe: C::describe };
-        Ok((instance, server.describing(C::DESCRIBED).tapped(Arc::new(tap))))
+        let tap = cluster.lab().remarks(life, life.server);
+        Ok((instance, server.describing(C::DESCRIBED).tapped(tap)))
+    }
+
+    fn stop(_: &Cluster<Self>, _: Life, instance: Instance<C>) {
+        if let Some(call) = C::last_call() {
+            instance.tell(&call);
+        }
     }
 
     fn tap(&self, from: Life, to: ServerId, end: ClientEnd) -> ClientEnd {
-        end.tapped(Arc::new(Remarks { from: from.server, to, describe: C::describe }))
+        end.tapped(self.remarks(from, to))
     }
 
     fn separate_saves(instance: &Instance<C>, count: u32) {
@@ -124,38 +179,53 @@ impl<S: Servers> Carrier for UntilCrash<S> {
 
 /// Writes messages into the full trace, in their lab's words. Remarks change no hash.
 struct Remarks {
-    from: ServerId,
+    from: Life,
     to: ServerId,
     describe: fn(&str, &str) -> String,
+    words: Words,
+    recorded: Arc<Lock<Option<Recording>>>,
 }
 
 impl Remarks {
-    fn words(&self, method: &str, message: &[u8]) -> String {
+    fn described(&self, method: &str, message: &[u8]) -> String {
         let json = describe::split(message).1.unwrap_or_default();
         let words = (self.describe)(method, &String::from_utf8_lossy(json));
-        format!("{} {words}", method.rsplit('.').next().unwrap_or(method))
+        Text(&format!("{} {words}", method.rsplit('.').next().unwrap_or(method))).to_string()
     }
 }
 
 impl SendTap for Remarks {
     fn sent(&self, call: u32, method: &str, request: &[u8]) {
+        let Self { from, to, .. } = *self;
+        if let Some(it) = self.recorded.lock().as_mut().filter(|it| from.server >= it.first_client)
+        {
+            it.requests.push(Sent { from, to, method: method.into(), request: request.into() });
+        }
         if trace::is_full() {
-            let text = self.words(method, request);
-            let request = Request { to: self.to, message: Text(&text) };
-            let from = self.from as u32;
+            let message = (self.words.request)(method, request);
+            let message = message.unwrap_or_else(|| self.described(method, request));
+            let (from, request) = (from.server as u32, Request { to, message });
             trace::remark(TraceEvent::Request, from, call.into(), format_args!("{request}"));
         }
     }
 }
 
 impl HandleTap for Remarks {
-    fn around(&self, call: u32, method: &str, _: &[u8], handle: &dyn Fn() -> Answer) -> Answer {
+    fn around(
+        &self,
+        call: u32,
+        method: &str,
+        request: &[u8],
+        handle: &dyn Fn() -> Answer,
+    ) -> Answer {
         let answer = handle();
         if trace::is_full() {
-            let text =
-                answer.as_ref().map_or_else(ToString::to_string, |it| self.words(method, it));
-            let (at, reply) = (self.to as u32, Text(&text));
-            trace::remark(TraceEvent::Answer, at, call.into(), format_args!("{reply}"));
+            let reply = match &answer {
+                Ok(reply) => (self.words.reply)(method, request, reply)
+                    .unwrap_or_else(|| self.described(method, reply)),
+                Err(error) => Text(&error.to_string()).to_string(),
+            };
+            trace::remark(TraceEvent::Answer, self.to as u32, call.into(), format_args!("{reply}"));
         }
         answer
     }

@@ -91,7 +91,7 @@ events! {
     /// A test has reached a step. Object: the number of steps before it, text:
     /// [`Step`](super::Step).
     Step = 200, "step";
-    /// A test starts a server. Object: the server.
+    /// A test starts a server. Object: the server, data: 1 if it is a client, else 0.
     Start = 201, "start server";
     /// A test crashes a server. Object: the server.
     Crash = 202, "crash server";
@@ -124,6 +124,14 @@ events! {
     Stop = 213, "stop server";
     /// A server has told its test something. Object: the server, data: a hash of the event.
     Told = 214, "event";
+    /// A state machine takes or restores a snapshot. Object: the server, data: the index.
+    Snapshot = 215, "snapshot";
+    /// A client begins an operation. Object: the client, data: the operation's number, from 0.
+    Invoke = 216, "invoke";
+    /// An operation returns. Object and data: as when it began.
+    Return = 217, "return";
+    /// An operation is one of those that show a violation. Not hashed. Data: its number.
+    Blame = 218, "blame";
 
     /// A line of the submission's log. Not hashed. Object: its [`Level`](super::log::Level), text:
     /// its [`Target`](super::log::Target), the message and the fields.

@@ -135,9 +135,12 @@ impl fmt::Display for ServerName {
 }
 
 impl ServerName {
-    /// The server of the thread with this label, `server 2/ticker`; none for a thread of the test.
+    /// The server or client of the thread with this label, `server 2/ticker`; none for a thread of
+    /// the test.
     pub fn of_thread(label: &str) -> Option<Self> {
-        label.split('/').next()?.strip_prefix("server ")?.parse().ok().map(Self)
+        // A test's own thread may be called `client 2`.
+        let client = || label.split_once('/')?.0.strip_prefix("client ");
+        label.split('/').next()?.strip_prefix("server ").or_else(client)?.parse().ok().map(Self)
     }
 }
 

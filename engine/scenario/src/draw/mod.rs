@@ -30,11 +30,13 @@ pub struct Options {
     pub servers: Vec<usize>,
     /// The length of the safety phase; drawn when absent.
     pub until: Option<Millis>,
+    /// Whether state machines may take snapshots.
+    pub snapshots: bool,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { servers: vec![1, 2, 3, 5, 7], until: None }
+        Self { servers: vec![1, 2, 3, 5, 7], until: None, snapshots: false }
     }
 }
 
@@ -63,7 +65,10 @@ impl Scenario {
         let mut timeline = Timeline { draw, servers, until, events: Vec::new() };
         workload::add(&mut timeline, mix.workload);
         faults::add(&mut timeline, &mix);
-        Self { servers, network, apply_ms, until, events: timeline.events() }
+        // Drawn last, so that all else is the same with and without them.
+        let has_snapshots = options.snapshots && timeline.draw.percent(50);
+        let snapshots = if has_snapshots { timeline.draw.log(1, 12) } else { 0 };
+        Self { servers, network, apply_ms, snapshots, until, events: timeline.events() }
     }
 }
 
@@ -168,7 +173,7 @@ mod tests {
 
     #[test]
     fn options_are_kept() {
-        let options = Options { servers: vec![5], until: Some(Millis(10_000)) };
+        let options = Options { servers: vec![5], until: Some(Millis(10_000)), snapshots: false };
         for seed in 0..100 {
             let scenario = Scenario::draw(seed, &options);
             assert_eq!((scenario.servers, scenario.until), (5, Millis(10_000)));

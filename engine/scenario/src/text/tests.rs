@@ -129,7 +129,14 @@ fn any_scenario() -> impl Strategy<Value = Scenario> {
         let events = vec(event, 0..20);
         (any_network(), 0..=MAX_MS, events).prop_map(move |(network, apply_ms, mut events)| {
             events.sort_by_key(|event| event.at);
-            Scenario { servers, network, apply_ms, until: Millis(until), events }
+            Scenario {
+                servers,
+                network,
+                apply_ms,
+                snapshots: apply_ms % 3,
+                until: Millis(until),
+                events,
+            }
         })
     })
 }

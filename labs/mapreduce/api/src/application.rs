@@ -33,7 +33,7 @@ pub trait Values {
 /// Values that are all in memory.
 ///
 /// ```
-/// use crate::{Application, Listed, apps::WordCount};
+/// use mapreduce_api::{Application, Listed, apps::WordCount};
 ///
 /// let values = vec![String::from("1"), String::from("1")];
 /// assert_eq!(WordCount.reduce("word", &mut Listed::new(&values)).unwrap(), "2");
@@ -61,7 +61,7 @@ impl<S: AsRef<str>> Values for Listed<'_, S> {
 /// When `reduces` is 0.
 ///
 /// ```
-/// use crate::bucket;
+/// use mapreduce_api::bucket;
 ///
 /// assert_eq!(bucket("", 10), 0x011c_9dc5 % 10);
 /// ```

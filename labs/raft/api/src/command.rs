@@ -30,6 +30,22 @@ impl From<&str> for Command {
     }
 }
 
+/// Bytes travel as a text with one character for each, U+0000 to U+00FF. So a Raft that was written
+/// for numbers and texts carries them, too.
+impl From<&[u8]> for Command {
+    fn from(bytes: &[u8]) -> Self {
+        Self::Text(bytes.iter().copied().map(char::from).collect::<String>().into())
+    }
+}
+
+impl Command {
+    /// The bytes that the command was made from; none for a number or any other text.
+    pub fn to_bytes(&self) -> Option<Vec<u8>> {
+        let Self::Text(text) = self else { return None };
+        text.chars().map(|character| u8::try_from(character).ok()).collect()
+    }
+}
+
 /// A number as it is; a text in quotes, shortened when it is long.
 impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -59,6 +75,13 @@ pub struct ApplyMsg {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_command_carries_any_bytes() {
+        let bytes: Vec<u8> = (0..=u8::MAX).collect();
+        assert_eq!(Command::from(&bytes[..]).to_bytes(), Some(bytes));
+        assert_eq!([Command::Int(1), "€".into()].map(|it| it.to_bytes()), [None, None]);
+    }
 
     #[test]
     fn a_long_text_is_shown_shortened() {

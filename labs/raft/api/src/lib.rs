@@ -6,18 +6,21 @@
 //!
 //! | module | what |
 //! | --- | --- |
-//! | [`rpc`] | the messages of Figure 2: RequestVote and AppendEntries; PreVote |
+//! | [`rpc`] | the messages of Figure 2: RequestVote and AppendEntries; PreVote, InstallSnapshot |
 //! | [`server`] | the black-box trait every integration suite drives |
 //! | [`internals`] | the white-box trait of `p2unit` |
 //! | [`state`] | a server's state, in that trait |
 //! | [`command`] | what clients ask the state machine to do, and the message that applies it |
-//! | [`object`] | a server as an object that a node can host |
+//! | [`snapshot`] | log compaction, which is optional |
+//! | [`object`], [`compacting`] | a server as an object that a node can host |
 
 pub mod command;
+pub mod compacting;
 pub mod internals;
 pub mod object;
 pub mod rpc;
 pub mod server;
+pub mod snapshot;
 pub mod state;
 
 /// The stable storage of one server (Figure 2, "Persistent state on all servers").
@@ -29,10 +32,12 @@ pub use command::{ApplyMsg, Command};
 pub use internals::RaftInternals;
 pub use persister::Persister;
 pub use rpc::{
-    APPEND_ENTRIES, AppendEntriesArgs, AppendEntriesReply, Entry, PRE_VOTE, REQUEST_VOTE,
-    RequestVoteArgs, RequestVoteReply, SERVICE,
+    APPEND_ENTRIES, AppendEntriesArgs, AppendEntriesReply, Entry, INSTALL_SNAPSHOT,
+    InstallSnapshotArgs, InstallSnapshotReply, PRE_VOTE, REQUEST_VOTE, RequestVoteArgs,
+    RequestVoteReply, SERVICE,
 };
 pub use server::{Config, Process, Raft, RaftInstance};
+pub use snapshot::{Compacted, Snapshot, Snapshots, Update, Updates};
 pub use state::{Follower, Role, Started, State};
 
 /// A term: 0 before the first election, then counted upwards (§5.1).
@@ -53,6 +58,9 @@ pub fn needs_description(method: &str, message: &str) -> bool {
             [type_name::<RequestVoteArgs>(), type_name::<RequestVoteReply>()]
         }
         APPEND_ENTRIES => [type_name::<AppendEntriesArgs>(), type_name::<AppendEntriesReply>()],
+        INSTALL_SNAPSHOT => {
+            [type_name::<InstallSnapshotArgs>(), type_name::<InstallSnapshotReply>()]
+        }
         _ => return false,
     };
     !in_contract.contains(&message)

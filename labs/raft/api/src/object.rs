@@ -15,8 +15,8 @@ use labrt::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    AppendEntriesArgs, AppendEntriesReply, ApplyMsg, Command, Config, Entry, RaftInstance,
-    RaftInternals, RequestVoteArgs, RequestVoteReply, ServerId, Started, State, Term,
+    AppendEntriesArgs, AppendEntriesReply, ApplyMsg, Command, Compacted, Config, Entry,
+    RaftInstance, RaftInternals, RequestVoteArgs, RequestVoteReply, ServerId, Started, State, Term,
     needs_description,
 };
 
@@ -85,6 +85,7 @@ pub enum Call {
     Commit,
     /// From now on the state machine takes so long for a command before it reads the next.
     Pace(Duration),
+    Inspect,
 }
 
 /// What such a method returns.
@@ -104,6 +105,7 @@ pub enum Answer {
     Vote(RequestVoteReply),
     Append(AppendEntriesReply),
     Ballot(RequestVoteArgs),
+    Inspected(Option<Compacted>),
     /// The server does not take that call.
     Declined,
 }
@@ -196,7 +198,9 @@ impl Object<Internals> for Inside {
             Call::VoteReply(from, args, reply) => server.handle_vote_reply(from, args, reply),
             Call::AppendReply(from, args, reply) => server.handle_append_reply(from, args, reply),
             Call::Commit => server.update_commit_index(),
-            Call::Start(_) | Call::Leads | Call::Kill | Call::Pace(_) => return Answer::Declined,
+            Call::Start(_) | Call::Leads | Call::Kill | Call::Pace(_) | Call::Inspect => {
+                return Answer::Declined;
+            }
         }
         Answer::Done
     }

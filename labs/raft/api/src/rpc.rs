@@ -4,6 +4,8 @@
 //! be checked from its traffic. A submission may add methods, and may use message types of its own
 //! with more fields or another order: the checkers find the fields below by their names.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use crate::{Command, LogIndex, ServerId, Term};
@@ -19,6 +21,8 @@ pub const APPEND_ENTRIES: &str = "Raft.AppendEntries";
 /// whose term is the one that the server would enter, and answered with [`RequestVoteReply`].
 /// Nobody enters a term, votes or stores anything because of the request.
 pub const PRE_VOTE: &str = "Raft.PreVote";
+/// Full method name of InstallSnapshot (§7), in a Raft with [`Snapshots`](crate::Snapshots).
+pub const INSTALL_SNAPSHOT: &str = "Raft.InstallSnapshot";
 
 /// One log entry (Figure 2, "State").
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -79,4 +83,27 @@ pub struct AppendEntriesReply {
     /// a conflict the first index that the follower stores for the conflicting term; when its log
     /// is too short, one past its last entry; 0, without meaning, when the leader's term was old.
     pub next_index: LogIndex,
+}
+
+/// Arguments of InstallSnapshot (Figure 13). The snapshot travels in one piece.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InstallSnapshotArgs {
+    /// The leader's term.
+    pub term: Term,
+    /// The leader that sends.
+    pub leader_id: ServerId,
+    /// The snapshot replaces all entries up to and including this index.
+    pub last_included_index: LogIndex,
+    /// Term of the entry at `last_included_index`.
+    pub last_included_term: Term,
+    /// The state machine's bytes.
+    pub data: Arc<[u8]>,
+}
+
+/// Reply to InstallSnapshot (Figure 13). Unless its term is later than the request's, it says that
+/// the follower has saved the log up to `last_included_index`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InstallSnapshotReply {
+    /// The follower's current term, for the leader to update itself.
+    pub term: Term,
 }

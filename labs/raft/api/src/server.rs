@@ -11,9 +11,9 @@ use labrt::waits::Thread;
 pub use super::Started;
 use super::{ApplyMsg, Command, Persister, RaftInternals, ServerId, Term};
 
-/// Configuration of a new server.
+/// Configuration of a new server. One that takes [snapshots](crate::Snapshots) has another `apply`.
 #[derive(Debug)]
-pub struct Config {
+pub struct Config<A = Sender<ApplyMsg>> {
     /// One client end to each server of the cluster, by its number. The end at `me` leads back to
     /// the server itself and need not be used. The cluster's size is the length of this list.
     pub peers: Vec<ClientEnd>,
@@ -23,7 +23,7 @@ pub struct Config {
     /// had saved when it crashed.
     pub persister: Persister,
     /// Where committed entries go, each once and in log order. A send may block.
-    pub apply: Sender<ApplyMsg>,
+    pub apply: A,
 }
 
 /// A Raft server.

@@ -3,19 +3,21 @@
 use std::ops::Deref;
 use std::sync::Arc;
 
+use labapi::Env;
 use labkit::cluster::{Birth, Change, Life, Servers};
 use labkit::{Context, Result};
 use labrpc::{ClientEnd, Server};
 use labrt::channel;
 use labrt::thread::JoinHandle;
 use labrt::time::Duration;
-use raft_api::{Config, RaftInstance, ServerId, needs_description};
+use raft_api::compacting::Compaction;
+use raft_api::{Compacted, Config, RaftInstance, ServerId, needs_description};
 use scenario::Trigger;
 
 use super::demands::{Demands, Severity, Watcher};
 use super::observe::Observers;
 use super::proxy;
-use super::safety::Safety;
+use super::safety::{Inspector, Safety};
 use super::situations::Situations;
 use super::traffic::{Incoming, Outgoing};
 use super::watch::Applied;
@@ -34,6 +36,8 @@ pub struct Setup {
     pub demands: Demands,
     /// Whether somebody looks for new situations.
     pub situations: bool,
+    /// When state machines take snapshots; none for never.
+    pub compaction: Option<Compaction>,
 }
 
 impl Setup {
@@ -45,6 +49,7 @@ impl Setup {
             long_delays: true,
             demands: Demands::COMP385,
             situations: false,
+            compaction: None,
         }
     }
 
@@ -79,6 +84,7 @@ pub struct Rafts {
     pub(super) observers: Arc<Observers>,
     /// The consequence of a call that must return at once and does not.
     pub(super) at_once: Severity,
+    compaction: Option<Compaction>,
 }
 
 impl Servers for Rafts {
@@ -86,7 +92,10 @@ impl Servers for Rafts {
 
     fn start(cluster: &labkit::Cluster<Self>, birth: Birth) -> Result<(RaftInstance, Server)> {
         let cluster = Cluster(cluster.clone());
-        cluster.begin(birth, |config| cluster.make(config))
+        match cluster.lab().compaction {
+            None => cluster.begin(birth, |config| cluster.make(config)),
+            Some(compaction) => cluster.begin_compacting(birth, compaction),
+        }
     }
 
     fn stop(cluster: &labkit::Cluster<Self>, life: Life, instance: RaftInstance) {
@@ -129,6 +138,7 @@ impl Cluster {
             applied: Arc::new(Applied::new(ctx, setup.servers, Arc::clone(&observers))),
             observers,
             at_once: setup.demands.at_once,
+            compaction: setup.compaction,
         };
         labkit::Cluster::new(ctx, setup.servers, rafts).map(Self)
     }
@@ -162,18 +172,53 @@ impl Cluster {
         let config = Config { peers, me: life.server, persister: storage, apply };
         let instance =
             make(config).ok_or_else(|| self.ctx().failure("the submission has no Raft"))?;
+        let inspector = instance.internals.clone().map(|internals| -> Inspector {
+            let (last_included_index, last_included_term) = (0, 0);
+            Box::new(move || {
+                Some(Compacted {
+                    last_included_index,
+                    last_included_term,
+                    state: internals.state(),
+                })
+            })
+        });
+        Ok(self.serve(life, instance, inspector))
+    }
+
+    /// Begins a life whose state machine takes snapshots.
+    fn begin_compacting(
+        &self,
+        Birth { life, peers, storage }: Birth,
+        compaction: Compaction,
+    ) -> Result<(RaftInstance, Server)> {
+        let env = Env { peers, storage, events: self.lab().applied.listen(life) };
+        self.lab().observers.starts(life);
+        let make =
+            || proxy::make_compacting(self.ctx().submission(), (life.server, compaction), env);
+        let (instance, inspector) = self
+            .on_behalf(life.server, "make", make)
+            .ok_or_else(|| self.ctx().failure("the submission's Raft takes no snapshots"))?;
+        Ok(self.serve(life, instance, Some(inspector)))
+    }
+
+    /// Adds the server that answers the peers of `instance`, and is watched.
+    fn serve(
+        &self,
+        life: Life,
+        instance: RaftInstance,
+        inspector: Option<Inspector>,
+    ) -> (RaftInstance, Server) {
         let services = Arc::clone(&instance.raft).services();
         let mut services = services.into_iter().fold(Server::new(), Server::service);
         if self.lab().observers.tapped() {
             let observers = Arc::clone(&self.lab().observers);
-            let internals = instance.internals.clone();
-            if internals.is_some() {
+            if inspector.is_some() {
                 observers.opens(life);
             }
-            let tap = Arc::new(Incoming { observers, at: life, internals });
+            let tap = Arc::new(Incoming { observers, at: life, inspector });
             services = services.tapped(tap).describing(needs_description);
         }
-        Ok((instance, services))
+        (instance, services)
     }
 
     /// See [`labkit::Cluster::client`].
@@ -202,7 +247,7 @@ fn observers(ctx: &Context, setup: Setup) -> Arc<Observers> {
         ..demands
     };
     let tapped = ctx.checkers();
-    let safety = Arc::new(Safety::new(ctx, servers));
+    let safety = Arc::new(Safety::new(ctx, servers, setup.compaction.is_some()));
     let demands = tapped.then(|| Watcher::new(ctx, &safety, demands, servers, !unreliable));
     let situations = (tapped && situations).then(|| Situations::new(servers));
     let observers = Arc::new(Observers::new(safety, tapped, demands, situations));

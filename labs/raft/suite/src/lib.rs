@@ -9,6 +9,7 @@
 //! | [`p2unit`] | COMP385 Lab 3: one server and one function at a time |
 //! | [`hw4a`], [`hw4b`] | CS350 Homework 4: elections; consensus, persistence, faulty networks |
 //! | [`raft_plus`] | ours: isolation, restarts during elections, threads that wait and end, waste |
+//! | [`snapshots`] | ours: log compaction (§7) |
 //! | [`explore`] | a scenario, played to a cluster |
 //! | [`cluster`] | the servers, and those who watch them |
 //! | `proxy` | a server in a node, behind the traits of a Raft |
@@ -95,6 +96,7 @@ pub mod safety;
 mod situations;
 pub mod slow;
 pub mod small;
+pub mod snapshots;
 pub mod steered;
 pub mod traffic;
 pub mod unreliable;
@@ -111,6 +113,7 @@ pub use demands::Demands;
 pub use labkit::cluster::Life;
 use labkit::cluster::name_servers;
 pub use process::Threads;
+pub use remarks::WORDS;
 
 /// The lab.
 pub const LAB: Lab = Lab {
@@ -123,6 +126,7 @@ pub const LAB: Lab = Lab {
         hw4a::SUITE,
         hw4b::SUITE,
         raft_plus::SUITE,
+        snapshots::SUITE,
     ],
     explorer: Some(explore::EXPLORER),
 };

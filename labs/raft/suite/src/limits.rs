@@ -23,4 +23,5 @@ limits! {
     OTHER_BYTES = "other-bytes", 50_000.0, "bytes besides the commands, where bytes are counted";
     HEARTBEATS = "heartbeats-per-s", 10.0, "requests a second to an idle peer, in CS350's suites";
     NEW_LEADER = "new-leader-s", 5.0, "seconds until there is a new leader, in CS350's suites";
+    STORED_BYTES = "stored-bytes", 30_000.0, "bytes that a server with snapshots may have saved";
 }

@@ -9,17 +9,20 @@
 //! Messages in the contract's own types are decoded directly; all others carry a
 //! [description](labrpc::describe) in JSON.
 
+use std::sync::Arc;
+
 use labrpc::{RpcError, describe, tap};
 use labrt::trace::payload_hash;
 use raft_api::{
-    APPEND_ENTRIES, AppendEntriesReply, LogIndex, PRE_VOTE, REQUEST_VOTE, RequestVoteArgs,
-    RequestVoteReply, ServerId, Term,
+    APPEND_ENTRIES, AppendEntriesReply, INSTALL_SNAPSHOT, InstallSnapshotArgs,
+    InstallSnapshotReply, LogIndex, PRE_VOTE, REQUEST_VOTE, RequestVoteArgs, RequestVoteReply,
+    ServerId, Term,
 };
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
-use super::traffic::{Append, EntrySeen, Position, Reply, Request};
+use super::traffic::{Append, EntrySeen, Install, Position, Reply, Request};
 use crate::hashes;
 
 /// The part of a message that the checkers could not read.
@@ -41,6 +44,12 @@ impl<'a> Request<'a> {
             REQUEST_VOTE => read(message, Fields::ballot).map(|(args, of)| (Self::Vote(args), of)),
             APPEND_ENTRIES => read(message, Fields::append)
                 .map(|(append, extras)| (Self::Append(append.into()), extras)),
+            INSTALL_SNAPSHOT => read(message, Fields::snapshot).map(|(args, extras)| {
+                let InstallSnapshotArgs { term, leader_id: leader, .. } = args;
+                let last =
+                    Position { index: args.last_included_index, term: args.last_included_term };
+                (Self::Install(Install { term, leader, last }), extras)
+            }),
             // Whatever it holds, it changes nothing that the checkers follow.
             PRE_VOTE => return (Self::PreVote, opaque_unless(message, Fields::ballot)),
             _ => return (Self::Other(method), opaque(message)),
@@ -60,6 +69,8 @@ impl<'a> Request<'a> {
 pub(super) enum Kind {
     Vote,
     Append,
+    /// Of the leader of this term.
+    Install(Term),
     PreVote,
     Other,
 }
@@ -69,6 +80,7 @@ impl From<&Request<'_>> for Kind {
         match request {
             Request::Vote(_) => Self::Vote,
             Request::Append(_) => Self::Append,
+            Request::Install(install) => Self::Install(install.term),
             Request::PreVote => Self::PreVote,
             Request::Other(_) => Self::Other,
         }
@@ -82,6 +94,12 @@ impl Reply {
             Kind::Vote => read(message, Fields::vote).map(|(vote, of)| (Self::Vote(vote), of)),
             Kind::Append => read(message, Fields::acknowledgement)
                 .map(|(reply, extras)| (Self::Append(reply), extras)),
+            Kind::Install(asked) => read(message, Fields::installed).map(|(reply, extras)| {
+                // Figure 13 has no `success`, but a reply of the submission's own may.
+                let success = reply.term <= asked && !extras.contains(&Value::Bool(false));
+                let reply = AppendEntriesReply { term: reply.term, success, next_index: 0 };
+                (Self::Append(reply), extras)
+            }),
             Kind::PreVote => return (Self::PreVote, opaque_unless(message, Fields::vote)),
             Kind::Other => return (Self::Other, opaque(message)),
         };
@@ -110,7 +128,7 @@ fn read<'a, T: Deserialize<'a>>(message: &'a [u8], by_name: ByName<T>) -> Read<T
     Ok((known, fields.0.into_iter().map(|(_, value)| value).collect()))
 }
 
-fn opaque(message: &[u8]) -> Unread {
+pub(super) fn opaque(message: &[u8]) -> Unread {
     Unread::Opaque(payload_hash(message))
 }
 
@@ -232,6 +250,25 @@ impl Fields {
             .ok_or("has entries without a `term` and a `command`")?,
             leader_commit: self.take(&["leader_commit", "commit_index", "commit"])?,
         })
+    }
+
+    /// The data is left out. A chunk that is not the last is another kind of message.
+    fn snapshot(&mut self) -> Result<InstallSnapshotArgs, String> {
+        let _ = self.value(&["data", "snapshot"]);
+        if self.take(&["done"]) == Ok(false) {
+            self.0.push((String::new(), Value::Bool(true)));
+        }
+        Ok(InstallSnapshotArgs {
+            term: self.term()?,
+            leader_id: self.take(&["leader_id", "leader"])?,
+            last_included_index: self.take(&["last_included_index", "last_index"])?,
+            last_included_term: self.take(&["last_included_term", "last_term"])?,
+            data: Arc::default(),
+        })
+    }
+
+    fn installed(&mut self) -> Result<InstallSnapshotReply, String> {
+        Ok(InstallSnapshotReply { term: self.term()? })
     }
 
     /// Figure 2 has no `next_index`, and other hints take its place; 0 says nothing.

@@ -8,17 +8,20 @@ use std::sync::Arc;
 
 use labkit::Watched;
 use labkit::bookkeeping::Lock;
-use labkit::cluster::Life;
+use labkit::cluster::{Life, Sent};
 use labrt::sync::Slot;
-use raft_api::{Command, LogIndex, RaftInternals, ServerId, Started, Term};
+use raft_api::{Command, INSTALL_SNAPSHOT, LogIndex, ServerId, Started, Term};
 use scenario::Trigger;
 
 use super::demands::Watcher;
-use super::messages::Unread;
+use super::messages::{Unread, opaque};
 use super::remarks;
-use super::safety::{Safety, Violation};
+use super::safety::{Inspector, Safety, Violation};
 use super::situations::Situations;
 use super::traffic::{Reply, Request};
+
+/// The most InstallSnapshot requests that are kept for a test to repeat.
+const KEPT: usize = 32;
 
 /// Those who watch.
 #[derive(Debug)]
@@ -32,6 +35,8 @@ pub(super) struct Observers {
     situations: Option<Situations>,
     /// The senders of requests that are under way and have unread parts, by call.
     senders: Lock<BTreeMap<u32, ServerId>>,
+    /// InstallSnapshot requests that have left.
+    pub(super) snapshots: Lock<Vec<Sent>>,
 }
 
 impl Observers {
@@ -42,7 +47,30 @@ impl Observers {
         demands: Option<Watcher>,
         situations: Option<Situations>,
     ) -> Self {
-        Self { safety, tapped, demands, situations, senders: Lock::default() }
+        Self {
+            safety,
+            tapped,
+            demands,
+            situations,
+            senders: Lock::default(),
+            snapshots: Lock::default(),
+        }
+    }
+
+    /// Reads a request. Where nobody takes snapshots, InstallSnapshot is a submission's own method.
+    pub(super) fn read<'a>(&self, method: &'a str, message: &[u8]) -> (Request<'a>, Unread) {
+        if method == INSTALL_SNAPSHOT && !self.safety.compacts() {
+            return (Request::Other(method), opaque(message));
+        }
+        Request::read(method, message)
+    }
+
+    /// Keeps an InstallSnapshot that leaves.
+    pub(super) fn keep(&self, sent: Sent) {
+        let mut snapshots = self.snapshots.lock();
+        if snapshots.len() < KEPT {
+            snapshots.push(sent);
+        }
     }
 
     /// Whether the traffic is wanted: by those who watch it, or to write it down.
@@ -263,9 +291,9 @@ impl Observers {
     }
 
     /// A handler of an open instance has ended: a moment to look inside.
-    pub(super) fn look(&self, at: Life, internals: &Arc<dyn RaftInternals>) {
+    pub(super) fn look(&self, at: Life, inspector: &Inspector) {
         if self.tapped {
-            self.safety.look(at, internals);
+            self.safety.look(at, inspector);
         }
     }
 

@@ -8,6 +8,7 @@ use labrpc::Service;
 use labrt::time::Duration;
 use labrt::waits::Thread;
 use protocol::trace::ServerName;
+use raft_api::compacting::{Compacting, Compaction, Event};
 use raft_api::object::{Answer, Build, Call, Internals, Make, OPEN, Server};
 use raft_api::{
     AppendEntriesArgs, AppendEntriesReply, Command, Config, Entry, Process, Raft, RaftInstance,
@@ -15,6 +16,7 @@ use raft_api::{
 };
 
 use crate::limits::AT_ONCE;
+use crate::safety::Inspector;
 
 /// Makes a server of `submission`, wherever that lives.
 pub(crate) fn make(submission: &Submission, config: Config) -> Option<RaftInstance> {
@@ -30,6 +32,23 @@ pub(crate) fn make(submission: &Submission, config: Config) -> Option<RaftInstan
     let internals = server.has(OPEN).then(|| Arc::new(Proxy::new(server.borrowed())) as _);
     let server = Arc::new(Proxy::new(server));
     Some(RaftInstance { raft: server.clone(), internals, process: Some(server) })
+}
+
+/// Makes a server of `submission` with a state machine that takes snapshots.
+pub(crate) fn make_compacting(
+    submission: &Submission,
+    init: (ServerId, Compaction),
+    env: Env<Event>,
+) -> Option<(RaftInstance, Inspector)> {
+    let server = submission.start::<Compacting>(&ServerName(init.0).to_string(), &init, env)?;
+    let borrowed = server.borrowed();
+    let inspector = move || match borrowed.call(&Call::Inspect) {
+        Answer::Inspected(state) => state,
+        other => borrowed.unexpected(&other),
+    };
+    let server = Arc::new(Proxy::new(server));
+    let instance = RaftInstance { raft: server.clone(), internals: None, process: Some(server) };
+    Some((instance, Box::new(inspector)))
 }
 
 /// Builds a server of `submission` in this state, wherever that lives.
@@ -63,7 +82,7 @@ macro_rules! call {
     };
 }
 
-impl Raft for Proxy<Server> {
+impl<C: Contract<Call = Call, Answer = Answer>> Raft for Proxy<C> {
     fn make(_config: Config) -> Arc<Self> {
         unreachable!("a node makes it")
     }
@@ -93,7 +112,7 @@ impl Raft for Proxy<Server> {
     }
 }
 
-impl Process for Proxy<Server> {
+impl<C: Contract<Call = Call, Answer = Answer>> Process for Proxy<C> {
     fn threads(&self) -> Option<Vec<Thread>> {
         self.server.threads()
     }

@@ -4,11 +4,25 @@
 //! The trace knows of each message already, as a hash of its bytes, so these are remarks: they
 //! change no hash, and a run without a full trace does not pay for their texts.
 
+use labkit::cluster::Words;
 use labrt::trace::{is_full, remark};
 use protocol::trace::TraceEvent;
 use raft_api::ServerId;
 
 use super::traffic::{Position, Reply, Request};
+
+/// Raft's messages in the trace of a lab that builds on it.
+pub const WORDS: Words = Words {
+    request: |method, request| match raft_trace::Message::from(&Request::read(method, request).0) {
+        raft_trace::Message::Other { .. } => None,
+        message => Some(message.to_string()),
+    },
+    reply: |method, request, reply| {
+        let (reply, _) = Reply::read((&Request::read(method, request).0).into(), Ok(reply));
+        let reply = raft_trace::Reply::from(&reply);
+        (reply != raft_trace::Reply::Other).then(|| reply.to_string())
+    },
+};
 
 /// A request leaves; it may reach nobody.
 pub(super) fn sent(from: ServerId, to: ServerId, call: u32, request: &Request<'_>) {
@@ -46,6 +60,7 @@ impl From<&Request<'_>> for raft_trace::Message {
                 last: append.last().into(),
                 commit: append.commit,
             },
+            Request::Install(it) => Self::Snapshot { term: it.term, last: it.last.into() },
             Request::PreVote | Request::Other(_) => {
                 Self::Other { method: request.method().to_owned() }
             }

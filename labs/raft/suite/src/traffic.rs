@@ -8,17 +8,18 @@ use std::fmt;
 use std::sync::Arc;
 
 use labkit::bookkeeping::Lock;
-use labkit::cluster::Life;
+use labkit::cluster::{Life, Sent};
 use labrpc::tap::{HandleTap, SendTap};
 use labrpc::{Answer, RpcError};
 use raft_api::{
-    APPEND_ENTRIES, AppendEntriesReply, LogIndex, PRE_VOTE, REQUEST_VOTE, RaftInternals,
+    APPEND_ENTRIES, AppendEntriesReply, INSTALL_SNAPSHOT, LogIndex, PRE_VOTE, REQUEST_VOTE,
     RequestVoteArgs, RequestVoteReply, ServerId, Term,
 };
 use serde::Deserialize;
 
 use super::messages::{Kind, Unread, hash_of_command};
 use super::observe::Observers;
+use super::safety::Inspector;
 
 /// A place in a log, and what stands there as far as Raft compares it (§5.3).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -84,6 +85,17 @@ impl Append {
     }
 }
 
+/// An InstallSnapshot on its way.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Install {
+    /// The leader's term.
+    pub term: Term,
+    /// The leader, by its own account.
+    pub leader: ServerId,
+    /// The last entry that the snapshot includes.
+    pub last: Position,
+}
+
 /// A request of one server to another.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request<'a> {
@@ -91,6 +103,8 @@ pub enum Request<'a> {
     Vote(RequestVoteArgs),
     /// A leader sends entries, or none as a heartbeat.
     Append(Append),
+    /// A leader sends a snapshot. Its reply is read as one to an AppendEntries.
+    Install(Install),
     /// A server asks whether it would be elected; nothing comes of the request itself.
     PreVote,
     /// Something else, by its method.
@@ -103,6 +117,7 @@ impl<'a> Request<'a> {
         match self {
             Self::Vote(_) => REQUEST_VOTE,
             Self::Append(_) => APPEND_ENTRIES,
+            Self::Install(_) => INSTALL_SNAPSHOT,
             Self::PreVote => PRE_VOTE,
             Self::Other(method) => method,
         }
@@ -140,6 +155,8 @@ enum PendingRequest {
     Vote(Term),
     /// By the leader of this term, to hold a log that ends there.
     Append(Term, Position),
+    /// The same by a snapshot.
+    Install(Term, Position),
     PreVote,
     /// Of this method.
     Other(Box<str>),
@@ -153,10 +170,20 @@ impl Outgoing {
 
 impl SendTap for Outgoing {
     fn sent(&self, call: u32, method: &str, message: &[u8]) {
-        let (request, unread) = Request::read(method, message);
+        let (request, unread) = self.observers.read(method, message);
         let asked = match &request {
             Request::Vote(args) => PendingRequest::Vote(args.term),
             Request::Append(append) => PendingRequest::Append(append.term, append.last()),
+            Request::Install(install) => {
+                let Self { from, to, .. } = *self;
+                self.observers.keep(Sent {
+                    from,
+                    to,
+                    method: method.into(),
+                    request: message.into(),
+                });
+                PendingRequest::Install(install.term, install.last)
+            }
             Request::PreVote => PendingRequest::PreVote,
             Request::Other(method) => PendingRequest::Other((*method).into()),
         };
@@ -170,6 +197,7 @@ impl SendTap for Outgoing {
         let (kind, method) = match &asked {
             PendingRequest::Vote(_) => (Kind::Vote, REQUEST_VOTE),
             PendingRequest::Append(..) => (Kind::Append, APPEND_ENTRIES),
+            PendingRequest::Install(term, _) => (Kind::Install(*term), INSTALL_SNAPSHOT),
             PendingRequest::PreVote => (Kind::PreVote, PRE_VOTE),
             PendingRequest::Other(method) => (Kind::Other, &**method),
         };
@@ -179,7 +207,10 @@ impl SendTap for Outgoing {
             (PendingRequest::Vote(term), Reply::Vote(reply)) if reply.vote_granted => {
                 self.observers.vote_comes(self.from, self.to, term);
             }
-            (PendingRequest::Append(term, last), Reply::Append(reply)) => {
+            (
+                PendingRequest::Append(term, last) | PendingRequest::Install(term, last),
+                Reply::Append(reply),
+            ) => {
                 let AppendEntriesReply { success, next_index, term: now } = reply;
                 if now > term {
                     self.observers.later_term_comes(self.from, self.to, now);
@@ -202,7 +233,7 @@ pub(super) struct Incoming {
     pub(super) observers: Arc<Observers>,
     pub(super) at: Life,
     /// The same instance from inside, when it is open.
-    pub(super) internals: Option<Arc<dyn RaftInternals>>,
+    pub(super) inspector: Option<Inspector>,
 }
 
 impl HandleTap for Incoming {
@@ -213,7 +244,7 @@ impl HandleTap for Incoming {
         message: &[u8],
         handle: &dyn Fn() -> Answer,
     ) -> Answer {
-        let (request, unread) = Request::read(method, message);
+        let (request, unread) = self.observers.read(method, message);
         self.observers.unread_request_comes(self.at.server, call, method, &unread);
         let ticket = self.observers.begins(self.at, &request);
         let answer = handle();
@@ -225,8 +256,8 @@ impl HandleTap for Incoming {
             self.observers.safety.unreadable(method, "reply to", why);
         }
         self.observers.handled(self.at, ticket, call, &request, &reply);
-        if let Some(internals) = &self.internals {
-            self.observers.look(self.at, internals);
+        if let Some(inspector) = &self.inspector {
+            self.observers.look(self.at, inspector);
         }
         answer
     }

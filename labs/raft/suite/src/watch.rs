@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use labapi::Events;
 use labkit::Context;
 use labkit::bookkeeping::Lock;
 use labkit::cluster::Life;
@@ -11,7 +12,8 @@ use labrt::channel::Receiver;
 use labrt::thread;
 use labrt::time::Duration;
 use protocol::trace::TraceEvent;
-use raft_api::{ApplyMsg, Command, LogIndex, ServerId};
+use raft_api::compacting::{Digest, Event};
+use raft_api::{ApplyMsg, Command, LogIndex, ServerId, Snapshot, Update};
 
 use super::blank;
 use super::observe::Observers;
@@ -87,13 +89,7 @@ impl Applied {
     /// thread reads until the channel is closed, past the instance's end, so that a retired
     /// instance never hangs in a send.
     pub(super) fn watch(self: &Arc<Self>, life: Life, messages: Receiver<ApplyMsg>) {
-        let server = life.server;
-        let instance = {
-            let progress = &mut self.state.lock().servers[server];
-            progress.instance += 1;
-            progress.last = 0;
-            progress.instance
-        };
+        let (server, instance) = (life.server, self.begin(life));
         let applied = Arc::clone(self);
         thread::Builder::new().name(format!("watcher of server {server}")).spawn(move || {
             while let Ok(message) = messages.recv() {
@@ -101,6 +97,39 @@ impl Applied {
                 applied.take_time();
             }
         });
+    }
+
+    /// The same for an instance whose state machine takes snapshots, and tells what it gets.
+    pub(super) fn listen(self: &Arc<Self>, life: Life) -> Events<Event> {
+        let (applied, instance) = (Arc::clone(self), self.begin(life));
+        Events::new(move |event| match event {
+            Event::Got(Update::Command(message)) => applied.record(life, instance, message),
+            _ if applied.state.lock().servers[life.server].instance != instance => {}
+            Event::Got(Update::Snapshot(snapshot)) => applied.restore(life, &snapshot),
+            Event::Takes(index) => trace_snapshot(life.server, "taken", index),
+        })
+    }
+
+    /// Returns the number of a new instance.
+    fn begin(&self, life: Life) -> u64 {
+        let progress = &mut self.state.lock().servers[life.server];
+        progress.instance += 1;
+        progress.last = 0;
+        progress.instance
+    }
+
+    fn restore(&self, life: Life, snapshot: &Snapshot) {
+        let (server, index) = (life.server, snapshot.index);
+        trace_snapshot(server, "restored", index);
+        let restored = self.state.lock().restore(server, snapshot);
+        if let Err(violation) = restored {
+            self.observers.applied_wrongly(
+                server,
+                index,
+                &violation.servers([server]).index(index),
+            );
+        }
+        self.observers.safety.restored(life, index);
     }
 
     /// From now on a state machine takes `pace` for each command before it reads the next.
@@ -162,6 +191,8 @@ impl Applied {
                 let skipped = skipped.filter(|skipped| *skipped < message.index);
                 if let Some(blank) = skipped.filter(|at| self.observers.safety.is_blank_at(*at)) {
                     violation.message += &blank::was_skipped(blank);
+                } else if skipped.is_some() && self.observers.safety.compacts() {
+                    violation.message += "; to skip entries, it must first send its snapshot (§7)";
                 }
                 self.observers.applied_wrongly(server, message.index, &violation)
             }
@@ -190,6 +221,38 @@ impl State {
             Some(known) => Err(conflict(index, known, server, command)),
         }
     }
+
+    /// Takes in a snapshot. The error says what is wrong with it.
+    fn restore(&mut self, server: ServerId, snapshot: &Snapshot) -> Verdict {
+        let (index, last) = (snapshot.index, self.servers[server].last);
+        let wrong = |property, why: String| {
+            let message = format!("server {server} restores a snapshot of index {index}{why} (§7)");
+            Err(Violation::new(property, message))
+        };
+        if index < last {
+            let why = format!(" after it has applied index {last}: the snapshot is stale");
+            return wrong(Property::NoGaps, why);
+        }
+        let Some(entries) = self.entries.get(..index as usize) else {
+            return wrong(Property::CommitRule, ", which no state machine has reached".to_owned());
+        };
+        let state = entries.iter().fold(Digest::default(), |state, it| state.after(&it.command));
+        if index > 0 && state.snapshot() != *snapshot {
+            let why = match Digest::read(&snapshot.data).map(Digest::index) {
+                Some(other) if other != index => format!(" with the data of index {other}"),
+                _ if snapshot.data.is_empty() => " without its data".to_owned(),
+                _ => " with data that no state machine has had there".to_owned(),
+            };
+            return wrong(Property::StateMachineSafety, why);
+        }
+        self.servers[server].last = index;
+        Ok(())
+    }
+}
+
+fn trace_snapshot(server: ServerId, verb: &str, index: LogIndex) {
+    let text = format_args!("{verb} at {index}");
+    labrt::trace::emit(TraceEvent::Snapshot, server as u32, index, text);
 }
 
 fn gap(server: ServerId, index: LogIndex, expected: LogIndex, command: &Command) -> Violation {

@@ -53,6 +53,13 @@ pub enum Message {
         /// The leader's commit index.
         commit: u64,
     },
+    /// To install a snapshot. It is answered as a request to append is.
+    Snapshot {
+        /// The leader's term.
+        term: u64,
+        /// The last entry that it includes.
+        last: Position,
+    },
     /// Something of the submission's own, or of another lab.
     Other {
         /// The method, and what its lab says of the arguments.
@@ -68,6 +75,7 @@ impl fmt::Display for Message {
                 f,
                 "rpc=append term={term} prev={prev} entries={entries} last={last} commit={commit}"
             ),
+            Self::Snapshot { term, last } => write!(f, "rpc=snapshot term={term} last={last}"),
             Self::Other { method } => Text(method).fmt(f),
         }
     }
@@ -87,6 +95,9 @@ impl FromStr for Message {
                     last: value(text, "last")?,
                     commit: value(text, "commit")?,
                 },
+                "snapshot" => {
+                    Self::Snapshot { term: value(text, "term")?, last: value(text, "last")? }
+                }
                 _ => Self::Other { method: Text::read(text)?.0.to_owned() },
             })
         };
@@ -174,7 +185,9 @@ mod tests {
             },
         );
         let other = any::<String>().prop_map(|method| Message::Other { method });
-        prop_oneof![vote, append, other]
+        let snapshot =
+            (any::<u64>(), positions()).prop_map(|(term, last)| Message::Snapshot { term, last });
+        prop_oneof![vote, append, snapshot, other]
     }
 
     fn replies() -> impl Strategy<Value = Reply> {

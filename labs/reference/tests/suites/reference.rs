@@ -91,8 +91,8 @@ fn the_reference_bank_passes_every_test_and_goes_through_its_steps() {
             assert_eq!(tally.steps, test.steps, "{}", test.course_name);
             assert_eq!(tally.warnings, [""; 0], "{}", test.course_name);
             for watched in tally.watched {
-                // Only a process of the bank's own can be listened to, and have its threads paused.
-                let is_observed = !["logging", "paused-transfer"].contains(&test.id);
+                // Nobody counts logged lines in a test's own process.
+                let is_observed = test.id != "logging";
                 assert_eq!(watched.not_observed.is_none(), is_observed, "{watched:?}");
             }
         }

@@ -270,7 +270,7 @@ impl State {
         match request {
             Request::Vote(_) => self.disturbed(now),
             Request::PreVote => {}
-            Request::Append(_) | Request::Other(_) => {
+            Request::Append(_) | Request::Install(_) | Request::Other(_) => {
                 if let Some(winner) = &mut self.winner {
                     winner.sent(from);
                 }

@@ -13,6 +13,7 @@ use labapi::Contract;
 use labkit::player::{Player, Workload};
 use labkit::{Context, Explorer, Failure, FailureKind, Result};
 use labrt::time::Duration;
+use raft_api::compacting::Compaction;
 use raft_api::object::Server;
 use raft_api::{Command, ServerId};
 use scenario::Scenario;
@@ -53,6 +54,8 @@ pub fn explore(ctx: &Context, scenario: &Scenario) -> Result {
         long_delays: scenario.network.hangs,
         demands: Demands::NONE,
         situations: true,
+        compaction: (scenario.snapshots > 0)
+            .then_some(Compaction { every: scenario.snapshots.into(), repeats: false }),
     };
     let cluster = Cluster::new(ctx, setup)?;
     cluster.long_reordering(scenario.network.late > 0);

@@ -72,6 +72,11 @@ impl Commits {
         self.at(index).map(|entry| entry.command)
     }
 
+    /// The term of the entry that can be committed at `index`.
+    pub(super) fn term_at(&self, index: LogIndex) -> Option<Term> {
+        self.at(index).map(|entry| entry.term)
+    }
+
     fn at(&self, index: LogIndex) -> Option<CommittableEntry> {
         self.possible.get(index.checked_sub(1)? as usize).copied()
     }

@@ -62,9 +62,10 @@ impl State {
         if reply.term != 0 {
             self.says_term(server, handling.term, reply.term)?;
         }
+        let can_compare = !self.may_have_discarded(server, append.prev.index);
         if let Some(leader) = self.leaders.get_mut(&append.term) {
             leader.told[server].answered(reply.success);
-            let must_accept = append.prev.index == 0 && reply.term == append.term;
+            let must_accept = append.prev.index == 0 && reply.term == append.term && can_compare;
             leader.told[server].refused_the_start |= must_accept && !reply.success;
         }
         if reply.success {
@@ -161,7 +162,8 @@ impl State {
             return Ok(());
         }
         self.coverage.count(AcknowledgedEntriesStay);
-        if prev.index == 0 || self.chain.agree(held, prev) != Some(true) {
+        let is_excused = prev.index == 0 || self.may_have_discarded(server, prev.index);
+        if is_excused || self.chain.agree(held, prev) != Some(true) {
             return Ok(());
         }
         // After a restart a lost entry is more likely, unless the server's own words show it.

@@ -5,6 +5,7 @@
 //! inside may not be in the storage yet, so nothing of it is expected to survive a crash.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 use labkit::cluster::Life;
 use raft_api::{Follower, LogIndex, Role, ServerId, State as Inner, Term};
@@ -63,20 +64,29 @@ impl State {
         }
     }
 
-    /// The life's state is `inner`, at some moment since `before`.
-    pub(super) fn inspected(&mut self, life: Life, before: KnownState, inner: &Inner) -> Verdict {
+    /// The life's state is `inner`, at some moment since `before`. Its log begins after `base`.
+    pub(super) fn inspected(
+        &mut self,
+        life: Life,
+        before: KnownState,
+        base: Position,
+        inner: &Inner,
+    ) -> Verdict {
         let server = life.server;
         if let Some(inside) = &mut self.servers[server].inside {
             inside.entries = inner.log.len();
         }
+        let term = inner.log.last().map_or(base.term, |entry| entry.term);
+        let end = Position { index: base.index + inner.log.len() as LogIndex, term };
         self.says_term(server, before.term, inner.current_term)?;
         self.vote_inside(server, &before, inner)?;
-        self.log_inside(server, &before, inner)?;
+        self.has_snapshot(server, base)?;
+        self.log_inside(server, &before, base..=end, inner)?;
         if inner.role == Role::Leader {
-            self.leader_inside(server, &before, inner)?;
+            self.leader_inside(server, &before, inner.current_term, end)?;
             self.followers_inside(server, &before, inner)?;
         }
-        self.commits_inside(server, inner)
+        self.commits_inside(server, end, inner)
     }
 
     fn vote_inside(&mut self, server: ServerId, before: &KnownState, inner: &Inner) -> Verdict {
@@ -107,7 +117,14 @@ impl State {
         Err(Violation::new(OneVoteATerm, message).servers([server]).terms([term]))
     }
 
-    fn log_inside(&mut self, server: ServerId, before: &KnownState, inner: &Inner) -> Verdict {
+    fn log_inside(
+        &mut self,
+        server: ServerId,
+        before: &KnownState,
+        log: RangeInclusive<Position>,
+        inner: &Inner,
+    ) -> Verdict {
+        let (base, end) = log.into_inner();
         if !inner.log.is_empty() {
             self.coverage.count(LogMatching);
         }
@@ -117,7 +134,7 @@ impl State {
         };
         let entries: Vec<EntrySeen> = inner.log.iter().map(seen).collect();
         let promises = &self.promises;
-        self.chain.learn(server, Position::default(), &entries, |place, command| {
+        self.chain.learn(server, base, &entries, |place, command| {
             keeps_promise(promises, place, command)
         })?;
 
@@ -127,13 +144,16 @@ impl State {
             return Ok(());
         }
         self.coverage.count(AcknowledgedEntriesStay);
-        if term_inside(inner, held.index) == Some(held.term) {
+        let is_held = match held.index.checked_sub(base.index + 1) {
+            Some(slot) => inner.log.get(slot as usize).is_some_and(|it| it.term == held.term),
+            None => self.chain.agree(base, held) != Some(false),
+        };
+        if is_held {
             return Ok(());
         }
         let message = format!(
-            "server {server} has acknowledged {held}, but its log ends with {} and does not have \
-             it, and no conflicting entry has come since",
-            end_inside(inner)
+            "server {server} has acknowledged {held}, but its log ends with {end} and does not \
+             have it, and no conflicting entry has come since"
         );
         Err(Violation::new(AcknowledgedEntriesStay, message)
             .servers([server])
@@ -141,8 +161,13 @@ impl State {
             .index(held.index))
     }
 
-    fn leader_inside(&mut self, server: ServerId, before: &KnownState, inner: &Inner) -> Verdict {
-        let (term, end) = (inner.current_term, end_inside(inner));
+    fn leader_inside(
+        &mut self,
+        server: ServerId,
+        before: &KnownState,
+        term: Term,
+        end: Position,
+    ) -> Verdict {
         self.leads(server, term)?;
         if let Some(led) = before.led.filter(|led| term == before.term && end.index < led.index) {
             let message = format!(
@@ -197,7 +222,7 @@ impl State {
         Ok(())
     }
 
-    fn commits_inside(&mut self, server: ServerId, inner: &Inner) -> Verdict {
+    fn commits_inside(&mut self, server: ServerId, end: Position, inner: &Inner) -> Verdict {
         let (commit, applied) = (inner.commit_index, inner.last_applied);
         if !self.sees_entries() || commit.max(applied) == 0 || self.is_hidden_commit(commit) {
             return Ok(());
@@ -207,8 +232,8 @@ impl State {
             let who = format!("server {server} takes index {commit} as committed");
             return Err(self.uncommitted(who, commit).servers([server]));
         }
-        let wrong = if commit > inner.log.len() as LogIndex {
-            format!("its log ends with {}", end_inside(inner))
+        let wrong = if commit > end.index {
+            format!("its log ends with {end}")
         } else if applied > commit {
             format!("it has applied up to index {applied}")
         } else {
@@ -217,14 +242,4 @@ impl State {
         let message = format!("server {server} has commit index {commit}, but {wrong}");
         Err(Violation::new(CommitRule, message).servers([server]).index(commit))
     }
-}
-
-fn end_inside(inner: &Inner) -> Position {
-    let index = inner.log.len() as LogIndex;
-    Position { index, term: term_inside(inner, index).unwrap_or_default() }
-}
-
-fn term_inside(inner: &Inner, index: LogIndex) -> Option<Term> {
-    let slot = index.checked_sub(1)?;
-    inner.log.get(slot as usize).map(|entry| entry.term)
 }

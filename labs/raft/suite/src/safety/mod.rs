@@ -32,6 +32,7 @@
 //! | `leaders` | who leads, and what leaders do to their logs |
 //! | `followers` | entries that followers acknowledge and refuse |
 //! | `commits` | the committed entries, by the paper's rule, and who says so |
+//! | `snapshots` | a snapshot stands for the log that it replaces |
 //! | `elections` | why nobody leads, or somebody else |
 //! | `progress` | why a command is not applied |
 //! | `heard` | servers know only what came to them in messages |
@@ -55,6 +56,7 @@ mod leaders;
 mod opaque;
 mod progress;
 mod server;
+mod snapshots;
 mod terms;
 #[cfg(test)]
 mod tests;
@@ -64,16 +66,15 @@ mod votes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::RangeInclusive;
-use std::sync::Arc;
 
 use labkit::bookkeeping::Lock;
 use labkit::cluster::Life;
 use labkit::{Context, Failure, FailureKind, Watched};
 use labrt::world;
-use raft_api::{Command, LogIndex, RaftInternals, ServerId, Started, Term};
+use raft_api::{Command, Compacted, LogIndex, ServerId, Started, Term};
 
 use super::messages::Unread;
-use super::traffic::{Reply, Request};
+use super::traffic::{Position, Reply, Request};
 use crate::hashes;
 use chain::Chain;
 use commits::Commits;
@@ -85,6 +86,9 @@ pub use raft_trace::Property;
 use server::{Candidate, LastInspection, Leader, Seen};
 pub(super) use violation::{Verdict, Violation};
 
+/// Reads the state of a server; none if it keeps that closed.
+pub(super) type Inspector = Box<dyn Fn() -> Option<Compacted> + Send + Sync>;
+
 /// Watches one cluster for the properties.
 pub struct Safety {
     ctx: Context,
@@ -94,9 +98,12 @@ pub struct Safety {
 
 /// Everything seen so far.
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 struct State {
     /// Whether the traffic is seen; if not, only answers and applies are judged.
     tapped: bool,
+    /// Whether servers take snapshots.
+    compacts: bool,
     servers: Vec<Seen>,
     chain: Chain,
     leaders: BTreeMap<Term, Leader>,
@@ -129,10 +136,15 @@ impl fmt::Debug for Safety {
 }
 
 impl Safety {
-    /// Watches a cluster of this many servers that has not started yet.
-    pub fn new(ctx: &Context, servers: usize) -> Self {
-        let state = State::new(servers, ctx.checkers());
+    /// Watches a cluster of this many servers that has not started yet. If it `compacts`, they take
+    /// snapshots.
+    pub fn new(ctx: &Context, servers: usize, compacts: bool) -> Self {
+        let state = State { compacts, ..State::new(servers, ctx.checkers()) };
         Self { ctx: ctx.clone(), state: Lock::new(state), inspections: Inspections::new(servers) }
+    }
+
+    pub(super) fn compacts(&self) -> bool {
+        self.state.lock().compacts
     }
 
     /// How closely the run was watched so far.
@@ -270,6 +282,7 @@ impl Safety {
                 state.tells(to, append);
                 Ok(())
             }
+            Request::Install(install) => state.sends_snapshot(from.server, to, *install),
             Request::PreVote => {
                 state.pre_votes = true;
                 Ok(())
@@ -367,10 +380,11 @@ impl Safety {
         term: Term,
         index: LogIndex,
     ) {
-        self.with_living(to, |state| {
+        // Until its storage is copied, a life that has ended may still commit and take a snapshot.
+        let mut state = self.state.lock();
+        if state.servers[to.server].life == to.number {
             state.acknowledgement_comes(to, follower, term, index);
-            Ok(())
-        });
+        }
     }
 
     /// The ticket is the server's highest term so far for a ballot, and the number of the handling
@@ -385,7 +399,10 @@ impl Safety {
             (Request::Append(append), Reply::Append(reply)) => {
                 state.append_ends(at.server, ticket, append, reply)
             }
-            (Request::Append(_), _) => {
+            (Request::Install(install), Reply::Append(reply)) => {
+                state.append_ends(at.server, ticket, &state.as_append(*install), reply)
+            }
+            (Request::Append(_) | Request::Install(_), _) => {
                 state.servers[at.server].handling.retain(|handling| handling.ticket != ticket);
                 Ok(())
             }
@@ -416,8 +433,13 @@ impl Safety {
         self.with_living(life, |state| state.applies(life.server, index, command));
     }
 
+    /// A state machine skips to a snapshot at `index`.
+    pub(super) fn restored(&self, life: Life, index: LogIndex) {
+        self.with_living(life, |state| state.restores(life.server, index));
+    }
+
     /// Looks into an open server, when that is due and it has not been killed.
-    pub(super) fn look(&self, life: Life, internals: &Arc<dyn RaftInternals>) {
+    pub(super) fn look(&self, life: Life, inspector: &Inspector) {
         let Some(before) = self.with_living(life, |state| Ok(state.look_is_due(life.server)))
         else {
             return;
@@ -426,9 +448,20 @@ impl Safety {
         if !self.state.lock().lives(life) {
             return;
         }
-        let inside = internals.state();
+        let inside = inspector();
         drop(look);
-        self.with_living(life, |state| state.inspected(life, before, &inside));
+        self.with_living(life, |state| {
+            let Some(Compacted {
+                last_included_index: index,
+                last_included_term: term,
+                state: inner,
+            }) = inside
+            else {
+                state.servers[life.server].inside = None;
+                return Ok(());
+            };
+            state.inspected(life, before, Position { index, term }, &inner)
+        });
     }
 }
 
@@ -436,6 +469,7 @@ impl State {
     fn new(servers: usize, tapped: bool) -> Self {
         Self {
             tapped,
+            compacts: false,
             servers: (0..servers).map(|_| Seen::default()).collect(),
             chain: Chain::default(),
             leaders: BTreeMap::new(),
@@ -480,6 +514,9 @@ impl State {
             // it.
             Request::Append(append) if self.servers[at.server].life == at.number => {
                 self.append_comes(at.server, append)
+            }
+            Request::Install(install) if self.servers[at.server].life == at.number => {
+                self.append_comes(at.server, &self.as_append(*install))
             }
             Request::Vote(_) if self.lives(at) => self.servers[at.server].term,
             _ => 0,

@@ -198,7 +198,7 @@ fn a_leader_knows_what_its_followers_acknowledged() {
     };
     let look = |cluster: &mut Cluster, matched| {
         let before = cluster.0.known(0);
-        cluster.0.inspected(cluster.life(0), before, &inner(matched))
+        cluster.0.inspected(cluster.life(0), before, Position::default(), &inner(matched))
     };
     look(&mut cluster, [0, 2]).unwrap();
     look(&mut cluster, [1, 2]).unwrap();
@@ -208,5 +208,5 @@ fn a_leader_knows_what_its_followers_acknowledged() {
     // Two looks at a time may be told in the other order.
     let before = cluster.0.known(0);
     look(&mut cluster, [2, 2]).unwrap();
-    cluster.0.inspected(cluster.life(0), before, &inner([1, 2])).unwrap();
+    cluster.0.inspected(cluster.life(0), before, Position::default(), &inner([1, 2])).unwrap();
 }

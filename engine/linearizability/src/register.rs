@@ -1,0 +1,123 @@
+//! A register with read, write and compare-and-set. It starts as nil.
+
+use std::fmt;
+use std::sync::Arc;
+
+use crate::Model;
+use crate::kv::quoted;
+
+/// What a register holds.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Value {
+    /// Nothing yet.
+    Nil,
+    /// A whole number.
+    Int(i64),
+    /// A text.
+    Text(Arc<str>),
+}
+
+impl fmt::Display for Value {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Nil => f.write_str("nil"),
+            Self::Int(number) => write!(f, "{number}"),
+            Self::Text(text) => f.write_str(&quoted(text)),
+        }
+    }
+}
+
+/// A call on the register with this key.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Call {
+    /// The name of the register; empty where there is only one.
+    pub key: String,
+    /// What is done to it.
+    pub action: Action,
+}
+
+/// What is done to a register.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Action {
+    /// Returns the value.
+    Read,
+    /// Replaces the value.
+    Write(Value),
+    /// Replaces the first value with the second, if the register holds the first.
+    Cas(Value, Value),
+}
+
+/// What a call returns.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Answer {
+    /// A read has found this value.
+    Read(Value),
+    /// A write or a compare-and-set has taken effect.
+    Done,
+    /// A compare-and-set has found another value.
+    Differs,
+}
+
+/// The model of one register.
+#[derive(Debug)]
+pub struct Register;
+
+impl Model for Register {
+    type Call = Call;
+    type Answer = Answer;
+    type State = Value;
+
+    fn key(call: &Call) -> &str {
+        &call.key
+    }
+
+    fn new(_: &[(&Call, &Answer)]) -> Self {
+        Self
+    }
+
+    fn initial(&self) -> Value {
+        Value::Nil
+    }
+
+    fn step(&self, state: &Value, call: &Call, answer: Option<&Answer>) -> Option<Value> {
+        let next = match (&call.action, answer) {
+            (Action::Read, Some(Answer::Read(value))) => (value == state).then_some(state),
+            (Action::Read, _) => Some(state),
+            (Action::Write(value), _) => Some(value),
+            (Action::Cas(from, _), Some(Answer::Differs)) => (from != state).then_some(state),
+            (Action::Cas(from, to), _) if from == state => Some(to),
+            (Action::Cas(..), _) => answer.is_none().then_some(state),
+        };
+        next.cloned()
+    }
+
+    fn is_read(call: &Call, answer: Option<&Answer>) -> bool {
+        call.action == Action::Read || answer == Some(&Answer::Differs)
+    }
+
+    fn deed(Call { key, action }: &Call, answer: Option<&Answer>) -> String {
+        let deed = match (action, answer) {
+            (Action::Read, Some(Answer::Read(value))) => format!("read {value}"),
+            (Action::Read, _) => "read".to_owned(),
+            (Action::Write(value), _) => format!("wrote {value}"),
+            (Action::Cas(from, to), None) => format!("tried to change {from} to {to}"),
+            (Action::Cas(from, to), Some(Answer::Differs)) => {
+                format!("failed to change {from} to {to}")
+            }
+            (Action::Cas(from, to), _) => format!("changed {from} to {to}"),
+        };
+        if key.is_empty() { deed } else { format!("{deed} in {}", quoted(key)) }
+    }
+
+    fn noun(call: &Call, answer: Option<&Answer>) -> String {
+        match (&call.action, answer) {
+            (Action::Read, Some(Answer::Read(value))) => format!("read of {value}"),
+            (Action::Read, _) => "read".to_owned(),
+            (Action::Write(value), _) => format!("write of {value}"),
+            (Action::Cas(from, to), Some(Answer::Differs)) => {
+                format!("failed change of {from} to {to}")
+            }
+            (Action::Cas(from, to), _) => format!("change of {from} to {to}"),
+        }
+    }
+}

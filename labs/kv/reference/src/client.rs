@@ -1,0 +1,58 @@
+//! A client finds the leader, and tries until it has an answer.
+
+use contracts::kv::{ClientConfig, ClientId, KvClient};
+use labrpc::ClientEnd;
+use labrt::thread;
+use labrt::time::Duration;
+
+use crate::rpc::{Action, EXECUTE, Reply, Request};
+
+/// The pause after all servers were asked in vain: an election takes a few of these.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// A client of the service.
+#[derive(Debug)]
+pub struct Client {
+    id: ClientId,
+    servers: Vec<ClientEnd>,
+    /// The number of the latest call.
+    sequence: u64,
+    /// The server that answered last, and is asked first.
+    leader: usize,
+}
+
+impl Client {
+    fn execute(&mut self, key: &str, action: Action) -> String {
+        self.sequence += 1;
+        let request = Request { client: self.id, sequence: self.sequence, key: key.into(), action };
+        loop {
+            for _ in 0..self.servers.len() {
+                match self.servers[self.leader].call(EXECUTE, &request) {
+                    Ok(Reply::Done(value)) => return value,
+                    Ok(Reply::Retry) | Err(_) => {
+                        self.leader = (self.leader + 1) % self.servers.len();
+                    }
+                }
+            }
+            thread::sleep(PAUSE);
+        }
+    }
+}
+
+impl KvClient for Client {
+    fn make(ClientConfig { id, servers }: ClientConfig) -> Self {
+        Self { id, servers, sequence: 0, leader: 0 }
+    }
+
+    fn get(&mut self, key: &str) -> String {
+        self.execute(key, Action::Get)
+    }
+
+    fn put(&mut self, key: &str, value: &str) {
+        self.execute(key, Action::Put(value.into()));
+    }
+
+    fn append(&mut self, key: &str, value: &str) {
+        self.execute(key, Action::Append(value.into()));
+    }
+}

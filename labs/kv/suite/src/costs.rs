@@ -1,0 +1,109 @@
+//! Memory and latency.
+
+use kv_api::object::Call;
+use labkit::{Limit, Result, Test, Watched, expect};
+use labrt::thread;
+use labrt::time::{Duration, Instant};
+
+use crate::USUAL;
+use crate::service::{Service, Setup, on_service};
+
+pub(crate) const LATENCY: Limit =
+    Limit::new("latency-ms", 33.0, "milliseconds for a call on average, where a message takes 2");
+pub(crate) const GROWTH: Limit =
+    Limit::new("growth-bytes", 250.0, "bytes by which a server's storage may grow in 200 calls");
+pub(crate) const THREADS: Limit =
+    Limit::new("threads", 50.0, "threads of an idle server, or client, after these calls");
+
+const SETUP: Setup = Setup { servers: 3, clients: 1, snapshot_every: None };
+const CLIENT: usize = 3;
+
+pub(crate) const LATENCY_TEST: Test = Test {
+    id: "latency",
+    course_name: "TestLatencyKv",
+    description: "A call waits for no heartbeat, and for no search for the leader",
+    steps: &["1. Let a client find the leader", "2. Time its calls", "3. Restart the leader"],
+    run: |ctx| on_service(ctx, SETUP, latency),
+    ..USUAL
+};
+
+fn latency(service: &Service) -> Result {
+    const CALLS: u32 = 20;
+    // With another leader in each round, since a client may always begin with the right one.
+    service.rounds(3, |_| {
+        service.cluster.step(1);
+        service.read_all(CLIENT)?;
+
+        service.cluster.step(2);
+        let began = Instant::now();
+        service.run(CLIENT, (0..CALLS).map(|_| service.append("x")).collect())?;
+        let mean_ms = (began.elapsed() / CALLS).as_secs_f64() * 1e3;
+        expect::check(mean_ms <= LATENCY.value(), || {
+            format!(
+                "a call takes {mean_ms:.0} ms on average, more than {}: something sleeps or polls, \
+                 or waits for a heartbeat",
+                LATENCY.value()
+            )
+        })?;
+
+        service.cluster.step(3);
+        service.cluster.restart(service.leader()?)
+    })
+}
+
+pub(crate) const BOUNDED_MEMORY: Test = Test {
+    id: "bounded-memory",
+    course_name: "TestBoundedMemoryKv",
+    description: "Log, snapshot and threads do not grow with the number of calls",
+    steps: &[
+        "1. Put and get, and see how little each server has saved",
+        "2. Make 200 more calls",
+        "3. See that again, and count the threads",
+    ],
+    run: |ctx| on_service(ctx, Setup { snapshot_every: Some(5), ..SETUP }, bounded_memory),
+    ..USUAL
+};
+
+fn bounded_memory(service: &Service) -> Result {
+    let cluster = &service.cluster;
+    let call = |number: usize| match number % 2 {
+        0 => Call::Put("x".into(), format!("{:0>8}", service.fresh())),
+        _ => Call::Get("x".into()),
+    };
+    // What each server has saved right after a snapshot: the least over some calls.
+    let least = || {
+        let mut least = vec![usize::MAX; cluster.size()];
+        for number in 0..20 {
+            service.run(CLIENT, vec![call(number)])?;
+            thread::sleep(Duration::from_millis(250));
+            if number >= 10 {
+                for (server, least) in least.iter_mut().enumerate() {
+                    *least = cluster.stored_bytes(server).min(*least);
+                }
+            }
+        }
+        Result::<_>::Ok(least)
+    };
+    cluster.step(1);
+    let before = least()?;
+    cluster.step(2);
+    service.run(CLIENT, (0..200).map(call).collect())?;
+    cluster.step(3);
+    for (server, (before, after)) in before.into_iter().zip(least()?).enumerate() {
+        expect::check(after.saturating_sub(before) as u64 <= GROWTH.count(), || {
+            format!(
+                "what server {server} saves grows from {before} to {after} bytes, with one key and \
+                 one client: it takes no snapshots, or they keep something for each call"
+            )
+        })?;
+    }
+    cluster.servers().chain(cluster.clients()).try_for_each(|node| {
+        let threads = cluster.instance(node).and_then(|(instance, _)| instance.threads());
+        let unknown = threads.is_none().then(|| "the servers do not report threads".to_owned());
+        cluster.ctx().looked(Watched::new("threads end", 1, unknown));
+        let (threads, name) = (threads.map_or(0, |threads| threads.len()), cluster.name(node));
+        expect::check(threads as u64 <= THREADS.count(), || {
+            format!("{name} has {threads} threads after 240 calls: threads of calls do not end")
+        })
+    })
+}

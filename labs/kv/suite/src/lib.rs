@@ -1,0 +1,56 @@
+//! The suite of the key/value service. Every test ends with a check that its history is
+//! linearizable.
+//!
+//! | module | what |
+//! | --- | --- |
+//! | `service` | servers and clients of a submission, and the history of their calls |
+//! | `faults` | clients at work while messages are lost, and servers are cut off or crash |
+//! | `steered` | clusters steered into stale reads and repeated requests |
+//! | `costs` | memory and latency |
+
+mod costs;
+mod faults;
+mod service;
+mod steered;
+
+use kv_api::object::Kv;
+use labapi::Contract;
+use labkit::{Lab, Suite, Test};
+use labrpc::Knobs;
+use labrt::time::Duration;
+
+/// The lab.
+pub const LAB: Lab = Lab::of(&[SUITE]);
+
+/// The suite.
+pub const SUITE: Suite = Suite {
+    id: "kv",
+    title: "A key/value service on Raft",
+    course: "the toolkit",
+    budget_s: 400.0,
+    needs: Some(Kv::KIND),
+    knobs: Knobs { latency: Duration::from_millis(2), long_delays: false, ..Knobs::comp385() },
+    limits: &[
+        service::PROGRESS,
+        costs::LATENCY,
+        costs::GROWTH,
+        costs::THREADS,
+        labkit::history::STEPS,
+    ],
+    tests: &[
+        faults::BASIC,
+        faults::MANY_CLIENTS,
+        costs::LATENCY_TEST,
+        faults::LOST_REPLIES,
+        steered::REPEATED_REQUESTS,
+        faults::PARTITIONS,
+        steered::DEPOSED_LEADER,
+        faults::CRASHES,
+        costs::BOUNDED_MEMORY,
+        steered::DUPLICATES_IN_SNAPSHOTS,
+        faults::EVERYTHING,
+    ],
+    ..Suite::USUAL
+};
+
+const USUAL: Test = Test { time_limit_s: 300.0, ..Test::USUAL };

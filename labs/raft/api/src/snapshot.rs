@@ -1,0 +1,127 @@
+//! Log compaction (§7), an optional part of the contract.
+
+use std::sync::Arc;
+
+use labrt::channel::Sender;
+use serde::{Deserialize, Serialize};
+
+use crate::{ApplyMsg, Config, LogIndex, Raft, State, Term};
+
+/// The state of a state machine after the entry at `index`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Snapshot {
+    /// The last entry that it includes.
+    pub index: LogIndex,
+    /// The state machine's bytes, which are opaque to Raft.
+    pub data: Arc<[u8]>,
+}
+
+/// What a server hands to its state machine. Indices only rise: a command follows the index before
+/// it, and a snapshot skips ahead.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Update {
+    /// The next committed entry.
+    Command(ApplyMsg),
+    /// Replaces the whole state. A server that restarts with a snapshot sends that first.
+    Snapshot(Snapshot),
+}
+
+impl Update {
+    /// The index that a state machine has reached with it.
+    pub fn index(&self) -> LogIndex {
+        match self {
+            Self::Command(ApplyMsg { index, .. }) | Self::Snapshot(Snapshot { index, .. }) => {
+                *index
+            }
+        }
+    }
+}
+
+impl From<ApplyMsg> for Update {
+    fn from(message: ApplyMsg) -> Self {
+        Self::Command(message)
+    }
+}
+
+impl From<Snapshot> for Update {
+    fn from(snapshot: Snapshot) -> Self {
+        Self::Snapshot(snapshot)
+    }
+}
+
+/// The way to a state machine. A plain [`Config`] converts into one with this, so that a Raft needs
+/// only one constructor.
+#[derive(Clone, Debug)]
+pub struct Updates(Channel);
+
+#[derive(Clone, Debug)]
+enum Channel {
+    Commands(Sender<ApplyMsg>),
+    All(Sender<Update>),
+}
+
+/// The state machine has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Closed;
+
+impl Updates {
+    /// Hands a command or a snapshot to the state machine. It may block, and meanwhile the state
+    /// machine may call [`Snapshots::snapshot`]: do not hold the server's lock.
+    ///
+    /// # Errors
+    /// When the state machine has ended.
+    #[track_caller]
+    pub fn send(&self, update: impl Into<Update>) -> Result<(), Closed> {
+        match (&self.0, update.into()) {
+            (Channel::All(to), update) => to.send(update).map_err(|_| Closed),
+            (Channel::Commands(to), Update::Command(it)) => to.send(it).map_err(|_| Closed),
+            (Channel::Commands(_), Update::Snapshot(_)) => {
+                panic!("a snapshot is sent to a state machine that has never taken one")
+            }
+        }
+    }
+}
+
+impl From<Sender<Update>> for Updates {
+    fn from(sender: Sender<Update>) -> Self {
+        Self(Channel::All(sender))
+    }
+}
+
+impl From<Config> for Config<Updates> {
+    fn from(Config { peers, me, persister, apply }: Config) -> Self {
+        Self { peers, me, persister, apply: Updates(Channel::Commands(apply)) }
+    }
+}
+
+/// A Raft that compacts its log. It serves [`INSTALL_SNAPSHOT`](crate::INSTALL_SNAPSHOT), too.
+///
+/// Term, vote, snapshot and log go into one [`save`](crate::Persister::save): a crash between two
+/// saves would leave a log that does not fit its snapshot.
+pub trait Snapshots: Raft {
+    /// Like [`Raft::make`], which can be `Self::make_with_snapshots(config.into())`.
+    fn make_with_snapshots(config: Config<Updates>) -> Arc<Self>
+    where
+        Self: Sized;
+
+    /// The state machine has taken `snapshot`: the server saves it and discards the entries that it
+    /// includes. One that is no later than the server's own changes nothing.
+    fn snapshot(&self, snapshot: Snapshot);
+
+    /// Opens the server to the checkers, which otherwise judge only its traffic. Nobody asks a
+    /// server that was killed.
+    fn inspect(&self) -> Option<Compacted> {
+        None
+    }
+}
+
+/// The state of a server whose log begins after a snapshot.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Compacted {
+    /// The last index that the snapshot includes; 0 where there is none.
+    pub last_included_index: LogIndex,
+    /// Term of the entry there.
+    pub last_included_term: Term,
+    /// The state, whose `log` has only the entries after that.
+    pub state: State,
+}

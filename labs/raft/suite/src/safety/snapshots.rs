@@ -1,0 +1,69 @@
+//! Snapshots (§7).
+//!
+//! A snapshot stands for the committed log up to its last entry. So an InstallSnapshot is judged as
+//! an AppendEntries that brings this whole log and says that it is committed, and every other check
+//! stays as it is.
+
+use raft_api::{LogIndex, ServerId};
+use raft_trace::Property::{CommitRule, LogMatching};
+
+use super::State;
+use super::history::EventKind;
+use super::violation::{Verdict, Violation};
+use crate::traffic::{Append, EntrySeen, Install, Position};
+
+impl State {
+    /// The AppendEntries that `install` stands for, as far back as its entries were seen.
+    pub(super) fn as_append(&self, Install { term, leader, last }: Install) -> Append {
+        let (mut entries, mut prev) = (Vec::new(), last);
+        while let Some((command, before)) = self.chain.command(prev).zip(self.chain.before(prev)) {
+            entries.push(EntrySeen { term: prev.term, command });
+            prev = before;
+        }
+        entries.reverse();
+        Append { term, leader, prev, entries, commit: last.index }
+    }
+
+    /// The leader `server` sends a snapshot to `to`.
+    pub(super) fn sends_snapshot(
+        &mut self,
+        server: ServerId,
+        to: ServerId,
+        install: Install,
+    ) -> Verdict {
+        self.has_snapshot(server, install.last)?;
+        let append = self.as_append(install);
+        self.leader_sends(server, &append)?;
+        self.tells(to, &append);
+        Ok(())
+    }
+
+    /// `server` shows a snapshot that ends with `last`, which must be a committed entry.
+    pub(super) fn has_snapshot(&mut self, server: ServerId, last: Position) -> Verdict {
+        if last.index == 0 || !self.sees_entries() || self.is_hidden_commit(last.index) {
+            return Ok(());
+        }
+        let who = format!("the snapshot of server {server} ends with {last}");
+        let violation = match self.commits.term_at(last.index) {
+            Some(term) if term == last.term => return Ok(()),
+            Some(term) => {
+                let message = format!("{who}, but the entry there is of term {term} (§7)");
+                Violation::new(LogMatching, message).terms([last.term, term]).index(last.index)
+            }
+            None => self.uncommitted(who, last.index),
+        };
+        Err(violation.servers([server]))
+    }
+
+    /// A state machine skips to a snapshot at `index`.
+    pub(super) fn restores(&mut self, server: ServerId, index: LogIndex) -> Verdict {
+        self.history.add(server, EventKind::Applies { index });
+        self.coverage.count(CommitRule);
+        if self.is_hidden_commit(index) { Ok(()) } else { self.has_heard_of_commit(server, index) }
+    }
+
+    /// Whether `server` may have discarded the entry at `index`, and so cannot compare its term.
+    pub(super) fn may_have_discarded(&self, server: ServerId, index: LogIndex) -> bool {
+        self.compacts && index < self.servers[server].commit_heard
+    }
+}
