@@ -57,8 +57,19 @@ struct Outputs {
 }
 
 impl Outputs {
-    /// Adds a save. It replaces the turn's earlier ones, since the judge only needs the last,
-    /// unless the judge wants to crash the server between two.
+    /// Adds an output. A save replaces the one before it, unless others have heard from the server
+    /// in between: a crash may follow what they heard, and must find the earlier save on disk.
+    fn push(&mut self, output: Output) {
+        match output {
+            Output::Save(_) => self.save(output),
+            Output::Log { .. } | Output::Note(_) | Output::Busy { .. } => self.all.push(output),
+            _ => {
+                self.all.push(output);
+                self.fence = self.all.len();
+            }
+        }
+    }
+
     fn save(&mut self, save: Output) {
         let is_save = |output: &mut Output| matches!(output, Output::Save(_));
         self.all.extract_if(self.fence.., is_save).for_each(drop);
@@ -142,14 +153,13 @@ impl Mail {
         };
         let mut told = lock(outputs);
         match output {
-            Output::Save(_) => return told.save(output),
-            Output::Log { .. } | Output::Note(_) | Output::Busy { .. } => {}
+            Output::Save(_) | Output::Log { .. } | Output::Note(_) | Output::Busy { .. } => {}
             // Who reads them has nothing to say to them.
             Output::Event(_) | Output::Returned { .. } => guest::speak(),
             _ if lock(draws).next_u64().is_multiple_of(HEARD_AT_ONCE) => guest::end_turn(),
             _ => guest::speak(),
         }
-        told.all.push(output);
+        told.push(output);
     }
 
     /// Reports each of the next `count` saves by itself. On the real clock all are.
@@ -205,5 +215,30 @@ pub(crate) struct Peer {
 impl Carrier for Peer {
     fn carry(&self, method: &str, request: Vec<u8>) -> labrpc::Answer {
         self.mail.call(self.to, method, request)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn saves_around(between: Output) -> Vec<Option<u8>> {
+        let mut outputs = Outputs::default();
+        for output in [Output::Save(vec![1]), between, Output::Save(vec![2])] {
+            outputs.push(output);
+        }
+        let saved = |output| if let Output::Save(state) = output { Some(state[0]) } else { None };
+        outputs.take().into_iter().map(saved).collect()
+    }
+
+    #[test]
+    fn a_save_stays_before_the_answer_that_relies_on_it() {
+        let answer = Output::Answer { id: 0, result: answer::encoded(Ok(Vec::new())) };
+        assert_eq!(saves_around(answer), [Some(1), None, Some(2)]);
+    }
+
+    #[test]
+    fn saves_that_nobody_can_tell_apart_are_merged() {
+        assert_eq!(saves_around(Output::Note("a note".into())), [None, Some(2)]);
     }
 }
