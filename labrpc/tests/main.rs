@@ -1,6 +1,6 @@
 //! The network as servers and tests use it. All tests are one program, which links once.
 //!
-//! What the suite `labrpc` asks of a network is not repeated here: `labkit` holds this
+//! The checks of the suite `labrpc` are not repeated here: `labkit` holds this
 //! one to it.
 
 mod common;

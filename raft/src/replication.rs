@@ -18,7 +18,7 @@ use crate::server::Server;
 use crate::state::State;
 use crate::timing::MAX_ENTRIES;
 
-/// What a leader sends to a follower.
+/// A leader's message to a follower.
 enum Message {
     Append(AppendEntriesArgs),
     Snapshot(InstallSnapshotArgs),

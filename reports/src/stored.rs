@@ -13,7 +13,7 @@ pub struct ReadError(String);
 
 /// A file that is being read.
 pub(crate) struct Stored<'a> {
-    /// What it should hold: "report".
+    /// The expected kind of file: "report".
     pub(crate) kind: &'static str,
     pub(crate) path: &'a Path,
 }

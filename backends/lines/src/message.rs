@@ -48,7 +48,7 @@ pub(super) enum EventKind {
     Call { id: u64, op: &'static str, key: String, value: Option<String> },
 }
 
-/// What a process is in the key/value service.
+/// The role of a process in the key/value service.
 #[derive(Debug, Serialize)]
 #[serde(tag = "role", rename_all = "kebab-case")]
 pub(super) enum InService {

@@ -46,7 +46,7 @@ pub(super) struct Launcher {
     pub(super) delay_one_in: u32,
 }
 
-/// What a process is started as.
+/// The role that a process is started in.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Role {
     Raft,

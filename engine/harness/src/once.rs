@@ -210,7 +210,7 @@ fn config(request: &Request, work: &Work, time_limit_s: Option<f64>) -> Result<C
             NoRun(format!("cannot write the trace to {}: {error}", path.display()))
         })?;
     }
-    // What is delayed is threads of the submission, wherever they are.
+    // The submission's threads are delayed, in whichever process they run.
     let is_elsewhere = request.node.is_some() || request.command.is_some();
     let policy = match request.policy {
         Policy::Random { .. } if is_elsewhere => Policy::Random { delay_one_in: 0 },

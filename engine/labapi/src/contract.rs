@@ -32,13 +32,13 @@ pub trait Contract: Sized + 'static {
     /// those threads overlap, and no time passes meanwhile.
     const GATHERS_CALLS: bool = false;
 
-    /// What an object is made from.
+    /// The arguments that an object is made from.
     type Init: Message;
-    /// What a test asks of it.
+    /// A test's request to the object.
     type Call: Message;
-    /// What it answers.
+    /// The object's answer to a call.
     type Answer: Message;
-    /// What it tells the test unasked.
+    /// An event that the object reports unasked.
     type Event: Message;
 
     /// The name of the thread that makes `call`; none for a call that never waits and needs none.

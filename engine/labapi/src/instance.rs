@@ -101,7 +101,7 @@ impl<C: Contract> Instance<C> {
         self.process.features().iter().any(|it| it == feature)
     }
 
-    /// Its threads that still live, each with what it is doing.
+    /// The object's live threads, each with what it is doing.
     pub fn threads(&self) -> Option<Vec<Thread>> {
         let Value::Threads(threads) = self.process.call(Call::Threads, None)? else { return None };
         Some(threads)

@@ -1,4 +1,4 @@
-//! What a lab's API is written with. Submissions link this crate, and no test.
+//! The types that a lab's API is written with. Submissions link this crate, and no test.
 //!
 //! A lab declares a [`Contract`]: the types that its tests and a solution exchange. A solution is
 //! an [`Object`] of that contract. Tests reach it through an [`Instance`], whether it lives in

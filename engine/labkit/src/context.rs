@@ -198,7 +198,7 @@ impl Context {
         self.schedule.as_deref()
     }
 
-    /// The same with the locks that were found when the submission was compiled.
+    /// Adds the locks that were found when the submission was compiled.
     #[must_use]
     pub fn with_locks(self, locks: Option<Locks>) -> Self {
         Self { locks: locks.map(Arc::new), ..self }

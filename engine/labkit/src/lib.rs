@@ -1,4 +1,4 @@
-//! What a lab's tests are written with. `docs/extending.md` builds a lab with it.
+//! The library for writing a lab's tests. `docs/extending.md` builds a lab with it.
 //!
 //! | module | what |
 //! | --- | --- |

@@ -15,11 +15,11 @@ pub fn set(values: BTreeMap<String, f64>) {
 /// A limit inside a test. Its suite lists it in [`Suite::limits`](crate::Suite::limits).
 #[derive(Clone, Copy, Debug)]
 pub struct Limit {
-    /// Its name in the settings; that of a time ends with `-s`.
+    /// The limit's key in the settings; a time's key ends with `-s`.
     pub name: &'static str,
-    /// Its value unless the course sets another.
+    /// The value unless the course sets another.
     pub default: f64,
-    /// What it limits.
+    /// A description for `grader list`.
     pub about: &'static str,
 }
 

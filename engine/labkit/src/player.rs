@@ -14,7 +14,7 @@ use crate::{Cluster, Result};
 
 const NONE_IN_TIME: &str = ": there was none in time";
 
-/// What the words of a scenario mean in a lab. An event that finds nobody does nothing.
+/// A lab's meaning for the words of a scenario. An event that finds no server does nothing.
 pub trait Workload {
     /// Gives each of `servers` so many fresh requests. Returns what is to follow `submit` in the
     /// history: `: server 2 accepts 7`.

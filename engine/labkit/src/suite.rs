@@ -19,7 +19,7 @@ pub struct Together {
 /// A lab: all that a judge knows of it.
 #[derive(Clone, Copy, Debug)]
 pub struct Lab {
-    /// Its suites, in the order in which one works on them. One with the id of an earlier suite
+    /// The lab's suites, in the order of work on them. One with the id of an earlier suite
     /// adds its tests to that.
     pub suites: &'static [Suite],
     /// How scenarios are played to its solutions; none where they are not.

@@ -10,7 +10,7 @@ use crate::search::{Outcome, Search, Span};
 /// Steps that one key gets before the next has its turn, so that a hard key hides no violation.
 const TURN: u64 = 200_000;
 
-/// What the moments of a history count. They serve explanations; the check uses only the order in
+/// The unit of a history's times. Times serve explanations; the check uses only the order in
 /// which calls and returns were recorded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
@@ -44,7 +44,7 @@ pub enum Verdict {
 /// A call or a return.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Event {
-    /// Its place among all events.
+    /// The event's position in the history.
     pub(crate) order: usize,
     pub(crate) at: u64,
 }
@@ -70,7 +70,7 @@ impl<M: Model> Operation<M> {
     }
 }
 
-/// What clients have called and got back. An operation that never completes may take effect at any
+/// Clients' calls and their answers. An operation that never completes may take effect at any
 /// time after its call, or never.
 pub struct History<M: Model> {
     pub(crate) unit: Unit,

@@ -18,9 +18,9 @@ const TYPES: [&str; 4] = ["invoke", "ok", "fail", "info"];
 /// A line that is no event of the history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Malformed {
-    /// Its number, from 1.
+    /// The line number, from 1.
     pub line: u64,
-    /// What is wrong with it.
+    /// The reason why the line is refused.
     pub why: String,
 }
 

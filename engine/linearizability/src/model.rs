@@ -6,7 +6,7 @@ use std::hash::Hash;
 pub trait Model: Sized {
     /// A call with its arguments.
     type Call: Eq + Hash;
-    /// What a call returns.
+    /// The result of a call.
     type Answer;
     /// The state of one key. The search is fast where few states differ.
     type State: Clone + Eq + Hash;
@@ -40,9 +40,9 @@ pub trait Model: Sized {
         false
     }
 
-    /// What a client did, in the past tense: `read x = "a"`.
+    /// Describes an operation in the past tense: `read x = "a"`.
     fn deed(call: &Self::Call, answer: Option<&Self::Answer>) -> String;
 
-    /// The same as a noun: `append of "b"`.
+    /// Describes an operation as a noun: `append of "b"`.
     fn noun(call: &Self::Call, answer: Option<&Self::Answer>) -> String;
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::Model;
 use crate::kv::quoted;
 
-/// What a register holds.
+/// The content of a register.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Value {
     /// Nothing yet.
@@ -32,11 +32,11 @@ impl fmt::Display for Value {
 pub struct Call {
     /// The name of the register; empty where there is only one.
     pub key: String,
-    /// What is done to it.
+    /// The operation on that register.
     pub action: Action,
 }
 
-/// What is done to a register.
+/// An operation on a register.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Action {
     /// Returns the value.
@@ -47,7 +47,7 @@ pub enum Action {
     Cas(Value, Value),
 }
 
-/// What a call returns.
+/// The result of a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     /// A read has found this value.

@@ -39,7 +39,7 @@ pub(crate) enum Outcome {
 #[derive(Clone, Copy)]
 struct Pending {
     span: u32,
-    /// Its bit in [`Point::done`], which is free again after its return.
+    /// The operation's bit in [`Point::done`], which is free again after its return.
     slot: u8,
     is_read: bool,
 }

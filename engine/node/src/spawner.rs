@@ -144,11 +144,11 @@ fn lock(control: &Mutex<Control>) -> MutexGuard<'_, Control> {
 
 /// A life that talks in frames.
 pub struct StartedLife {
-    /// Its number.
+    /// The life's number.
     pub life: Life,
     /// The conversation with it.
     pub pipes: Pipes,
-    /// What it prints.
+    /// The process's standard output and error.
     pub printed: Printed,
     /// Whether it was found to be stuck, and has been asked where. It can only answer that.
     pub is_stuck: Arc<AtomicBool>,

@@ -169,10 +169,10 @@ pub struct Catalogue {
 /// A limit inside a test.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NamedLimit {
-    /// Its name in the settings: `idle-rpcs`.
+    /// The limit's key in the settings: `idle-rpcs`.
     pub name: String,
-    /// Its value as the test was published.
+    /// The value in the published test.
     pub default: f64,
-    /// What it limits.
+    /// A description for `grader list`.
     pub about: String,
 }

@@ -149,7 +149,7 @@ pub struct Role {
     pub kind: String,
     /// See [`Request::vlevel`].
     pub vlevel: u8,
-    /// What it is to do, as its lab writes that.
+    /// The role's instructions, in its lab's format.
     pub instructions: String,
 }
 

@@ -35,7 +35,7 @@ pub struct Program {
     pub judge: Option<Judge>,
     /// The judge with the submission linked in, for runs in one process.
     pub joined: Option<PathBuf>,
-    /// What a course has changed in tests, by their full ids.
+    /// The course's changes to tests, by full test id.
     pub adjustments: Arc<BTreeMap<String, Adjustment>>,
     /// Command whose processes are the submission's servers; none where they are processes of
     /// `path`.
@@ -57,7 +57,7 @@ pub struct Program {
     pub starts: Option<Vec<PathBuf>>,
 }
 
-/// What a course has changed in a test.
+/// A course's changes to one test.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Adjustment {
     /// See [`Request::scenario`](protocol::Request::scenario).

@@ -8,9 +8,9 @@ use two_phase_commit_api::{Call, Event, TwoPhaseCommit};
 
 /// The coordinator or a participant.
 pub struct Server {
-    /// Its number; `COORDINATOR` coordinates.
+    /// This server's number; `COORDINATOR` coordinates.
     me: usize,
-    /// Its peers, its storage, and `events.emit(…)`.
+    /// Peers, storage, and `events.emit(…)`.
     env: Env<Event>,
 }
 

@@ -35,13 +35,13 @@ pub(super) struct Course {
     pub(super) judge: PathBuf,
 }
 
-/// What a course's crates are built with.
+/// The compiler and libraries for a course's crates.
 pub(super) struct Tools<'a> {
     /// The compiler.
     pub(super) rustc: PathBuf,
     /// The libraries that they may depend on, by package.
     pub(super) libraries: BTreeMap<String, PathBuf>,
-    /// Those of them that only a judge has, so that no API may depend on them.
+    /// Libraries that only a judge has, so that no API may depend on them.
     pub(super) only_for_suites: BTreeSet<String>,
     /// The folder with all that those are made of.
     pub(super) folder: &'a Path,

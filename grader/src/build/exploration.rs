@@ -16,7 +16,7 @@ pub(crate) fn suite(catalogue: &Catalogue) -> SuiteInfo {
     suite_of(Labs::explored(), catalogue)
 }
 
-/// The same for `lab`.
+/// Describes the exploration of `lab` as a suite.
 pub(super) fn suite_of(lab: &Lab, catalogue: &Catalogue) -> SuiteInfo {
     let kind = &lab.contracts[0];
     let is_there = |suite: &SuiteInfo| suite.tests_kind(kind) && suite.implemented;

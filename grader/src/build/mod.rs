@@ -195,7 +195,7 @@ impl Harness {
         })
     }
 
-    /// That of a submission's `programs`, for runs with this isolation.
+    /// Creates the harness for a submission's `programs`, for runs with this isolation.
     fn hosted(
         programs: &Programs,
         isolation: Isolation,
@@ -210,7 +210,7 @@ impl Harness {
         Self { isolation: Some(isolation), ..harness }.changed(builder.settings)
     }
 
-    /// The same with the course's scenarios and limits.
+    /// Applies the course's scenarios and limits.
     fn changed(mut self, settings: &BuildSettings) -> Result<Self> {
         self.program.adjustments = Arc::new(changes::apply(&mut self.catalogue, settings)?);
         self.course = course_terms(settings)?;

@@ -59,7 +59,7 @@ pub(crate) struct Prebuilt {
     pub(crate) reference: Option<PathBuf>,
     /// Libraries that a submission may depend on, by package.
     libraries: BTreeMap<String, Library>,
-    /// Those of them that are the course's own, wherever a submission says that it has them from.
+    /// The course's own APIs. Their paths in a submission's manifest are ignored.
     own_apis: Vec<String>,
     /// The folder with the files of all libraries and of their dependencies, which a linker reads.
     pub(crate) folder: PathBuf,

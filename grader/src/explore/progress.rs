@@ -1,4 +1,4 @@
-//! What an exploration shows of its progress.
+//! Progress display for an exploration.
 
 use reports::units::plural;
 use scenario::Scenario;

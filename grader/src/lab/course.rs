@@ -13,7 +13,7 @@ use super::FILE;
 pub(crate) struct Crate {
     /// The name of its package.
     pub(crate) name: String,
-    /// Its folder.
+    /// The crate's folder.
     pub(crate) folder: PathBuf,
     /// Whether submissions link it. Else it has a `LAB`, and only the judge does.
     pub(crate) is_api: bool,

@@ -41,12 +41,12 @@ pub(crate) struct Lab {
     pub(crate) explore_servers: Vec<usize>,
     /// Kind of the contract whose solutions get scenarios with snapshots, too.
     pub(crate) explore_snapshots: Option<String>,
-    /// What `grader new` writes.
+    /// The package that `grader new` writes.
     pub(crate) starter: Starter,
-    /// Its folder, if it is a course's own.
+    /// The lab's folder, if it is a course's own.
     #[serde(skip)]
     pub(crate) folder: Option<PathBuf>,
-    /// Its API and its suite then.
+    /// The API and suite crates of a course's own lab.
     #[serde(skip)]
     pub(crate) crates: Vec<Crate>,
 }
@@ -66,7 +66,7 @@ pub(crate) fn is_name(text: &str) -> bool {
     !text.is_empty() && text.chars().all(is_plain)
 }
 
-/// What `grader new` writes for a lab.
+/// The starter package of a lab.
 #[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Starter {
@@ -74,7 +74,7 @@ pub(crate) struct Starter {
     pub(crate) builds_on: Option<String>,
     /// The suites that a student is told of, in the order in which one works on them.
     pub(crate) suites: Vec<String>,
-    /// Those of them that a server in another language cannot pass.
+    /// Suites that a server in another language cannot pass.
     #[serde(default)]
     pub(crate) only_in_rust: Vec<String>,
     /// The calls by which the package says that it implements the lab.

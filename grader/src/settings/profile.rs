@@ -13,7 +13,7 @@ pub(super) const KEY: &str = "profile";
 
 /// Keys that no profile may set. A replay must find the same tests without being told a profile.
 const REFUSED: &[&str] = &["build", "labs", KEY];
-/// The same for the keys of one suite or test.
+/// Keys of one suite or test that a profile may not set.
 const REFUSED_INSIDE: &[&str] = &["limits", "scenario"];
 
 /// The settings in `text` with those of the profile `name`. `text` was read as [`Settings`] before,

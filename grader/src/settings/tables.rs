@@ -30,17 +30,17 @@ pub(crate) struct BuildSettings {
     /// The folders that `labs` names, absolute.
     #[serde(skip)]
     pub(crate) labs: Vec<PathBuf>,
-    /// What `[suites]` and `[tests]` change in the suites themselves, by id.
+    /// Changes that `[suites]` and `[tests]` make to the suites themselves, by id.
     #[serde(skip)]
     pub(crate) changes: BTreeMap<String, Change>,
 }
 
-/// What a course changes in a suite or a test.
+/// A course's changes to a suite or a test.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Change {
     /// The scenario of a test that it adds.
     pub(crate) scenario: Option<Scenario>,
-    /// What that test shows.
+    /// The description of a scenario's test.
     pub(crate) description: Option<String>,
     /// Values of limits that have a name.
     pub(crate) limits: BTreeMap<String, Amount>,

@@ -14,13 +14,13 @@ use super::{Change, Cluster, Life, ServerId, Servers};
 /// A request as it has left, for [`Cluster::repeat`].
 #[derive(Clone, Debug)]
 pub struct Sent {
-    /// Its sender.
+    /// The life that sent the request.
     pub from: Life,
     /// The server that it was meant for.
     pub to: ServerId,
-    /// Its method.
+    /// The RPC's name.
     pub method: String,
-    /// Its encoded arguments.
+    /// The encoded arguments.
     pub request: Vec<u8>,
 }
 

@@ -46,12 +46,12 @@ pub struct Life {
     pub number: u32,
 }
 
-/// What a life begins with.
+/// The inputs that a life begins with.
 #[derive(Debug)]
 pub struct Birth {
     /// The life.
     pub life: Life,
-    /// Its ways to all servers, by their numbers.
+    /// Client ends to all servers, indexed by server number.
     pub peers: Vec<ClientEnd>,
     /// A copy of what the life before it had saved.
     pub storage: Persister,
@@ -59,7 +59,7 @@ pub struct Birth {
 
 /// How a lab makes and watches the instances of a cluster.
 pub trait Servers: Sized + Send + Sync + 'static {
-    /// What a test has of one life.
+    /// A test's handle on one life.
     type Instance: Clone + Send + 'static;
 
     /// Makes an instance, and the server that answers its peers.
@@ -98,7 +98,7 @@ pub enum Change {
     CutOff(Life),
     /// It has crashed right after a save. It is stopped a little later.
     Struck(Life),
-    /// Its storage is about to be copied for the next life. Only here may a listener wait.
+    /// The life's storage is about to be copied for the next. Only here may a listener wait.
     Ending(Life),
 }
 

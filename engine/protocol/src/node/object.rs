@@ -10,7 +10,7 @@ use super::Thread;
 pub struct Object {
     /// The kind of its contract.
     pub kind: String,
-    /// What it is made from.
+    /// The encoded arguments that the object is made from.
     pub init: ByteBuf,
     /// How many peers it can call.
     pub peers: usize,

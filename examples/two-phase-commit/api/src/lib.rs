@@ -39,7 +39,7 @@ pub enum Decision {
     Abort,
 }
 
-/// What a test asks of a server. Calls return at once, without waiting for other servers.
+/// A test's request to a server. Calls return at once, without waiting for other servers.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Call {
     /// Tells a participant how to vote. If it was not told, or has crashed since without having
@@ -49,7 +49,7 @@ pub enum Call {
     Begin(Txn),
 }
 
-/// What a server has saved. A crash can come between a save and its event, so a server that
+/// A step that a server has saved. A crash can come between save and event, so a server that
 /// restarts emits the events of each transaction again, in their order.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub enum Event {

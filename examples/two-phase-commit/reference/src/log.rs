@@ -1,4 +1,4 @@
-//! What a server keeps over a crash: the events of each transaction.
+//! A server's persistent log: the events of each transaction.
 
 use std::collections::BTreeMap;
 

@@ -7,7 +7,7 @@ use labkit::cluster::ServerId;
 use labkit::expect::violation;
 use two_phase_commit_api::{COORDINATOR, Decision, Event, Txn, Vote};
 
-/// What is known of one transaction.
+/// The events seen for one transaction.
 #[derive(Default)]
 struct History {
     /// The participants that the test has told to vote yes.

@@ -44,7 +44,7 @@ impl Reporter for ProgressReporter {
     }
 }
 
-/// What is on the screen while a session runs. Dropping it clears the bars.
+/// The progress bars of a running session. Dropping it clears them.
 struct View {
     /// Answers keys and the signal, and keeps what is typed out of the bars.
     listener: Option<StatusListener>,

@@ -8,7 +8,7 @@ use {{ library }}_api::{Broadcast, Delivered, Post};
 
 /// One server.
 pub struct Server {
-    /// Its peers, its storage, and `events.emit(Delivered(…))`.
+    /// Peers, storage, and `events.emit(Delivered(…))`.
     env: Env<Delivered>,
 }
 

@@ -31,7 +31,7 @@ impl Contract for Kv {
     }
 }
 
-/// What a node is.
+/// A node's role and its arguments.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub enum Init {
     /// The server of this number, and its [`ServerConfig::snapshot_every`].
@@ -40,7 +40,7 @@ pub enum Init {
     Client(ClientId),
 }
 
-/// What a test asks of a node.
+/// A test's request to a node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Call {
     /// A client reads this key.
@@ -55,7 +55,7 @@ pub enum Call {
     Kill,
 }
 
-/// What a node answers.
+/// A node's answer to a call.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Answer {
     /// The value that was read; empty for the other calls.

@@ -1,4 +1,4 @@
-//! What a client asks, and a server answers.
+//! The messages between clients and servers.
 
 use contracts::kv::ClientId;
 use serde::{Deserialize, Serialize};

@@ -70,7 +70,7 @@ fn bounded_memory(service: &Service) -> Result {
         0 => Call::Put("x".into(), format!("{:0>8}", service.fresh())),
         _ => Call::Get("x".into()),
     };
-    // What each server has saved right after a snapshot: the least over some calls.
+    // Each server's saved bytes right after a snapshot: the minimum over some calls.
     let least = || {
         let mut least = vec![usize::MAX; cluster.size()];
         for number in 0..20 {

@@ -25,7 +25,7 @@ pub(crate) enum Idle {
     Leave,
 }
 
-/// What the other workers do with the input files while one does the whole job.
+/// The other workers' pretended work on the input files, while one does the whole job.
 pub(crate) type Pretence = fn(&dyn Application, &[&str]) -> Result<(), Error>;
 
 /// The decisions that coordinator and worker can get wrong.

@@ -45,10 +45,10 @@ pub struct Compaction {
     pub repeats: bool,
 }
 
-/// What a state machine tells its test.
+/// An event that a state machine reports to its test.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Event {
-    /// Its server has sent it this.
+    /// The state machine received this update from its server.
     Got(Update),
     /// It takes a snapshot at this index.
     Takes(LogIndex),
@@ -69,7 +69,7 @@ impl Digest {
         Self { index: self.index + 1, hash }
     }
 
-    /// Its snapshot. The data is text, so that it fits into JSON.
+    /// Encodes the state as a snapshot. The data is text, so that it fits into JSON.
     pub fn snapshot(self) -> Snapshot {
         let Self { index, hash } = self;
         Snapshot { index, data: format!("{index}:{hash:x}").into_bytes().into() }

@@ -88,7 +88,7 @@ pub enum Call {
     Inspect,
 }
 
-/// What such a method returns.
+/// The result of a call.
 #[derive(Debug, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the traits say what each is")]
 pub enum Answer {

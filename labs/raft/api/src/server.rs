@@ -64,7 +64,7 @@ pub trait Raft: Send + Sync + 'static {
 pub struct RaftInstance {
     /// The server.
     pub raft: Arc<dyn Raft>,
-    /// The same server from inside; none when the submission keeps it closed.
+    /// The server's internals; none when the submission keeps them closed.
     pub internals: Option<Arc<dyn RaftInternals>>,
     /// The process that hosts it; none when that is the test's own.
     pub process: Option<Arc<dyn Process>>,

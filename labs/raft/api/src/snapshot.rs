@@ -16,7 +16,7 @@ pub struct Snapshot {
     pub data: Arc<[u8]>,
 }
 
-/// What a server hands to its state machine. Indices only rise: a command follows the index before
+/// A server's update to its state machine. Indices only rise: a command follows the index before
 /// it, and a snapshot skips ahead.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Update {

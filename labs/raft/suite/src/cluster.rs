@@ -59,7 +59,7 @@ impl Setup {
         Self { demands: Demands::CS350, ..Self::comp385(servers) }
     }
 
-    /// The same on an unreliable network.
+    /// Makes the network unreliable.
     #[must_use]
     pub const fn unreliable(self) -> Self {
         Self { unreliable: true, ..self }

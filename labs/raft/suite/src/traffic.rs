@@ -155,7 +155,7 @@ enum PendingRequest {
     Vote(Term),
     /// By the leader of this term, to hold a log that ends there.
     Append(Term, Position),
-    /// The same by a snapshot.
+    /// An InstallSnapshot, with its term and the last position that it covers.
     Install(Term, Position),
     PreVote,
     /// Of this method.

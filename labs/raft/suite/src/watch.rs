@@ -99,7 +99,7 @@ impl Applied {
         });
     }
 
-    /// The same for an instance whose state machine takes snapshots, and tells what it gets.
+    /// Watches the events of an instance whose state machine takes snapshots.
     pub(super) fn listen(self: &Arc<Self>, life: Life) -> Events<Event> {
         let (applied, instance) = (Arc::clone(self), self.begin(life));
         Events::new(move |event| match event {

@@ -24,7 +24,7 @@ pub struct Weather;
 
 impl Contract for Weather {
     const KIND: &'static str = "weather";
-    // What is ready at one moment has no order, and time that a node gains or loses would show.
+    // Simultaneous calls have no order, and time that a node gains or loses would show.
     const GATHERS_CALLS: bool = true;
     /// The solution, the number of stations and the period.
     type Init = (Solution, usize, Duration);
@@ -49,7 +49,7 @@ pub enum Call {
     Function,
 }
 
-/// What such a method returns.
+/// The result of a call.
 #[derive(Debug, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the trait says what each is")]
 pub enum Answer {

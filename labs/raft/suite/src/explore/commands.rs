@@ -1,4 +1,4 @@
-//! What the words of a scenario mean for a Raft.
+//! Raft's meaning for the words of a scenario.
 
 use labkit::player::{Trigger, Workload};
 use labrt::time::Duration;
