@@ -30,7 +30,7 @@
 //! | `process`, `printed` | one process; the lines that it prints |
 //! | `app` | the application of a job |
 //! | `probe` | applications that show what is done with them |
-//! | `server` | answers what a worker's application [asks](node::mapreduce) |
+//! | `server` | answers what a worker's application asks |
 //! | `peer` | the judge's end of the connection to one process |
 //! | `output` | the output of a job: what it must be, what is there |
 //! | `texts` | the input of jobs in which it does not matter |

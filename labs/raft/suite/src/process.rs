@@ -37,7 +37,7 @@ impl Threads {
 }
 
 impl Cluster {
-    /// As [`start`](Self::start), with a look at the threads that the instance will have started.
+    /// Like `start`, with a look at the threads that the instance will have started.
     pub fn start_watched(&self, server: ServerId) -> Result<Threads> {
         let group = Group::new();
         let make = |config| {

@@ -3,8 +3,7 @@
 //!
 //! A submission is judged from what it cannot hide: the requests that it sends, what it answers,
 //! what it applies, and what it says when asked. If it opens its internals
-//! ([`Submission::open_raft`](labapi::Submission::open_raft)), it is judged from its state as
-//! well.
+//! (`Submission::open_raft`), it is judged from its state as well.
 //!
 //! # Why there are no false alarms
 //!
