@@ -306,3 +306,24 @@ fn packages<A: About>(
 fn references_are_broken(why: Error) -> Stop {
     Stop::new(SETUP, why.context("the toolkit's reference solutions are broken"))
 }
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+    use crate::cli::{Cli, Command};
+    use crate::settings::Settings;
+
+    /// The tests through the command build only a few entries, so they cannot see this.
+    #[test]
+    fn the_whole_corpus_fits_the_references_and_agrees_on_libraries() {
+        let Command::Audit(args) = Cli::parse_from(["grader", "audit"]).command else { panic!() };
+        let plan = AuditPlan::new(args, &Settings::default()).expect("a plan");
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+        let toolkit = Toolkit::at(root.clone(), root.join("target"));
+        let packages = Packages::make(&plan, &toolkit).expect("entries that fit");
+        let settings = packages.settings(&BuildSettings::default(), &toolkit).expect("no conflict");
+        assert!(["raft", "kv-raft"].iter().all(|name| settings.dependencies.contains_key(*name)));
+    }
+}

@@ -20,7 +20,7 @@ const PATIENCE: Duration = Duration::from_millis(500);
 /// A server of the service.
 #[derive(Debug)]
 pub struct Server {
-    raft: Arc<raft::Server>,
+    raft: Arc<kv_raft::Server>,
     state: Mutex<State>,
     /// Notified after each update.
     applied: Condvar,
@@ -34,9 +34,9 @@ struct State {
 }
 
 impl KvServer for Server {
-    type Raft = raft::Server;
+    type Raft = kv_raft::Server;
 
-    fn make(config: ServerConfig<raft::Server>) -> Arc<Self> {
+    fn make(config: ServerConfig<kv_raft::Server>) -> Arc<Self> {
         let ServerConfig { raft, updates, snapshot_every, .. } = config;
         let server = Arc::new(Self { raft, state: Mutex::default(), applied: Condvar::new() });
         let applier = Arc::clone(&server);
