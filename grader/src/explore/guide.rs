@@ -13,7 +13,7 @@
 //! others find.
 
 use std::collections::BTreeMap;
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use protocol::Record;
@@ -45,6 +45,8 @@ struct State {
     /// Rounds whose findings are in use.
     learned: u64,
     situations: BTreeMap<u32, Situation>,
+    /// The keys of `situations`, sorted, so that drawing one does not walk the map.
+    keys: Vec<u32>,
     /// The runs that have ended in rounds that are not in use yet, by how many began before them.
     ended: BTreeMap<u64, Ended>,
 }
@@ -52,7 +54,7 @@ struct State {
 /// The parts of a run that others learn from.
 #[derive(Debug)]
 struct Ended {
-    drawn: DrawnRun,
+    drawn: Arc<DrawnRun>,
     rpcs: u64,
     situations: Vec<u32>,
 }
@@ -63,7 +65,7 @@ struct Situation {
     /// Runs that got into it.
     runs: u64,
     /// Of those runs, the one with the fewest messages, which takes the least time.
-    drawn: DrawnRun,
+    drawn: Arc<DrawnRun>,
     /// Number of messages in that run.
     rpcs: u64,
 }
@@ -99,7 +101,7 @@ impl<'a> Guide<'a> {
     pub(super) fn learn(&self, run: u64, drawn: &DrawnRun, result: &RunResult) {
         let told = |record: &Record| (record.rpcs, record.situations.clone());
         let (rpcs, situations) = result.record.as_ref().map(told).unwrap_or_default();
-        self.take_in(run, Ended { drawn: drawn.clone(), rpcs, situations });
+        self.take_in(run, Ended { drawn: Arc::new(drawn.clone()), rpcs, situations });
     }
 
     fn take_in(&self, run: u64, ended: Ended) {
@@ -127,6 +129,8 @@ impl State {
                     self.take(&ended);
                 }
             }
+            // The stable sort merges the new keys into the sorted ones in linear time.
+            self.keys.sort();
             self.learned += 1;
         }
         true
@@ -135,8 +139,10 @@ impl State {
     fn take(&mut self, ended: &Ended) {
         let Ended { drawn, rpcs, situations } = ended;
         for situation in situations {
-            let new = || Situation { runs: 0, drawn: drawn.clone(), rpcs: *rpcs };
-            let known = self.situations.entry(*situation).or_insert_with(new);
+            let known = self.situations.entry(*situation).or_insert_with(|| {
+                self.keys.push(*situation);
+                Situation { runs: 0, drawn: drawn.clone(), rpcs: *rpcs }
+            });
             known.runs += 1;
             if *rpcs < known.rpcs {
                 (known.drawn, known.rpcs) = (drawn.clone(), *rpcs);
@@ -164,10 +170,10 @@ impl State {
         let all = self.situations.len() as u64;
         let draw = |number| {
             let place = seeds::of_run(seed, "rare", number) % all;
-            self.situations.values().nth(place as usize)
+            self.situations.get(&self.keys[place as usize])
         };
         let drawn = (0..DRAWN).filter(|_| all > 0).filter_map(draw);
-        drawn.min_by_key(|situation| situation.runs).map(|situation| &situation.drawn)
+        drawn.min_by_key(|situation| situation.runs).map(|situation| &*situation.drawn)
     }
 }
 
@@ -200,6 +206,7 @@ mod tests {
             let (run, drawn) = under_way.remove(place);
             let hash = xxh3_64(drawn.scenario.to_string().as_bytes()) as u32;
             let situations = vec![hash % 5, hash % 100, hash];
+            let drawn = Arc::new(drawn);
             guide.take_in(run, Ended { drawn, rpcs: u64::from(hash % 1000), situations });
         }
     }
