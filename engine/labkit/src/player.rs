@@ -188,10 +188,19 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
                 running.filter(|server| Some(*server) != leader).collect()
             }
             Victim::All => self.cluster.running(),
-            Victim::Next(trigger) => {
-                self.wait(|workload, timeout| workload.next(trigger, timeout)).into_iter().collect()
-            }
+            Victim::Next(trigger) => self.next_running(trigger).into_iter().collect(),
         }
+    }
+
+    /// The next running server that does this. A crashed one can still refuse a call that was
+    /// under way, and must not be disconnected and then connected as if it were up.
+    fn next_running(&mut self, trigger: Trigger) -> Option<ServerId> {
+        let cluster = self.cluster;
+        self.wait(|workload, timeout| {
+            let ends = Instant::now() + timeout;
+            let next = || workload.next(trigger, ends.saturating_duration_since(Instant::now()));
+            std::iter::from_fn(next).find(|server| cluster.is_running(*server))
+        })
     }
 
     /// Waits for a server, for the time that is left; the scenario stands still meanwhile.

@@ -96,6 +96,20 @@ fn events_do_what_they_say() {
 }
 
 #[test]
+fn a_crashed_server_is_never_the_one_that_an_event_waits_for() {
+    // Crashes at many moments of the first election, so that some fall while a ballot is under way.
+    for at in (300..600).step_by(5) {
+        let text = format!(
+            "servers 3; latency 50ms; until 1s; 0.{at} crash 0; 0.{at} disconnect refuser; \
+             1 connect"
+        );
+        let (history, ended, _) = play(&text.parse().expect("a scenario"), 1);
+        assert_eq!(ended, Ok(()));
+        assert!(!history.join("\n").contains("refuser: server 0"), "{history:#?}");
+    }
+}
+
+#[test]
 fn no_progress_is_a_failure_of_its_own_kind() {
     for (away, message, step) in [
         ("", "no progress after everything has healed: ", "After everything has healed"),
