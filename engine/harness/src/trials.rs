@@ -86,7 +86,10 @@ fn left_out() -> Vec<String> {
 
 /// The name of a test towards `cargo test`.
 fn name(suite: &Suite, test: &Test) -> String {
-    format!("{}::{}", full_id(suite, test), test.course_name)
+    match test.course_name {
+        "" => full_id(suite, test),
+        course_name => format!("{}::{course_name}", full_id(suite, test)),
+    }
 }
 
 /// Makes a full name of an id or a course's name.
