@@ -36,6 +36,9 @@ pub(crate) struct Lab {
     pub(crate) title: String,
     /// Kinds of the contracts that a solution implements; scenarios are played to the first.
     pub(crate) contracts: Vec<String>,
+    /// Kinds among them whose suites the lab's name does not give points for.
+    #[serde(default)]
+    pub(crate) optional: Vec<String>,
     /// Sizes of the clusters that an exploration draws; none where it is not explored.
     #[serde(default)]
     pub(crate) explore_servers: Vec<usize>,

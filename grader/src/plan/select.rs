@@ -269,16 +269,29 @@ fn is_suite(suite: &SuiteInfo, name: &str) -> bool {
 
 /// Whether `suite` is meant by the name of a lab: the suites that the submission implements, or all
 /// if it implements none, or the `whole` lab is meant. `None` where it is the name of no lab.
+///
+/// The whole lab has no optional suite, so that every submission has the same maximum.
 fn lab_means(catalogue: &Catalogue, name: &str, suite: &SuiteInfo, whole: bool) -> Option<bool> {
     let of_lab = || catalogue.suites.iter().filter(|suite| is_of_lab(suite, name));
     of_lab().next()?;
+    if is_optional(suite) && (whole || !suite.implemented) {
+        return Some(false);
+    }
     let is_implemented = of_lab().any(|suite| suite.implemented);
     Some(is_of_lab(suite, name) && (whole || suite.implemented == is_implemented))
 }
 
-/// Whether `suite` belongs to a lab of which the submission implements nothing, and it does
-/// implement another.
+/// Whether a solution of its lab is complete without `suite`.
+fn is_optional(suite: &SuiteInfo) -> bool {
+    Labs::all().each().flat_map(|lab| &lab.optional).any(|kind| suite.tests_kind(kind))
+}
+
+/// Whether the submission lacks an optional `suite`, or implements nothing of the suite's lab and
+/// does implement another.
 fn is_unasked(catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
+    if is_optional(suite) {
+        return !suite.implemented;
+    }
     let all = &catalogue.suites;
     let is_there = |lab: &Lab| all.iter().any(|suite| lab.has(suite) && suite.implemented);
     let mut own = Labs::all().each().filter(|lab| lab.has(suite)).peekable();
