@@ -18,6 +18,9 @@
 //! );
 //! ```
 //!
+//! The crates porcupine-rs, stateright and todc-utils have no budget in steps, so with them a
+//! verdict would depend on the machine's speed, or never come.
+//!
 //! | module | what |
 //! | --- | --- |
 //! | `model` | the sequential specification that a lab writes |
