@@ -129,7 +129,7 @@ impl State {
                     self.take(&ended);
                 }
             }
-            // The stable sort merges the new keys into the sorted ones in linear time.
+            #[expect(clippy::stable_sort_primitive, reason = "merges new keys in linear time")]
             self.keys.sort();
             self.learned += 1;
         }
