@@ -55,11 +55,56 @@ pub(crate) const fn interrupted(number: i32) -> u8 {
     128 + number as u8
 }
 
+/// Whose fault an error is. Only [`Fault::Submission`] may cost points; the exit code never
+/// decides that.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Fault {
+    /// The submission has this defect.
+    Submission(Defect),
+    /// The course's own labs or tests are wrong. The error's details may quote their sources.
+    Course,
+    /// Anything else, such as the machine, the settings or a signal. This is the default.
+    Other,
+}
+
+/// Why no test of a submission can be run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Defect {
+    /// What was handed in has no package that can be graded.
+    NoPackage,
+    /// It does not compile, is refused, or starts no server.
+    DoesNotBuild,
+    /// Its program does not say what it implements.
+    DoesNotList,
+    /// It implements nothing that is tested.
+    NoTests,
+}
+
+impl Defect {
+    /// The exit code of a command that ends with this defect.
+    const fn code(self) -> u8 {
+        match self {
+            Self::NoPackage => USAGE,
+            Self::DoesNotBuild => BUILD_FAILED,
+            Self::DoesNotList => LISTING_FAILED,
+            Self::NoTests => NO_TESTS,
+        }
+    }
+
+    /// Whether it showed while the submission was built or started, which a broken machine can
+    /// cause, too.
+    pub(crate) fn is_of_build(self) -> bool {
+        matches!(self, Self::DoesNotBuild | Self::DoesNotList)
+    }
+}
+
 /// The reason why a command ends early: what to tell the person, and the exit code.
 #[derive(Debug)]
 pub(crate) struct Stop {
     /// One of this module's codes.
     pub(crate) code: u8,
+    /// Whose fault it is.
+    pub(crate) fault: Fault,
     /// The message: what is wrong and what would be right.
     pub(crate) message: String,
     /// Full output of the compiler or another tool, to be shown before the message; often empty.
@@ -72,10 +117,31 @@ pub(crate) struct Stop {
 pub(crate) type Result<T, E = Stop> = std::result::Result<T, E>;
 
 impl Stop {
-    /// An end with `code`. Where the message is an error, it names the causes, too.
+    /// An end with `code` that says nothing of a submission. Where the message is an error, it
+    /// names the causes, too.
     pub(crate) fn new(code: u8, message: impl Display) -> Self {
         let message = format!("{message:#}");
-        Self { code, message, details: String::new(), mistakes: Vec::new() }
+        Self { code, fault: Fault::Other, message, details: String::new(), mistakes: Vec::new() }
+    }
+
+    /// An end because of a `defect` of the submission, which then gets no points.
+    pub(crate) fn of_submission(defect: Defect, message: impl Display) -> Self {
+        Self { fault: Fault::Submission(defect), ..Self::new(defect.code(), message) }
+    }
+
+    /// An end because what was handed in has no package that can be graded.
+    pub(crate) fn no_package(message: impl Display) -> Self {
+        Self::of_submission(Defect::NoPackage, message)
+    }
+
+    /// An end because the submission does not build.
+    pub(crate) fn does_not_build(message: impl Display) -> Self {
+        Self::of_submission(Defect::DoesNotBuild, message)
+    }
+
+    /// An end because the course's own labs or tests are wrong.
+    pub(crate) fn of_course(message: impl Display) -> Self {
+        Self { fault: Fault::Course, ..Self::usage(message) }
     }
 
     /// The same end, with the full output of a tool.
@@ -88,9 +154,12 @@ impl Stop {
         Self { mistakes, ..self }
     }
 
-    /// Whether it says nothing of a submission, which has no result then.
-    pub(crate) fn is_nobodys_fault(&self) -> bool {
-        matches!(self.code, MACHINE | SETUP | UNCONFINED | WRITE_FAILED)
+    /// The defect for which the submission gets no points. `None` means that it has no result.
+    pub(crate) fn defect(&self) -> Option<Defect> {
+        match self.fault {
+            Fault::Submission(defect) => Some(defect),
+            Fault::Course | Fault::Other => None,
+        }
     }
 
     /// An end because of what the person typed.

@@ -13,7 +13,7 @@ use runner::shares::Holder;
 use runner::shares::Load;
 
 use crate::build::{Harness, exploration};
-use crate::exit::{NO_TESTS, Result, Stop};
+use crate::exit::{Defect, Result, Stop};
 use crate::explore::drawn::ExploreWorkers;
 use crate::explore::graded;
 use crate::explore::plan::Search;
@@ -84,7 +84,7 @@ impl<'a> Grading<'a> {
             let submission = &harness.catalogue.submission;
             let message =
                 format!("`{submission}` implements none of the contracts that are tested");
-            return Err(Stop::new(NO_TESTS, message));
+            return Err(Stop::of_submission(Defect::NoTests, message));
         }
         let suites = suites.into_iter().map(|suite| plan.world.limits.in_force(suite)).collect();
         Ok(Self {

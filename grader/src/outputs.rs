@@ -17,7 +17,7 @@ use reports::units::plural;
 use reports::{Report, Writer, gradescope, junit};
 
 use crate::cli::OutputArgs;
-use crate::exit::{self, BUILD_FAILED, LISTING_FAILED, Result, Stop};
+use crate::exit::{self, Defect, Result, Stop};
 use crate::plan::marking::Marking;
 use crate::settings::Settings;
 use crate::terminal::{self, Screen};
@@ -174,13 +174,18 @@ impl Outputs {
     /// Writes what is known so far to each place where a later report replaces it. What stands in
     /// the way is told with the last one.
     pub(crate) fn write_interim(&self, report: &Report, marking: &Marking) {
+        let is_judged = report.not_judged().next().is_none();
         for (format, writer) in self.files.iter().filter(|(_, writer)| writer.replaces()) {
-            let _ = writer.write(self.render(format, report, marking).as_bytes());
+            let _ = if format.gives_points() && !is_judged {
+                writer.withdraw()
+            } else {
+                writer.write(self.render(format, report, marking).as_bytes())
+            };
         }
     }
 
-    /// Tells who waits for a result that there is none, and why. Where nothing is to be said of the
-    /// submission, a platform finds no result at all, and gives no points.
+    /// Tells who waits for a result that there is none, and why. Unless the submission is at
+    /// fault, a platform finds no result at all, and gives no points.
     ///
     /// # Errors
     /// When a place does not take it.
@@ -188,14 +193,14 @@ impl Outputs {
         let reason = format!("No test was run: {}", stop.message);
         let output = anstream::adapter::strip_str(&stop.details).to_string();
         for (format, writer) in &self.files {
-            if stop.is_nobodys_fault() && format.gives_points() {
+            if stop.defect().is_none() && format.gives_points() {
                 writer.withdraw().map_err(exit::write_failed)?;
                 continue;
             }
             match self.render_ungraded(format, &reason, &output) {
                 Some(text) => exit::unless_closed(writer.write(text.as_bytes()))?,
                 // A report of an earlier submission would be taken for one of this.
-                None if stop.code == BUILD_FAILED || stop.code == LISTING_FAILED => {
+                None if stop.defect().is_some_and(Defect::is_of_build) => {
                     writer.withdraw().map_err(exit::write_failed)?;
                 }
                 None => {}

@@ -12,7 +12,7 @@ use runner::shares::Shares;
 use super::packages::{AnyEntry, PackagedEntry};
 use super::plan::AuditPlan;
 use crate::build::Needs;
-use crate::exit::{BUILD_FAILED, LISTING_FAILED, NO_TESTS, Result, SETUP, Stop};
+use crate::exit::{Result, SETUP, Stop};
 use crate::explore::drawn::ExploreWorkers;
 use crate::explore::exploration::explore_runs;
 use crate::explore::plan::Search;
@@ -163,8 +163,5 @@ impl EntryAuditor<'_> {
 /// # Errors
 /// With `stop` itself, where it says nothing of the entry.
 fn own_fault(stop: Stop) -> Result<String> {
-    match stop.code {
-        BUILD_FAILED | LISTING_FAILED | NO_TESTS => Ok(stop.message),
-        _ => Err(stop),
-    }
+    if stop.defect().is_some() { Ok(stop.message) } else { Err(stop) }
 }

@@ -194,6 +194,6 @@ impl Tools<'_> {
             return Ok(());
         }
         let said = String::from_utf8_lossy(&done.stderr).into_owned();
-        Err(Stop::usage(what).with_details(said))
+        Err(Stop::of_course(what).with_details(said))
     }
 }

@@ -13,7 +13,7 @@ use protocol::{Catalogue, Offer, PROTOCOL, SuiteInfo, cut, harmless};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use crate::exit::{LISTING_FAILED, Result, Stop};
+use crate::exit::{Defect, LISTING_FAILED, Result, Stop};
 use crate::machine;
 use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
@@ -33,9 +33,12 @@ const LIMITS: Limits = Limits {
 /// Most bytes of an answer; a longer one is not accepted.
 const MAX_ANSWER_BYTES: usize = 16 << 20;
 
+/// The arguments with which a harness lists its suites before any code of a submission runs.
+const SUITES_ONLY: &[&str] = &["list", "--json", "--suites-only"];
+
 /// The catalogue of the harness at `program`.
 pub(super) fn ask(program: &Path, sandbox: &Sandbox, interrupt: &Interrupt) -> Result<Catalogue> {
-    let told = alone(program, sandbox, interrupt)?;
+    let told: Catalogue = answer(Lister::Harness, program, SUITES_ONLY, sandbox, interrupt)?;
     let implemented: Catalogue =
         answer(Lister::Harness, program, &["list", "--json"], sandbox, interrupt)?;
     let implements = |id: &str| {
@@ -65,15 +68,17 @@ pub(super) fn ask_both(
     Ok(Catalogue { suites: suites.collect(), submission: offer.submission, ..told })
 }
 
-/// The catalogue of a harness, of which no submission implements anything.
+/// The catalogue of a judge, of which no submission implements anything.
 pub(super) fn alone(judge: &Path, sandbox: &Sandbox, interrupt: &Interrupt) -> Result<Catalogue> {
-    answer(Lister::Harness, judge, &["list", "--json", "--suites-only"], sandbox, interrupt)
+    answer(Lister::Judge, judge, SUITES_ONLY, sandbox, interrupt)
 }
 
 /// The program that is asked.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Lister {
-    /// A harness, or the judge: which suites there are.
+    /// The judge, which has no submission in it: which suites there are.
+    Judge,
+    /// A harness, which is judge and submission in one.
     Harness,
     /// The program of a submission: what it implements.
     Submission,
@@ -83,12 +88,15 @@ impl Lister {
     /// The end of a command because `program` gave no answer.
     fn failed(self, program: &Path, why: &str) -> Stop {
         let message = match self {
-            Self::Harness => {
+            Self::Judge | Self::Harness => {
                 format!("the harness {} did not list its tests: {why}", program.display())
             }
             Self::Submission => format!("the submission does not say what it implements: {why}"),
         };
-        Stop::new(LISTING_FAILED, message)
+        match self {
+            Self::Judge => Stop::new(LISTING_FAILED, message),
+            Self::Harness | Self::Submission => Stop::of_submission(Defect::DoesNotList, message),
+        }
     }
 }
 

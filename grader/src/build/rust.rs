@@ -30,7 +30,7 @@ use super::rustc::{
 };
 use super::sources::Sources;
 use super::{COURSE, Harness, course_terms};
-use crate::exit::{BUILD_FAILED, Result, SETUP, Stop};
+use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 use crate::package::Package;
 use crate::plan::Base;
@@ -503,7 +503,7 @@ pub(super) fn refused(package: &Package, refusals: &[Refusal]) -> Stop {
     let mistakes = refusals.iter().take(REFUSALS_SHOWN).map(|Refusal { file, line, why }| {
         Mistake { file: path.join(file), line: *line, what: why.clone() }
     });
-    Stop::new(BUILD_FAILED, message).with_details(details).with_mistakes(mistakes.collect())
+    Stop::does_not_build(message).with_details(details).with_mistakes(mistakes.collect())
 }
 
 /// The end of a command that cannot even build a submission of ours.
@@ -532,7 +532,7 @@ fn does_not_build(package: &Package, error: &CompileError) -> Stop {
         mistakes.clear();
     }
     let message = format!("`{name}` in {} does not build: {why}", path.display());
-    Stop::new(BUILD_FAILED, message).with_details(details).with_mistakes(mistakes)
+    Stop::does_not_build(message).with_details(details).with_mistakes(mistakes)
 }
 
 /// Moves what was made to its place; somebody else may have made the same meanwhile.

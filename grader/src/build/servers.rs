@@ -17,7 +17,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::TOOL_LIMITS;
 use super::cache::{prune, touch};
-use crate::exit::{BUILD_FAILED, Result, Stop};
+use crate::exit::{Result, Stop};
 use crate::machine;
 use crate::package::SERVERS;
 use crate::plan::command::{self, Servers};
@@ -110,7 +110,7 @@ fn no_room(error: io::Error) -> Stop {
 /// A mistake in what the servers' commands are.
 fn wrong(servers: &Servers, why: anyhow::Error) -> Stop {
     if servers.is_own {
-        Stop::new(BUILD_FAILED, why.context(SERVERS))
+        Stop::does_not_build(why.context(SERVERS))
     } else {
         Stop::usage(why.context("--node"))
     }
@@ -120,7 +120,7 @@ fn copy(from: &Path, to: &Path) -> Result<()> {
     fs::create_dir(to)
         .and_then(|()| fs::set_permissions(to, Permissions::from_mode(0o755)))
         .map_err(no_room)?;
-    command::copy(from, to).map_err(|why| Stop::new(BUILD_FAILED, why))
+    command::copy(from, to).map_err(|why| Stop::does_not_build(why))
 }
 
 /// Builds a copy of the submission in `stage` by the command `text`.
@@ -209,7 +209,7 @@ impl Build<'_> {
         }
         let text = harmless::line(self.text);
         let message = format!("the submission does not build: `{text}`: {why}");
-        Err(Stop::new(BUILD_FAILED, message).with_details(printed(&lines)))
+        Err(Stop::does_not_build(message).with_details(printed(&lines)))
     }
 
     fn rules(&self) -> Rules {
@@ -284,7 +284,7 @@ pub(super) fn greet(program: &Program, text: &str, interrupt: &Interrupt) -> Res
     let Some(failure) = result.failure() else { return Ok(()) };
     let text = harmless::line(text);
     let message = format!("`{text}` is no server for the grader: {}", failure.message);
-    Err(Stop::new(BUILD_FAILED, message).with_details(printed(&result.log.last_lines(LAST_WORDS))))
+    Err(Stop::does_not_build(message).with_details(printed(&result.log.last_lines(LAST_WORDS))))
 }
 
 /// Lines that a submission has printed.

@@ -12,7 +12,7 @@ use super::go::GoBuilder;
 use super::prebuilt::BuildFor;
 use super::rust::RustBuilder;
 use super::with_builder;
-use crate::exit::{BUILD_FAILED, LISTING_FAILED, MACHINE, Result, Stop};
+use crate::exit::{Defect, LISTING_FAILED, MACHINE, Result, Stop};
 use crate::language::{self, Language};
 use crate::machine::{self, tools, tools::Tool};
 use crate::package::SERVERS;
@@ -28,10 +28,16 @@ const SHELL_SERVER: &str = r#"while read -r event; do echo '{"type":"done"}'; do
 /// Returns `stop`, unless it blames a submission and the `trial` fails: then the machine's fault.
 /// The trial gets the output of the failure, which may name a missing tool.
 pub(crate) fn blame(stop: Stop, trial: impl FnOnce(&str) -> Result<()>) -> Stop {
-    if !matches!(stop.code, BUILD_FAILED | LISTING_FAILED) {
+    if !may_be_the_machines(&stop) {
         return stop;
     }
     trial(&stop.details).err().unwrap_or(stop)
+}
+
+/// Whether a broken machine may have caused `stop`: a submission failed to build or to start, or
+/// the judge did.
+fn may_be_the_machines(stop: &Stop) -> bool {
+    stop.defect().map_or(stop.code == LISTING_FAILED, Defect::is_of_build)
 }
 
 /// Whether a failed build is worth a trial although no points depend on it. Students should not
@@ -147,13 +153,11 @@ fn attempt(
     machine::check()?;
     trial().map_err(|stop| {
         let failed = format!("even a known-good {what} fails on this machine");
-        let fault = match (stop.code, advice) {
-            (BUILD_FAILED | LISTING_FAILED, Some(advice)) => {
-                Stop::new(MACHINE, format!("{failed}: {}; {advice}", stop.message))
-            }
-            (BUILD_FAILED | LISTING_FAILED, None) => machine::fault(failed, &stop.message),
-            (MACHINE, _) => Stop::new(MACHINE, format!("{failed}: {}", stop.message)),
-            _ => return stop,
+        let fault = match advice {
+            _ if stop.code == MACHINE => Stop::new(MACHINE, format!("{failed}: {}", stop.message)),
+            _ if stop.defect().is_none() && !may_be_the_machines(&stop) => return stop,
+            Some(advice) => Stop::new(MACHINE, format!("{failed}: {}; {advice}", stop.message)),
+            None => machine::fault(failed, &stop.message),
         };
         fault.with_details(stop.details)
     })

@@ -12,7 +12,7 @@ use super::entry::Entry;
 use super::journal::Done;
 use super::plan::ClassPlan;
 use super::writer::ReportWriter;
-use crate::exit::{BUILD_FAILED, LISTING_FAILED, NO_TESTS, Result, Stop};
+use crate::exit::{Defect, Result, Stop};
 use crate::intake::repository::short;
 use crate::machine;
 use crate::plan::submission::Source;
@@ -173,10 +173,11 @@ impl Failed {
     /// # Errors
     /// With `stop` itself, where it says nothing of the submission.
     fn of(stop: Stop) -> Result<Self> {
-        let status = match stop.code {
-            BUILD_FAILED => Status::DoesNotBuild,
-            LISTING_FAILED | NO_TESTS => Status::NoTests,
-            _ => return Err(stop),
+        let status = match stop.defect() {
+            Some(Defect::NoPackage) => Status::NoSubmission,
+            Some(Defect::DoesNotBuild) => Status::DoesNotBuild,
+            Some(Defect::DoesNotList | Defect::NoTests) => Status::NoTests,
+            None => return Err(stop),
         };
         Ok(Self { status, why: stop.message, details: stop.details })
     }

@@ -11,7 +11,7 @@ use super::entry::Entry;
 use super::journal::{Done, Journal};
 use super::plan::ClassPlan;
 use crate::build::Needs;
-use crate::exit::{BUILD_FAILED, LISTING_FAILED, NO_TESTS, Result};
+use crate::exit::Result;
 use crate::grading::Grading;
 use crate::terminal;
 use crate::workers::environment::Environment;
@@ -50,7 +50,7 @@ pub(crate) fn all(
         match built {
             _ if environment.interrupt.signal().is_some() => break,
             Ok(()) => withdrawn += 1,
-            Err(stop) if matches!(stop.code, BUILD_FAILED | LISTING_FAILED | NO_TESTS) => {
+            Err(stop) if stop.defect().is_some() => {
                 journal.add(Done { is_verified: true, ..done.clone() })?;
             }
             Err(stop) => terminal::warn(&format!(

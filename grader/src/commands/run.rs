@@ -12,7 +12,7 @@ use super::next_step;
 use crate::build::{self, Harness, Needs, trial};
 use crate::cli::values::Seed;
 use crate::cli::{NoTests, RunArgs};
-use crate::exit::{self, NO_TESTS, Result, Stop};
+use crate::exit::{self, Fault, NO_TESTS, Result, Stop};
 use crate::files::absolute;
 use crate::grading::Grading;
 use crate::intake;
@@ -44,11 +44,22 @@ pub(crate) fn run(mut args: RunArgs, base: &Base) -> Result<u8> {
     outputs.write_begin();
     let graded = plan.and_then(|plan| Call { plan: &plan, base, outputs: &outputs }.grade(start));
     graded.or_else(|stop| {
+        let stop = if outputs.gives_points() { for_students(stop) } else { stop };
         if !outputs.are_final() {
             outputs.write_failure(&stop)?;
         }
         excused(stop, no_tests)
     })
+}
+
+/// Returns `stop` without the course's sources, since students may read a platform's log.
+fn for_students(stop: Stop) -> Stop {
+    if stop.fault != Fault::Course || stop.details.is_empty() {
+        return stop;
+    }
+    let remedy = "the course's staff see why with `grader run --reference`";
+    let message = format!("{}, which is no fault of the submission; {remedy}", stop.message);
+    Stop { message, details: String::new(), ..stop }
 }
 
 /// One call of `grader run`.

@@ -52,7 +52,7 @@ pub(crate) fn source(args: &SubmissionArgs, base: &Base) -> Result<Source> {
         ([Found { package: Ok(source), .. }], _) => source.path().to_owned(),
         (_, Some(plain)) if opened.folder == real => return plain,
         ([Found { package: Err(why), .. }], _) if opened.folder == real => {
-            return Err(Stop::usage(why));
+            return Err(Stop::no_package(why));
         }
         // A lab in Go with its own tests, or the reason why there is no submission.
         _ => innermost(opened.folder.clone()),

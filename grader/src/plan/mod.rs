@@ -138,13 +138,13 @@ impl Base {
         let source = if let Some(lab) = lab.filter(|lab| lab.is_ok() || !is_other) {
             lab?
         } else if let Some(servers) = servers {
-            servers.map(Source::Command).map_err(Stop::usage)?
+            servers.map(Source::Command).map_err(Stop::no_package)?
         } else {
             Source::find(given, &folder, &self.toolkit()?)?
         };
         if rust_only && !matches!(source, Source::Package(_)) {
             let place = source.path().display();
-            return Err(Stop::usage(format!(
+            return Err(Stop::no_package(format!(
                 "the submission in {place} is not in Rust, but the settings say `rust-only`"
             )));
         }

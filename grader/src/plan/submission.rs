@@ -3,7 +3,7 @@
 use std::fs::{self, DirEntry};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Error, anyhow};
+use anyhow::Error;
 use reports::{remarks, replay};
 
 use crate::exit::{Result, Stop};
@@ -101,20 +101,22 @@ impl Source {
         }
         let below = || among_go_packages(&given.map_or(folder.to_owned(), |it| folder.join(it)));
         let package = match (given, toolkit.reference()) {
-            (Some(path), _) if !folder.join(path).exists() => Err(anyhow!(
-                "there is no folder {}; to choose a suite, type `grader run SUITE`",
-                folder.join(path).display()
-            )),
+            (Some(path), _) if !folder.join(path).exists() => {
+                return Err(Stop::usage(format!(
+                    "there is no folder {}; to choose a suite, type `grader run SUITE`",
+                    folder.join(path).display()
+                )));
+            }
             (Some(path), _) => {
                 named(&folder.join(path)).map_err(|why| below().map_or(why, Error::msg))
             }
             (None, Some(reference)) if toolkit.is_at(folder) => Package::read(&reference),
             _ if !folder.join("Cargo.toml").exists() => {
-                return Err(below().map_or_else(|| nothing_in(folder), Stop::usage));
+                return Err(below().map_or_else(|| nothing_in(folder), Stop::no_package));
             }
             _ => Package::read(folder),
         };
-        package.map(Self::Package).map_err(Stop::usage)
+        package.map(Self::Package).map_err(Stop::no_package)
     }
 
     /// The reference solution of the course's own lab, or else those of the toolkit.
@@ -163,7 +165,7 @@ impl Source {
         let course = Course::read(tests, settings, Some(&folder))?;
         let mut package = search::only(&folder, handed_in::all(&folder, &folder, &course))
             .package
-            .map_err(Stop::usage)?;
+            .map_err(Stop::no_package)?;
         if package.folder == folder && package.labs.is_empty() {
             // Whoever names the package in its place has the rest of the lab around it.
             let is_place = course.is_place(&folder, Path::new("/"));
@@ -234,7 +236,7 @@ fn named(path: &Path) -> anyhow::Result<Package> {
 }
 
 fn nothing_in(folder: &Path) -> Stop {
-    Stop::usage(format!(
+    Stop::no_package(format!(
         "no submission in {}: it has no Cargo.toml, no node.toml and no Go files; go to the \
          package's folder or name it with -S DIR; `grader new raft my-raft` makes one",
         folder.display()

@@ -21,6 +21,15 @@ fn output(results: &Value) -> &str {
     results["output"].as_str().expect("a text")
 }
 
+/// Expects `grader run WORDS` to end with `code`, to say `why`, and to take an earlier result away.
+fn assert_no_result(dir: &TestDir, words: &str, code: i32, why: &str) {
+    let file = dir.write("results.json", r#"{"score": 0}"#);
+    let done = dir.grader(&format!("run {words} --gradescope results.json")).assert().code(code);
+    let said = String::from_utf8_lossy(&done.get_output().stderr);
+    assert!(said.contains(why), "{said}");
+    assert!(!file.exists());
+}
+
 #[test]
 fn points_are_given_by_the_settings() {
     let dir = TestDir::new();
@@ -51,13 +60,15 @@ fn points_are_given_by_the_settings() {
 }
 
 #[test]
-fn points_for_what_there_is_not_are_refused_and_told() {
+fn points_for_what_there_is_not_are_refused_and_give_no_result() {
     let dir = TestDir::new();
     dir.write("grader.toml", "[points.suites]\nstedy = 40\n");
-    dir.grader("run --gradescope results.json").assert().code(2);
-    let results = results(&dir.path("results.json"));
-    assert_eq!(results["score"], 0.0);
-    assert!(output(&results).ends_with("no suite `stedy` (did you mean `steady`?)"), "{results}");
+    assert_no_result(&dir, "", 2, "no suite `stedy` (did you mean `steady`?)");
+}
+
+#[test]
+fn tests_that_the_course_names_wrongly_give_no_result() {
+    assert_no_result(&TestDir::new(), "stedy", 4, "`grader list` shows all");
 }
 
 #[test]
@@ -69,21 +80,17 @@ fn a_quick_run_is_no_grade_and_has_its_points_all_the_same() {
     let why = "at-least 5, but no test has more than 1 run, so all runs must pass";
     assert!(said.contains("\n2 of 2 points\n") && said.contains(why), "{said}");
     assert_eq!(read_json(&dir.path("out.json"))["score"]["points"], 2.0);
-    dir.grader("run --suite steady --count 1 --gradescope results.json").assert().code(2);
-    let results = results(&dir.path("results.json"));
     let never = "`flaky = \"at-least 5\"` can never be reached with 1 run; raise --count";
-    assert!(output(&results).ends_with(never), "{results}");
+    assert_no_result(&dir, "--suite steady --count 1", 2, never);
 }
 
 #[test]
-fn patterns_that_match_no_test_are_refused_and_told() {
+fn patterns_that_match_no_test_are_refused_and_give_no_result() {
     let dir = TestDir::new();
     for key in ["hidden = ['stedy/']", "[results]\nafter-published = ['stedy/']"] {
         dir.write("grader.toml", key);
-        dir.grader("run --gradescope results.json").assert().code(2);
-        let results = results(&dir.path("results.json"));
         let why = "no test matches \"stedy/\"; `grader list` names them";
-        assert!(output(&results).ends_with(why), "{results}");
+        assert_no_result(&dir, "", 2, why);
     }
 }
 

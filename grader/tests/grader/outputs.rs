@@ -196,12 +196,11 @@ fn github_has_annotations_and_a_summary() {
 }
 
 #[test]
-fn who_waits_for_a_result_gets_one_whatever_comes() {
+fn a_pattern_that_matches_nothing_is_told_and_gives_no_score() {
     let dir = TestDir::new();
     let files = "--gradescope g.json --junit j.xml --github";
     let run = dir.grader(&format!("run --test nothing {files}")).assert().code(4);
-    assert_eq!(read_json(&dir.path("g.json"))["score"], 0.0);
-    assert!(!dir.path("j.xml").exists());
+    assert!(!dir.path("g.json").exists() && !dir.path("j.xml").exists());
     let printed = String::from_utf8_lossy(&run.get_output().stdout).into_owned();
     assert!(printed.starts_with("::error title=not graded::No test was run"), "{printed}");
 }

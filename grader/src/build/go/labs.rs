@@ -12,7 +12,7 @@ use regex_lite::Regex;
 use super::lab::{Lab, name};
 use super::{GoBuilder, lab_of, script, suites};
 use crate::build::{Harness, Wanted, trial};
-use crate::exit::{BUILD_FAILED, NO_TESTS, Result, Stop};
+use crate::exit::{Defect, Result, Stop};
 use crate::plan::go::course::Course;
 use crate::plan::submission::GoPackage;
 
@@ -48,7 +48,7 @@ impl GoBuilder<'_> {
         let catalogue = joined(&parts, &name(&whole.folder).to_string_lossy());
         if catalogue.suites.is_empty() {
             let why = format!("there are no tests in {}", whole.folder.display());
-            return Err(Stop::new(NO_TESTS, [vec![why], notes].concat().join("; ")));
+            return Err(super::no_tests(whole, [vec![why], notes].concat().join("; ")));
         }
         let start = Instant::now();
         let judge = self.judge(&mut self.activity(&catalogue.submission))?;
@@ -69,7 +69,7 @@ impl GoBuilder<'_> {
                     let lab =
                         Lab::read(package).map_err(|why| super::unreadable(&package.folder, &why));
                     match lab.and_then(|lab| self.harness_of(lab, package, catalogue.clone())) {
-                        Err(stop) if stop.code == BUILD_FAILED => {
+                        Err(stop) if stop.defect() == Some(Defect::DoesNotBuild) => {
                             let built = self.failing(&failure(&folder, &stop), &judge)?;
                             broken.push(stop);
                             built

@@ -80,7 +80,7 @@ use super::cache::{prune, short_name};
 use super::rust::refused;
 use super::rustc::CompileError;
 use super::{Harness, Wanted, adopt_orphans};
-use crate::exit::{BUILD_FAILED, NO_TESTS, Result, Stop};
+use crate::exit::{Defect, NO_TESTS, Result, Stop};
 use crate::machine;
 use crate::package::Package;
 use crate::plan::Base;
@@ -180,8 +180,8 @@ impl<'a> GoBuilder<'a> {
         }
         if catalogue.suites.is_empty() {
             let folder = folder.display();
-            return Err(Stop::new(
-                NO_TESTS,
+            return Err(no_tests(
+                package,
                 format!(
                     "there are no tests in {folder}: a test is a function `TestName` in a file \
                  `name_test.go`, or a script with `go build` that prints `--- NAME test: PASS`"
@@ -368,6 +368,15 @@ fn with_notes(stop: Stop, notes: &[String]) -> Stop {
     stop.with_details(details)
 }
 
+/// The end of a command that finds no tests for `package`. That is the submission's fault only
+/// where its own tests count.
+fn no_tests(package: &GoPackage, message: String) -> Stop {
+    match package.course {
+        Some(_) => Stop::new(NO_TESTS, message),
+        None => Stop::of_submission(Defect::NoTests, message),
+    }
+}
+
 /// The end of a command whose submission in `folder` cannot be read.
 fn unreadable(folder: &Path, why: &anyhow::Error) -> Stop {
     does_not_build(folder, CompileError::Other(format!("{why:#}")))
@@ -381,5 +390,5 @@ fn does_not_build(folder: &Path, compile_error: CompileError) -> Stop {
         CompileError::Other(_) => Vec::new(),
     };
     let message = format!("the Go package in {} does not build: {why}", folder.display());
-    Stop::new(BUILD_FAILED, message).with_details(details).with_mistakes(mistakes)
+    Stop::does_not_build(message).with_details(details).with_mistakes(mistakes)
 }
