@@ -238,9 +238,13 @@ fn likeliest(written: &Files) -> Labs {
 /// `raft (1).rs`, the later one.
 pub(super) fn rust_files(folder: &Path, starters: &[&Path]) -> Files {
     let is_given = |file: &Path| {
-        starters
-            .iter()
-            .any(|it| file.starts_with(it.join("src")) || file.starts_with(it.join("tests")))
+        let is_in =
+            |starter: &&Path| ["src", "tests"].iter().any(|it| file.starts_with(starter.join(it)));
+        // The package of a course's lab has copies of the lab's two crates.
+        let is_copy = |it: &Path| {
+            (it.ends_with("api") || it.ends_with("suite")) && it.join(Manifest::FILE).is_file()
+        };
+        starters.iter().any(is_in) || file.ancestors().take_while(|it| *it != folder).any(is_copy)
     };
     let is_inside =
         |it: &PathBuf| !it.ancestors().take_while(|up| *up != folder).any(Path::is_symlink);
