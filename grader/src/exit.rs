@@ -46,7 +46,7 @@ pub(crate) const CLASS_UNFINISHED: u8 = 124;
 pub(crate) const REGRESSED: u8 = 125;
 
 /// A bug is not caught as it should be, a correct solution was not left alone, or nothing can be
-/// said of an entry.
+/// said of an entry. A course whose reference or starter fails its proof ends so, too.
 pub(crate) const AUDIT_FAILED: u8 = 119;
 
 /// The code of a command that was ended by signal `number`, as shells count: 130 for Ctrl-C

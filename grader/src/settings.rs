@@ -28,8 +28,8 @@ use reading::{text, word};
 use tables::Change;
 pub(crate) use tables::{
     AssignmentSettings, BuildSettings, ClassSettings, GoClock, GoSettings, HistorySettings,
-    LateSettings, LimitSettings, PointSettings, Points, ResultSettings, SuiteSettings, TestOutput,
-    TestSettings,
+    LateSettings, LimitSettings, PointSettings, Points, ProofSettings, ResultSettings,
+    SuiteSettings, TestOutput, TestSettings,
 };
 
 /// Name of the file.
@@ -114,6 +114,8 @@ pub(crate) struct Settings {
     pub(crate) hidden: Vec<String>,
     /// How points are given.
     pub(crate) points: PointSettings,
+    /// The solutions by which the course proves itself before it grades.
+    pub(crate) proof: ProofSettings,
     /// When the work of a class is due, and what it costs to be late.
     pub(crate) late: LateSettings,
     /// How Gradescope shows results.
@@ -228,6 +230,14 @@ impl Settings {
         Ok(settings)
     }
 
+    /// The settings of an autograder, whose file has the `text` that was made from these. Its labs
+    /// are left out, since they lie elsewhere on this machine.
+    pub(crate) fn of_autograder(&self, text: &str) -> Result<Self> {
+        let mut settings = Self { labs: Vec::new(), ..parse(text).map_err(Stop::usage)? };
+        settings.gather().map_err(Stop::usage)?;
+        Ok(Self { file: self.file.clone(), ..settings })
+    }
+
     /// The file, where it says what a submission is built from or judged by.
     pub(crate) fn of_build(&self) -> Option<&Path> {
         let file = self.file.as_ref().map(|file| file.path.as_path());
@@ -252,6 +262,8 @@ impl Settings {
             &mut self.history.folder,
             &mut self.go.toolchain,
             &mut self.go.tests,
+            &mut self.proof.reference,
+            &mut self.proof.starter,
             &mut class.out,
             &mut class.list,
             &mut class.exceptions,

@@ -14,10 +14,16 @@ pub fn from<'a>(pairs: impl IntoIterator<Item = (&'a str, String)>) -> Terms {
     pairs.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
+/// The terms whose values are hashes of a course's tests, which tell a reader nothing.
+const OF_THE_COURSE: [&str; 2] = ["the course's tests", "the course's own tests"];
+
 /// Describes the first term that differs.
 pub fn difference(was: &Terms, is: &Terms) -> Option<String> {
     let show = |of: &Terms, key: &str| of.get(key).cloned().unwrap_or_default();
     let key = was.keys().chain(is.keys()).find(|key| show(was, key) != show(is, key))?;
+    if OF_THE_COURSE.contains(&key.as_str()) {
+        return Some(format!("{key} have changed"));
+    }
     Some(format!("{key} was {:?} and is {:?}", show(was, key), show(is, key)))
 }
 

@@ -3,14 +3,18 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use protocol::Clock;
+use protocol::{Clock, Limits, SuiteInfo};
 use reports::audit::{Bug, BugStatus, Variant};
+use reports::score::Scheme;
 use runner::shares::Shares;
 
 use super::auditor::{EntryAuditor, Finding};
 use super::packages::AnyEntry;
 use super::progress;
 use crate::exit::Result;
+use crate::plan::limits::LimitRules;
+use crate::plan::select::is_optional;
+use crate::proof::Proof;
 use crate::terminal::{Progress, counter};
 use crate::workers::{self, Message, Turn, WorkerPool};
 
@@ -34,6 +38,39 @@ pub(crate) struct Findings {
 }
 
 impl EntryAuditor<'_> {
+    /// Makes the course's [proof](crate::proof), since a test that fails every solution would seem
+    /// to catch every bug. It covers the course's own labs, and those of our suites that it grades.
+    pub(crate) fn prove(&self) -> Result<()> {
+        let settings = &self.environment.base.settings;
+        let (mut suites, mut count) = (Vec::new(), self.plan.variants_count);
+        for lab in self.plan.labs.each() {
+            let is_graded = |suite: &&SuiteInfo| {
+                settings.suite.contains(&suite.id) || (lab.folder.is_some() && !is_optional(suite))
+            };
+            for suite in self.suites(lab).filter(is_graded) {
+                suites.push(suite.id.clone());
+                count = self.count(lab, count);
+            }
+        }
+        // The suites of a course in Go are others, whatever their names.
+        if suites.is_empty() || settings.go.tests.is_some() {
+            return Ok(());
+        }
+        let mut tests = self.plan.tests(suites, count);
+        tests.world.limits = LimitRules::new(Limits::default(), settings);
+        tests.world.limits.limit_suites(settings.suite_time_limit);
+        tests.world.limits.check(self.catalogue)?;
+        let (environment, catalogue) = (&self.environment, self.catalogue);
+        let (scheme, time) = (&Scheme::default(), self.entry_time());
+        Proof { environment, catalogue, tests: &tests, scheme, time }.check()
+    }
+
+    /// Wall time for one entry.
+    fn entry_time(&self) -> Duration {
+        let parts = self.plan.count.max(self.plan.variants_count).div_ceil(ITERATIONS);
+        ENTRY_TIME * u32::try_from(parts).unwrap_or(u32::MAX)
+    }
+
     /// Tries every entry, several at a time.
     pub(crate) fn try_all(&self, entries: &[AnyEntry]) -> Findings {
         let mode = self.environment.base.progress;
@@ -41,11 +78,10 @@ impl EntryAuditor<'_> {
         let plan = self.plan;
         let shares = Shares::new(plan.jobs.shares());
         let interrupt = self.environment.interrupt;
-        let parts = plan.count.max(plan.variants_count).div_ceil(ITERATIONS);
         let workers = WorkerPool {
             interrupt,
             shares: &shares,
-            time: ENTRY_TIME * u32::try_from(parts).unwrap_or(u32::MAX),
+            time: self.entry_time(),
             at_once: OVERLAP * workers::at_once(),
             deadline: None,
         };

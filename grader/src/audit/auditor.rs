@@ -98,7 +98,7 @@ impl EntryAuditor<'_> {
     }
 
     /// The suites of `lab`.
-    fn suites(&self, lab: &Lab) -> impl Iterator<Item = &SuiteInfo> {
+    pub(super) fn suites(&self, lab: &Lab) -> impl Iterator<Item = &SuiteInfo> {
         self.catalogue.suites.iter().filter(|suite| lab.has(suite))
     }
 

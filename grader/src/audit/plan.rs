@@ -64,8 +64,8 @@ pub(crate) struct AuditPlan {
 }
 
 impl AuditPlan {
-    /// Resolves the flags. Of the settings file only `jobs` and `seed` count: suites are audited as
-    /// they are.
+    /// Resolves the flags. Of the settings file only `jobs` and `seed` count: entries are
+    /// audited with the suites as they are.
     pub(crate) fn new(args: AuditArgs, settings: &Settings) -> Result<Self> {
         let count = args.count.map_or(COUNT, Count::get);
         let seed = args.batch.seed.or(settings.seed);

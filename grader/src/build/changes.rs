@@ -8,7 +8,7 @@ use runner::Adjustment;
 use super::exploration;
 use crate::exit::{Result, Stop};
 use crate::lab::{self, Labs, is_name};
-use crate::settings::BuildSettings;
+use crate::settings::{BuildSettings, FILE};
 use crate::suggest::hint;
 
 /// Adds the course's scenarios to `catalogue`, and returns what its tests are run with, by id.
@@ -32,10 +32,11 @@ pub(super) fn apply(
             for (id, limits) in set.into_iter().flatten() {
                 for (name, value) in limits {
                     if !known.contains(&&**name) {
-                        return Err(Stop::usage(format!(
-                            "`{id}` has no limit `{}`{}; `grader list --steps` names its limits",
+                        return Err(Stop::of_course(format!(
+                            "{FILE}: `{id}` has no limit `{}`{}; it has {}",
                             name.escape_debug(),
-                            hint(name, known.iter().copied())
+                            hint(name, known.iter().copied()),
+                            if known.is_empty() { "none".to_owned() } else { known.join(", ") }
                         )));
                     }
                     all.entry(test.id.clone()).or_default().limits.insert(name.clone(), value.0);

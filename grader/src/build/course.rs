@@ -157,7 +157,8 @@ impl Tools<'_> {
             made.and_then(|()| fs::write(file, text))
                 .map_err(|why| machine::fault("cannot copy", why))?;
         }
-        let what = format!("`{}` in `labs` cannot be built", own.name);
+        let what =
+            format!("`{}` in `labs` cannot be built from {}", own.name, own.folder.display());
         self.run(&what, (name, "lib"), arguments, &copy, out)
     }
 

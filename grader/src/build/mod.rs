@@ -128,6 +128,8 @@ pub(crate) struct Harness {
     course: Option<String>,
     /// Remarks on what it was built from, for reports.
     pub(crate) notes: Vec<String>,
+    /// Why labs of a whole course in Go do not build, while others do. Their tests fail.
+    pub(crate) unbuilt: Vec<Stop>,
     /// Wall time that went into building the toolkit first, which is not the submission's.
     pub(crate) toolkit_time: Duration,
 }
@@ -161,6 +163,7 @@ impl Harness {
             isolation: None,
             catalogue,
             course: None,
+            unbuilt: Vec::new(),
             notes: Vec::new(),
             toolkit_time: Duration::ZERO,
         })
@@ -190,6 +193,7 @@ impl Harness {
             isolation: Some(Isolation::Full),
             catalogue,
             course: None,
+            unbuilt: Vec::new(),
             notes: Vec::new(),
             toolkit_time: prebuilt.time,
         })
@@ -401,7 +405,7 @@ fn build(source: &Source, needs: Needs<'_>, base: &Base, interrupt: &Interrupt) 
 }
 
 /// Whether these are the toolkit's own solutions.
-fn is_reference(package: &Package, base: &Base) -> Result<bool> {
+pub(crate) fn is_reference(package: &Package, base: &Base) -> Result<bool> {
     Ok(base.toolkit()?.reference().as_ref() == Some(&package.path))
 }
 
@@ -470,6 +474,7 @@ impl RustBuilder<'_> {
             isolation: None,
             catalogue: with_exploration(catalogue),
             course: None,
+            unbuilt: Vec::new(),
             notes: servers::not_apart(self.sandbox).into_iter().collect(),
             toolkit_time: self.prebuilt.time,
         };

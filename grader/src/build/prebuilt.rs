@@ -55,6 +55,8 @@ pub(crate) struct Prebuilt {
     pub(crate) harness: PathBuf,
     /// The executable that judges it.
     pub(crate) judge: PathBuf,
+    /// The toolkit's own judge, which has none of a course's labs.
+    toolkit_judge: PathBuf,
     /// The reference solutions, where they are what is graded.
     pub(crate) reference: Option<PathBuf>,
     /// Libraries that a submission may depend on, by package.
@@ -156,6 +158,7 @@ impl Prebuilt {
         let node = file(NODE).ok_or_else(|| missing(NODE))?;
         let mut harness = file(HARNESS).ok_or_else(|| missing(HARNESS))?;
         let mut judge = built.executable(JUDGE).ok_or_else(|| missing(JUDGE))?.to_owned();
+        let toolkit_judge = judge.clone();
         let lock = Lock::read(&manifest.with_file_name("Cargo.lock"))?;
         let mut libraries = lock.dependencies_of(SUBMISSION_DEPS, &built);
         libraries.extend(lock.dependencies_of(extra_libraries::NAME, &built));
@@ -207,6 +210,7 @@ impl Prebuilt {
             node,
             harness,
             judge,
+            toolkit_judge,
             reference: file(REFERENCE),
             libraries,
             own_apis,
@@ -216,12 +220,13 @@ impl Prebuilt {
         })
     }
 
-    /// A hash of what submissions are linked to and judged by, but no solution. A library has the
-    /// hashes of those that it is built on.
+    /// A hash of what submissions are linked to and judged by, but no solution and nothing of a
+    /// course's. A library has the hashes of those that it is built on.
     pub(crate) fn content(&self) -> Result<String> {
         let mut hashes = Vec::new();
-        let libraries = self.libraries.values().map(|library| &library.file);
-        for file in libraries.chain([&self.node, &self.judge]) {
+        let ours = self.libraries.iter().filter(|(package, _)| !self.own_apis.contains(package));
+        for file in ours.map(|(_, library)| &library.file).chain([&self.node, &self.toolkit_judge])
+        {
             let content = std::fs::read(file).map_err(|error| {
                 Stop::new(SETUP, format!("cannot read {}: {error}", file.display()))
             })?;

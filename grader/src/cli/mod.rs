@@ -362,7 +362,7 @@ pub(crate) struct SubmissionArgs {
     /// Build nothing: run this test program, which was built from a package before
     #[arg(long, env = "GRADER_HARNESS", value_name = "FILE", hide_env_values = true)]
     pub(crate) harness: Option<PathBuf>,
-    /// Use the toolkit's own reference solutions; only a clone of the toolkit has them
+    /// Use the course's reference solution, or else those in a clone of the toolkit
     #[arg(long)]
     pub(crate) reference: bool,
 }

@@ -50,6 +50,9 @@ pub(crate) fn audit(args: AuditArgs, base: &Base) -> Result<u8> {
     let logs = packages.folder().join("logs");
     let auditor = EntryAuditor { plan: &plan, environment, catalogue: &catalogue, logs: &logs };
 
+    if !entries.is_empty() {
+        auditor.prove()?;
+    }
     outputs.screen().print(&heading(&plan, entries))?;
     let mut findings = auditor.try_all(entries);
     auditor.explore_all(entries, &mut findings)?;

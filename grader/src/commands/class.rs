@@ -45,6 +45,7 @@ use crate::plan::Base;
 use crate::plan::select::labs_of;
 use crate::plan::submission::Source;
 use crate::plan::toolkit::Toolkit;
+use crate::proof::Proof;
 use crate::session::about;
 use crate::signals::Interrupt;
 use crate::terminal::{self, Screen};
@@ -54,6 +55,7 @@ use crate::workers::{self, Message, Turn, WorkerPool};
 /// Grades what is not graded yet, and sums up.
 pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     base.settings.go.overrule(&args.go);
+    base.settings.starter = args.starter.starter.clone().or(base.settings.starter.take());
     let start = Instant::now();
     let no_run = args.tests.no_run;
     let mut plan = ClassPlan::new(args, &base.settings)?;
@@ -93,6 +95,10 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
 
     let open = ungraded(&plan, entries, &journal);
     let waiting = upgrade::gradable(&journal, choice.among(&open));
+    if waiting.iter().any(|entry| entry.package.is_ok()) {
+        let (tests, scheme, time) = (&plan.tests, &plan.marking.scheme, plan.submission_time);
+        Proof { environment: &environment, catalogue: &catalogue, tests, scheme, time }.check()?;
+    }
     let numbers = Numbers { entries: entries.len(), open: open.len(), waiting: waiting.len() };
     Screen::Stdout.print(&heading(&plan, &numbers, rescored))?;
     let grader = SubmissionGrader { plan: &plan, environment, writer };

@@ -3,15 +3,16 @@
 use reports::units;
 
 use crate::build::go::{GoBuilder, install};
-use crate::cli::{GradescopeArgs, TestArgs};
+use crate::cli::GradescopeArgs;
 use crate::exit::{PASSED, Result, Stop, WRITE_FAILED};
 use crate::files::write_if_changed;
+use crate::plan::Base;
 use crate::plan::go::course::Course;
-use crate::plan::marking::Marking;
-use crate::plan::{Base, TestPlan};
+use crate::proof;
 use crate::scaffold::gradescope;
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity, Screen};
+use crate::workers::environment::{Builder, Environment};
 
 /// Installs Go and says where it is.
 pub(crate) fn install() -> Result<u8> {
@@ -51,11 +52,9 @@ pub(crate) fn gradescope(args: &GradescopeArgs, base: &Base) -> Result<u8> {
     let (catalogue, carried) = (builder.suites(&course)?, builder.carried(&course)?);
     drop(activity);
     course.remark().iter().for_each(|remark| terminal::warn(remark));
-    let plan = TestPlan::new(TestArgs::default(), settings)?;
-    plan.check_whole()?;
-    let marking = Marking::new(settings)?;
-    marking.check(&catalogue)?;
-    marking.check_count(plan.count)?;
+    let builder = Builder::Go(builder, &course);
+    let environment = Environment { base, builder, interrupt: &interrupt };
+    let plan = proof::autograder::check(&environment, &catalogue, settings)?;
     let suites = plan.selection.apply(&catalogue)?;
     let tests: usize = suites.iter().map(|suite| suite.tests.len()).sum();
 

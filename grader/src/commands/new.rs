@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use crate::build::prebuilt::BuildFor;
+use crate::build::rust::RustBuilder;
 use crate::cli::NewArgs;
 use crate::exit::{PASSED, Result, SETUP, Stop};
 use crate::files::absolute;
@@ -9,7 +11,10 @@ use crate::lab::Labs;
 use crate::plan::Base;
 use crate::scaffold::draft::{Draft, File};
 use crate::scaffold::{ci, course, devcontainer, folder, link, lock, name};
+use crate::signals::Interrupt;
 use crate::terminal::Screen;
+use crate::workers::environment::{Builder, Environment};
+use crate::{build, machine, proof};
 
 /// Makes a submission to begin with.
 pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
@@ -36,6 +41,9 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
     let mut files = draft.files();
     files.extend(devcontainer::files(&draft));
     files.extend(course::for_students(labs)?);
+    if !services.is_empty() {
+        prove(&draft, base)?;
+    }
     for service in services {
         let more = ci::files(service, &draft, &base.settings)?.into_iter();
         let more: Vec<File> = more.filter(|file| !files.contains(file)).collect();
@@ -64,6 +72,20 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
         ""
     ))?;
     Ok(PASSED)
+}
+
+/// Finds what is wrong with the course's own tests and limits now, and not at the first student's
+/// submission.
+fn prove(draft: &Draft<'_>, base: &Base) -> Result<()> {
+    let Some(settings) = ci::own_settings(draft, &base.settings)? else { return Ok(()) };
+    machine::check()?;
+    let interrupt = &Interrupt::listen()?;
+    build::with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
+        let builder = Builder::Rust(RustBuilder { shows: false, ..*builder });
+        let catalogue = builder.suites()?;
+        let environment = Environment { base, builder, interrupt };
+        proof::autograder::check(&environment, &catalogue, &settings).map(drop)
+    })
 }
 
 /// Makes a small, complete lab to begin with.

@@ -20,6 +20,7 @@ use crate::machine;
 use crate::outputs::Outputs;
 use crate::plan::submission::Source;
 use crate::plan::{Base, Plan};
+use crate::proof::autograder;
 use crate::session::deadline::{self, Deadline};
 use crate::session::logs::Logs;
 use crate::session::part::PartFile;
@@ -57,8 +58,8 @@ fn for_students(stop: Stop) -> Stop {
     if stop.fault != Fault::Course || stop.details.is_empty() {
         return stop;
     }
-    let remedy = "the course's staff see why with `grader run --reference`";
-    let message = format!("{}, which is no fault of the submission; {remedy}", stop.message);
+    let remedy = "the course's staff see the details without --gradescope and --classroom50";
+    let message = format!("{}; the submission is not at fault, and {remedy}", stop.message);
     Stop { message, details: String::new(), ..stop }
 }
 
@@ -89,7 +90,9 @@ impl Call<'_> {
             suites: &|all| plan.tests.selection.ids(all),
             isolation: plan.tests.world.isolation,
         };
-        let mut harness = build(&plan.source, needs, base, &interrupt)?;
+        let mut harness = build(&plan.source, needs, base, &interrupt).map_err(|stop| {
+            if is_graded { autograder::blame(stop, &plan.source, base, &interrupt) } else { stop }
+        })?;
         if outputs.gives_points() {
             harness = harness.checking_determinism();
         }

@@ -117,10 +117,11 @@ impl Base {
         if let Some(file) = &args.harness {
             return Source::harness(file);
         }
-        if args.reference {
-            return Source::reference(&self.toolkit()?);
-        }
-        let given = args.submission.as_deref().or(self.settings.submission.as_deref());
+        let given = match (args.reference, &self.settings.proof.reference) {
+            (true, None) => return Source::reference(&self.toolkit()?),
+            (true, named) => named.as_deref(),
+            (false, _) => args.submission.as_deref().or(self.settings.submission.as_deref()),
+        };
         let folder = current_folder()?;
         let place = folder.join(given.unwrap_or(Path::new("")));
         if let Some(text) = args.node.as_deref().or(self.settings.node.as_deref()) {
@@ -189,7 +190,7 @@ pub(crate) struct Plan {
 }
 
 /// The tests to run, how often and how.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct TestPlan {
     /// The selected tests.
     pub(crate) selection: Selection,

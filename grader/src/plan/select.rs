@@ -282,7 +282,7 @@ fn lab_means(catalogue: &Catalogue, name: &str, suite: &SuiteInfo, whole: bool) 
 }
 
 /// Whether a solution of its lab is complete without `suite`.
-fn is_optional(suite: &SuiteInfo) -> bool {
+pub(crate) fn is_optional(suite: &SuiteInfo) -> bool {
     Labs::all().each().flat_map(|lab| &lab.optional).any(|kind| suite.tests_kind(kind))
 }
 

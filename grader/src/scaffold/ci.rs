@@ -6,7 +6,7 @@ use super::{course, gradescope};
 use crate::cli::Ci;
 use crate::exit::Result;
 use crate::plan::embedded::ARCHIVE;
-use crate::settings::Settings;
+use crate::settings::{FILE, ProofSettings, Settings};
 
 /// Where the workflows of GitHub and GitLab look for the grader's sources.
 const SOURCES: &str = "ci/grader.tar.gz";
@@ -26,6 +26,18 @@ pub(super) fn with_grader(text: &str, setup: &str) -> String {
 /// The sources of the grader, for the workflows of GitHub and GitLab.
 pub(super) fn sources() -> File {
     File::new(SOURCES, ARCHIVE)
+}
+
+/// The settings by which services grade packages like `draft`. `None` where the course has neither
+/// tests nor a reference of its own, so that nothing can be wrong with them.
+pub(crate) fn own_settings(draft: &Draft<'_>, settings: &Settings) -> Result<Option<Settings>> {
+    let ProofSettings { reference, starter, .. } = &settings.proof;
+    if !course::has_own_tests(settings) && reference.is_none() && starter.is_none() {
+        return Ok(None);
+    }
+    let files = course::for_autograder(draft.render(SETTINGS), settings)?;
+    let file = files.iter().find(|file| file.path == FILE).expect("an autograder has settings");
+    settings.of_autograder(&String::from_utf8_lossy(&file.contents)).map(Some)
 }
 
 /// The files that `service` needs besides those of `draft`.

@@ -67,9 +67,7 @@ const CARRIED: &str = "build clock count explore hidden late limits points polic
 /// The settings file of an autograder, which begins with `usual`, and the labs that it names. Where
 /// the course has tests of its own, its settings come along.
 pub(super) fn for_autograder(usual: String, settings: &Settings) -> Result<Vec<File>> {
-    let Settings { labs, suites, tests, .. } = settings;
-    let has_own = !(labs.is_empty() && suites.is_empty() && tests.is_empty());
-    let Some(file) = settings.file.as_ref().filter(|_| has_own) else {
+    let Some(file) = settings.file.as_ref().filter(|_| has_own_tests(settings)) else {
         return Ok(vec![File::new(FILE, usual)]);
     };
     let wrong = |why: String| Stop::usage(format!("{} {why}", file.path.display()));
@@ -95,6 +93,11 @@ pub(super) fn for_autograder(usual: String, settings: &Settings) -> Result<Vec<F
     all.insert("labs".to_owned(), places.into());
     files.push(File::new(FILE, all.to_string()));
     Ok(files)
+}
+
+/// Whether the course has labs of its own, or settings for single suites or tests.
+pub(super) fn has_own_tests(Settings { labs, suites, tests, .. }: &Settings) -> bool {
+    !(labs.is_empty() && suites.is_empty() && tests.is_empty())
 }
 
 /// Whether the course may have a suite that no lab's starter names.

@@ -123,6 +123,21 @@ pub(crate) enum GoClock {
     Synctest,
 }
 
+/// The solutions by which a course proves itself before it grades.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
+pub(crate) struct ProofSettings {
+    /// Folder of a solution, in any language, that must pass every test. `--reference` runs it. A
+    /// lab of the course's own has its folder `reference` besides.
+    pub(crate) reference: Option<PathBuf>,
+    /// Folder of what students begin with, which must build and earn less. Without it, the
+    /// top-level `starter` or the starter of the course's own lab is tried.
+    pub(crate) starter: Option<PathBuf>,
+    /// Full ids of tests, and ids of suites, that the reference need not pass. They still give
+    /// points.
+    pub(crate) excused: Vec<String>,
+}
+
 /// How points are given.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]

@@ -110,16 +110,29 @@ impl Environment<'_> {
         logs: PathBuf,
         turn: Turn<'_>,
     ) -> Result<Report> {
-        let Turn { cancel, holder } = turn;
         // How long a build takes depends on what the machine has compiled before, such as Go's own
         // library. Builds have time limits of their own.
-        let core = holder.take_untimed(Load::Core);
+        let core = turn.holder.take_untimed(Load::Core);
         let harness = self.build(
             source,
             Needs { suites: &|all| plan.selection.ids(all), isolation: plan.world.isolation },
         )?;
         drop(core);
-        let mut grading = Grading::new(plan, source, &harness, self.base)?;
+        self.run(source, &harness, plan, options, logs, turn)
+    }
+
+    /// Like [`grade`](Self::grade), for a submission whose `harness` is built.
+    pub(crate) fn run(
+        &self,
+        source: &Source,
+        harness: &Harness,
+        plan: &TestPlan,
+        options: GradeOptions<'_>,
+        logs: PathBuf,
+        turn: Turn<'_>,
+    ) -> Result<Report> {
+        let Turn { cancel, holder } = turn;
+        let mut grading = Grading::new(plan, source, harness, self.base)?;
         grading.enough = options.enough;
         grading.order = options.order;
         grading.warnings_fail = options.warnings_fail;
@@ -135,7 +148,7 @@ impl Environment<'_> {
         let folder = logs.folder().to_owned();
         let quiet = &mut ProgressReporter::new(ProgressMode::None);
         let mut report = grading.report(&session, about, logs, holder, cancel, quiet);
-        if report.interrupted && self.interrupt.signal().is_none() {
+        if report.interrupted && !plan.fail_fast && self.interrupt.signal().is_none() {
             let _core = holder.take_untimed(Load::Core);
             self.trial(source, "")?;
         }

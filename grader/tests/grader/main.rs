@@ -24,6 +24,7 @@ mod new;
 mod outputs;
 mod own;
 mod progress;
+mod proof;
 mod replay;
 mod run;
 mod select;

@@ -91,8 +91,8 @@ impl GoBuilder<'_> {
         if broken.iter().any(|stop| !has_built || stop.mistakes.is_empty()) {
             trial::go_lab(self)?;
         }
-        notes.extend(broken.into_iter().map(|stop| stop.message));
-        Ok(Harness { catalogue, notes, ..harness })
+        notes.extend(broken.iter().map(|stop| stop.message.clone()));
+        Ok(Harness { catalogue, notes, unbuilt: broken, ..harness })
     }
 
     /// The suites of all labs of `course`.
@@ -143,6 +143,7 @@ impl GoBuilder<'_> {
             notes: Vec::new(),
             isolation: None,
             course: None,
+            unbuilt: Vec::new(),
             toolkit_time: Duration::ZERO,
         })
     }

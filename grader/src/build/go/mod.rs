@@ -219,6 +219,7 @@ impl<'a> GoBuilder<'a> {
             notes: notes.chain(self.race.then(|| RACES.to_owned())).collect(),
             isolation: None,
             course: None,
+            unbuilt: Vec::new(),
             toolkit_time: Duration::ZERO,
         })
     }

@@ -125,3 +125,24 @@ ann||graded|0|10|0|0|0|2|0|0|2|2||…|reports/ann|
     let student = read(&dir.path("class-grades/reports/ann/student.txt"));
     assert!(student.contains("still running after 1 s on the simulated clock"), "{student}");
 }
+
+#[test]
+fn a_course_names_a_reference_and_is_shown_the_test_that_it_fails() {
+    let Some(dir) = class() else { return };
+    hand_in(&dir, "ann");
+    copy(&fixture("go"), &dir.path("solution"));
+    dir.write("grader.toml", &format!("{SETTINGS}[proof]\nreference = 'solution'\n"));
+    let tests = dir.path("course/raft/test_test.go");
+    let text = read(&tests);
+    let start = text.find("func TestInitialElection").expect("a test");
+    let body = start + text[start..].find('\n').expect("a line");
+    fs::write(&tests, format!("{}\nt.Fatal(\"typo\"){}", &text[..body], &text[body..]))
+        .expect("written");
+    let done = grader(&dir, "class class --seed 1").assert().code(119);
+    let said = String::from_utf8_lossy(&done.get_output().stderr);
+    let place = format!("correct course/raft/test_test.go:{} ", text[..body].lines().count());
+    assert!(said.contains(&place), "{said}");
+
+    fs::write(&tests, text).expect("written");
+    grader(&dir, "class class --seed 1").assert().success();
+}

@@ -1,0 +1,113 @@
+//! A course proves itself before a class is graded or an autograder is made.
+
+use std::fs;
+
+use snapbox::str;
+
+use crate::toolkit::{dir_with_toolkit, grader, library, write_submission};
+use crate::{TestDir, files, read_json};
+
+/// A course whose reference and starter end their runs in these ways, and a class of one correct
+/// student. `more` follows the keys of `[proof]`.
+fn course(reference: &str, starter: &str, more: &str) -> TestDir {
+    let dir = dir_with_toolkit();
+    for (folder, way) in [("solution", reference), ("skeleton", starter), ("class/ann", "good")] {
+        write_submission(&dir.path(folder), "mine", &library(way));
+    }
+    settings(&dir, more);
+    dir
+}
+
+fn settings(dir: &TestDir, more: &str) {
+    let proof = "suite = ['s']\n[proof]\nreference = 'solution'\nstarter = 'skeleton'";
+    dir.write("grader.toml", &format!("{proof}\n{more}\n"));
+}
+
+/// The standard error of `grader WORDS`, which must end with `code`.
+fn said(dir: &TestDir, words: &str, code: i32) -> String {
+    let done = grader(dir, words).assert().code(code);
+    String::from_utf8_lossy(&done.get_output().stderr).into_owned()
+}
+
+#[test]
+fn a_reference_that_fails_keeps_everybody_from_a_grade_until_its_test_is_excused() {
+    let dir = course("half", "bad", "");
+    grader(&dir, "class class --seed 1").assert().code(119).stderr_eq(str![[r#"
+building the suites …
+proving the course …
+s/one, in 1 of 1 run: it checks
+  replay: [..]/solution [..]--test s/one [..]
+error: the course cannot grade anybody: its reference in solution does not pass s/one; correct grader.toml or the reference, or add "s/one" to `excused` below [proof] in grader.toml
+
+"#]]);
+    assert_eq!(files(&dir.path("class-grades/reports")), [""; 0]);
+    said(&dir, "run --reference", 100);
+
+    settings(&dir, "excused = ['s/on']");
+    assert!(said(&dir, "class class", 2).contains("(did you mean `s/one`?)"));
+    settings(&dir, "excused = ['s/one']");
+    said(&dir, "class class", 0);
+    let summary = read_json(&dir.path("class-grades/summary.json"));
+    assert_eq!(summary["submissions"][0]["score"]["points"], 4.0);
+}
+
+#[test]
+fn the_reference_runs_under_the_limits_of_the_class_and_of_the_autograder() {
+    let dir = course("good", "bad", "");
+    assert!(said(&dir, "class class --rpc-limit 5", 119).contains("it rpc-limits"));
+    settings(&dir, "[suites.s]\nrpc-limit = 5");
+    assert!(said(&dir, "new raft out --ci gradescope", 119).contains("it rpc-limits"));
+    assert!(!dir.path("out").exists());
+    settings(&dir, "[suites.s]\nrpc-limit = 50\n[points.suites]\nt = 1");
+    assert!(said(&dir, "new raft out --ci gradescope", 2).contains("there is no suite `t`"));
+}
+
+#[test]
+fn a_starter_must_build_and_lose_points() {
+    let dir = course("good", "half", "[points.tests]\n's/one' = 0");
+    assert!(
+        said(&dir, "class class", 119).contains("starter in skeleton passes all tests (s/two)")
+    );
+    fs::write(dir.path("skeleton/src/lib.rs"), "fn").expect("written");
+    assert!(said(&dir, "class class", 119).contains("its starter in skeleton cannot be graded: "));
+}
+
+#[test]
+fn a_proof_is_kept_until_the_course_changes_or_more_runs_are_asked_for() {
+    let dir = course("good", "bad", "");
+    let proves = |words: &str| said(&dir, &format!("class class {words}"), 0).contains("proving");
+    assert!(proves("--count 2 --out first"));
+    assert!(!proves("--count 2 --out second") && !proves("--count 1 --out fewer"));
+    assert!(proves("--count 3 --out more"));
+    write_submission(&dir.path("solution"), "mine", &library("bad"));
+    said(&dir, "class class --count 2 --out changed", 119);
+    // A class that needs no new run needs no proof.
+    assert!(!proves("--count 2 --out first"));
+}
+
+#[test]
+fn a_flaky_reference_does_not_get_through_with_another_seed() {
+    let dir = course("flaky", "bad", "");
+    let passes = |seed: &u64| {
+        let run = grader(&dir, &format!("run --reference --seed {seed}"));
+        run.output().expect("ended").status.success()
+    };
+    let unlucky = (1..).find(|seed| !passes(seed)).expect("a seed");
+    let lucky = (1..).find(passes).expect("a seed");
+    for seed in [unlucky, lucky] {
+        said(&dir, &format!("class class --seed {seed}"), 119);
+    }
+}
+
+#[test]
+fn a_course_without_a_reference_is_told_once_and_only_if_it_changes_something() {
+    let dir = dir_with_toolkit();
+    write_submission(&dir.path("class/ann"), "mine", &library("good"));
+    let unchanged = said(&dir, "class class --out plain", 0);
+    assert!(!unchanged.contains("reference") && !unchanged.contains("proving"), "{unchanged}");
+    dir.write("grader.toml", "[limits]\nrpc-limit = 50\n");
+    let is_told = |out: &str| {
+        said(&dir, &format!("class class --out {out}"), 0).contains("has no reference for s, so ")
+    };
+    assert_eq!([is_told("first"), is_told("second")], [true, false]);
+}
