@@ -81,6 +81,9 @@ fn outcome_of_runs(test: &TestReport) -> String {
             "Not implemented: the submission leaves this out.".to_owned()
         }
         TestVerdict::NotImplemented => "Not implemented yet.".to_owned(),
+        TestVerdict::Undetermined if test.lacks_verdicts() => {
+            "Undetermined: its runs could not be judged. Tell your instructor.".to_owned()
+        }
         TestVerdict::Undetermined => {
             "Undetermined: the grader itself failed. Tell your instructor.".to_owned()
         }

@@ -35,6 +35,7 @@
 //! | `once` | that work, in one world |
 //! | `here` | that world in the calling process, for our own tests |
 //! | `outcome` | how the world ended, as a failure |
+//! | `blame` | whether that is a mistake of a course's suite |
 //! | `busy` | threads that look again and again instead of waiting |
 //! | `nodes` | the submission's servers, each in a process of its own |
 //! | `labs` | the labs that every judge has |
@@ -51,6 +52,7 @@
 )]
 
 mod bench;
+mod blame;
 mod busy;
 pub mod cli;
 mod front;

@@ -43,12 +43,14 @@ pub(crate) fn catalogue(harness: Harness, submission: Option<&Submission>) -> Ca
             known.extend(Some(limit).filter(|limit| !known.contains(limit)));
         }
     }
+    let without_run = harness.tests().filter(|(_, test)| !test.has_run());
     Catalogue {
         protocol: PROTOCOL,
         submission: submission.map_or("", Submission::name).into(),
         sources: harness.sources.iter().map(PathBuf::from).collect(),
         suites,
         limits,
+        without_run: without_run.map(|(suite, test)| full_id(suite, test)).collect(),
     }
 }
 

@@ -20,7 +20,7 @@ use protocol::{
 
 use crate::nodes::{self, Nodes, affinity};
 use crate::work::Work;
-use crate::{Harness, busy, outcome};
+use crate::{Harness, blame, busy, outcome};
 
 /// Answer of the work's function; the submission may lack what the function needs.
 pub(crate) type Answer = Result<(), Unmet>;
@@ -105,7 +105,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     let network = context.map(Context::network);
     let stats = outcome.stats;
     let is_verdict = matches!(outcome.end, End::Verdict(_));
-    let failure = outcome::failure(outcome.end).map(|failure| match &nodes {
+    let failure = blame::failure(outcome.end, stats.time, context).map(|failure| match &nodes {
         Some(nodes) if is_verdict && outcome::is_standstill(failure.kind) => {
             // What the judge's own threads wait for is what the nodes do not do.
             let (message, details) = explained(failure.message, &nodes.threads(), stats.time);

@@ -101,7 +101,10 @@ impl Work {
     /// Does it, on the main thread of a world.
     pub(crate) fn run(&self, context: &Context) -> labkit::Result {
         match self {
-            Self::Test(_, test) => (test.run)(context),
+            Self::Test(_, test) => {
+                (test.run)(context).and_then(|()| context.conduct().expect_no_clients())
+            }
+            // A scenario ends at its time, whatever its clients are doing.
             Self::Scenario(explorer, scenario) => (explorer.play)(context, scenario),
         }
     }

@@ -13,6 +13,7 @@ use labrt::thread::{self, Builder, JoinHandle};
 use labrt::time::Duration;
 use labrt::waits::Thread;
 use protocol::node::{Call, Value};
+use protocol::{Failure, FailureKind};
 
 use crate::{Contract, Env, Events, Object, Persister, Process, decode, encode, logged};
 
@@ -187,7 +188,9 @@ impl Process for Host {
     }
 
     fn broke(&self, why: &str) -> ! {
-        panic!("{}: {why}", self.name)
+        // A panic on the test's thread would be taken for a mistake of the suite.
+        let message = format!("{} broke its contract: {why}", self.name);
+        labrt::world::end(Failure::new(FailureKind::Crash, message))
     }
 
     fn end(&self) {}

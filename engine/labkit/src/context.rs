@@ -13,6 +13,7 @@ use protocol::trace::TraceEvent;
 
 use crate::Failure;
 use crate::bookkeeping::Lock;
+use crate::conduct::Conduct;
 
 /// The record of a test, which the harness reads after (or during) it.
 #[derive(Clone, Debug, Default)]
@@ -116,6 +117,7 @@ pub struct Context {
     lives: Option<Lives>,
     /// The harness reads it from outside the world.
     state: Arc<Lock<State>>,
+    conduct: Arc<Conduct>,
 }
 
 impl fmt::Debug for Context {
@@ -142,6 +144,7 @@ impl Context {
             steps: &[],
             lives: None,
             state: Arc::default(),
+            conduct: Arc::default(),
         }
     }
 
@@ -212,6 +215,11 @@ impl Context {
     /// The submission under test.
     pub fn submission(&self) -> &Submission {
         &self.submission
+    }
+
+    /// The record of the suite's own conduct in this run, which the harness checks.
+    pub fn conduct(&self) -> &Arc<Conduct> {
+        &self.conduct
     }
 
     /// The network of this run.

@@ -9,6 +9,7 @@
 //! | [`history`] | records clients' operations, and checks that they are linearizable |
 //! | [`threads`] | threads that tests start and wait for |
 //! | [`bookkeeping`] | the lock of a checker's own books |
+//! | [`conduct`] | the rules for a suite's own code |
 //! | [`limit`] | limits inside tests, which a course can set |
 //! | [`player`] | carries out the events of a scenario |
 //! | `knobs` | a scenario's network as the simulated network's constants |
@@ -18,6 +19,7 @@
 
 pub mod bookkeeping;
 pub mod cluster;
+pub mod conduct;
 pub mod context;
 pub mod expect;
 pub mod history;

@@ -148,13 +148,24 @@ impl Test {
         knobs: None,
         delays: false,
         is_long: false,
-        run: |_| Ok(()),
+        run: missing_run,
     };
+
+    /// Whether its `run` was set. A test without one is refused.
+    pub fn has_run(&self) -> bool {
+        !std::ptr::fn_addr_eq(self.run, Self::USUAL.run)
+    }
 
     /// The constants of its network, as a test of `suite`.
     pub fn knobs_in(&self, suite: &Suite) -> Knobs {
         self.knobs.unwrap_or(suite.knobs)
     }
+}
+
+/// The `run` of a test that has none. It is not inlined, so that it has one address.
+#[inline(never)]
+fn missing_run(_: &Context) -> Result<(), Failure> {
+    Err(Failure::of_suite("the test has no `run`; name its function", None))
 }
 
 /// A [usual](Test::USUAL) test of these words and this function.

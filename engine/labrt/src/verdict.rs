@@ -34,12 +34,14 @@ pub struct Verdict {
     pub details: Vec<String>,
     /// The stack of the thread that it is about, until it is [looked up](Self::looked_up).
     frames: Option<Box<Frames>>,
+    /// Whether the calls on that stack are told.
+    tells_calls: bool,
 }
 
 impl Verdict {
     pub(crate) fn new(kind: VerdictKind, message: impl Into<String>) -> Self {
         let message = message.into();
-        Self { kind, message, location: None, details: Vec::new(), frames: None }
+        Self { kind, message, location: None, details: Vec::new(), frames: None, tells_calls: true }
     }
 
     #[must_use]
@@ -55,12 +57,32 @@ impl Verdict {
         self
     }
 
+    /// Adds that stack only to say whose code was running: the message has all places already.
+    #[must_use]
+    pub(crate) fn found_on(self, frames: &Frames) -> Self {
+        Self { tells_calls: false, ..self.on_stack(frames) }
+    }
+
+    /// The line of a course's suite that the thread was at, or has called the toolkit from. None
+    /// when the submission's code was running, and after [`looked_up`](Self::looked_up).
+    pub fn place_in_suite(&self) -> Option<String> {
+        let frames = self.frames.as_ref()?;
+        // The submission may have used up the stack before it called a checker.
+        if self.kind == VerdictKind::StackOverflow && frames.has_submission() {
+            return None;
+        }
+        let place = frames.suite_place()?;
+        // A panic knows its line better than the stack of optimized code does.
+        let file = place.split(':').next();
+        self.location.clone().filter(|at| at.split(':').next() == file).or(Some(place))
+    }
+
     /// Says what the stack shows: the place, unless it is known, and the calls of the submission
     /// that led there. It reads the program's debugging information, which can take seconds, and
     /// more of the stack than a lab thread has.
     #[must_use]
     pub fn looked_up(mut self) -> Self {
-        let Some(frames) = self.frames.take() else { return self };
+        let Some(frames) = self.frames.take().filter(|_| self.tells_calls) else { return self };
         self.location = self.location.or_else(|| frames.user_place());
         let calls = frames.own_calls();
         // One alone is the place itself.

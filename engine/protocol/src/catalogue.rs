@@ -164,6 +164,9 @@ pub struct Catalogue {
     /// The limits that a course can set in the tests of a suite, by the suite's id.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub limits: BTreeMap<String, Vec<NamedLimit>>,
+    /// Full ids of the tests that have no function to run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub without_run: Vec<String>,
 }
 
 /// A limit inside a test.

@@ -59,7 +59,8 @@ pub enum FailureKind {
     Style,
     /// The simulated clock cannot judge the run, which says nothing about the submission.
     NeedsRealClock,
-    /// A checker has used up its steps: the run has neither passed nor failed.
+    /// A checker has used up its steps, or the suite has a mistake: the run has neither passed nor
+    /// failed.
     Undetermined,
     /// The harness itself could not do its work; says nothing about the submission.
     Internal,
@@ -150,6 +151,12 @@ impl Failure {
     /// A check that failed with this message.
     pub fn check(message: impl Into<String>) -> Self {
         Self::new(FailureKind::Check, message)
+    }
+
+    /// A mistake of the suite's own code at `location`, which leaves the run undetermined.
+    pub fn of_suite(why: &str, location: Option<String>) -> Self {
+        let message = format!("a mistake in the course's suite, not in the submission: {why}");
+        Self { location, ..Self::new(FailureKind::Undetermined, message) }
     }
 
     /// The property that was violated, of whatever kind the failure is: a demand of a course may

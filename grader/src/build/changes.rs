@@ -11,6 +11,9 @@ use crate::lab::{self, Labs, is_name};
 use crate::settings::{BuildSettings, FILE};
 use crate::suggest::hint;
 
+/// The only suite that tests the toolkit itself, and so needs no contract.
+const NETWORK: &str = "labrpc";
+
 /// Adds the course's scenarios to `catalogue`, and returns what its tests are run with, by id.
 pub(super) fn apply(
     catalogue: &mut Catalogue,
@@ -47,15 +50,27 @@ pub(super) fn apply(
     Ok(all)
 }
 
-/// Refuses ids that are taken, and a `lab.toml` that names a contract or a suite which the judge
-/// does not have.
-pub(super) fn check_labs(catalogue: &Catalogue) -> Result<()> {
+/// Refuses tests that cannot fail or cannot run, ids that are taken, and a `lab.toml` that names a
+/// contract or a suite which the judge does not have.
+pub(super) fn check_labs(catalogue: &Catalogue, settings: &BuildSettings) -> Result<()> {
+    if let Some(id) = catalogue.without_run.first() {
+        return Err(Stop::of_course(format!(
+            "the test `{id}` in `labs` has no `run`, so it cannot fail; name its function"
+        )));
+    }
+    let mut suites = catalogue.suites.iter().filter(|it| it.kind == SuiteKind::Runs);
+    if let Some(suite) = suites.find(|it| it.needs.is_none() && it.id != NETWORK) {
+        return Err(Stop::of_course(format!(
+            "the suite `{}` in `labs` has no `needs`; name the kind of the contract that it tests",
+            suite.id
+        )));
+    }
     let tests = catalogue.suites.iter().flat_map(|suite| &suite.tests).map(|test| &test.id);
     let mut seen = BTreeSet::new();
     if let Some(id) =
         catalogue.suites.iter().map(|it| &it.id).chain(tests).find(|it| !seen.insert(*it))
     {
-        return Err(Stop::usage(format!(
+        return Err(Stop::of_course(format!(
             "a crate in `labs` has `{id}`, which is taken; rename it"
         )));
     }
@@ -67,13 +82,34 @@ pub(super) fn check_labs(catalogue: &Catalogue) -> Result<()> {
             [("contracts", &lab.contracts, &kinds), ("suites", &lab.starter.suites, &suites)];
         for (key, names, known) in named {
             if let Some(name) = names.iter().find(|name| !known.contains(&name.as_str())) {
-                return Err(Stop::usage(format!(
+                return Err(Stop::of_course(format!(
                     "{}: `{key}` has `{}`, which its suite does not{}",
                     folder.join(lab::FILE).display(),
                     name.escape_debug(),
                     hint(name, known.iter().copied())
                 )));
             }
+        }
+    }
+    check_needs(catalogue, settings)
+}
+
+/// Refuses a suite for a contract that no lab has: no submission would ever be tested by it.
+fn check_needs(catalogue: &Catalogue, settings: &BuildSettings) -> Result<()> {
+    let known = || Labs::all().each().flat_map(|lab| &lab.contracts).map(String::as_str);
+    let is_known = |kind: &str| {
+        known().any(|it| it == kind)
+            || settings.labs.iter().any(|folder| lab::course::is_library_with(folder, kind))
+    };
+    for suite in &catalogue.suites {
+        if let Some(kind) = suite.needs.as_deref().filter(|kind| !is_known(kind)) {
+            return Err(Stop::of_course(format!(
+                "the suite `{}` in `labs` needs `{}`, which no {} has in `contracts`{}",
+                suite.id,
+                kind.escape_debug(),
+                lab::FILE,
+                hint(kind, known())
+            )));
         }
     }
     Ok(())

@@ -9,11 +9,12 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{fs, io};
 
+use protocol::course::{APIS, SUITES};
 use sha2::{Digest, Sha256};
 
 use super::cache::{prune, short_name, touch};
 use super::manifest::Manifest;
-use super::rustc::{self, in_folder, library_file, link_to, option};
+use super::rustc::{self, as_if_in, in_folder, library_file, link_to, option};
 use crate::exit::{Result, Stop};
 use crate::lab::course::{self, Crate};
 use crate::machine;
@@ -159,7 +160,8 @@ impl Tools<'_> {
         }
         let what =
             format!("`{}` in `labs` cannot be built from {}", own.name, own.folder.display());
-        self.run(&what, (name, "lib"), arguments, &copy, out)
+        let as_if = if own.is_api { APIS } else { SUITES };
+        self.run(&what, (name, "lib"), arguments, (&copy, as_if), out)
     }
 
     fn compile_text(
@@ -173,7 +175,7 @@ impl Tools<'_> {
         let file = format!("{name}.rs");
         fs::write(out.join(&file), source).map_err(|error| machine::fault("cannot link", error))?;
         let arguments = [rustc::flags("2024"), uses, vec![file.into()]].concat();
-        self.run(what, (name, kind), arguments, out, out)
+        self.run(what, (name, kind), arguments, (out, SUITES), out)
     }
 
     fn run(
@@ -181,11 +183,14 @@ impl Tools<'_> {
         what: &str,
         (name, kind): (&str, &str),
         arguments: Vec<OsString>,
-        folder: &Path,
+        (folder, as_if): (&Path, &str),
         out: &Path,
     ) -> Result<()> {
         let mut command = Command::new(&self.rustc);
         command.current_dir(folder).args(["--crate-name", name, "--crate-type", kind]);
+        // The judge tells the suite's code from the submission's by this folder.
+        let real = folder.canonicalize().map_err(|error| machine::fault("cannot build", error))?;
+        command.args(as_if_in(&real, Path::new(as_if)));
         for folder in [self.folder, out] {
             command.args(option("-L", in_folder("dependency", folder)));
         }

@@ -177,7 +177,7 @@ impl Harness {
         adopt_orphans();
         let catalogue = list::ask_both(judge.path(), placed.path(), sandbox, interrupt)?;
         let catalogue = with_exploration(catalogue);
-        changes::check_labs(&catalogue)?;
+        changes::check_labs(&catalogue, builder.settings)?;
         let locks = rust::locks_of(program).map_err(|error| {
             let program = program.display();
             machine::fault(format_args!("cannot read the files beside {program}"), error)
@@ -457,6 +457,7 @@ impl RustBuilder<'_> {
         let placed = place(&self.prebuilt.judge, self.sandbox)?;
         adopt_orphans();
         let mut catalogue = list::alone(placed.path(), self.sandbox, self.interrupt)?;
+        changes::check_labs(&catalogue, self.settings)?;
         for suite in &mut catalogue.suites {
             let is_named = servers.implements.iter().any(|kind| suite.tests_kind(kind));
             suite.implemented = suite.needs.is_none() || suite.tests_kind(RAFT) || is_named;
@@ -487,7 +488,7 @@ impl RustBuilder<'_> {
         let judge = place(&self.prebuilt.judge, self.sandbox)?;
         let catalogue = list::alone(judge.path(), self.sandbox, self.interrupt)?;
         let mut catalogue = with_exploration(catalogue);
-        changes::check_labs(&catalogue)?;
+        changes::check_labs(&catalogue, self.settings)?;
         changes::apply(&mut catalogue, self.settings)?;
         catalogue.suites.push(style::suite::info(style::Rule::default_points));
         Ok(catalogue)

@@ -41,6 +41,14 @@ pub(crate) fn crates(folder: &Path) -> Result<Vec<Crate>> {
     }
 }
 
+/// Whether `folder` is a library for submissions whose sources name the contract `kind`. Such a
+/// library has no `lab.toml` that could list it.
+pub(crate) fn is_library_with(folder: &Path, kind: &str) -> bool {
+    let is_library = crates(folder).is_ok_and(|all| all.iter().all(|it| it.is_api));
+    let names_it = |(_, text): &(String, String)| text.contains(&format!("{kind:?}"));
+    is_library && files(folder).is_ok_and(|files| files.iter().any(names_it))
+}
+
 /// All that grading needs of `folder`, by path: neither a solution nor what was built.
 pub(crate) fn files(folder: &Path) -> Result<Vec<(String, String)>> {
     let parts: &[&str] = if folder.join(FILE).is_file() {

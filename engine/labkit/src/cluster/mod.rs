@@ -338,16 +338,34 @@ impl<S: Servers> Cluster<S> {
     }
 
     /// Starts a thread of the test that drives the cluster beside the main one. An error ends the
-    /// test at once.
+    /// test at once. The test must [wait](crate::threads::join) for it, or the run is undetermined.
+    #[track_caller]
     pub fn client<T: Send + 'static>(
         &self,
         name: String,
         f: impl FnOnce(&Self) -> Result<T> + Send + 'static,
     ) -> JoinHandle<T> {
+        self.ctx().conduct().spawn_client(name, self.failing_at_once(f))
+    }
+
+    /// Like [`client`](Self::client), for a thread that may still run when the test ends: a call
+    /// into a minority, say. What it has not checked by then is not checked.
+    #[track_caller]
+    pub fn background<T: Send + 'static>(
+        &self,
+        name: String,
+        f: impl FnOnce(&Self) -> Result<T> + Send + 'static,
+    ) -> JoinHandle<T> {
+        thread::Builder::new().name(name).spawn(self.failing_at_once(f))
+    }
+
+    /// Makes `f` the body of a thread, which ends the run at an error.
+    fn failing_at_once<T, F>(&self, f: F) -> impl FnOnce() -> T + Send + use<S, T, F>
+    where
+        F: FnOnce(&Self) -> Result<T> + Send,
+    {
         let cluster = self.clone();
-        thread::Builder::new()
-            .name(name)
-            .spawn(move || f(&cluster).unwrap_or_else(|failure| cluster.ctx().fail(failure)))
+        move || f(&cluster).unwrap_or_else(|failure| cluster.ctx().fail(failure))
     }
 
     /// RPCs received so far, summed over the servers.

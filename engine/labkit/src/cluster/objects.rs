@@ -1,6 +1,7 @@
 //! Servers that are the objects of a contract, with their messages and events in the trace.
 
 use std::fmt;
+use std::panic::Location;
 use std::sync::{Arc, Weak};
 
 use labapi::{Contract, Env, Events, Instance, encode};
@@ -19,6 +20,8 @@ use crate::{Context, Result};
 pub struct Objects<C: Contract> {
     init: Box<dyn Fn(ServerId) -> C::Init + Send + Sync>,
     check: Box<dyn Fn(ServerId, C::Event) -> Result + Send + Sync>,
+    /// Where the suite has handed over `check`.
+    made_at: &'static Location<'static>,
     words: Words,
     /// Requests of clients while somebody records them.
     recorded: Arc<Lock<Option<Recording>>>,
@@ -42,12 +45,20 @@ pub struct Words {
 impl<C: Contract> Objects<C> {
     /// Each life is made from what `init` gives for its server or client. `check` sees every event
     /// of a living one, must not wait, and ends the run by an error.
+    #[track_caller]
     pub fn new(
         init: impl Fn(ServerId) -> C::Init + Send + Sync + 'static,
         check: impl Fn(ServerId, C::Event) -> Result + Send + Sync + 'static,
     ) -> Self {
         let words = Words { request: |_, _| None, reply: |_, _, _| None };
-        Self { init: Box::new(init), check: Box::new(check), words, recorded: Arc::default() }
+        let made_at = Location::caller();
+        Self {
+            init: Box::new(init),
+            check: Box::new(check),
+            made_at,
+            words,
+            recorded: Arc::default(),
+        }
     }
 
     /// The same, with some RPCs in other words than the contract's.
@@ -64,13 +75,15 @@ impl<C: Contract> Objects<C> {
 
 impl<C: Contract> Cluster<Objects<C>> {
     /// Starts and connects `size` servers; see [`Objects::new`].
+    #[track_caller]
     pub fn of(
         ctx: &Context,
         size: usize,
         init: impl Fn(ServerId) -> C::Init + Send + Sync + 'static,
         check: impl Fn(ServerId, C::Event) -> Result + Send + Sync + 'static,
     ) -> Result<Self> {
-        Self::new(ctx, size, || Objects::new(init, check))
+        let objects = Objects::new(init, check);
+        Self::new(ctx, size, || objects)
     }
 
     /// Returns the requests that clients send while `work` runs.
@@ -114,7 +127,9 @@ impl<C: Contract> Servers for Objects<C> {
             };
             let hash = trace::payload_hash(&encode(&event));
             tell(life.server, hash, format_args!("{event:?}"));
-            if let Err(failure) = (cluster.lab().check)(life.server, event) {
+            let Self { check, made_at, .. } = cluster.lab();
+            let checked = cluster.ctx().conduct().check(made_at, || check(life.server, event));
+            if let Err(failure) = checked {
                 cluster.ctx().fail(failure);
             }
         });

@@ -3,6 +3,8 @@
 use std::panic::Location;
 use std::path::Path;
 
+use protocol::course::SUITES;
+
 use super::places::{is_judges, shown};
 use super::symbols::{crate_of, look_up};
 
@@ -98,6 +100,32 @@ impl Frames {
             }
         }
         None
+    }
+
+    /// The innermost place in a course's suite, unless the submission's code was called from there.
+    pub(crate) fn suite_place(&self) -> Option<String> {
+        for address in self.others() {
+            let Some(of_crate) = crate_of(address) else { continue };
+            if !is_judges(&of_crate) {
+                return None;
+            }
+            // The toolkit's generic code is compiled into the suite's crate, so the line decides.
+            let mut found = None;
+            look_up(address, |symbol| {
+                let file = symbol.file.filter(|it| it.starts_with(SUITES) && symbol.line > 0);
+                let here = file.and_then(|file| place(file, symbol.line, symbol.column.max(1)));
+                found = found.take().or(here);
+            });
+            if found.is_some() {
+                return found;
+            }
+        }
+        None
+    }
+
+    /// Whether any of the calls was made by the submission's code.
+    pub(crate) fn has_submission(&self) -> bool {
+        self.others().filter_map(crate_of).any(|of_crate| !is_judges(&of_crate))
     }
 
     /// The addresses outside the runtime and the standard library, the innermost first.

@@ -3,16 +3,20 @@
 use std::panic::Location;
 use std::path::{Component, Path};
 
+use protocol::course::{APIS, SUITES};
+
 /// Folders between the judge's own and the sources of a submission: what is under them, but for the
 /// program's own folder, is as the submission has it.
 const PROGRAMS: [&str; 2] = ["grader", "programs"];
 const SOURCE: &str = "source";
 
 /// `file` as it is shown: `src/server.rs` of a submission that was built apart,
-/// `engine/labkit/src/lib.rs` of the toolkit, and anything else as it is.
+/// `engine/labkit/src/lib.rs` of the toolkit, `my-suite/src/lib.rs` of a course, and anything else
+/// as it is.
 pub(crate) fn shown(file: &Path) -> &Path {
     let toolkit = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2);
     in_submission(file)
+        .or_else(|| in_course(file))
         .or_else(|| toolkit.and_then(|toolkit| file.strip_prefix(toolkit).ok()))
         .unwrap_or(file)
 }
@@ -38,8 +42,14 @@ pub(super) fn is_judges(file: &Path) -> bool {
     let part = shown.strip_prefix("labs").ok().and_then(|lab| lab.iter().nth(1));
     in_submission(file).is_none()
         && (["labrpc", "backends"].iter().any(|folder| shown.starts_with(folder))
+            || in_course(file).is_some()
             || part.is_some_and(|part| part == "api" || part == "suite")
             || BESIDE.iter().any(|name| is_in(shown, name)))
+}
+
+/// The path of a course's file, from the name of its crate on.
+fn in_course(file: &Path) -> Option<&Path> {
+    [SUITES, APIS].iter().find_map(|folder| file.strip_prefix(folder).ok())
 }
 
 /// The path in the submission's folder: what follows `grader/programs/NAME/source`.

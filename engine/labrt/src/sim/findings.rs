@@ -77,7 +77,7 @@ impl Core {
                 return Some(verdict.on_stack(&Frames::capture()));
             }
             if let Some(lost) = holds.iter().find(|hold| self.tasks.alive(hold.task).is_none()) {
-                return Some(abandoned(task, lost));
+                return Some(abandoned(task, lost).found_on(&Frames::capture()));
             }
         }
         let cycle = deadlock::cycle(me, &self.tasks, &self.locks)?;
@@ -88,7 +88,7 @@ impl Core {
             [alone] => format!("{alone} waits for itself to end"),
             _ => format!("{} wait for each other", names.join(" and ")),
         };
-        Some(deadlock(message).with_details(details))
+        Some(deadlock(message).with_details(details).found_on(&Frames::capture()))
     }
 
     /// The running thread ends: a verdict when others wait for a lock that it has not let go of.

@@ -179,6 +179,7 @@ fn joined(parts: &[Part], submission: &str) -> Catalogue {
     let suites = parts.iter().flat_map(|part| part.catalogue.suites.clone()).collect();
     Catalogue {
         limits: std::collections::BTreeMap::new(),
+        without_run: Vec::new(),
         protocol: PROTOCOL,
         submission: submission.to_owned(),
         sources: Vec::new(),

@@ -62,6 +62,7 @@ pub(super) fn catalogue(
     let submission = package.to_owned();
     Ok(Catalogue {
         limits: std::collections::BTreeMap::new(),
+        without_run: Vec::new(),
         protocol: PROTOCOL,
         submission,
         sources: Vec::new(),

@@ -222,12 +222,23 @@ impl Cluster {
     }
 
     /// See [`labkit::Cluster::client`].
+    #[track_caller]
     pub fn client<T: Send + 'static>(
         &self,
         name: String,
         f: impl FnOnce(&Self) -> Result<T> + Send + 'static,
     ) -> JoinHandle<T> {
         self.0.client(name, |cluster| f(&Self(cluster.clone())))
+    }
+
+    /// See [`labkit::Cluster::background`].
+    #[track_caller]
+    pub fn background<T: Send + 'static>(
+        &self,
+        name: String,
+        f: impl FnOnce(&Self) -> Result<T> + Send + 'static,
+    ) -> JoinHandle<T> {
+        self.0.background(name, |cluster| f(&Self(cluster.clone())))
     }
 
     /// The entries that the servers have applied.
