@@ -120,7 +120,7 @@ fn copy(from: &Path, to: &Path) -> Result<()> {
     fs::create_dir(to)
         .and_then(|()| fs::set_permissions(to, Permissions::from_mode(0o755)))
         .map_err(no_room)?;
-    command::copy(from, to).map_err(|why| Stop::does_not_build(why))
+    command::copy(from, to).map_err(Stop::does_not_build)
 }
 
 /// Builds a copy of the submission in `stage` by the command `text`.

@@ -9,10 +9,12 @@ use crate::files::line_at;
 use crate::lab::{Labs, course};
 use crate::workers::environment::Builder;
 
-/// `path` for a message: relative to the current folder, if it lies below that.
+/// `path` for a message: relative to the current folder, if it lies below that. A folder ends with
+/// a slash, so that a short name is seen to be one.
 pub(super) fn shown(path: &Path) -> String {
     let inside = std::env::current_dir().ok().and_then(|here| path.strip_prefix(here).ok());
-    inside.filter(|inside| *inside != "").unwrap_or(path).display().to_string()
+    let shown = inside.filter(|inside| *inside != "").unwrap_or(path).display();
+    format!("{shown}{}", if path.is_dir() { "/" } else { "" })
 }
 
 impl Proof<'_> {

@@ -81,7 +81,9 @@ impl Proof<'_> {
         if record.is_proven(count) {
             return Ok(());
         }
-        warning.iter().for_each(|warning| terminal::warn(warning));
+        if let Some(warning) = warning {
+            terminal::warn(&warning);
+        }
         if !controls.is_empty() {
             // A reference that fails now and then must not get through by a second try.
             let seed = record.failed_seed().unwrap_or(self.tests.seed);

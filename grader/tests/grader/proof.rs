@@ -37,7 +37,7 @@ building the suites …
 proving the course …
 s/one, in 1 of 1 run: it checks
   replay: [..]/solution [..]--test s/one [..]
-error: the course cannot grade anybody: its reference in solution does not pass s/one; correct grader.toml or the reference, or add "s/one" to `excused` below [proof] in grader.toml
+error: the course cannot grade anybody: its reference in solution/ does not pass s/one; correct grader.toml or the reference, or add "s/one" to `excused` below [proof] in grader.toml
 
 "#]]);
     assert_eq!(files(&dir.path("class-grades/reports")), [""; 0]);
@@ -66,10 +66,10 @@ fn the_reference_runs_under_the_limits_of_the_class_and_of_the_autograder() {
 fn a_starter_must_build_and_lose_points() {
     let dir = course("good", "half", "[points.tests]\n's/one' = 0");
     assert!(
-        said(&dir, "class class", 119).contains("starter in skeleton passes all tests (s/two)")
+        said(&dir, "class class", 119).contains("starter in skeleton/ passes all tests (s/two)")
     );
     fs::write(dir.path("skeleton/src/lib.rs"), "fn").expect("written");
-    assert!(said(&dir, "class class", 119).contains("its starter in skeleton cannot be graded: "));
+    assert!(said(&dir, "class class", 119).contains("its starter in skeleton/ cannot be graded: "));
 }
 
 #[test]
