@@ -92,8 +92,8 @@ fn a_flaky_reference_does_not_get_through_with_another_seed() {
         let run = grader(&dir, &format!("run --reference --seed {seed}"));
         run.output().expect("ended").status.success()
     };
-    let unlucky = (1..).find(|seed| !passes(seed)).expect("a seed");
-    let lucky = (1..).find(passes).expect("a seed");
+    let unlucky = (1..100).find(|seed| !passes(seed)).expect("a seed");
+    let lucky = (1..100).find(passes).expect("a seed");
     for seed in [unlucky, lucky] {
         said(&dir, &format!("class class --seed {seed}"), 119);
     }
