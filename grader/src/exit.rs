@@ -40,7 +40,7 @@ pub(crate) const UNDETERMINED: u8 = 122;
 /// The machine cannot confine a submission as `--sandbox require` wants.
 pub(crate) const UNCONFINED: u8 = 123;
 
-/// Submissions of a class are still to be graded: its deadline came, or something was in the way.
+/// A class is not finished: rows are under review, its deadline came, or something was in the way.
 pub(crate) const CLASS_UNFINISHED: u8 = 124;
 /// Of two reports that were compared, the later one is worse in something.
 pub(crate) const REGRESSED: u8 = 125;
@@ -165,6 +165,16 @@ impl Stop {
     /// An end because of what the person typed.
     pub(crate) fn usage(message: impl Display) -> Self {
         Self::new(USAGE, message)
+    }
+}
+
+impl From<classroom::Error> for Stop {
+    fn from(error: classroom::Error) -> Self {
+        match error {
+            classroom::Error::Input(why) => Self::usage(why),
+            classroom::Error::Write(why) => Self::new(WRITE_FAILED, why),
+            classroom::Error::Machine { what, why } => crate::machine::fault(what, why),
+        }
     }
 }
 

@@ -1,9 +1,9 @@
 //! A submission's package, as far as its `Cargo.toml` says what it is.
 
-use std::fmt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
+pub(crate) use classroom::intake::finder::NoPackage;
 use protocol::{cut, harmless};
 
 use crate::files::{self, Links, SETTINGS_CAP};
@@ -41,25 +41,6 @@ impl Package {
             path.display()
         );
         Ok(Self { name, path })
-    }
-}
-
-/// Why there is no package to grade, in words. Lists of what was handed in keep it, and these are
-/// cloned and compared, which an [`anyhow::Error`] cannot be.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct NoPackage(pub(crate) String);
-
-impl fmt::Display for NoPackage {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for NoPackage {}
-
-impl From<anyhow::Error> for NoPackage {
-    fn from(why: anyhow::Error) -> Self {
-        Self(format!("{why:#}"))
     }
 }
 

@@ -28,8 +28,8 @@ use reading::{text, word};
 use tables::Change;
 pub(crate) use tables::{
     AssignmentSettings, BuildSettings, ClassSettings, GoClock, GoSettings, HistorySettings,
-    LateSettings, LimitSettings, PointSettings, Points, ProofSettings, ResultSettings,
-    SuiteSettings, TestOutput, TestSettings,
+    LateSettings, LimitSettings, PointSettings, ProofSettings, ResultSettings, SuiteSettings,
+    TestOutput, TestSettings,
 };
 
 /// Name of the file.
@@ -323,6 +323,8 @@ fn sandbox<'de, D: Deserializer<'de>>(from: D) -> Result<Option<SandboxMode>, D:
 
 #[cfg(test)]
 mod tests {
+    use classroom::table::Points;
+
     use protocol::Limits;
     use reports::score::Flaky;
 

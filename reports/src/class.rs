@@ -5,12 +5,14 @@
 //! | [`compare`] | two gradings of a class, compared |
 //! | `csv` | for a spreadsheet or a course platform |
 //! | `intake` | facts from the download and the list |
+//! | `review` | questions that hold a row back |
 //! | [`survey`] | what many submissions have trouble with |
 //! | `terminal` | for a person |
 
 pub mod compare;
 mod csv;
 mod intake;
+mod review;
 pub mod survey;
 mod terminal;
 
@@ -31,8 +33,9 @@ use crate::verdict::TestVerdict;
 
 pub use csv::render as to_csv;
 pub use intake::{HandedIn, Line, List, Platform};
-pub use terminal::render as to_text;
+pub use review::{Answer, Question, Topic};
 pub(crate) use terminal::{confinements, scores, statuses};
+pub use terminal::{questions as questions_to_text, render as to_text};
 
 /// The schema of a class's summary.
 pub const SCHEMA: &str = "lab-class/1";
@@ -66,6 +69,10 @@ pub struct Class {
     pub list: Option<List>,
     /// Submissions that were not graded yet.
     pub waiting: u64,
+    /// Rows whose upload has no certain student, graded or not. While there are any, a student
+    /// without a submission gets no 0 in an export.
+    #[serde(default)]
+    pub unmatched: u64,
     /// A row for each submission that was, in the order of the roster.
     pub submissions: Vec<Row>,
 }
@@ -84,6 +91,8 @@ pub enum Status {
     NoSubmission,
     /// It was built, and then did not say what it implements, or implements nothing that is tested.
     NoTests,
+    /// Its grade rests on a guess, and waits for the instructor's answer to a [`Question`].
+    Review,
 }
 
 impl Status {
@@ -101,6 +110,7 @@ impl std::fmt::Display for Status {
             Self::DoesNotBuild => "does not build",
             Self::NoSubmission => "no submission",
             Self::NoTests => "no tests",
+            Self::Review => "review",
         })
     }
 }
@@ -121,10 +131,23 @@ pub struct Row {
     pub handed_in: HandedIn,
     /// How far its grading came.
     pub status: Status,
+    /// The status that a row under review gets when its questions are accepted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub provisional: Option<Status>,
+    /// The questions that hold it under review.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub questions: Vec<Question>,
+    /// Whether this is the grade of an earlier submission, and the latest is still to be graded.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_outdated: bool,
     /// Reason for the status, in one line; `None` when all went well.
     pub reason: Option<String>,
     /// The points that count.
     pub score: Score,
+    /// The points that count before they are rounded, where that changes them. An export scales
+    /// these, so that it rounds once.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unrounded: Option<Score>,
     /// The points that its tests gave, where the course made something else of them.
     #[serde(default)]
     pub earned: Option<f64>,
@@ -237,8 +260,8 @@ impl Class {
         let file = Stored { kind: "class summary", path: &folder.join(FILE) };
         let text = files::bytes(file.path, READ_CAP, Links::Followed);
         let text = text.map_err(|why| file.unreadable(why))?;
-        let class: Self =
-            harmless::from_json(&text, &["path", "reports"]).map_err(|why| file.invalid(why))?;
+        let class: Self = harmless::from_json(&text, &["path", "reports", "line"])
+            .map_err(|why| file.invalid(why))?;
         if class.schema != SCHEMA {
             return Err(file.invalid(format!("its schema is {:?}, not {SCHEMA:?}", class.schema)));
         }

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use reports::Shard;
 
-use super::entry::Entry;
+use super::Entry;
 use super::journal::Journal;
-use super::names;
 use super::plan::ClassPlan;
 use crate::exit::{Result, Stop};
 use crate::suggest::hint;
+use classroom::names;
 
 /// The submissions that were named.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

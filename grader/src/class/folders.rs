@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! OUT/journal.jsonl             what is done
+//! OUT/answers.json              the instructor's answers to questions
 //! OUT/summary.csv               the class, a line for each submission
 //! OUT/summary.json              the same for machines
 //! OUT/index.html                the class as a page, for its instructors, where pages are wanted
@@ -21,13 +22,11 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use classroom::entry::{REPORTS, reports_of};
 use reports::Writer;
 
 use crate::exit::{self, Result, Stop, WRITE_FAILED};
 use crate::files::folder_name;
-
-/// The folder with the reports on each submission.
-const PEOPLE: &str = "reports";
 
 /// The folder of the class's reports.
 #[derive(Clone, Debug)]
@@ -61,11 +60,6 @@ impl ReportFolders {
         &self.folder
     }
 
-    /// The folder for a submission, relative to that of the class's reports.
-    pub(crate) fn place_of(id: &str) -> String {
-        format!("{PEOPLE}/{}", folder_name(id))
-    }
-
     /// Writes a file on the submission `id`, whole or not at all.
     pub(crate) fn write(&self, id: &str, file: &str, text: &str) -> Result<()> {
         let folder = self.of(id);
@@ -87,12 +81,12 @@ impl ReportFolders {
     }
 
     fn of(&self, id: &str) -> PathBuf {
-        self.folder.join(Self::place_of(id))
+        self.folder.join(reports_of(id))
     }
 
     /// Removes what an earlier grading of the submission `id` left.
     pub(crate) fn clear(&self, id: &str) -> Result<()> {
-        remove_inside(&self.folder.join(PEOPLE), &folder_name(id)).map_err(|error| {
+        remove_inside(&self.folder.join(REPORTS), &folder_name(id)).map_err(|error| {
             let folder = self.of(id);
             let folder = folder.display();
             Stop::new(WRITE_FAILED, format!("cannot empty the folder {folder}: {error}"))
@@ -106,7 +100,7 @@ impl ReportFolders {
         id: &str,
         grade: impl FnOnce() -> Result<Option<T>>,
     ) -> Result<Option<T>> {
-        let (people, name) = (self.folder.join(PEOPLE), format!(".{}", folder_name(id)));
+        let (people, name) = (self.folder.join(REPORTS), format!(".{}", folder_name(id)));
         let cannot =
             |error| Stop::new(WRITE_FAILED, format!("cannot move the reports on {id}: {error}"));
         remove_inside(&people, &name)

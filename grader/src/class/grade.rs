@@ -6,19 +6,19 @@ use anstream::adapter::strip_str;
 use reports::Report;
 use reports::class::Status;
 use reports::counts::SuiteCounts;
-use reports::units::{plural, rounded};
+use reports::units::rounded;
 
-use super::entry::Entry;
+use super::Entry;
 use super::journal::Done;
 use super::plan::ClassPlan;
+use super::review;
 use super::writer::ReportWriter;
 use crate::exit::{Defect, Result, Stop};
-use crate::intake::repository::short;
-use crate::machine;
 use crate::plan::submission::Source;
 use crate::session::queue::Order;
 use crate::workers::Turn;
 use crate::workers::environment::{Environment, GradeOptions};
+use classroom::intake::repository::short;
 
 /// All that is needed to grade the submissions of a class.
 pub(crate) struct SubmissionGrader<'a> {
@@ -46,17 +46,23 @@ impl SubmissionGrader<'_> {
     pub(crate) fn grade(&self, job: &Job<'_>, turn: Turn<'_>) -> Result<Done> {
         let Some((best, next)) = &job.best else { return self.grade_one(job.entry, turn) };
         let later = &job.entry.later[*next];
+        // A commit whose grade is in doubt might have been the best.
+        let mut questions = best.questions.clone();
         let better = self.writer.folders.keeping(&later.id, || {
             let done = self.grade_one(later, turn)?;
+            questions.extend(done.questions.iter().cloned());
             Ok((self.after_penalty(&done) > self.after_penalty(best)).then_some(done))
         })?;
         let mut done =
             better.map_or_else(|| best.clone(), |it| Done { digest: best.digest.clone(), ..it });
+        done.questions = questions;
         if done.row.handed_in != later.handed_in {
             let commit = later.handed_in.commit.as_deref().map_or("", short);
-            done.row.handed_in.notes.push(format!("the late commit {commit} gives no more"));
-            self.writer.print_again(&mut done)?;
+            let days = self.writer.rules.adjustment(&later.id, &later.handed_in).days_late;
+            let late = if days > Some(0) { "late" } else { "other" };
+            done.row.handed_in.notes.push(format!("the {late} commit {commit} gives no more"));
         }
+        self.writer.print_again(&mut done)?;
         Ok(done)
     }
 
@@ -82,6 +88,7 @@ impl SubmissionGrader<'_> {
             digest: entry.digest.clone(),
             counts: Vec::new(),
             cause: None,
+            questions: Vec::new(),
             is_exception: false,
             is_verified: true,
             time_zone: None,
@@ -99,6 +106,7 @@ impl SubmissionGrader<'_> {
         let details = match &found {
             Ok(report) => {
                 done.cause = self.cause(report);
+                done.questions = review::of_runs(entry, report);
                 done.counts = SuiteCounts::of(report);
                 done.row = done.row.with_verdicts(report);
                 done.row.status =
@@ -125,8 +133,7 @@ impl SubmissionGrader<'_> {
         let logs = self.writer.folders.logs(&entry.id);
         let (order, pictures) = (Order::TestByTest, self.plan.html);
         let options = GradeOptions { order, pictures, ..GradeOptions::default() };
-        let report = self.environment.grade(source, &self.plan.tests, options, logs, turn)?;
-        if report.not_judged().next().is_some() { Err(not_graded(&report)) } else { Ok(report) }
+        self.environment.grade(source, &self.plan.tests, options, logs, turn)
     }
 
     /// A remark on the report as a whole, if there is one. A cancellation after the last run cost
@@ -144,16 +151,6 @@ impl SubmissionGrader<'_> {
             .collect();
         (!all.is_empty()).then(|| all.join("; "))
     }
-}
-
-/// Why a submission has no row: the grader itself failed in some of its tests. It is graded when
-/// the class is graded again.
-fn not_graded(report: &Report) -> Stop {
-    let failures = report.not_judged().flat_map(|test| &test.failures);
-    let why = failures.map(|failure| failure.message.as_str()).next();
-    let tests = plural(report.not_judged().count() as u64, "test");
-    let what = format!("not graded: the grader itself failed in {tests}");
-    machine::fault(what, why.unwrap_or("for an unknown reason"))
 }
 
 /// Why there is no report on a submission.

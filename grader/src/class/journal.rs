@@ -8,15 +8,17 @@
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{self, Seek, SeekFrom, Write};
+use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
 use protocol::harmless;
-use reports::class::Row;
+use reports::class::{Question, Row};
 use reports::counts::SuiteCounts;
 use reports::terms::{difference, of_the_grader};
 use serde::{Deserialize, Serialize};
 
-use super::{names, upgrade};
+use super::grades::Grades;
+use super::upgrade;
 use crate::exit::{Result, SETUP, Stop, WRITE_FAILED};
 use crate::files::{self, JOURNAL_CAP, Links};
 use crate::terminal;
@@ -56,6 +58,9 @@ pub(crate) struct Done {
     pub(crate) counts: Vec<SuiteCounts>,
     /// A remark on how it was graded, in one line, whatever its points.
     pub(crate) cause: Option<String>,
+    /// The doubts that its runs raised, whether they are answered or not.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) questions: Vec<Question>,
     /// Whether the course made an exception for it.
     #[serde(default)]
     pub(crate) is_exception: bool,
@@ -78,8 +83,7 @@ pub(crate) struct Journal {
     file: File,
     /// Where the next line goes.
     end: u64,
-    /// Submissions that are done, by id.
-    done: BTreeMap<String, Done>,
+    grades: Grades,
     /// The terms of the class.
     terms: Terms,
 }
@@ -175,6 +179,15 @@ pub(crate) fn time_zone(folder: &Path) -> Option<String> {
     Content::read(&folder.join(FILE)).ok()?.done.into_values().find_map(|done| done.time_zone)
 }
 
+/// The grades in `folder`, for a call that changes none; there need not be a journal.
+pub(crate) fn peek(folder: &Path) -> Result<Grades> {
+    if !folder.join(FILE).exists() {
+        return Ok(Grades::default());
+    }
+    let Content { terms, done, .. } = Content::read(&folder.join(FILE))?;
+    Ok(Grades { done, is_version_1: terms.is_some_and(|it| it.schema == upgrade::SCHEMA_1) })
+}
+
 /// All that another machine graded into `folder`, on the same terms as these. Unless a seed was
 /// given, `terms` get the one from there.
 ///
@@ -194,6 +207,14 @@ pub(crate) fn graded(folder: &Path, terms: &mut Terms, seed_given: bool) -> Resu
         theirs.agree(terms, seed_given, folder, advice)?;
     }
     Ok(done.into_values().collect())
+}
+
+impl Deref for Journal {
+    type Target = Grades;
+
+    fn deref(&self) -> &Grades {
+        &self.grades
+    }
 }
 
 impl Journal {
@@ -230,20 +251,26 @@ impl Journal {
                 "cannot lock {shown}: {error}; see to it that no other grader writes there"
             )),
         }
-        let mut journal =
-            Self { path: path.clone(), file, end: 0, done: BTreeMap::new(), terms: terms.clone() };
+        let mut journal = Self {
+            path: path.clone(),
+            file,
+            end: 0,
+            grades: Grades::default(),
+            terms: terms.clone(),
+        };
         let before = Content::read(&path)?;
         journal.file.set_len(before.end).map_err(|error| cannot("mend", error))?;
-        (journal.end, journal.done) = (before.end, before.done);
-        if super::recheck::is_all_doubtful(journal.done.values()) {
-            journal.done.clear();
+        (journal.end, journal.grades.done) = (before.end, before.done);
+        if super::recheck::is_all_doubtful(journal.grades.done.values()) {
+            journal.grades.done.clear();
         }
         match before.terms {
-            Some(before) if !journal.done.is_empty() => {
+            Some(before) if !journal.grades.done.is_empty() => {
                 before.agree(terms, seed_given, folder, "choose another --out")?;
                 journal.terms.clone_from(terms);
+                journal.grades.is_version_1 = terms.schema == upgrade::SCHEMA_1;
                 if before.schema == upgrade::SCHEMA_1 {
-                    let mut all = journal.done.values_mut();
+                    let mut all = journal.grades.done.values_mut();
                     all.try_for_each(|done| upgrade::attach_reports(done, folder))?;
                 }
             }
@@ -260,28 +287,9 @@ impl Journal {
         Ok(journal)
     }
 
-    /// The result of the submission `id` when it was graded last.
-    pub(crate) fn get(&self, id: &str) -> Option<&Done> {
-        self.done.get(id).or_else(|| self.only_inside(id))
-    }
-
-    /// Version 1 named a student's only submission after the package's folder, such as `ann/lab`,
-    /// where it is `ann` now. The row keeps its name, which a grade book may have.
-    fn only_inside(&self, id: &str) -> Option<&Done> {
-        let later = self.done.range(format!("{id}/")..);
-        let mut inside = later.take_while(|(other, _)| names::is_in(other, id));
-        let (_, done) = inside.next().filter(|_| self.terms.schema == upgrade::SCHEMA_1)?;
-        inside.next().is_none().then_some(done)
-    }
-
     /// How the grader that began the class differs from this one, if it does.
     pub(crate) fn other_grader(&self) -> Option<&str> {
         self.terms.other_grader.as_deref()
-    }
-
-    /// Results of all submissions that were graded, in the order of their ids.
-    pub(crate) fn all(&self) -> impl Iterator<Item = &Done> {
-        self.done.values()
     }
 
     /// The folder of the class's reports.
@@ -292,7 +300,7 @@ impl Journal {
     /// Adds a submission that is done. When this returns, it is on the disk.
     pub(crate) fn add(&mut self, done: Done) -> Result<()> {
         self.append(&done)?;
-        self.done.insert(done.row.id.clone(), done);
+        self.grades.done.insert(done.row.id.clone(), done);
         Ok(())
     }
 
@@ -301,7 +309,7 @@ impl Journal {
         if self.other_grader().is_some() {
             return Err(Stop::usage(upgrade::needs_runs(self, &[id])));
         }
-        match self.done.get(id).cloned() {
+        match self.grades.done.get(id).cloned() {
             Some(done) => self.add(Done { digest: String::new(), ..done }),
             None => Ok(()),
         }

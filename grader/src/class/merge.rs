@@ -6,7 +6,7 @@ use std::{fs, io};
 
 use reports::Report;
 
-use super::entry::Entry;
+use super::Entry;
 use super::folders::ReportFolders;
 use super::journal::{Done, Journal, Terms, graded};
 use super::plan::ClassPlan;
@@ -14,6 +14,7 @@ use super::state::{self, GradingState, is_grade};
 use super::writer::{JSON, ReportWriter};
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::terminal;
+use classroom::entry::reports_of;
 
 /// The results of one other machine.
 pub(crate) struct OtherResults {
@@ -78,7 +79,7 @@ impl OtherResults {
             else {
                 continue;
             };
-            let report = self.folder.join(ReportFolders::place_of(id)).join(JSON);
+            let report = self.folder.join(reports_of(id)).join(JSON);
             if done.row.status.has_report()
                 && let Err(why) = Report::read(&report)
             {
@@ -98,7 +99,7 @@ impl OtherResults {
     }
 
     fn copy_reports(&self, to: &ReportFolders, id: &str) -> Result<()> {
-        copy_reports(&self.folder.join(ReportFolders::place_of(id)), to, id)
+        copy_reports(&self.folder.join(reports_of(id)), to, id)
     }
 }
 
@@ -119,13 +120,9 @@ pub(crate) fn share_with_partners(
         let partner = entry.work().filter(|_| is_open).and_then(|work| graded.get(&work));
         let Some(mut done) = partner.and_then(|id| journal.get(id)).cloned() else { continue };
         let folders = writer.folders;
-        copy_reports(
-            &folders.folder().join(ReportFolders::place_of(&done.row.id)),
-            folders,
-            &entry.id,
-        )?;
+        copy_reports(&folders.folder().join(reports_of(&done.row.id)), folders, &entry.id)?;
         done.row.id.clone_from(&entry.id);
-        done.row.reports = ReportFolders::place_of(&entry.id);
+        done.row.reports = reports_of(&entry.id);
         entry.describe(&mut done.row);
         writer.print_again(&mut done)?;
         journal.add(done)?;

@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
+use reports::class::Platform;
 use reports::units::plural;
 
+use super::Roster;
 use super::plan::ClassPlan;
-use super::roster::Roster;
 use crate::exit::Result;
-use crate::intake::upload::Upload;
-use crate::table::column::Column;
 use crate::terminal::{self, Screen};
-use crate::time;
+use classroom::intake::upload::Upload;
+use classroom::table::column::Column;
+use classroom::time;
 
 /// Names that a line shows; the rest are counted.
 const MAX_NAMES: usize = 500;
@@ -42,7 +43,7 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
     let mut text = String::new();
     let mut shapes = BTreeMap::<String, u64>::new();
     for upload in &roster.download.uploads {
-        *shapes.entry(shape(upload)).or_default() += 1;
+        *shapes.entry(shape(upload, &roster.download.other_platform)).or_default() += 1;
     }
     // A folder of folders needs no word.
     if plan.intake.path.is_file() || shapes.keys().any(|shape| shape != "folder") {
@@ -56,13 +57,17 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
     }
     if let Some(list) = &plan.list {
         let table = &list.table;
-        let is_time = |it| plan.late.is_some() && matches!(it, Column::Submitted | Column::Due);
+        let is_time =
+            |it| plan.intake.late.is_some() && matches!(it, Column::Submitted | Column::Due);
+        let is_worksheet =
+            plan.intake.late.is_some() && table.exactly(Column::Identifier).is_some();
         let mut uses = [("times from", Vec::new()), ("only copied to the summary:", Vec::new())];
         for (meaning, heading) in
             table.headings.iter().map(|it| (Column::of(it), format!("`{it}`")))
         {
             match meaning {
                 Some(meaning) if is_time(meaning) => uses[0].1.push(heading),
+                None if is_worksheet && heading == "`Status`" => uses[0].1.push(heading),
                 Some(meaning) if meaning.identifies() => {}
                 _ => uses[1].1.push(heading),
             }
@@ -77,7 +82,7 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
         }
         text.push('\n');
     }
-    if let (Some(late), Some(zone)) = (&plan.late, plan.time_zone()) {
+    if let (Some(late), Some(zone)) = (&plan.intake.late, plan.time_zone()) {
         let due = time::shown(&late.due);
         let _ =
             writeln!(text, "due {due}; times without a zone are in {zone}, {}", plan.zone_source);
@@ -85,9 +90,10 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
     Screen::Stdout.print(&text)
 }
 
-fn shape(upload: &Upload) -> String {
+fn shape(upload: &Upload, other_platform: &str) -> String {
     let path = upload.parts.first().map(|part| &part.path);
     match (upload.handed_in.platform, path) {
+        (Some(Platform::Other), _) => format!("a download with the file names of {other_platform}"),
         (Some(platform), _) => format!("a download from {platform}"),
         (None, Some(path)) if path.join(".git").is_dir() => "repository".to_owned(),
         (None, Some(path)) if path.extension().is_some_and(|it| it == "rs" || it == "go") => {

@@ -9,32 +9,33 @@ use protocol::Isolation;
 use reports::Shard;
 use reports::class::Class;
 
-use super::adjustment::Rules;
-use super::entry::Entry;
-use super::exceptions::{self, Exception, Exceptions};
-use super::journal::{self, Done, Journal};
-use super::list::List;
-use super::names;
-use super::roster::Intake;
+use super::Entry;
+use super::grades::Grades;
+use super::journal::{self, Done};
 use crate::cli::values::Span;
 use crate::cli::{ClassArgs, Gradebook};
 use crate::exit::{Result, SETUP, Stop};
-use crate::intake::archive;
 use crate::intake::finder::{Finder, Lab};
 use crate::intake::starter::Starters;
 use crate::plan::TestPlan;
 use crate::plan::go::course::Course;
-use crate::plan::late::Late;
 use crate::plan::marking::Marking;
 use crate::settings::Settings;
-use crate::time::{self, Calendar};
 use crate::workers::environment::Builder;
+use classroom::adjustment::Rules;
+use classroom::exceptions::{self, Exception, Exceptions};
+use classroom::intake::archive;
+use classroom::list::List;
+use classroom::names;
+use classroom::review::Answers;
+use classroom::roster::Intake;
+use classroom::time::{self, Calendar};
 
 /// The plan for a class.
 #[derive(Debug)]
 pub(crate) struct ClassPlan {
     /// The download, and how submissions are found in it.
-    pub(crate) intake: Intake,
+    pub(crate) intake: Intake<Finder>,
     /// The list of its students, if there is one.
     pub(crate) list: Option<List>,
     /// The platforms for which grades are written.
@@ -51,11 +52,7 @@ pub(crate) struct ClassPlan {
     pub(crate) costs: BTreeMap<String, f64>,
     /// Folders with the reports of other machines.
     pub(crate) merge: Vec<PathBuf>,
-    /// The rules for late work.
-    pub(crate) late: Option<Late>,
-    /// How times are read.
-    calendar: Calendar,
-    /// Where the calendar's time zone comes from, in words.
+    /// Where the class's time zone comes from, in words.
     pub(crate) zone_source: &'static str,
     /// Exceptions for single submissions.
     pub(crate) exceptions: Exceptions,
@@ -117,10 +114,14 @@ impl ClassPlan {
         let calendar = Calendar { zone, order: settings.late.date_order };
         let exceptions =
             exceptions.as_ref().map(|file| Exceptions::read(file, &calendar)).transpose()?;
+        let late = settings.late.rules(settings.late.due(&calendar)?)?;
+        let mut intake = Intake::new(&args.folder, &out, finder, calendar, &own);
+        (intake.pattern, intake.late) = (class.file_names.clone(), late);
+        intake.answers = Answers::read(&out, &args.merge, &args.answer)?;
         Ok(Self {
-            intake: Intake::new(&args.folder, &out, finder, &own),
+            intake,
+            list: list.as_deref().map(List::read).transpose()?.or_else(|| List::remembered(&out)),
             out,
-            list: list.as_deref().map(List::read).transpose()?,
             exports: match args.export.export {
                 typed if typed.is_empty() => class.export.into_iter().collect(),
                 typed => typed,
@@ -131,8 +132,6 @@ impl ClassPlan {
             shard,
             costs: args.costs.map_or_else(|| Ok(BTreeMap::new()), |folder| costs(&folder))?,
             merge: args.merge,
-            late: Late::new(&settings.late, &calendar)?,
-            calendar,
             zone_source,
             exceptions: exceptions.unwrap_or_default(),
             accept_missing: args.accept_missing,
@@ -173,7 +172,8 @@ impl ClassPlan {
 
     /// The name of the class's time zone, where anything is due.
     pub(crate) fn time_zone(&self) -> Option<String> {
-        self.late.as_ref().map(|late| time::zone_name(&self.calendar.zone, late.due.timestamp()))
+        let Intake { late, calendar, .. } = &self.intake;
+        late.as_ref().map(|late| time::zone_name(&calendar.zone, late.due.timestamp()))
     }
 
     /// Returns the rules for all submissions that are there, and for all that were. For those in
@@ -181,31 +181,33 @@ impl ClassPlan {
     pub(crate) fn rules(
         &self,
         entries: &[Entry],
-        journal: &Journal,
+        grades: &Grades,
         earlier: &BTreeSet<String>,
     ) -> Result<Rules> {
-        let exceptions = self.checked_exceptions(entries, journal)?;
-        let were = journal.all().map(|done| (done.row.id.as_str(), &done.row.columns));
+        let exceptions = self.checked_exceptions(entries, grades)?;
+        let were = grades.all().map(|done| (done.row.id.as_str(), &done.row.columns));
         let are = entries.iter().filter(|entry| !earlier.contains(&entry.id));
         let are = are.map(|entry| (entry.id.as_str(), &entry.columns));
-        Rules::new(self.late.as_ref(), &self.calendar, &exceptions, &were.chain(are).collect())
+        let Intake { late, calendar, .. } = &self.intake;
+        Ok(Rules::new(late.as_ref(), calendar, &exceptions, &were.chain(are).collect())?)
     }
 
     /// Refuses exceptions for nobody, and the loss of those that were made before.
     fn checked_exceptions(
         &self,
         entries: &[Entry],
-        journal: &Journal,
+        grades: &Grades,
     ) -> Result<BTreeMap<String, Exception>> {
         let id = |done: &'_ Done| done.row.id.clone();
         let mut ids: Vec<String> = entries.iter().map(|entry| entry.id.clone()).collect();
         // Whose folder had several submissions, and has one now, goes by the folder's name.
         let now: names::Ids<'_> = entries.iter().map(|entry| entry.id.as_str()).collect();
         let has_name = |done: &&Done| !now.cover(&done.row.id);
-        ids.extend(journal.all().filter(has_name).map(id));
+        ids.extend(grades.all().filter(has_name).map(id));
         let exceptions = self.exceptions.by_id(entries, &ids)?;
-        let before: Vec<String> = journal.all().filter(|done| done.is_exception).map(id).collect();
-        exceptions::check_kept(&exceptions, &before).map(|()| exceptions)
+        let before: Vec<String> = grades.all().filter(|done| done.is_exception).map(id).collect();
+        exceptions::check_kept(&exceptions, &before)?;
+        Ok(exceptions)
     }
 }
 

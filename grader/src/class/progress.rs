@@ -5,10 +5,11 @@ use reports::units::duration;
 
 /// "ann: 12 of 20 points; 8 pass, 1 flaky, 3 fail (4.2 s)".
 pub(crate) fn line(row: &Row) -> String {
-    let Row { id, status, score, tests, wall_s, .. } = row;
-    let points = format!("{} of {} points", score.points, score.of);
+    let Row { id, score, tests, wall_s, .. } = row;
+    let provisional = if row.status == Status::Review { ", under review" } else { "" };
+    let points = format!("{} of {} points{provisional}", score.points, score.of);
     let time = duration(*wall_s);
-    match (status, &row.reason) {
+    match (row.progress(), &row.reason) {
         (Status::Graded, None) => {
             let others = match (tests.not_implemented, tests.undetermined) {
                 (0, 0) => String::new(),
@@ -21,7 +22,7 @@ pub(crate) fn line(row: &Row) -> String {
         (status, Some(reason)) if reason.contains(&status.to_string()) => {
             format!("{id}: {points}; {reason} ({time})")
         }
-        (_, reason) => {
+        (status, reason) => {
             let reason = reason.as_deref().unwrap_or_default();
             format!("{id}: {points}; {status}: {reason} ({time})")
         }

@@ -7,7 +7,7 @@ use protocol::Isolation;
 use reports::class::Status;
 use reports::units::plural;
 
-use super::entry::Entry;
+use super::Entry;
 use super::journal::{Done, Journal};
 use super::plan::ClassPlan;
 use crate::build::Needs;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::cut;
 
-use super::entry::Entry;
+use super::Entry;
 use super::journal::{Done, Journal};
 use super::upgrade;
 use super::writer::ReportWriter;

@@ -6,14 +6,14 @@ use std::path::Path;
 
 use reports::class::Status;
 
-use super::entry::Entry;
+use super::Entry;
+use super::Roster;
 use super::journal::{Done, Journal};
-use super::list::List;
-use super::names;
 use super::recheck::is_doubtful;
-use super::roster::Roster;
 use crate::build::manifest::Manifest;
 use crate::exit::{Result, Stop};
+use classroom::list::List;
+use classroom::names;
 
 /// State of a submission, according to the journal.
 pub(crate) enum GradingState<'a> {

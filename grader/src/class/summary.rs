@@ -3,37 +3,47 @@
 use std::collections::BTreeSet;
 
 use reports::class::survey::Survey;
-use reports::class::{self, Class, Row, Status};
+use reports::class::{self, Class, Row, Status, Topic};
 use reports::{Report, html};
 
-use super::entry::Entry;
+use super::Entry;
+use super::Roster;
 use super::folders::ReportFolders;
 use super::journal::{Done, Journal};
-use super::names;
 use super::plan::ClassPlan;
-use super::roster::Roster;
+use super::review::Review;
 use super::state::{GradingState, is_grade};
 use super::writer::JSON;
 use crate::exit::Result;
 use crate::session::about;
+use classroom::names;
 
 /// Why a row has an old grade.
 const HANDED_IN_AGAIN: &str = "handed in again since, and not graded again yet";
 
 /// Returns the summary of the class, in the order of the roster. A grade that was given stays until
 /// another one takes its place.
-pub(crate) fn of(plan: &ClassPlan, roster: &Roster, journal: &Journal) -> Class {
+pub(crate) fn of(
+    plan: &ClassPlan,
+    roster: &Roster,
+    journal: &Journal,
+    review: &Review<'_>,
+) -> Class {
     let entries = &roster.entries;
     let mut waiting = 0;
     let mut submissions = Vec::new();
     for entry in entries {
         let state = GradingState::of(entry, journal, plan.accept_missing);
         waiting += u64::from(state.is_open());
-        submissions.extend(row(entry, &state));
+        let hold = |row| review.hold(row, &entry.id, journal.get(&entry.id));
+        submissions.extend(row(entry, &state).map(hold));
     }
     if plan.list.is_none() && !plan.accept_missing {
-        let gone = gone(entries, journal, &submissions);
-        submissions.extend(gone);
+        let gone = gone(entries, journal, &submissions).into_iter();
+        submissions.extend(gone.filter(|row| !roster.settled.contains(&row.id)).map(|row| {
+            let id = row.id.clone();
+            review.hold(row, &id, journal.get(&id))
+        }));
     }
     Class { waiting, ..with_rows(plan, roster, submissions) }
 }
@@ -43,6 +53,7 @@ pub(crate) fn with_rows(plan: &ClassPlan, roster: &Roster, submissions: Vec<Row>
     // An export needs these, and they need not be named in each call.
     let before = Class::read(&plan.out).ok().map(|class| (class.list, class.assignment));
     let (list, assignment) = before.unwrap_or_default();
+    let is_unmatched = |entry: &&Entry| entry.questions.iter().any(|it| it.topic == Topic::Student);
     Class {
         schema: class::SCHEMA.to_owned(),
         tool: about::tool(),
@@ -54,6 +65,7 @@ pub(crate) fn with_rows(plan: &ClassPlan, roster: &Roster, submissions: Vec<Row>
         assignment: plan.assignment.clone().or(assignment),
         list: roster.list.clone().or(list),
         waiting: 0,
+        unmatched: roster.entries.iter().filter(is_unmatched).count() as u64,
         submissions,
     }
 }
@@ -70,7 +82,7 @@ fn row(entry: &Entry, state: &GradingState<'_>) -> Option<Row> {
                 "" => "to be graded again",
                 _ => HANDED_IN_AGAIN,
             };
-            with_reason(done.row.clone(), why)
+            Row { is_outdated: true, ..with_reason(done.row.clone(), why) }
         }
         GradingState::Waiting => return None,
     };
@@ -82,7 +94,7 @@ fn row(entry: &Entry, state: &GradingState<'_>) -> Option<Row> {
 /// under another name has a newer one in `rows`.
 fn gone(entries: &[Entry], journal: &Journal, rows: &[Row]) -> Vec<Row> {
     let listed: BTreeSet<&str> = entries.iter().map(|entry| entry.id.as_str()).collect();
-    let newer = rows.iter().filter(|row| row.status != Status::NoSubmission);
+    let newer = rows.iter().filter(|row| row.progress() != Status::NoSubmission);
     let newer: names::Ids<'_> = newer.map(|row| row.id.as_str()).collect();
     let next = entries.iter().filter(|entry| entry.package.is_ok());
     let next: names::Ids<'_> = next.map(|entry| entry.id.as_str()).collect();
@@ -92,7 +104,7 @@ fn gone(entries: &[Entry], journal: &Journal, rows: &[Row]) -> Vec<Row> {
     };
     let row = |done: &Done| {
         if next.overlap(&done.row.id) {
-            with_reason(done.row.clone(), HANDED_IN_AGAIN)
+            Row { is_outdated: true, ..with_reason(done.row.clone(), HANDED_IN_AGAIN) }
         } else {
             kept(done, "its folder is gone")
         }

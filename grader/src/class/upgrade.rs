@@ -14,14 +14,14 @@ use reports::counts::SuiteCounts;
 use reports::score::Scheme;
 use serde::Deserialize;
 
-use super::entry::Entry;
-use super::folders::ReportFolders;
+use super::Entry;
 use super::journal::{self, Done, Journal, Terms};
-use super::names;
 use super::writer::JSON;
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::files::{self, JOURNAL_CAP, Links};
 use crate::terminal;
+use classroom::entry::reports_of;
+use classroom::names;
 
 /// The first schema of the journal. Its lines have no counts, and its reports lie beside it. Lines
 /// of the current schema are appended to such a journal, and the old grader can still read it.
@@ -49,13 +49,23 @@ pub(super) fn read_line(line: &[u8]) -> serde_json::Result<Done> {
     let (counts, cause) = (Vec::new(), row.reason.clone());
     let marked = String::new();
     let (is_exception, is_verified, time_zone) = (false, false, None);
-    Ok(Done { digest, counts, cause, is_exception, is_verified, time_zone, marked, row })
+    Ok(Done {
+        digest,
+        counts,
+        cause,
+        questions: Vec::new(),
+        is_exception,
+        is_verified,
+        time_zone,
+        marked,
+        row,
+    })
 }
 
 /// Links today's folder for the reports on `done` to the one that [`SCHEMA_1`] has in `out`, and
 /// takes the counts from the report. Nothing is moved, so paths in reports and scripts stay valid.
 pub(super) fn attach_reports(done: &mut Done, out: &Path) -> Result<()> {
-    let link = out.join(ReportFolders::place_of(&done.row.id));
+    let link = out.join(reports_of(&done.row.id));
     if done.marked.is_empty() && !link.is_symlink() {
         // The old grader has graded a student who had no submission when this one last looked.
         for file in ["report.txt", "student.txt"] {

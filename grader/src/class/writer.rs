@@ -12,13 +12,14 @@ use reports::terminal::Options;
 use reports::visible;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::adjustment::{Adjustment, Rules};
 use super::folders::ReportFolders;
 use super::journal::Done;
 use super::places::Places;
+use super::review::Review;
 use crate::exit::Result;
 use crate::plan::marking::Marking;
 use crate::terminal;
+use classroom::adjustment::{Adjustment, Rules};
 
 /// How reports are made.
 pub(crate) struct ReportWriter<'a> {
@@ -32,11 +33,16 @@ pub(crate) struct ReportWriter<'a> {
     pub(crate) of: f64,
     /// The rules for late work, and exceptions.
     pub(crate) rules: Rules,
+    /// The questions that make a grade provisional.
+    pub(crate) review: &'a Review<'a>,
     /// The name of the class's time zone, where anything is due.
     pub(crate) time_zone: Option<String>,
     /// The folders of this machine that students are not to see.
     pub(crate) places: &'a Places,
 }
+
+/// Said of a row under review. The questions themselves may name others, or hidden tests.
+const PROVISIONAL: &str = "these points are provisional: the submission is under review";
 
 /// Columns of reports in files.
 const WIDTH: usize = 100;
@@ -64,6 +70,11 @@ impl ReportWriter<'_> {
         let earned = done.row.score;
         let points = adjustment.of(earned.points);
         done.row.score = Score { points: points.unwrap_or(earned.points), ..earned }.rounded();
+        let exact = if done.counts.is_empty() { earned } else { scheme.score(&done.counts) };
+        let exact = Score { points: adjustment.of(exact.points).unwrap_or(exact.points), ..exact };
+        let is_same = |a: f64, b: f64| (a - b).abs() < 1e-9;
+        let is_round = is_same(exact.points, done.row.score.points) && is_same(exact.of, earned.of);
+        done.row.unrounded = (!is_round).then_some(exact);
         done.row.earned = points.map(|_| earned.points);
         done.row.days_late = adjustment.days_late;
         done.is_exception = adjustment.is_exception;
@@ -71,7 +82,7 @@ impl ReportWriter<'_> {
         reasons.extend(adjustment.why);
         reasons.extend(done.row.handed_in.notes.iter().cloned());
         done.row.reason = (!reasons.is_empty()).then(|| reasons.join("; "));
-        done.marked = self.marks(&done.row);
+        done.marked = self.marks(done);
     }
 
     /// The adjustment of this submission's points. Work that was not handed in is not late.
@@ -82,18 +93,23 @@ impl ReportWriter<'_> {
     }
 
     /// A hash of all that the submission's points and reports are made by, besides its runs.
-    fn marks(&self, row: &Row) -> String {
+    fn marks(&self, done: &Done) -> String {
+        let row = &done.row;
         let Marking { scheme, hidden, .. } = self.marking;
         let all = (scheme, hidden.texts(), self.of, self.adjustment(row), &row.name);
-        let all = (all, &row.handed_in, &self.time_zone);
+        let all = (all, &row.handed_in, &self.time_zone, self.is_provisional(done));
         format!("{:016x}", xxh3_64(format!("{all:?}").as_bytes()))
+    }
+
+    fn is_provisional(&self, done: &Done) -> bool {
+        !self.review.open(&done.row.id, Some(done)).is_empty()
     }
 
     /// Whether the submission has the points and the reports that it would get now.
     pub(crate) fn is_current(&self, done: &Done) -> bool {
         let has = |file| self.folders.file(&done.row.id, file).is_file();
         let lacks_page = self.html && has("report.txt") && !has(PAGE);
-        done.marked == self.marks(&done.row) && !lacks_page
+        done.marked == self.marks(done) && !lacks_page
     }
 
     /// Gives the submission the points that it gets now, and writes its reports anew from those
@@ -129,7 +145,7 @@ impl ReportWriter<'_> {
         }
         let seen = visible::without(&full, |test| self.marking.hidden.is_match(test));
         let seen = self.places.hide_in_report(visible::elsewhere(seen), &done.row);
-        let headings = [heading(&done.row), self.heading_for_student(done, seen.score.as_ref())];
+        let headings = [self.heading(done), self.heading_for_student(done, seen.score.as_ref())];
         write(JSON, &reports::json::render(&full))?;
         for ((name, report), heading) in READERS.iter().zip([&full, &seen]).zip(&headings) {
             write(
@@ -151,7 +167,7 @@ impl ReportWriter<'_> {
         let row = &done.row;
         let seen = (self.heading_for_student(done, None), self.places.hide(details, row));
         for (name, (heading, details)) in
-            READERS.iter().zip([(heading(row), details.to_owned()), seen])
+            READERS.iter().zip([(self.heading(done), details.to_owned()), seen])
         {
             self.folders.write(&row.id, &format!("{name}.txt"), &(text(&heading) + &details))?;
             if self.has_pages(&row.id) {
@@ -183,29 +199,36 @@ impl ReportWriter<'_> {
             None if hides => Some("no points".to_owned()),
             _ => None,
         };
-        let mut heading = heading(row);
+        let mut heading = self.heading(done);
         if let Some(points) = points {
             // Why tests were given up names them; the report does it without those that are hidden.
             let cause = done.cause.clone().filter(|_| row.status != Status::Graded);
             // The report says this, too.
             let why = self.adjustment(row).why.filter(|_| seen.is_none());
             let reasons = cause.into_iter().chain(why).chain(row.handed_in.notes.iter().cloned());
-            heading = Heading { points, reasons: reasons.collect(), ..heading };
+            let provisional = self.is_provisional(done).then(|| PROVISIONAL.to_owned());
+            heading = Heading {
+                points,
+                reasons: provisional.into_iter().chain(reasons).collect(),
+                ..heading
+            };
         }
         heading.reasons.iter_mut().for_each(|reason| *reason = self.places.hide(reason, row));
         heading
     }
-}
 
-/// The heading of the instructor's report.
-fn heading(row: &Row) -> Heading {
-    let Score { points, of } = row.score;
-    Heading {
-        id: row.id.clone(),
-        name: row.name.clone(),
-        points: format!("{points} of {of} points"),
-        status: row.status,
-        reasons: row.reason.iter().cloned().collect(),
+    /// The heading of the instructor's report.
+    fn heading(&self, done: &Done) -> Heading {
+        let row = &done.row;
+        let Score { points, of } = row.score;
+        let provisional = self.is_provisional(done).then(|| PROVISIONAL.to_owned());
+        Heading {
+            id: row.id.clone(),
+            name: row.name.clone(),
+            points: format!("{points} of {of} points"),
+            status: row.status,
+            reasons: provisional.into_iter().chain(row.reason.clone()).collect(),
+        }
     }
 }
 

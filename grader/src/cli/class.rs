@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::builder::BoolishValueParser;
 use clap::{ArgGroup, Args};
+pub(crate) use classroom::export::Gradebook;
 
 use super::batch::ShardArgs;
 use super::values::Span;
@@ -16,7 +17,7 @@ use super::{GoArgs, TestArgs};
 #[command(mut_arg("no_tests", |arg| arg.hide(true)))]
 #[command(group = ArgGroup::new("parts").args(["shard", "merge"]).multiple(true))]
 pub(crate) struct ClassArgs {
-    /// The download from Canvas, Gradescope or Moodle, packed or not; or a folder with a folder, a
+    /// The download from a course platform, packed or not; or a folder with a folder, a
     /// repository or an archive for each student
     #[arg(value_name = "DIR")]
     pub(crate) folder: PathBuf,
@@ -41,6 +42,10 @@ pub(crate) struct ClassArgs {
     /// Grade these submissions again, although they have a grade
     #[arg(long, value_name = "ID")]
     pub(crate) again: Vec<String>,
+    /// Answer a question about a row under review, as its list of questions shows; all=accept
+    /// accepts every open one. Answers are kept for later calls
+    #[arg(long, value_name = "QUESTION=CHOICE")]
+    pub(crate) answer: Vec<String>,
     /// The part of the class that is graded.
     #[command(flatten)]
     pub(crate) shard: ShardArgs,
@@ -96,7 +101,7 @@ pub(crate) struct ExportArgs {
     #[arg(long, value_name = "PLATFORM", value_delimiter = ',')]
     pub(crate) export: Vec<Gradebook>,
     /// The assignment in Canvas's gradebook that gets the grades, by its title or its id [default:
-    /// its only assignment, if that has no grades; otherwise Canvas asks]
+    /// its only assignment, if that has no grades]
     #[arg(long, value_name = "NAME")]
     pub(crate) assignment: Option<String>,
 }
@@ -108,13 +113,4 @@ pub(crate) struct StarterArgs {
     /// laid over it [default: that of `grader new`]
     #[arg(long, env = "GRADER_STARTER", value_name = "DIR", hide_env_values = true)]
     pub(crate) starter: Option<PathBuf>,
-}
-
-/// A platform that imports grades.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub(crate) enum Gradebook {
-    /// For Grades > Import
-    Canvas,
-    /// For an assignment's "Upload grading worksheet"
-    Moodle,
 }

@@ -19,12 +19,14 @@ use crate::build::go::GoBuilder;
 use crate::build::prebuilt::{BuildFor, Prebuilt};
 use crate::build::rust::RustBuilder;
 use crate::build::servers;
+use crate::class::Entry;
+use crate::class::Roster;
 use crate::class::choice::Choice;
-use crate::class::commits;
-use crate::class::entry::Entry;
+use crate::class::export;
 use crate::class::folders::ReportFolders;
 use crate::class::grade::{Job, SubmissionGrader};
-use crate::class::journal::{Journal, Terms};
+use crate::class::grades::Grades;
+use crate::class::journal::{self, Journal, Terms};
 use crate::class::merge::{self, OtherResults};
 use crate::class::overview;
 use crate::class::places::Places;
@@ -32,13 +34,13 @@ use crate::class::plan::ClassPlan;
 use crate::class::progress;
 use crate::class::recheck;
 use crate::class::rescore;
-use crate::class::roster::Roster;
+use crate::class::review::Review;
 use crate::class::state::{self, GradingState};
 use crate::class::summary;
 use crate::class::upgrade;
 use crate::class::writer::ReportWriter;
+use crate::cli::ClassArgs;
 use crate::cli::values::Seed;
-use crate::cli::{ClassArgs, Gradebook};
 use crate::exit::{self, CLASS_UNFINISHED, PASSED, Result, Stop, WRITE_FAILED};
 use crate::intake::finder::Lab;
 use crate::plan::Base;
@@ -51,6 +53,8 @@ use crate::signals::Interrupt;
 use crate::terminal::{self, Screen};
 use crate::workers::environment::{Builder, Environment};
 use crate::workers::{self, Message, Turn, WorkerPool};
+use classroom::adjustment::Rules;
+use classroom::commits;
 
 /// Grades what is not graded yet, and sums up.
 pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
@@ -61,6 +65,7 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     let mut plan = ClassPlan::new(args, &base.settings)?;
     let mut roster = members(&plan)?;
     warn_of_servers(&roster.entries, &base);
+    let has_questions = no_run && show_questions(&mut plan, &mut roster)?;
     let folders = ReportFolders::prepare(&plan.out)?;
     let interrupt = Interrupt::listen()?;
 
@@ -70,18 +75,25 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     let catalogue = builder.suites()?;
     plan.marking.check(&catalogue)?;
     if no_run {
-        return Choice::new(&plan, &roster.entries).map(|_| PASSED);
+        return Choice::new(&plan, &roster.entries)
+            .map(|_| if has_questions { CLASS_UNFINISHED } else { PASSED });
     }
     let of = points(&plan, &catalogue)?;
     let (mut journal, others) = open_journals(&mut plan, &builder, &mut roster, &folders)
         .inspect_err(|_| folders.withdraw())?;
     let of = upgrade::full_score(&journal, &plan.marking.scheme).unwrap_or(of);
     let places = places(&plan, &roster, &toolkit);
+    for others in &others {
+        others.keep_gone(&roster.entries, &plan, &folders, &mut journal)?;
+    }
+    let rules = settle(&mut plan, &mut roster.entries, &journal)?;
+    rules.check(&roster.entries, &*journal, of)?.iter().for_each(|warning| terminal::warn(warning));
+    let review = Review::new(&roster.entries, &rules, &plan.intake.answers);
     let (writer, rescored) = update_earlier_grades(
         &plan,
-        (&folders, &places),
-        of,
-        &mut roster.entries,
+        (&folders, &places, &review),
+        (of, rules),
+        &roster.entries,
         &mut journal,
         others,
     )?;
@@ -90,6 +102,11 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     choice.reopen(&mut journal)?;
     let environment = Environment { base: &base, builder, interrupt: &interrupt };
     let chosen = choice.among(&entries.iter().collect::<Vec<_>>());
+    for entry in chosen.iter().filter(|_| journal.other_grader().is_none()).collect::<Vec<_>>() {
+        if journal.get(&entry.id).is_some_and(|done| review.is_undetermined(done)) {
+            journal.reopen(&entry.id)?;
+        }
+    }
     recheck::all(&chosen, &plan, &environment, &mut journal)?;
     merge::share_with_partners(entries, &writer, &mut journal)?;
 
@@ -105,9 +122,13 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     let trouble = grade_all(&grader, &waiting, start, &mut journal);
     merge::share_with_partners(entries, &grader.writer, &mut journal)?;
 
-    write_summary(&plan, &roster, &journal, &folders)?;
+    let mut summary = summary::of(&plan, &roster, &journal, &review);
+    write_summary(&plan, &mut summary, &folders)?;
     let left = choice.among(&ungraded(&plan, entries, &journal));
-    let code = if left.is_empty() { PASSED } else { CLASS_UNFINISHED };
+    // A shard leaves the questions to the call that merges, so that no scheduler repeats it.
+    let is_held = |it: &&Entry| !review.open(&it.id, journal.get(&it.id)).is_empty();
+    let has_questions = plan.shard == Shard::ALL && chosen.iter().any(is_held);
+    let code = if left.is_empty() && !has_questions { PASSED } else { CLASS_UNFINISHED };
     Ok(interrupt.signal().map_or_else(|| trouble.unwrap_or(code), exit::interrupted))
 }
 
@@ -149,31 +170,52 @@ fn builder<'a>(
     Ok(Builder::Rust(RustBuilder::quiet(toolkit, prebuilt, base, settings, interrupt)))
 }
 
+/// Chooses commits and raises the questions about times, and stores the answers of this call.
+/// Returns the rules for late work and exceptions.
+fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Result<Rules> {
+    if plan.list.is_none() {
+        entries.iter_mut().for_each(|entry| entry.remember(grades));
+    }
+    let rules = plan.rules(entries, grades, &BTreeSet::new())?;
+    commits::choose(entries, &plan.intake, &rules, grades, &format!("{:?}", plan.marking.scheme))?;
+    let answers = &mut plan.intake.answers;
+    rules.ask(entries, answers);
+    // An answer counts only if its question was asked in this call.
+    grades.all().flat_map(|done| &done.questions).for_each(|it| drop(answers.choice(it)));
+    answers.keep(&plan.out)?;
+    Ok(rules)
+}
+
+/// Shows the open questions without building anything, and returns whether there are any.
+fn show_questions(plan: &mut ClassPlan, roster: &mut Roster) -> Result<bool> {
+    let grades = journal::peek(&plan.out)?;
+    roster.keep_ids(&grades);
+    let rules = settle(plan, &mut roster.entries, &grades)?;
+    let review = Review::new(&roster.entries, &rules, &plan.intake.answers);
+    let row = |entry: &Entry| {
+        let done = grades.get(&entry.id).filter(|done| done.digest == entry.digest);
+        review.hold(entry.blank(0.0), &entry.id, done)
+    };
+    let class = summary::with_rows(plan, roster, roster.entries.iter().map(row).collect());
+    let options = Options { width: Screen::Stdout.width(), color: true };
+    let text = class::questions_to_text(&class, options);
+    Screen::Stdout.print(&text).map(|()| !text.is_empty())
+}
+
 /// Brings what was graded before up to date with the settings and with what `others` have graded.
 /// Returns who writes reports from now on, and how many submissions have other points now.
 fn update_earlier_grades<'a>(
     plan: &'a ClassPlan,
-    (folders, places): (&'a ReportFolders, &'a Places),
-    of: f64,
-    entries: &mut [Entry],
+    (folders, places, review): (&'a ReportFolders, &'a Places, &'a Review<'a>),
+    (of, rules): (f64, Rules),
+    entries: &[Entry],
     journal: &mut Journal,
     others: Vec<OtherResults>,
 ) -> Result<(ReportWriter<'a>, u64)> {
-    for others in &others {
-        others.keep_gone(entries, plan, folders, journal)?;
-    }
-    if plan.list.is_none() {
-        for entry in entries.iter_mut() {
-            entry.remember(journal);
-        }
-    }
-    let rules = plan.rules(entries, journal, &BTreeSet::new())?;
-    commits::choose(entries, plan, &rules, journal)?;
-    rules.check(entries, journal, of)?;
     let outdated = state::outdated(entries, journal);
     let writer = |rules| {
         let (marking, html, time_zone) = (&plan.marking, plan.html, plan.time_zone());
-        ReportWriter { marking, html, folders, of, rules, time_zone, places }
+        ReportWriter { marking, html, folders, of, rules, review, time_zone, places }
     };
     let (writer, of_earlier) = (writer(rules), writer(plan.rules(entries, journal, &outdated)?));
     let rescored = rescore::all(&writer, &of_earlier, &outdated, entries, journal)?;
@@ -199,7 +241,7 @@ fn open_journals(
     }
     let journal = Journal::open(folders.folder(), &mut terms, plan.seed_given)?;
     plan.tests.seed = terms.seed;
-    roster.keep_ids(&journal);
+    roster.keep_ids(&*journal);
     if !plan.accept_missing {
         state::check_graded(&roster.entries, &journal, &plan.intake.path)?;
     }
@@ -209,24 +251,17 @@ fn open_journals(
 /// Writes and shows what became of the class so far.
 fn write_summary(
     plan: &ClassPlan,
-    roster: &Roster,
-    journal: &Journal,
+    summary: &mut class::Class,
     folders: &ReportFolders,
 ) -> Result<()> {
-    let summary = summary::of(plan, roster, journal);
-    summary::write(&summary, folders, plan.html)?;
+    summary::write(summary, folders, plan.html)?;
     let options = Options { width: Screen::Stdout.width(), color: true };
     let out = folders.folder().display();
     Screen::Stdout.print(&format!(
         "\n{}reports, summary.csv and summary.json in {out}\n",
-        class::to_text(&summary, options)
+        class::to_text(summary, options)
     ))?;
-    // An export that is there stays true, whoever calls.
-    let is_wanted = |it: &Gradebook| {
-        let is_there = folders.folder().join(it.file()).is_file() && it.check(&summary).is_ok();
-        is_there || (plan.exports.contains(it) && plan.shard == Shard::ALL)
-    };
-    Gradebook::ALL.into_iter().filter(is_wanted).try_for_each(|it| it.write(&summary, folders))
+    export::write(if plan.shard == Shard::ALL { &plan.exports } else { &[] }, summary, folders)
 }
 
 /// Reads the class, says how, and refuses what would fail only after all the runs.
@@ -238,7 +273,7 @@ fn members(plan: &ClassPlan) -> Result<Roster> {
     if !plan.exports.is_empty() {
         let rows = roster.entries.iter().map(|entry| entry.blank(0.0)).collect();
         let class = summary::with_rows(plan, &roster, rows);
-        plan.exports.iter().try_for_each(|gradebook| gradebook.check(&class))?;
+        plan.exports.iter().try_for_each(|gradebook| gradebook.export(&class).map(drop))?;
     }
     overview::print(plan, &roster)?;
     overview::warn(plan, &roster);
@@ -284,7 +319,11 @@ fn grade_all(
                     return jobs.push(rest);
                 }
                 match (*outcome).and_then(|done| journal.add(done.clone()).map(|()| done)) {
-                    Ok(done) => shown.done(&progress::line(&done.row)),
+                    Ok(done) => {
+                        let row =
+                            grader.writer.review.hold(done.row.clone(), &job.entry.id, Some(&done));
+                        shown.done(&progress::line(&row));
+                    }
                     Err(_) if interrupt.signal().is_some() => {}
                     Err(stop) => {
                         shown.line(&format!("not graded: {}: {}", job.entry.id, stop.message));

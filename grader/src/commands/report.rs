@@ -8,7 +8,7 @@ use reports::class::{self, Class};
 use super::history::find;
 use crate::class::folders::ReportFolders;
 use crate::cli::{ExportArgs, ReportArgs};
-use crate::exit::{PASSED, Result, SETUP, Stop};
+use crate::exit::{CLASS_UNFINISHED, PASSED, Result, SETUP, Stop};
 use crate::outputs::Outputs;
 use crate::plan::Base;
 use crate::plan::marking::Marking;
@@ -47,8 +47,8 @@ fn class(folder: &Path, outputs: &Outputs, export: ExportArgs, base: &Base) -> R
         let set = base.settings.class.assignment.clone();
         class.assignment = export.assignment.or(class.assignment).or(set);
         let folders = ReportFolders::prepare(folder)?;
-        export.export.iter().try_for_each(|gradebook| gradebook.write(&class, &folders))?;
-        return Ok(PASSED);
+        crate::class::export::write(&export.export, &mut class, &folders)?;
+        return Ok(if class.questions().is_empty() { PASSED } else { CLASS_UNFINISHED });
     }
     let screen = outputs.screen();
     screen.print(&class::to_text(&class, screen.options()))?;

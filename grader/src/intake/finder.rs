@@ -2,12 +2,13 @@
 
 use std::path::Path;
 
+use classroom::intake::finder::{self, Finds, NoPackage, Submission};
+use classroom::intake::workspace::Workspace;
 use protocol::harmless;
 
-use super::starter::{Starters, rust_files};
-use super::workspace::Workspace;
+use super::starter::{Laid, Starters, rust_files};
+use crate::build;
 use crate::build::manifest::{Manifest, inherited_edition};
-use crate::exit::Result;
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::package::{self, Package};
 use crate::plan::command::Servers;
@@ -15,6 +16,7 @@ use crate::plan::go::course::Course;
 use crate::plan::go::handed_in;
 use crate::plan::search::{self, Found};
 use crate::plan::submission::{GoPackage, Source};
+use crate::plan::toolkit;
 
 /// The kind of submission that a class hands in.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,24 +36,24 @@ pub(crate) struct Finder {
     pub(crate) starters: Starters,
 }
 
-/// The submissions in one folder.
-pub(crate) struct Finds {
-    /// The submissions, or else one entry that says why there is none.
-    pub(crate) found: Vec<Found<Source>>,
-    /// Whether they are the student's work, so that nothing else needs to be looked at.
-    pub(super) is_work: bool,
-    pub(super) notes: Vec<String>,
-}
+impl Submission for Source {
+    fn path(&self) -> &Path {
+        self.path()
+    }
 
-impl Finds {
-    pub(super) fn has_any(&self) -> bool {
-        self.found.iter().any(|one| one.package.is_ok())
+    fn digest(found: Result<&Self, &NoPackage>) -> String {
+        build::digest(found)
     }
 }
 
-impl Finder {
-    /// Whether `folder` is a submission itself.
-    pub(crate) fn is_submission(&self, folder: &Path) -> bool {
+impl finder::Finder for Finder {
+    type Submission = Source;
+
+    fn is_toolkit(&self, folder: &Path) -> bool {
+        toolkit::is_copy(folder)
+    }
+
+    fn is_submission(&self, folder: &Path) -> bool {
         let has_package = || folder.join(Manifest::FILE).is_file() && Package::read(folder).is_ok();
         match &self.lab {
             Lab::Any => has_package() || Servers::own(folder).is_some(),
@@ -60,22 +62,26 @@ impl Finder {
         }
     }
 
-    /// The submissions in `folder` and below it, without untouched starters if there are others.
-    /// Links are followed as long as they stay in `root`.
-    pub(crate) fn all(&self, folder: &Path, root: &Path) -> Finds {
+    /// Leaves out untouched starters if there are other submissions.
+    fn all(&self, folder: &Path, root: &Path, depth: usize) -> Finds<Source> {
         let is_untouched = |one: &Found<Source>| {
             one.package.as_ref().is_ok_and(|source| self.starters.is_untouched(source))
         };
         let (starters, mut others): (Vec<_>, Vec<_>) =
-            self.any(folder, root).into_iter().partition(is_untouched);
+            self.any(folder, root, depth).into_iter().partition(is_untouched);
         // The search ends at a package, and a solution may lie inside of the starter.
         for starter in starters.iter().filter(|one| matches!(one.package, Ok(Source::Package(_)))) {
             let inside = search::folders(&starter.path).unwrap_or_default();
-            let inside = inside.iter().flat_map(|folder| self.any(folder, root));
+            let inside = inside.iter().flat_map(|folder| self.any(folder, root, depth));
             others.extend(inside.filter(|one| one.package.is_ok() && !is_untouched(one)));
         }
         if others.is_empty() {
-            return Finds { found: starters, is_work: false, notes: Vec::new() };
+            return Finds {
+                found: starters,
+                is_work: false,
+                notes: Vec::new(),
+                guesses: Vec::new(),
+            };
         }
         let note = |starter: &Found<Source>| {
             let name = starter.path.strip_prefix(folder).unwrap_or(&starter.path);
@@ -96,15 +102,39 @@ impl Finder {
                 "the Go files at the top are not graded, but those in the lab's folder".into(),
             );
         }
-        Finds { found: others, is_work, notes }
+        Finds { found: others, is_work, notes, guesses: Vec::new() }
     }
 
-    fn any(&self, folder: &Path, root: &Path) -> Vec<Found<Source>> {
+    fn has_single_files(&self, folder: &Path, finds: &Finds<Source>) -> bool {
+        let found = self.single_files(folder, finds);
+        found.is_some_and(|(folder, starters)| !rust_files(folder, &starters).files.is_empty())
+    }
+
+    fn laid_over_starter(
+        &self,
+        folder: &Path,
+        finds: &Finds<Source>,
+        workspace: &Workspace,
+    ) -> classroom::Result<Option<Finds<Source>>> {
+        let Some((folder, starters)) = self.single_files(folder, finds) else { return Ok(None) };
+        let written = rust_files(folder, &starters);
+        let laid = self.starters.lay_over(folder, written, workspace)?;
+        Ok(laid.map(|Laid { folder, note, guesses }| Finds {
+            found: self.any(&folder, &folder, 1),
+            is_work: true,
+            notes: vec![note],
+            guesses,
+        }))
+    }
+}
+
+impl Finder {
+    fn any(&self, folder: &Path, root: &Path, depth: usize) -> Vec<Found<Source>> {
         let packages =
-            || search::all(folder, root).into_iter().map(|one: Found| one.map(Source::Package));
+            || search::all(folder, root, depth).into_iter().map(|one| one.map(Source::Package));
         match &self.lab {
             Lab::Any => {
-                let servers = search::servers(folder, root);
+                let servers = search::servers(folder, root, depth);
                 // Where there are both, the servers count, as in `grader run`.
                 let is_new = |one: &Found<Source>| {
                     let is_there = servers.iter().any(|other| other.path == one.path);
@@ -116,7 +146,7 @@ impl Finder {
             Lab::Rust => packages().collect(),
             Lab::Go(course) => {
                 let source = |one: Found<GoPackage>| one.map(Source::Go);
-                handed_in::all(folder, root, course).into_iter().map(source).collect()
+                handed_in::all(folder, root, course, depth + 1).into_iter().map(source).collect()
             }
         }
     }
@@ -126,7 +156,7 @@ impl Finder {
     fn single_files<'a>(
         &self,
         folder: &'a Path,
-        finds: &'a Finds,
+        finds: &'a Finds<Source>,
     ) -> Option<(&'a Path, Vec<&'a Path>)> {
         let paths = || finds.found.iter().map(|one| one.path.as_path()).collect();
         match &finds.found[..] {
@@ -140,32 +170,10 @@ impl Finder {
         }
     }
 
-    /// Whether there are such files.
-    pub(super) fn has_single_files(&self, folder: &Path, finds: &Finds) -> bool {
-        let found = self.single_files(folder, finds);
-        found.is_some_and(|(folder, starters)| !rust_files(folder, &starters).is_empty())
-    }
-
     /// Whether `source` is a package that lacks files which the starter has.
-    pub(super) fn is_partial(&self, source: &Source) -> bool {
+    fn is_partial(&self, source: &Source) -> bool {
         let lacks_module = |package: &Package| self.starters.has_missing_module(&package.path);
         lacks_library(source) || matches!(source, Source::Package(it) if lacks_module(it))
-    }
-
-    /// The package that the single files in `folder` make with the starter.
-    pub(super) fn laid_over_starter(
-        &self,
-        folder: &Path,
-        finds: &Finds,
-        workspace: &Workspace,
-    ) -> Result<Option<Finds>> {
-        let Some((folder, starters)) = self.single_files(folder, finds) else { return Ok(None) };
-        let written = rust_files(folder, &starters);
-        let Some((package, note)) = self.starters.lay_over(folder, written, workspace)? else {
-            return Ok(None);
-        };
-        let found = self.any(&package, &package);
-        Ok(Some(Finds { found, is_work: true, notes: vec![note] }))
     }
 }
 

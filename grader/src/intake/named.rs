@@ -3,12 +3,13 @@
 use std::path::PathBuf;
 use std::{env, fs};
 
+use classroom::intake::upload::{Opener, Upload};
+use classroom::intake::workspace::Workspace;
+use classroom::review::Answers;
 use etcetera::base_strategy::{BaseStrategy, Xdg};
 
 use super::finder::{Finder, Lab, lacks_library};
 use super::starter::Starters;
-use super::upload::Upload;
-use super::workspace::Workspace;
 use crate::cli::SubmissionArgs;
 use crate::exit::{Result, Stop, USAGE};
 use crate::plan::Base;
@@ -42,7 +43,9 @@ pub(crate) fn source(args: &SubmissionArgs, base: &Base) -> Result<Source> {
     let finder = Finder { lab, starters: Starters::new(starter)? };
     let cache = Xdg::new().map_or_else(|_| env::temp_dir(), |folders| folders.cache_dir());
     let workspace = Workspace::new(&cache.join("grader/unpacked")).part(&real.to_string_lossy());
-    let opened = Upload::of(real.clone()).open(&finder, &real, &workspace)?;
+    let opener =
+        Opener { finder: &finder, answers: &Answers::default(), late: None, has_one_row: false };
+    let opened = opener.open(&Upload::named(PathBuf::new(), real.clone()), &real, &workspace)?;
     let folder = match (&opened.found[..], plain) {
         (_, Some(plain)) if opened.notes.is_empty() && opened.folder == real => return plain,
         ([Found { package: Ok(Source::Go(package)), .. }], _) => {

@@ -5,13 +5,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use classroom::intake::without_copy_number;
+use classroom::intake::workspace::Workspace;
 use protocol::harmless;
 use regex_lite::Regex;
 use reports::remarks;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::file_names::without_copy_number;
-use super::workspace::Workspace;
 use crate::build::manifest::Manifest;
 use crate::build::sources::Sources;
 use crate::exit::{Result, Stop};
@@ -24,9 +24,12 @@ use crate::scaffold::draft::Draft;
 
 const LIBRARY: &str = "src/lib.rs";
 
+/// Files and folders of a package that are no part of its library.
+const NO_MODULES: [&str; 6] = ["tests", "benches", "examples", "main.rs", "build.rs", "suites.rs"];
+
 /// Limits for single files, each of at most [`SETTINGS_CAP`] bytes.
 const MAX_FILES: usize = 200;
-const MAX_DEPTH: usize = 6;
+const MAX_DEPTH: usize = 40;
 
 /// Texts of files, by their paths in a package.
 pub(super) type Files = BTreeMap<PathBuf, String>;
@@ -35,6 +38,22 @@ static MODULE: LazyLock<Regex> = LazyLock::new(|| {
     let declaration = r"(?m)^[ \t]*(?:#\[.*\][ \t]*)?(?:pub(?:\(\w+\))?\s+)?mod\s+(\w+)\s*;";
     Regex::new(declaration).expect("a valid pattern")
 });
+
+/// The single Rust files of a student.
+pub(super) struct Written {
+    pub(super) files: Files,
+    /// The paths that several files with different texts have, but for the number of a copy.
+    doubled: BTreeSet<PathBuf>,
+}
+
+/// A package that was made of single files and a starter.
+pub(super) struct Laid {
+    pub(super) folder: PathBuf,
+    /// A sentence about it.
+    pub(super) note: String,
+    /// A clause for each choice that was a guess.
+    pub(super) guesses: Vec<String>,
+}
 
 /// The starters of a class.
 #[derive(Debug, Default)]
@@ -116,14 +135,14 @@ impl Starters {
         }
     }
 
-    /// Lays the files `written` in `folder` over the starter, in `workspace`. Returns the package's
-    /// folder and a sentence about it; none if no file has a place there.
+    /// Lays the files `written` in `folder` over the starter, in `workspace`. Returns none if no
+    /// file has a place there.
     pub(super) fn lay_over(
         &self,
         folder: &Path,
-        written: Files,
+        Written { files: written, doubled }: Written,
         workspace: &Workspace,
-    ) -> Result<Option<(PathBuf, String)>> {
+    ) -> classroom::Result<Option<Laid>> {
         if written.is_empty() {
             return Ok(None);
         }
@@ -144,6 +163,19 @@ impl Starters {
         let Overlay { left, package, .. } = overlay;
         let used = written.keys().filter(|file| !left.contains_key(*file));
         let Some(used) = listed(used) else { return Ok(None) };
+        let mut guesses = Vec::new();
+        // A file without a place may be a module under another name.
+        let has_given =
+            package.iter().any(|(file, text)| is_rust(file) && starter.get(file) == Some(text));
+        let is_module =
+            |file: &&PathBuf| !file.iter().any(|part| NO_MODULES.iter().any(|it| part == *it));
+        if let Some(files) = listed(left.keys().filter(is_module)).filter(|_| has_given) {
+            guesses.push(format!("Parts of the starter are graded, while no module is in {files}"));
+        }
+        if let Some(files) = listed(doubled.iter().filter(|file| !left.contains_key(*file))) {
+            guesses
+                .push(format!("Of the copies of {files}, that with the highest number is graded"));
+        }
         let unused = listed(left.keys()).map(|files| format!("; no module is in {files}"));
         let stamp = xxh3_64(format!("{package:?}").as_bytes()).to_string();
         let (folder, ()) = workspace.part("package").fill(&stamp, |to| {
@@ -152,7 +184,8 @@ impl Starters {
                 fs::write(to.join(file), text)
             })
         })?;
-        Ok(Some((folder, format!("laid over {whose}: {used}{}", unused.unwrap_or_default()))))
+        let note = format!("laid over {whose}: {used}{}", unused.unwrap_or_default());
+        Ok(Some(Laid { folder, note, guesses }))
     }
 }
 
@@ -236,7 +269,7 @@ fn likeliest(written: &Files) -> Labs {
 
 /// The Rust files in `folder` that are no sources of the `starters` there; of `raft.rs` and
 /// `raft (1).rs`, the later one.
-pub(super) fn rust_files(folder: &Path, starters: &[&Path]) -> Files {
+pub(super) fn rust_files(folder: &Path, starters: &[&Path]) -> Written {
     let is_given = |file: &Path| {
         let is_in =
             |starter: &&Path| ["src", "tests"].iter().any(|it| file.starts_with(starter.join(it)));
@@ -258,7 +291,13 @@ pub(super) fn rust_files(folder: &Path, starters: &[&Path]) -> Files {
     };
     let paths = entries.map(|entry| entry.path()).filter(|path| is_rust(path) && !is_given(path));
     let all: BTreeSet<_> = paths.take(MAX_FILES).filter_map(read).collect();
-    all.into_iter().map(|(_, file, text)| (file, text)).collect()
+    let (mut files, mut doubled) = (Files::new(), BTreeSet::new());
+    for (_, file, text) in all {
+        if files.insert(file.clone(), text.clone()).is_some_and(|other| other != text) {
+            doubled.insert(file);
+        }
+    }
+    Written { files, doubled }
 }
 
 fn listed<'a>(files: impl Iterator<Item = &'a PathBuf>) -> Option<String> {

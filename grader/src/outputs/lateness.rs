@@ -3,22 +3,16 @@
 
 use std::path::Path;
 
-use jiff::Zoned;
+use classroom::intake::autograder::{METADATA, Metadata};
+use classroom::lateness::due_on_gradescope;
+use classroom::time::{Calendar, Moment};
 use jiff::tz::TimeZone;
 use reports::score::{Adjusted, Marks, Score};
-use serde::{Deserialize, Deserializer, de};
 
 use crate::exit::{Result, SETUP, Stop};
-use crate::files::{self, Links, absolute};
-use crate::plan::late::Late;
+use crate::files::absolute;
 use crate::settings::LateSettings;
 use crate::terminal;
-use crate::time::{self, Calendar, Meaning, Moment};
-
-/// The file, which lies beside the folder `results`.
-const METADATA: &str = "submission_metadata.json";
-/// Bytes that it may have; it includes the results of an earlier submission.
-const METADATA_CAP: u64 = 256 << 20;
 
 /// The cost of a late submission.
 #[derive(Debug)]
@@ -47,15 +41,26 @@ impl Lateness {
             ));
             return Ok(None);
         };
-        let metadata = Metadata::read(&file)?;
+        let metadata = Metadata::read(&file).map_err(|why| {
+            let remedy = "repair it, or take [late] out of grader.toml";
+            Stop::new(SETUP, format!("{} {why}; {remedy}", file.display()))
+        })?;
         let zone = settings.time_zone.clone().map(|zone| zone.0);
         let is_local = zone.is_none() && settings.due.as_ref().is_some_and(Moment::is_local);
         let calendar =
             Calendar { zone: zone.unwrap_or_else(TimeZone::system), order: settings.date_order };
-        let due = metadata.due(settings.due(&calendar)?.as_ref(), is_local);
-        let Some(late) = Late::due_at(due, settings)? else { return Ok(None) };
-        let (off, why) = late.cost(time::days_after(metadata.created_at.0.timestamp(), &late.due));
-        Ok(why.map(|why| Self { off, why }))
+        let mut set = settings.due(&calendar)?;
+        // The container's time zone is UTC, which the course hardly means.
+        if is_local && metadata.due().is_some() {
+            terminal::warn(
+                "`due` in [late] has no time zone, so the assignment's due date on Gradescope \
+                 counts; add one, as in \"2026-03-01T23:59-05:00\", or leave `due` out",
+            );
+            set = None;
+        }
+        let late = settings.rules(due_on_gradescope(&metadata, set.as_ref()))?;
+        let cost = late.map(|late| late.at(metadata.submitted())).unwrap_or_default();
+        Ok(cost.why.map(|why| Self { off: cost.off, why }))
     }
 
     /// Takes the cost off `marks`.
@@ -63,76 +68,5 @@ impl Lateness {
         let left = Score { points: marks.score.points * (1.0 - self.off), ..marks.score };
         let points = Some(left.rounded().points);
         marks.adjusted = Some(Adjusted { points, why: self.why.clone() });
-    }
-}
-
-/// The parts of Gradescope's file that are about time.
-#[derive(Deserialize)]
-struct Metadata {
-    /// When the submission was handed in; a regrade does not change it.
-    created_at: Time,
-    assignment: Option<Assignment>,
-    /// The students who handed it in; none when an instructor tests the autograder.
-    users: Option<Vec<User>>,
-}
-
-#[derive(Deserialize)]
-struct User {
-    /// The dates for this student, extensions included.
-    assignment: Option<Assignment>,
-}
-
-#[derive(Deserialize)]
-struct Assignment {
-    due_date: Option<Time>,
-}
-
-struct Time(Zoned);
-
-impl<'de> Deserialize<'de> for Time {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        let calendar = Calendar { zone: TimeZone::system(), order: None };
-        let moment = String::deserialize(from)?.parse();
-        let time = moment.and_then(|moment| calendar.resolve(&moment, Meaning::Submitted));
-        time.map(Self).map_err(de::Error::custom)
-    }
-}
-
-impl Assignment {
-    fn due(&self) -> Option<&Zoned> {
-        self.due_date.as_ref().map(|time| &time.0)
-    }
-}
-
-impl Metadata {
-    fn read(file: &Path) -> Result<Self> {
-        let text = files::text(file, METADATA_CAP, Links::Followed).map_err(|why| why.to_string());
-        let read = text.and_then(|text| {
-            serde_json::from_str(&text).map_err(|why| format!("is not Gradescope's format: {why}"))
-        });
-        read.map_err(|why| {
-            let remedy = "repair it, or take [late] out of grader.toml";
-            Stop::new(SETUP, format!("{} {why}; {remedy}", file.display()))
-        })
-    }
-
-    /// When this submission was due: at the time that the course `set`, or else at the assignment's
-    /// due date; later if a student has an extension. In a group the longest extension counts.
-    fn due(&self, set: Option<&Zoned>, is_local: bool) -> Option<Zoned> {
-        let general = self.assignment.as_ref().and_then(Assignment::due);
-        let due = match set {
-            // The container's time zone is UTC, which the course hardly means.
-            Some(_) if is_local && general.is_some() => {
-                terminal::warn(
-                    "`due` in [late] has no time zone, so the assignment's due date on Gradescope \
-                     counts; add one, as in \"2026-03-01T23:59-05:00\", or leave `due` out",
-                );
-                general
-            }
-            _ => set.or(general),
-        };
-        let own = self.users.iter().flatten().filter_map(|user| user.assignment.as_ref()?.due());
-        let extensions = own.filter(|own| Some(own.timestamp()) > general.map(Zoned::timestamp));
-        extensions.chain(due).max_by_key(|due| due.timestamp()).cloned()
     }
 }

@@ -1,9 +1,10 @@
 //! Finds submissions in what somebody handed in: a package, or a folder with one somewhere below.
 
-use std::ffi::OsStr;
-use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
+
+pub(crate) use classroom::intake::finder::Found;
+use classroom::intake::folders::MAX_FOLDERS;
+pub(crate) use classroom::intake::folders::{below, folders};
 
 use protocol::{cut, harmless};
 
@@ -13,31 +14,18 @@ use super::submission::Source;
 use super::toolkit;
 use crate::package::{self, NoPackage, Package, SERVERS};
 
-/// A folder with a submission, or where one should be.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Found<P = Package> {
-    /// The folder, as it was reached.
-    pub(crate) path: PathBuf,
-    /// The package, or why there is none.
-    pub(crate) package: Result<P, NoPackage>,
-}
-
 const MANIFEST: &str = "Cargo.toml";
 
 /// Said of a lab in Go where only Rust is expected.
 const IN_GO: &str = "it is in Go; name the folder with the course's tests with --tests DIR";
 
-/// Deeper folders are not looked into.
-const MAX_DEPTH: usize = 5;
-/// Once so many folders were looked into, no further one is.
-const MAX_FOLDERS: usize = 10_000;
-/// Entries of a folder that are looked at.
-const MAX_ENTRIES: usize = 100_000;
+/// The submission in a folder that was named lies at most so many folders down.
+const DEPTH: usize = 5;
 
-/// The submissions in `folder` and below it, or else one entry that says why there is none. Links
-/// are followed as long as they stay in `root`.
-pub(crate) fn all(folder: &Path, root: &Path) -> Vec<Found> {
-    let mut search = Search { root, looked_into: 0, found: Vec::new() };
+/// The submissions in `folder` and at most `depth` folders down, or else one entry that says why
+/// there is none. Links are followed as long as they stay in `root`.
+pub(crate) fn all(folder: &Path, root: &Path, depth: usize) -> Vec<Found<Package>> {
+    let mut search = Search { root, depth, looked_into: 0, found: Vec::new() };
     search.look_into(folder, 1);
     let mut found = search.found;
     // Of somebody who handed in more than submissions, only the submissions count.
@@ -47,7 +35,7 @@ pub(crate) fn all(folder: &Path, root: &Path) -> Vec<Found> {
         found.truncate(1);
     }
     if found.is_empty() {
-        let is_go = below(folder, MAX_DEPTH).iter().any(|folder| handed_in::is_package(folder));
+        let is_go = below(folder, depth).iter().any(|folder| handed_in::is_package(folder));
         found.push(Found::nothing(folder, if is_go { IN_GO } else { "there is no Cargo.toml" }));
     }
     found
@@ -55,14 +43,14 @@ pub(crate) fn all(folder: &Path, root: &Path) -> Vec<Found> {
 
 /// The submissions in `folder` and below it that say how their servers are started. Links are
 /// followed as long as they stay in `root`.
-pub(crate) fn servers(folder: &Path, root: &Path) -> Vec<Found<Source>> {
+pub(crate) fn servers(folder: &Path, root: &Path, depth: usize) -> Vec<Found<Source>> {
     let is_inside = |place: &PathBuf| place.canonicalize().is_ok_and(|real| real.starts_with(root));
     // The toolkit's templates say how servers are started, too.
     let is_own = |place: &PathBuf| {
         let mut above = place.ancestors().skip(1).take_while(|up| up.starts_with(folder));
         place.join(SERVERS).symlink_metadata().is_ok() && !above.any(toolkit::is_copy)
     };
-    let found = below(folder, MAX_DEPTH).into_iter().filter(is_own).filter(is_inside);
+    let found = below(folder, depth).into_iter().filter(is_own).filter(is_inside);
     let found = found.filter_map(|path| {
         let package = Servers::own(&path)?.map(Source::Command);
         Some(Found { path, package: package.map_err(NoPackage::from) })
@@ -72,8 +60,8 @@ pub(crate) fn servers(folder: &Path, root: &Path) -> Vec<Found<Source>> {
 
 /// The submission in `folder` or below it, if there is exactly one. Links are followed as long as
 /// they stay in `root`.
-pub(crate) fn one(folder: &Path, root: &Path) -> Found {
-    only(folder, all(folder, root))
+pub(crate) fn one(folder: &Path, root: &Path) -> Found<Package> {
+    only(folder, all(folder, root, DEPTH))
 }
 
 /// The submission that was `found` in `folder`, if there is exactly one.
@@ -88,22 +76,11 @@ pub(crate) fn only<P>(folder: &Path, mut found: Vec<Found<P>>) -> Found<P> {
     Found::nothing(folder, &format!("expected one, but there are {}: {names}", found.len()))
 }
 
-impl<P> Found<P> {
-    /// The same, with its package as something else.
-    pub(crate) fn map<Q>(self, change: impl FnOnce(P) -> Q) -> Found<Q> {
-        Found { path: self.path, package: self.package.map(change) }
-    }
-
-    fn nothing(folder: &Path, why: &str) -> Self {
-        let package = Err(NoPackage(format!("no submission in {}: {why}", folder.display())));
-        Self { path: folder.to_owned(), package }
-    }
-}
-
 struct Search<'a> {
     root: &'a Path,
+    depth: usize,
     looked_into: usize,
-    found: Vec<Found>,
+    found: Vec<Found<Package>>,
 }
 
 impl Search<'_> {
@@ -126,7 +103,7 @@ impl Search<'_> {
                 return;
             }
         }
-        if depth == MAX_DEPTH {
+        if depth == self.depth {
             return;
         }
         match folders(folder) {
@@ -151,46 +128,10 @@ impl Search<'_> {
     }
 }
 
-/// `folder` and the folders below it, as far down as `depth` folders; not those that tools make.
-pub(crate) fn below(folder: &Path, depth: usize) -> Vec<PathBuf> {
-    let (mut found, mut open) = (Vec::new(), vec![(folder.to_owned(), 1)]);
-    while let Some((next, at)) = open.pop() {
-        if at < depth && found.len() + open.len() < MAX_FOLDERS {
-            open.extend(folders(&next).unwrap_or_default().into_iter().map(|one| (one, at + 1)));
-        }
-        found.push(next);
-    }
-    found.sort();
-    found
-}
-
-/// The folders in `folder`, by name; not those that tools make. A package is none of those,
-/// whatever it is called.
-pub(crate) fn folders(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    let mut folders = Vec::new();
-    for entry in fs::read_dir(folder)?.take(MAX_ENTRIES) {
-        let entry = entry?;
-        let kind = entry.file_type()?;
-        let is_folder = kind.is_dir() || (kind.is_symlink() && entry.path().is_dir());
-        if is_folder && !is_made_by_tools(&entry.path(), &entry.file_name()) {
-            folders.push(entry.path());
-        }
-    }
-    folders.sort();
-    Ok(folders)
-}
-
-/// Whether a tool made `folder`, which is called `name`.
-pub(crate) fn is_made_by_tools(folder: &Path, name: &OsStr) -> bool {
-    let is_hidden = || {
-        let has_package = folder.join(MANIFEST).symlink_metadata().is_ok();
-        name.as_bytes().starts_with(b".") && !has_package
-    };
-    name == "target" || name == "__MACOSX" || name == "node_modules" || is_hidden()
-}
-
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     const SUBMISSION: &str = "[package]\nname = 'raft'\n[dependencies]\ncontracts = '1'\n";
@@ -206,7 +147,7 @@ mod tests {
         }
         let short = |path: &Path| path.strip_prefix(&root).expect("below").display().to_string();
         let plain = |NoPackage(why)| why.replace(&format!("{}", root.display()), "ROOT");
-        all(&root, &root)
+        all(&root, &root, DEPTH)
             .into_iter()
             .map(|one| one.package.map(|package| short(&package.path)).map_err(plain))
             .collect()

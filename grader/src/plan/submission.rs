@@ -163,9 +163,10 @@ impl Source {
     pub(crate) fn handed_in(folder: &Path, tests: &Path, settings: &GoSettings) -> Result<Self> {
         let folder = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
         let course = Course::read(tests, settings, Some(&folder))?;
-        let mut package = search::only(&folder, handed_in::all(&folder, &folder, &course))
-            .package
-            .map_err(Stop::no_package)?;
+        let mut package =
+            search::only(&folder, handed_in::all(&folder, &folder, &course, handed_in::DEPTH))
+                .package
+                .map_err(Stop::no_package)?;
         if package.folder == folder && package.labs.is_empty() {
             // Whoever names the package in its place has the rest of the lab around it.
             let is_place = course.is_place(&folder, Path::new("/"));

@@ -8,7 +8,7 @@ use serde::de::{self, Deserialize, DeserializeOwned, Deserializer};
 
 use super::wording;
 use crate::files;
-use crate::time::Moment;
+use classroom::time::Moment;
 
 /// Reads a TOML file's text.
 ///

@@ -14,7 +14,9 @@ use super::reading::{moment, test_flags, text, word};
 use crate::cli::values::{Extent, Seconds, Span};
 use crate::cli::{GoArgs, Gradebook};
 use crate::history::Retention;
-use crate::time::{self, DateOrder, Moment};
+use classroom::intake::pattern::NamePattern;
+use classroom::table::Points;
+use classroom::time::{self, DateOrder, Moment};
 
 /// Code and crates that a submission may be built from.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
@@ -153,40 +155,6 @@ pub(crate) struct PointSettings {
     pub(crate) tests: BTreeMap<String, Points>,
 }
 
-/// A number of points, from 0 to a billion, so that sums of them are numbers, too.
-#[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
-#[serde(try_from = "f64")]
-pub(crate) struct Points(pub(crate) f64);
-
-impl TryFrom<f64> for Points {
-    type Error = &'static str;
-
-    fn try_from(points: f64) -> Result<Self, Self::Error> {
-        if points > 1e9 {
-            Err("expected at most a billion points")
-        } else if points >= 0.0 {
-            Ok(Self(points))
-        } else {
-            Err("expected a number of points, 0 or more")
-        }
-    }
-}
-
-impl FromStr for Points {
-    type Err = &'static str;
-
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        // Spreadsheets write a decimal comma in many countries; before three digits it may be
-        // something else.
-        let point = match text.split_once(',') {
-            Some((_, digits)) if digits.len() < 3 => text.replace(',', "."),
-            _ => text.to_owned(),
-        };
-        // "nan" parses, so that it gets the same answer as "-1".
-        point.parse().unwrap_or(f64::NAN).try_into()
-    }
-}
-
 /// When the work of a class is due, and what it costs to be late.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
@@ -322,6 +290,10 @@ pub(crate) struct ClassSettings {
     pub(crate) export: Option<Gradebook>,
     /// See `--assignment`.
     pub(crate) assignment: Option<String>,
+    /// How another platform names the files of its download: `blackboard`, `brightspace`,
+    /// `autolab`, or a pattern such as `{login}_{attempt}_{file}`.
+    #[serde(deserialize_with = "text")]
+    pub(crate) file_names: Option<NamePattern>,
     /// See `--html`.
     pub(crate) html: bool,
     /// See `--explore`; for classes alone.

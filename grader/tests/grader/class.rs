@@ -231,7 +231,9 @@ fn whoever_hands_in_under_another_name_has_one_row() {
     grade(&dir, "--only bob");
     assert_eq!(ids(), ["bob||graded|4", "ann||graded|3"]);
     assert!(summary(&dir).contains("|handed in again since, and not graded again yet\n"));
-    grade(&dir, "--only ann");
+    grader(&dir, "class class --count 4 --only ann").assert().code(124);
+    assert_eq!(ids(), ["ann/lab||review|4", "ann/lab-v2||review|3", "bob||graded|4"]);
+    grade(&dir, "--answer all=accept");
     assert_eq!(ids(), ["ann/lab||graded|4", "ann/lab-v2||graded|3", "bob||graded|4"]);
 }
 

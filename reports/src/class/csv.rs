@@ -23,6 +23,8 @@ pub fn render(class: &Class) -> String {
         |(_, cell): &&Fact| class.submissions.iter().any(|row| cell(&row.handed_in).is_some());
     let facts: Vec<&Fact> = FACTS.iter().filter(known).collect();
     headings.extend(facts.iter().map(|(heading, _)| (*heading).to_owned()));
+    let has_questions = class.submissions.iter().any(|row| !row.questions.is_empty());
+    headings.extend(has_questions.then(|| "questions".to_owned()));
     // Whoever looks for a heading of ours finds ours, whatever the list calls its columns.
     let of_list = |&column: &&str| {
         let mut ours = headings.iter().map(String::as_str).chain(["id", "name"]);
@@ -36,6 +38,8 @@ pub fn render(class: &Class) -> String {
     for row in &class.submissions {
         let mut cells = cells(row, &columns, extra, &suites);
         cells.extend(facts.iter().map(|(_, cell)| safe(&cell(&row.handed_in).unwrap_or_default())));
+        let questions: Vec<&str> = row.questions.iter().map(|it| it.text.as_str()).collect();
+        cells.extend(has_questions.then(|| safe(&questions.join(" "))));
         write(&mut writer, &cells);
     }
     let bytes = writer.into_inner().expect("a vector takes everything");

@@ -15,6 +15,8 @@ pub enum Platform {
     Gradescope,
     /// Moodle.
     Moodle,
+    /// A platform whose file names a pattern describes.
+    Other,
 }
 
 impl fmt::Display for Platform {

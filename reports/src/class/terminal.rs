@@ -30,7 +30,7 @@ pub fn render(class: &Class, options: Options) -> String {
         ("other", Align::Right),
         ("", Align::Left),
     ]);
-    for row in &class.submissions {
+    for row in class.rows_by_urgency() {
         let mut cells = cells(row);
         cells.insert(0, name(&mut table, &row.id, row.name.as_deref()));
         table.row(cells);
@@ -44,7 +44,7 @@ pub fn render(class: &Class, options: Options) -> String {
             }
         }
     }
-    let mut text = String::new();
+    let mut text = questions(class, options);
     for line in table.lines(painter) {
         // Writing to a string cannot fail.
         let _ = writeln!(text, "  {line}");
@@ -54,6 +54,36 @@ pub fn render(class: &Class, options: Options) -> String {
         let _ = writeln!(text, "{line}");
     }
     text
+}
+
+/// The open questions, each with the lines that answer it, and an empty line behind it. Those lines
+/// are never wrapped, so that they can be pasted.
+pub fn questions(class: &Class, options: Options) -> String {
+    let (painter, all) = (Painter { color: options.color }, class.questions());
+    if all.is_empty() {
+        return String::new();
+    }
+    let heading =
+        format!("{} for you; paste one line below each:", plural(all.len() as u64, "question"));
+    let mut text = format!("{}\n\n", painter.paint(TextStyle::Doubtful, &heading));
+    for (question, rows) in all {
+        let whose: Vec<String> =
+            rows.into_iter().map(|row| whose(&row.id, row.name.as_deref())).collect();
+        let asked = plain(&format!("{}: {}", whose.join(", "), question.text));
+        for line in wrap(&asked, options.width.max(40) - 2) {
+            let _ = writeln!(text, "  {line}");
+        }
+        for answer in &question.answers {
+            let meaning = painter.paint(TextStyle::Dim, &plain(&format!("{}:", answer.meaning)));
+            let _ = writeln!(text, "    {meaning}\n      {}", plain(&answer.line));
+        }
+        text.push('\n');
+    }
+    text
+}
+
+fn whose(id: &str, name: Option<&str>) -> String {
+    name.filter(|name| *name != id).map_or_else(|| id.to_owned(), |name| format!("{id} ({name})"))
 }
 
 /// The first cell of a submission's row.
@@ -76,6 +106,7 @@ fn cells(row: &Row) -> Vec<Cell> {
     };
     let status = match row.status {
         Status::Graded => Cell::from(""),
+        Status::Review => Cell::new("review", TextStyle::Doubtful),
         other => Cell::new(other.to_string(), TextStyle::Bad),
     };
     vec![
@@ -121,12 +152,19 @@ pub(crate) fn confinements(rows: &[Row]) -> Vec<String> {
 /// `12 submissions: 10 graded, 2 do not build`
 pub(crate) fn statuses(rows: &[Row]) -> String {
     let mut text = plural(rows.len() as u64, "submission");
-    let kinds = [Status::OutOfTime, Status::DoesNotBuild, Status::NoSubmission, Status::NoTests];
+    let kinds = [
+        Status::OutOfTime,
+        Status::DoesNotBuild,
+        Status::NoSubmission,
+        Status::NoTests,
+        Status::Review,
+    ];
     let with = |status| rows.iter().filter(|row| row.status == status).count();
     let _ = write!(text, ": {} graded", with(Status::Graded));
     for status in kinds.into_iter().filter(|&status| with(status) > 0) {
         match (status, with(status)) {
             (Status::DoesNotBuild, many @ 2..) => drop(write!(text, ", {many} do not build")),
+            (Status::Review, many) => drop(write!(text, ", {many} under review")),
             (_, many) => drop(write!(text, ", {many} {status}")),
         }
     }

@@ -1,13 +1,16 @@
 //! A class as a page, for its instructors: how the points are spread, and what most submissions
 //! have trouble with. Everything leads to the page of the submission that it is about.
 
+use protocol::harmless;
 use serde::Serialize;
 
 use super::bundle::{self, Bundle};
 use super::head::{Count, FailedTests, Head, Remark, Verdict, Written};
 use crate::account::words;
 use crate::class::survey::{Common, Survey};
-use crate::class::{Class, FlakyTest, Row, Status, TestCounts, confinements, scores, statuses};
+use crate::class::{
+    Class, FlakyTest, Question, Row, Status, TestCounts, confinements, scores, statuses,
+};
 use crate::score::Score;
 use crate::units::{count, percent, plural};
 
@@ -19,6 +22,7 @@ const STEPS: usize = 10;
 struct Page {
     title: String,
     head: Head,
+    questions: Vec<Asked>,
     /// Submissions by their points, the best first.
     points: Vec<Entry>,
     tests: Vec<Entry>,
@@ -30,6 +34,14 @@ struct Page {
     submissions: Vec<Scored>,
     written: Written,
     bundle: Bundle,
+}
+
+/// A question, with the submissions that wait for it, and each answer's meaning and command.
+#[derive(Serialize)]
+struct Asked {
+    submissions: Vec<Link>,
+    text: String,
+    answers: Vec<[String; 2]>,
 }
 
 /// Something that submissions have in common.
@@ -71,6 +83,7 @@ pub fn render(class: &Class, survey: &Survey) -> String {
     let page = Page {
         title: head.title(),
         head,
+        questions: class.questions().into_iter().map(Asked::new).collect(),
         points: points(rows),
         tests: survey.tests.iter().map(|common| entry(common, rows)).collect(),
         failures: survey.failures.iter().map(|common| entry(common, rows)).collect(),
@@ -78,7 +91,7 @@ pub fn render(class: &Class, survey: &Survey) -> String {
         remarkable: remarkable
             .map(|row| Link::new(row, row.reason.as_deref().unwrap_or_default()))
             .collect(),
-        submissions: rows.iter().map(Scored::new).collect(),
+        submissions: class.rows_by_urgency().into_iter().map(Scored::new).collect(),
         written: Written::new(&class.tool, &class.schema),
         bundle: Bundle::of(&bundle::CLASS),
     };
@@ -120,6 +133,7 @@ fn head(class: &Class, survey: &Survey) -> Head {
 
 fn counts(rows: &[Row]) -> Vec<Count> {
     let all = [
+        (Status::Review, Verdict::unknown("under review")),
         (Status::Graded, Verdict::pass("graded")),
         (Status::OutOfTime, Verdict::unknown("out of time")),
         (Status::DoesNotBuild, Verdict::fail("not built")),
@@ -182,6 +196,24 @@ impl Entry {
             many: format!("{} of {}", count(many as u64), count(all as u64)),
             part: many as f64 * 100.0 / all.max(1) as f64,
             submissions,
+        }
+    }
+}
+
+impl Asked {
+    fn new((question, rows): (&Question, Vec<&Row>)) -> Self {
+        let link = |row: &Row| {
+            let Score { points, of } = row.score;
+            Link::new(row, &format!("provisionally {points} of {of}"))
+        };
+        Self {
+            submissions: rows.into_iter().map(link).collect(),
+            text: words(&question.text),
+            answers: question
+                .answers
+                .iter()
+                .map(|it| [words(&it.meaning), harmless::line(&it.line)])
+                .collect(),
         }
     }
 }

@@ -13,8 +13,8 @@ use crate::package::NoPackage;
 use crate::plan::search::{Found, below};
 use crate::plan::submission::GoPackage;
 
-/// Deeper folders are not looked into.
-const MAX_DEPTH: usize = 6;
+/// The package in a folder that was named lies at most so many folders down.
+pub(crate) const DEPTH: usize = 6;
 
 /// Folders with packages of others.
 const OTHERS: [&str; 2] = ["testdata", "vendor"];
@@ -29,7 +29,12 @@ struct Candidate {
 /// The packages in `folder` and below that are the one that `course` tests: those in its place, or
 /// else those of its name. Links are followed as long as they stay in `root`.
 /// If there is none, one entry says why.
-pub(crate) fn all(folder: &Path, root: &Path, course: &Course) -> Vec<Found<GoPackage>> {
+pub(crate) fn all(
+    folder: &Path,
+    root: &Path,
+    course: &Course,
+    depth: usize,
+) -> Vec<Found<GoPackage>> {
     let is_outside =
         |folder: &Path| folder.canonicalize().map_or(true, |real| !real.starts_with(root));
     let none = |why: String| vec![Found { path: folder.to_owned(), package: Err(NoPackage(why)) }];
@@ -40,7 +45,7 @@ pub(crate) fn all(folder: &Path, root: &Path, course: &Course) -> Vec<Found<GoPa
         let mut parts = below.strip_prefix(folder).unwrap_or(below).iter();
         !parts.any(|part| OTHERS.iter().any(|name| part == *name))
     };
-    let below = below(folder, MAX_DEPTH).into_iter().filter(is_theirs);
+    let below = below(folder, depth).into_iter().filter(is_theirs);
     let mut candidates: Vec<Candidate> = below.filter_map(|folder| candidate(&folder)).collect();
     candidates.retain(|one| !is_outside(&one.folder));
     let labs = course.each();

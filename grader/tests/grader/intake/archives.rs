@@ -35,7 +35,7 @@ fn claiming(size: u32) -> Vec<u8> {
 }
 
 #[test]
-fn a_bad_archive_costs_only_its_own_row() {
+fn a_bad_archive_holds_only_its_own_row() {
     let dir = dir_with_toolkit();
     let empty = |name| header(name, EntryType::Regular, 0);
     let outside = dir.path("escaped").display().to_string();
@@ -58,21 +58,21 @@ fn a_bad_archive_costs_only_its_own_row() {
         file(&format!("steep/{}a", "a/".repeat(50)), ""),
     ]);
     put(&dir, &[file("class.zip", download)]);
-    said(&dir, "class class.zip", 0);
+    said(&dir, "class class.zip", 124);
     assert_data_eq!(
         rows(&dir),
         str![[r#"
-clash||0.0|`clash.zip` has `src/lib.rs`, which cannot be made (File exists (os error 17)); rename it
-cut||0.0|`cut.tar.gz` cannot be unpacked (a file has another size than its header says); pack it again as a zip or tar.gz file
-deep||0.0|there are more than 4 archives inside of each other; hand in one archive
-escapes||0.0|no submission in class-grades/submissions/escapes/escapes.tar: there is no Cargo.toml; paths that lead out of the archive are not unpacked: `../../../../escaped`, `escaped`; links are not unpacked: `up`
+clash||0.0?|`clash.zip` has `src/lib.rs`, which cannot be made (File exists (os error 17)); rename it
+cut||0.0?|`cut.tar.gz` cannot be unpacked (a file has another size than its header says); pack it again as a zip or tar.gz file
+deep||0.0?|there are more than 4 archives inside of each other; hand in one archive
+escapes||0.0?|no submission in class-grades/submissions/escapes/escapes.tar: there is no Cargo.toml; links are not unpacked: `up`
 good||4.0|paths that lead out of the archive are not unpacked: `good/../../../../escaped`
-huge||0.0|`huge.tar.gz` unpacks to more than 1 GiB; hand in only the sources
-large||0.0|`large.zip` unpacks to more than 1 GiB; hand in only the sources
-lies||0.0|`lies.zip` cannot be unpacked (File is larger than its declared uncompressed size); pack it again as a zip or tar.gz file
-long||0.0|`long.tgz` cannot be unpacked (a header is longer than 1 MiB); pack it again as a zip or tar.gz file
-many||0.0|`many.tgz` unpacks to more than 200000 files; hand in only the sources
-steep||0.0|`steep` has more than 40 folders in each other; use fewer
+huge||0.0?|`huge.tar.gz` unpacks to more than 1 GiB; hand in only the sources
+large||0.0?|`large.zip` unpacks to more than 1 GiB; hand in only the sources
+lies||0.0?|`lies.zip` cannot be unpacked (File is larger than its declared uncompressed size); pack it again as a zip or tar.gz file
+long||0.0?|`long.tgz` cannot be unpacked (a header is longer than 1 MiB); pack it again as a zip or tar.gz file
+many||0.0?|`many.tgz` unpacks to more than 200000 files; hand in only the sources
+steep||0.0?|`steep` has more than 40 folders in each other; use fewer
 
 "#]]
     );

@@ -33,7 +33,7 @@ fn gradescope_names_partners_times_and_attempts() {
          Bob,Lee,2,BOB@example.edu,Student\nAnn,Lee,1,ann@example.edu,Student\n",
     );
     assert_data_eq!(
-        overview(&dir, "class class.zip --list roster.csv"),
+        overview(&dir, "class class.zip --list roster.csv", 124),
         str![[r#"
 warning: not used in class.zip: submission_2 (an earlier attempt)
 warning: handed in but not in roster.csv, and graded all the same: cy@example.edu (cy Lee), dee@example.edu (dee Lee)
@@ -49,8 +49,8 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
 eve@example.edu|Eve Oh|0.0|nothing was handed in
 bob@example.edu|Bob Lee|4.0|handed in with ann Lee
 ann@example.edu|Ann Lee|4.0|handed in with bob Lee
-cy@example.edu|cy Lee|2.7|handed in 1 day late, which takes off 10 % (at 2026-12-02 00:00 EST, due 2026-12-01 23:59 EST); of 2 attempts, the latest counts
-dee@example.edu|dee Lee|0.0|the export has no folder submission_4
+cy@example.edu|cy Lee|2.7?|handed in 1 day late, which takes off 10 % (at 2026-12-02 00:00 EST, due 2026-12-01 23:59 EST); of 2 attempts, the latest counts
+dee@example.edu|dee Lee|0.0?|the export has no folder submission_4
 
 "#]]
     );
@@ -64,7 +64,7 @@ dee@example.edu|dee Lee|0.0|the export has no folder submission_4
     };
     assert_eq!(started("ann@example.edu"), started("bob@example.edu"));
     dir.write("ex.csv", "Email,Extension\ncy@example.edu,\"Dec 2, 2026\"\n");
-    let again = said(&dir, "class class.zip --exceptions ex.csv", 0);
+    let again = said(&dir, "class class.zip --exceptions ex.csv", 124);
     assert!(
         again.contains("4 of them graded before") && rows(&dir).contains("|cy Lee|3.0|"),
         "{again}"
@@ -119,7 +119,7 @@ fn a_folder_may_mix_all_that_students_hand_in() {
         ],
     );
     assert_data_eq!(
-        overview(&dir, "class class --starter starter --html"),
+        overview(&dir, "class class --starter starter --html", 124),
         str![[r#"
 warning: not used in class: README.txt, __MACOSX, labs (a copy of the toolkit)
 class: 5 archives; 7 folders
@@ -130,17 +130,17 @@ class: 5 archives; 7 folders
         rows(&dir),
         str![[r#"
 ann||4.0|
-bob||4.0|of 2 attempts, the latest counts: `lab3a-handin.tar.gz`
-cy||3.0|laid over the course's starter: way.rs; no module is in notes.rs
-dee||0.0|`dee.zip` is not used
-eve||0.0|`eve.rar` is no zip or tar.gz file; hand in one of those
+bob||4.0?|of all that was handed in, `lab3a-handin.tar.gz` counts
+cy||3.0?|laid over the course's starter: way.rs; no module is in notes.rs
+dee||0.0?|of all that was handed in, `dee` counts
+eve||0.0?|`eve.rar` is no zip or tar.gz file; hand in one of those
 fay||4.0|the untouched starter in `./handout` is not graded
 gus||4.0|laid over the course's starter: lib.rs
-hal||0.0|`lab3.zip` is not used
+hal||0.0?|`lab3.zip` is no zip or tar.gz file; hand in one of those
 ida||3.0|laid over the course's starter: way.rs
 jo||4.0|laid over the course's starter: src/lib.rs
-lab_3_1001_raft||0.0|`lab_3_1001_raft.zip` is no zip or tar.gz file; hand in one of those
-lab_3_1002_raft||0.0|`lab_3_1002_raft.zip` is no zip or tar.gz file; hand in one of those
+lab_3_1001_raft||0.0?|`lab_3_1001_raft.zip` is no zip or tar.gz file; hand in one of those
+lab_3_1002_raft||0.0?|`lab_3_1002_raft.zip` is no zip or tar.gz file; hand in one of those
 
 "#]]
     );

@@ -21,7 +21,7 @@ fn lines(dir: &TestDir, file: &str) -> Vec<Vec<String>> {
 }
 
 /// The assignment that Canvas would fill, and the grades by the students' ids.
-fn canvas_imports(dir: &TestDir) -> (String, BTreeMap<String, f64>) {
+pub(super) fn canvas_imports(dir: &TestDir) -> (String, BTreeMap<String, f64>) {
     let lines = lines(dir, "canvas.csv");
     let (assignment, ids) = lines[0].split_last().expect("headings");
     let accepted = [
@@ -37,7 +37,7 @@ fn canvas_imports(dir: &TestDir) -> (String, BTreeMap<String, f64>) {
 }
 
 /// The grades that Moodle would import, by the participants' numbers.
-fn moodle_imports(dir: &TestDir, most: f64) -> BTreeMap<u64, f64> {
+pub(super) fn moodle_imports(dir: &TestDir, most: f64) -> BTreeMap<u64, f64> {
     let lines = lines(dir, "moodle.csv");
     let [id, grade, _] = ["Identifier", "Grade", "Last modified (grade)"]
         .map(|heading| lines[0].iter().position(|it| it == heading).expect(heading));
@@ -69,10 +69,9 @@ fn from_canvas_back_to_canvas() {
         [package("starter/", "bad"), file("grader.toml", format!("starter = 'starter'\n{LATE}"))];
     put(&dir, &[file("class.zip", download), file("gradebook.csv", gradebook), starter.concat()]);
     assert_data_eq!(
-        overview(&dir, "class class.zip --list gradebook.csv --export canvas"),
+        overview(&dir, "class class.zip --list gradebook.csv", 124),
         str![[r#"
 warning: handed in but not in gradebook.csv, and graded all the same: 599 (goneguy)
-warning: left out of canvas.csv: 599 (not on the platform's list)
 class.zip: a download from Canvas, with 3 uploads
 gradebook.csv: 5 students, matched by `ID`; only copied to the summary: `Section`, `Lab 1 (71)`, `Lab 2 (72)`, `Current Score`
 due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says
@@ -82,34 +81,35 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
     assert_data_eq!(
         rows(&dir),
         str![[r#"
-502|Müller, Jo|2.7|Canvas marks it as late without a time, so it counts as handed in 1 day late, which takes off 10 %; of 2 attempts, the latest counts: the upload; laid over the course's starter: lib.rs
+502|Müller, Jo|2.7|Canvas marks it as late without a time, so it counts as handed in 1 day late, which takes off 10 %; of 2 attempts, the latest counts; laid over the course's starter: lib.rs
 503|=cmd()|0.0|nothing was handed in
-501|Lee, Ann|4.0|of 2 attempts, the latest counts: `leeann_501_9007_raft-1.zip`
+501|Lee, Ann|4.0|
 504|Excused|0.0|nothing was handed in
 505|By mail|0.0|nothing was handed in
-599|goneguy|0.0|no submission in class-grades/submissions/599/files: there is no Cargo.toml
+599|goneguy|0.0?|no submission in class-grades/submissions/599/files: there is no Cargo.toml
 
 "#]]
-    );
-    let grades =
-        |points: [f64; 3]| ["501", "502", "503"].map(str::to_owned).into_iter().zip(points);
-    let absent = ["504", "505"].map(|id| (id.to_owned(), 0.0));
-    assert_eq!(
-        canvas_imports(&dir),
-        ("s".to_owned(), grades([4.0, 2.7, 0.0]).chain(absent).collect())
     );
     assert_data_eq!(
-        said(&dir, "report class-grades --export canvas --assignment 72", 0),
+        said(&dir, "report class-grades --export canvas", 2),
         str![[r#"
-warning: left out of canvas.csv: 504 (keeps the platform's EX), 505 (keeps the platform's 18.00), 599 (not on the platform's list)
-3 grades to import in class-grades/canvas.csv, in the column `Lab 2 (72)`, scaled from 4 points to its 20
+error: --export canvas needs to know which assignment gets the grades; the gradebook has `Lab 1 (71)`, `Lab 2 (72)`; name one with --assignment, by its title or its id
 
 "#]]
     );
-    assert_eq!(
-        canvas_imports(&dir),
-        ("Lab 2 (72)".to_owned(), grades([20.0, 13.5, 0.0]).collect())
+    assert_data_eq!(
+        said(&dir, "report class-grades --export canvas --assignment 72", 124),
+        str![[r#"
+warning: left out of canvas.csv: 503 (no submission, but an upload has no student yet), 504 (keeps the platform's EX), 505 (keeps the platform's 18.00), 599 (not on the platform's list)
+2 grades to import in class-grades/canvas.csv, in the column `Lab 2 (72)`, scaled from 4 points to its 20
+
+"#]]
     );
+    assert_eq!(canvas_imports(&dir).1.len(), 2);
+    // The list and the assignment are remembered.
+    said(&dir, "class class.zip --answer all=accept", 0);
+    let grades = ["501", "502", "503"].map(str::to_owned).into_iter().zip([20.0, 13.5, 0.0]);
+    assert_eq!(canvas_imports(&dir), ("Lab 2 (72)".to_owned(), grades.collect()));
     assert_data_eq!(
         read(&dir.path("class-grades/canvas.csv")).replace(['\r', '\u{feff}'], ""),
         str![[r#"
@@ -149,7 +149,7 @@ fn from_moodle_back_to_moodle() {
         ],
     );
     assert_data_eq!(
-        overview(&dir, "class class --list sheet.csv --export moodle"),
+        overview(&dir, "class class --list sheet.csv --export moodle", 0),
         str![[r#"
 class: a download from Moodle, with 2 uploads
 sheet.csv: 4 students, matched by `Identifier`, then by group; times from `Last modified (submission)`; only copied to the summary: `Group`, `Grade`, `Maximum grade`, `Last modified (grade)`, `Feedback comments`

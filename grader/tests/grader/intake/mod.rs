@@ -2,8 +2,10 @@
 
 mod archives;
 mod downloads;
+mod generated;
 mod gradebooks;
 mod repositories;
+mod review;
 mod tables;
 
 use std::fs;
@@ -73,19 +75,21 @@ fn said(dir: &TestDir, words: &str, code: i32) -> String {
 }
 
 /// The lines of that which come before the grading.
-fn overview(dir: &TestDir, words: &str) -> String {
-    let said = said(dir, words, 0);
+fn overview(dir: &TestDir, words: &str, code: i32) -> String {
+    let said = said(dir, words, code);
     let lines = said.lines().take_while(|line| !line.contains(" of each test"));
     lines.map(|line| line.to_owned() + "\n").collect()
 }
 
-/// Id, name, points and reason of each row of the class in `class-grades`.
+/// Id, name, points and reason of each row of the class in `class-grades`; the points of a row
+/// under review have a question mark.
 fn rows(dir: &TestDir) -> String {
     let summary = read_json(&dir.path("class-grades/summary.json"));
     let line = |row: &serde_json::Value| {
         let [id, name, reason] =
             ["id", "name", "reason"].map(|key| row[key].as_str().unwrap_or(""));
-        format!("{id}|{name}|{}|{reason}\n", row["score"]["points"])
+        let mark = if row["status"] == "review" { "?" } else { "" };
+        format!("{id}|{name}|{}{mark}|{reason}\n", row["score"]["points"])
     };
     let lines: String = summary["submissions"].as_array().expect("rows").iter().map(line).collect();
     lines.replace(&dir.path("").display().to_string(), "")

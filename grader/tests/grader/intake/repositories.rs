@@ -9,7 +9,7 @@ use super::{LATE, file, overview, package, put, rows, said};
 use crate::toolkit::dir_with_toolkit;
 use crate::{TestDir, read};
 
-fn git(dir: &TestDir, student: &str, words: &str, time: &str) {
+pub(super) fn git(dir: &TestDir, student: &str, words: &str, time: &str) {
     let mut git = dir.process("git".as_ref());
     git.current_dir(dir.path("class").join(student)).env("GIT_CONFIG_NOSYSTEM", "1");
     for role in ["AUTHOR", "COMMITTER"] {
@@ -20,7 +20,7 @@ fn git(dir: &TestDir, student: &str, words: &str, time: &str) {
 }
 
 /// Adds commits: the time in December, and the way in which its runs end.
-fn commit(dir: &TestDir, student: &str, commits: &[(&str, &str)]) {
+pub(super) fn commit(dir: &TestDir, student: &str, commits: &[(&str, &str)]) {
     for (time, way) in commits {
         let attributes =
             file(&format!("class/{student}/.gitattributes"), "* filter=x export-ignore\n");
@@ -50,7 +50,7 @@ fn the_last_commit_in_time_counts_unless_a_later_one_gives_more() {
     dir.write("grader.toml", LATE);
     dir.write("roster.csv", "identifier,github_username\nAnn Lee,ann\nBob Oh,bob\nCy Wu,cy\n");
     assert_data_eq!(
-        overview(&dir, "class class --list roster.csv"),
+        overview(&dir, "class class --list roster.csv", 124),
         str![[r#"
 class: 3 repositories
 roster.csv: 3 students, matched by `github_username`
@@ -63,13 +63,13 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
         str![[r#"
 raft-ann||3.6|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 EST, due 2026-12-01 23:59 EST); commit ac5d7be3c2
 raft-bob||3.0|commit 99dd5a683c; commit 4e0ccdeaee is too late to give any points; the late commit a72b625be3 gives no more
-raft-cy||2.7|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 EST, due 2026-12-01 23:59 EST); commit a01d620c0a; its files have changes that are not committed, and not graded
+raft-cy||2.7?|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 EST, due 2026-12-01 23:59 EST); commit a01d620c0a; its files have changes that are not committed, and not graded
 
 "#]]
     );
     assert!(!dir.path("ran").exists());
     assert!(read(&dir.path("class-grades/reports/raft-bob/report.txt")).contains("1 pass"));
-    assert!(said(&dir, "class class", 0).contains("3 of them graded before"));
+    assert!(said(&dir, "class class --answer all=accept", 0).contains("3 of them graded before"));
 
     fs::remove_dir_all(dir.path("class/raft-cy")).expect("removed");
     commit(&dir, "raft-cy", &[("01T09:00", "half")]);

@@ -53,7 +53,7 @@ fn tables_are_read_as_they_are_meant_or_refused_by_name() {
     let command = "class class --list list.xlsx";
     grader(&dir, command).env("TZ", "Asia/Tokyo").assert().success();
     assert_data_eq!(
-        overview(&dir, command),
+        overview(&dir, command, 0),
         str![[r#"
 warning: list.xlsx: not used, since it names no student: line 1
 list.xlsx: 3 students, matched by `NetID`; times from `Submission Time`

@@ -1,0 +1,285 @@
+//! From the points that tests give to those that count: less for late work, others by hand.
+
+use std::collections::BTreeMap;
+
+use jiff::{Timestamp, Zoned};
+use protocol::cut;
+use reports::class::{HandedIn, Question, Topic};
+
+use crate::entry::{Entry, Graded};
+use crate::exceptions::{self, Exception};
+use crate::lateness::{self, Evidence, Late, Lateness};
+use crate::review::{Answers, doubt};
+use crate::table::column::{self, Column};
+use crate::time::{self, Calendar, Meaning};
+use crate::worksheet::Remarks;
+use crate::{Error, Result};
+
+/// The adjustment of one submission's points.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Adjustment {
+    /// Days that it was late, where that is known.
+    pub days_late: Option<u64>,
+    /// The part of its points that is taken off, from 0 to 1.
+    pub off: f64,
+    /// The points, where somebody decided them.
+    decided: Option<f64>,
+    bonus: Option<f64>,
+    /// Why, in one line, if anything is to be said.
+    pub why: Option<String>,
+    /// Whether the course made an exception.
+    pub is_exception: bool,
+}
+
+/// The course's rules for all students.
+#[derive(Debug, Default)]
+pub struct Rules {
+    pub(crate) late: Option<Late>,
+    /// The exception of each row, if it has a line.
+    exceptions: BTreeMap<String, Exception>,
+    /// The times that the list has for each row: when it was handed in, and when it was due.
+    listed: BTreeMap<String, (Option<Zoned>, Option<Zoned>)>,
+}
+
+impl Adjustment {
+    /// The points that count, where they are not those that the tests gave.
+    pub fn of(&self, points: f64) -> Option<f64> {
+        let changed = self.decided.or((self.off > 0.0).then_some(points * (1.0 - self.off)));
+        self.bonus.map(|bonus| (changed.unwrap_or(points) + bonus).max(0.0)).or(changed)
+    }
+
+    /// Whether somebody decided the points.
+    pub fn is_decided(&self) -> bool {
+        self.decided.is_some()
+    }
+
+    /// No adjustment, for a submission of which all else is still true.
+    pub fn without_effect(self) -> Self {
+        let why = self.bonus.map(|_| "a bonus counts only with a submission".to_owned());
+        Self { is_exception: self.is_exception, why, ..Self::default() }
+    }
+}
+
+impl Rules {
+    /// The rules for `members`: the id of each row with the list's columns.
+    ///
+    /// # Errors
+    /// When a time cannot be read, or an exception gives a due time and nothing else is due.
+    pub fn new(
+        late: Option<&Late>,
+        calendar: &Calendar,
+        exceptions: &BTreeMap<String, Exception>,
+        members: &BTreeMap<&str, &BTreeMap<String, String>>,
+    ) -> Result<Self> {
+        if late.is_none() && exceptions.values().any(|exception| exception.due.is_some()) {
+            let why = "the exceptions have a column `due`, but [late] in grader.toml does not say \
+                       when work is due";
+            return Err(Error::input(why));
+        }
+        let own = |id: &&str| Some(((*id).to_owned(), exceptions::of(exceptions, id)?.clone()));
+        let exceptions = members.keys().filter_map(own).collect();
+        let mut this = Self { late: late.cloned(), exceptions, listed: BTreeMap::new() };
+        let mut headings: Vec<&String> = members.values().flat_map(|it| it.keys()).collect();
+        headings.sort_unstable();
+        headings.dedup();
+        // The standard heading goes first, since the first time of handing in counts.
+        headings.sort_by_key(|it| !it.eq_ignore_ascii_case(Column::Submitted.heading()));
+        for heading in headings.into_iter().filter(|_| late.is_some()) {
+            let meaning = match Column::of(heading) {
+                Some(Column::Submitted) => Meaning::Submitted,
+                Some(Column::Due) => Meaning::Due,
+                _ => continue,
+            };
+            let cell = |(id, columns): (&&str, &&'_ BTreeMap<String, String>)| {
+                let text = columns.get(heading).cloned().unwrap_or_default();
+                (format!("the list's column `{heading}` for `{id}`"), text)
+            };
+            let cells: Vec<(String, String)> = members.iter().map(cell).collect();
+            let cells: Vec<_> =
+                cells.iter().map(|(place, text)| (place.clone(), &**text)).collect();
+            let times = column::times(&cells, calendar, meaning).map_err(Error::input)?;
+            for (id, time) in members.keys().zip(times) {
+                let (submitted, due) = this.listed.entry((*id).to_owned()).or_default();
+                match meaning {
+                    Meaning::Submitted => *submitted = submitted.take().or(time),
+                    // Moodle has a due date and an extension.
+                    Meaning::Due => *due = due.take().max(time),
+                }
+            }
+        }
+        for (id, columns) in members {
+            let until = Remarks::of(columns).and_then(|remarks| remarks.extension);
+            let Some((until, late)) = until.zip(late) else { continue };
+            let until = calendar.resolve(&until, Meaning::Due).map_err(|why| {
+                Error::input(format!("the list's column `Status` for `{id}`: {why}"))
+            })?;
+            let (_, due) = this.listed.entry((*id).to_owned()).or_default();
+            *due = due.take().max(Some(until.max(late.due.clone())));
+        }
+        Ok(this)
+    }
+
+    /// When the course says that the submission `id` was handed in.
+    pub fn submitted(&self, id: &str) -> Option<Timestamp> {
+        let exception = self.exceptions.get(id).and_then(|it| it.submitted.as_ref());
+        exception.or_else(|| self.listed.get(id)?.0.as_ref()).map(Zoned::timestamp)
+    }
+
+    /// The adjustment of the submission `id`, which was `handed_in` so.
+    pub fn adjustment(&self, id: &str, handed_in: &HandedIn) -> Adjustment {
+        let exception = self.exceptions.get(id).cloned().unwrap_or_default();
+        let Lateness { days: days_late, off, why: lateness } =
+            self.lateness(id, handed_in, &exception);
+        let reason = exception.reason.as_ref().map_or_else(String::new, |why| format!(": {why}"));
+        let bonus = exception.bonus.map(|bonus| format!("{bonus:+} by hand"));
+        let why = match (exception.points, bonus) {
+            (Some(_), _) => Some(format!("decided by hand{reason}")),
+            (None, Some(bonus)) => {
+                Some(lateness.into_iter().chain([bonus + &reason]).collect::<Vec<_>>().join("; "))
+            }
+            (None, None) => lateness,
+        };
+        let is_exception = exception != Exception::default();
+        let (decided, bonus) = (exception.points, exception.bonus);
+        Adjustment { days_late, off, decided, bonus, why, is_exception }
+    }
+
+    fn lateness(&self, id: &str, handed_in: &HandedIn, exception: &Exception) -> Lateness {
+        let listed = self.listed.get(id).and_then(|(_, due)| due.as_ref());
+        let evidence = Evidence {
+            time: self.submitted(id).or(handed_in.time),
+            is_marked_late: handed_in.is_late,
+            due: exception.due.as_ref().or(listed),
+        };
+        lateness::judge(self.late.as_ref(), evidence)
+    }
+
+    /// Whether the course has set the points of the submission `id` by hand.
+    pub fn is_decided(&self, id: &str) -> bool {
+        self.exceptions.get(id).is_some_and(|exception| exception.points.is_some())
+    }
+
+    /// Adds the questions about times and the platform's remarks to `entries`.
+    pub fn ask<S>(&self, entries: &mut [Entry<S>], answers: &Answers) {
+        let has_time = |entry: &&Entry<S>| {
+            let is_listed = self.listed.get(&entry.id).is_some_and(|(time, _)| time.is_some());
+            is_listed || entry.handed_in.time.is_some()
+        };
+        // Where few have a time, the course lists only those who were late.
+        let handed_in = || entries.iter().filter(|entry| entry.package.is_ok());
+        let are_timed = handed_in().filter(has_time).count() * 2 > handed_in().count();
+        for entry in entries {
+            for question in self.doubts(entry, are_timed) {
+                answers.settle(question, &mut entry.questions);
+            }
+        }
+    }
+
+    fn doubts<S>(&self, entry: &Entry<S>, are_timed: bool) -> Vec<Question> {
+        let mut all = Vec::new();
+        let mut ask = |topic, text: &str, if_accepted| {
+            all.push(doubt(topic, &[&entry.id, text], text, if_accepted));
+        };
+        let remarks = Remarks::of(&entry.columns);
+        if entry.package.is_err() {
+            if remarks.is_some_and(|it| it.is_submitted) && entry.handed_in.platform.is_none() {
+                let text = "The worksheet says that work was submitted, and the download has none: \
+                            can you download it again?";
+                ask(Topic::Upload, text, "nothing was handed in");
+            }
+            return all;
+        }
+        let exception = self.exceptions.get(&entry.id).cloned().unwrap_or_default();
+        let Lateness { days, off, why } = self.lateness(&entry.id, &entry.handed_in, &exception);
+        if self.late.is_some() && days.is_none() && are_timed {
+            let text = "Others have a time, but nothing says when this was handed in: was it on \
+                        time? If not, give `submitted` in the exceptions.";
+            ask(Topic::Time, text, "it was on time");
+        }
+        let Some(remarks) = remarks else { return all };
+        if remarks.is_draft {
+            let text = "Moodle has it as a draft that was not submitted: does it count? If not, \
+                        give `points` in the exceptions.";
+            ask(Topic::Upload, text, "it counts");
+        }
+        if exception.due.is_some() || exception.submitted.is_some() {
+            return all;
+        }
+        if !remarks.unknown.is_empty() {
+            let text = format!(
+                "Moodle's remark `{}` is not understood: does it change anything? An extension \
+                 can be given as `due` in the exceptions.",
+                remarks.unknown.join(" - ")
+            );
+            ask(Topic::Time, &text, "it changes nothing");
+        } else if off > 0.0 && remarks.is_submitted && !remarks.is_late {
+            let text = format!(
+                "Moodle does not call it late, but it counts as {}: are `due` and `time-zone` \
+                 right?",
+                why.unwrap_or_default()
+            );
+            ask(Topic::Time, &text, "the penalty stands");
+        }
+        all
+    }
+
+    /// Refuses rules for late work where nothing says when any was handed in, and the loss of a
+    /// penalty that nobody asked for. Returns warnings, such as of points above the `of` that there
+    /// are.
+    pub fn check<S>(
+        &self,
+        entries: &[Entry<S>],
+        graded: &dyn Graded,
+        of: f64,
+    ) -> Result<Vec<String>> {
+        let days = |entry: &Entry<S>| self.adjustment(&entry.id, &entry.handed_in).days_late;
+        let was_late = |entry: &&Entry<S>| {
+            graded.row(&entry.id).is_some_and(|row| row.days_late > Some(0) && row.earned.is_some())
+        };
+        let is_asked = |entry: &&Entry<S>| {
+            let exception = self.exceptions.get(&entry.id);
+            exception.is_some_and(|it| self.late.is_some() || it.points.is_some())
+        };
+        let penalised = entries.iter().filter(|it| it.package.is_ok()).filter(was_late);
+        let lost = penalised.filter(|entry| days(entry).is_none() && !is_asked(entry));
+        let lost = cut(&lost.map(|entry| entry.id.as_str()).collect::<Vec<_>>().join(", "));
+        if !lost.is_empty() {
+            let remedy = match self.late {
+                Some(_) => "nothing says when they handed in; give the column `submitted` again",
+                None => {
+                    "there is no [late] in grader.toml; put it back, with `penalty = 0` if late \
+                         work is free"
+                }
+            };
+            return Err(Error::input(format!("penalties would be lifted for {lost}: {remedy}")));
+        }
+        let rows = || graded.rows().into_iter().map(|row| self.adjustment(&row.id, &row.handed_in));
+        let is_known = entries.iter().any(|entry| days(entry).is_some())
+            || rows().any(|one| one.days_late.is_some());
+        if self.late.is_some() && !is_known {
+            let why = "[late] in grader.toml needs to know when work was handed in: add the column \
+                       `submitted` to the list or to the exceptions, or name Moodle's worksheet \
+                       with --list";
+            return Err(Error::input(why));
+        }
+        let mut warnings = Vec::new();
+        if self.late.is_none() && self.exceptions.values().any(|it| it.submitted.is_some()) {
+            let why = "the exceptions' column `submitted` is not used: grader.toml has no [late]";
+            warnings.push(why.to_owned());
+        }
+        for (id, exception) in &self.exceptions {
+            let dues = exception.due.as_ref().zip(self.late.as_ref());
+            if let Some((due, _)) = dues.filter(|(due, late)| **due < late.due) {
+                let due = time::shown(due);
+                warnings.push(format!("an exception makes {id} due before the class, on {due}"));
+            }
+            let points = exception.points.unwrap_or(0.0) + exception.bonus.unwrap_or(0.0);
+            if points > of {
+                warnings.push(format!(
+                    "an exception gives {id} {points} points, more than the {of} that there are"
+                ));
+            }
+        }
+        Ok(warnings)
+    }
+}

@@ -1,0 +1,346 @@
+//! Chooses the commits of each student's repository that are graded.
+
+use std::path::Path;
+
+use reports::class::{HandedIn, Question, Topic};
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::adjustment::Rules;
+use crate::entry::{Entry, Graded};
+use crate::intake::finder::{Finder, Found, NoPackage};
+use crate::intake::repository::{Commit, History, Repository, short};
+use crate::intake::upload::Upload;
+use crate::review::{ACCEPT, answer, doubt};
+use crate::roster::Intake;
+use crate::{Error, Result, names, parallel};
+
+/// Commits that are tried for one student: the least late of them, and the last.
+const MAX_TRIED: usize = 11;
+/// Other branches that are looked at, the newest first.
+const MAX_BRANCHES: usize = 10;
+
+/// The answer by which a repository's files count as they lie.
+const FILES: &str = "files";
+
+/// Replaces each of `entries` that lies in a repository by its commits. Where nothing is due, or
+/// the course says when it was handed in, its files count as they lie. `scheme` is a text that
+/// changes with the points of tests, which may make another commit the best.
+pub fn choose<F: Finder>(
+    entries: &mut [Entry<F::Submission>],
+    intake: &Intake<F>,
+    rules: &Rules,
+    graded: &dyn Graded,
+    scheme: &str,
+) -> Result<()> {
+    let chosen = parallel::map(entries, |entry| {
+        let Some((folder, inside)) = &entry.repository else { return Ok(None) };
+        let is_timed = rules.late.is_some() && rules.submitted(&entry.id).is_none();
+        let mut entry = entry.clone();
+        match Repository::open(folder).and_then(|it| Ok((it.history()?, it))) {
+            Ok((mut history, repository)) => {
+                if is_timed {
+                    keep_penalty(&mut entry, &mut history, graded);
+                }
+                let places = (folder.as_path(), inside.as_path());
+                Chooser { intake, rules, repository, history, places, is_timed }
+                    .choose(entry, scheme)
+                    .map(Some)
+            }
+            Err(error) if is_timed => Err(Error::Machine {
+                what: format!("cannot read the repository of {}", entry.id),
+                why: format!("{error}; git finds the last commit before the due time; install it"),
+            }),
+            Err(_) => {
+                entry
+                    .handed_in
+                    .notes
+                    .push("without git, its branches were not looked at".to_owned());
+                Ok(Some(entry))
+            }
+        }
+    });
+    for (entry, chosen) in entries.iter_mut().zip(chosen) {
+        if let Some(chosen) = chosen? {
+            *entry = chosen;
+        }
+    }
+    Ok(())
+}
+
+/// A student who replaces a late commit by one with an earlier time keeps the penalty.
+fn keep_penalty<S>(entry: &mut Entry<S>, history: &mut History, graded: &dyn Graded) {
+    let Some(row) = graded.row(&entry.id) else { return };
+    let HandedIn { commit: Some(graded), time, not_before, .. } = &row.handed_in else { return };
+    let Some(head) = history.head else { return };
+    let mut own = history.commits.iter().zip(history.ancestors(head)).filter(|it| it.1);
+    let is_gone = row.days_late > Some(0) && own.all(|(commit, _)| commit.id != *graded);
+    // A late commit of another branch was graded because the instructor chose that branch.
+    let is_elsewhere = history.commits.iter().any(|commit| commit.id == *graded)
+        && row.handed_in.notes.iter().any(|note| note.starts_with(OF_BRANCH));
+    if let Some(floor) = not_before.or(time.filter(|_| is_gone && !is_elsewhere)) {
+        for commit in &mut history.commits {
+            commit.time = commit.time.max(floor);
+        }
+        entry.handed_in.not_before = Some(floor);
+        let note = "its history was rewritten after a late commit was graded, whose time stands";
+        entry.handed_in.notes.push(note.to_owned());
+    }
+}
+
+/// The beginning of the note on a branch that the instructor chose.
+const OF_BRANCH: &str = "of the branch ";
+
+/// The choice within one repository.
+struct Chooser<'a, F> {
+    intake: &'a Intake<F>,
+    rules: &'a Rules,
+    repository: Repository,
+    history: History,
+    /// The repository's folder, and the folder in it to which the row is confined.
+    places: (&'a Path, &'a Path),
+    /// Whether the times of commits count.
+    is_timed: bool,
+}
+
+impl<F: Finder> Chooser<'_, F> {
+    fn choose(
+        &self,
+        mut entry: Entry<F::Submission>,
+        scheme: &str,
+    ) -> Result<Entry<F::Submission>> {
+        let Some(head) = self.history.head else {
+            if self.is_timed {
+                entry
+                    .handed_in
+                    .notes
+                    .push("its repository has no commit that can be read".to_owned());
+                let text = "Its repository has no commit that can be read: can you clone it again?";
+                self.ask(&mut entry, "", text, "its files count, as on time");
+            }
+            return Ok(entry);
+        };
+        entry.handed_in.commit = Some(self.history.commits[head].id.clone());
+        let mut versions =
+            if self.is_timed { self.versions(&mut entry, head)? } else { Vec::new() };
+        if let Some((name, tip)) = self.other_branch(&mut entry, head, &versions)? {
+            entry.handed_in.notes.push(format!("{OF_BRANCH}{name}"));
+            versions = self.versions(&mut entry, tip)?;
+        }
+        if versions.is_empty() {
+            return Ok(entry);
+        }
+        let mut questions = entry.questions;
+        for question in versions.iter_mut().flat_map(|it| std::mem::take(&mut it.questions)) {
+            if !questions.contains(&question) {
+                questions.push(question);
+            }
+        }
+        let mut first = versions.remove(0);
+        if !versions.is_empty() {
+            // Other costs or points may make another commit the best, so they are graded again.
+            let terms = |it: &Entry<F::Submission>| {
+                let off = self.rules.adjustment(&it.id, &it.handed_in).off;
+                (it.digest.clone(), it.handed_in.commit.clone(), off)
+            };
+            let all: Vec<_> = [&first].into_iter().chain(&versions).map(terms).collect();
+            first.digest = format!("{:016x}", xxh3_64(format!("{all:?} {scheme}").as_bytes()));
+        }
+        Ok(Entry { later: versions, questions, ..first })
+    }
+
+    /// Asks `text` about `entry`, which can only be accepted.
+    fn ask(&self, entry: &mut Entry<F::Submission>, commit: &str, text: &str, if_accepted: &str) {
+        let asked = doubt(Topic::Commit, &[&entry.id, commit, text], text, if_accepted);
+        self.intake.answers.settle(asked, &mut entry.questions);
+    }
+
+    /// The part of the points that `commit` loses, and whether it is late.
+    fn cost(&self, id: &str, commit: &Commit) -> (f64, bool) {
+        if !self.is_timed {
+            return (0.0, false);
+        }
+        let handed_in = HandedIn { time: Some(commit.time), ..HandedIn::default() };
+        let adjustment = self.rules.adjustment(id, &handed_in);
+        (adjustment.off, adjustment.days_late != Some(0))
+    }
+
+    /// The places of the commits up to `tip` that can give points and that no commit of the same
+    /// cost descends from, the least late first. A late merge leaves several that are on time.
+    fn candidates(&self, id: &str, tip: usize) -> Vec<usize> {
+        let commits = &self.history.commits;
+        // For each commit that was reached, the least cost of its children.
+        let mut least: Vec<Option<(f64, bool)>> = vec![None; commits.len()];
+        least[tip] = Some((1.0, false));
+        let mut found = Vec::new();
+        for (at, commit) in commits.iter().enumerate() {
+            let Some(above) = least[at] else { continue };
+            let cost = if above == (0.0, false) { above } else { self.cost(id, commit) };
+            if cost < above {
+                found.push((cost, at));
+            }
+            let cost = if cost < above { cost } else { above };
+            for parent in &commit.parents {
+                least[*parent] = Some(least[*parent].filter(|other| *other < cost).unwrap_or(cost));
+            }
+        }
+        found.sort_by(|(a, _), (b, _)| a.0.total_cmp(&b.0).then(a.1.cmp(&b.1)));
+        if found.len() > MAX_TRIED {
+            found.drain(MAX_TRIED - 1..found.len() - 1);
+        }
+        found.into_iter().map(|(_, at)| at).collect()
+    }
+
+    /// `entry` as it was at each commit up to `tip` that is worth a try. Returns none where its
+    /// files count as they lie.
+    fn versions(
+        &self,
+        entry: &mut Entry<F::Submission>,
+        tip: usize,
+    ) -> Result<Vec<Entry<F::Submission>>> {
+        let History { commits, head, is_shallow, .. } = &self.history;
+        let mut places = self.candidates(&entry.id, tip);
+        let mut notes = Vec::new();
+        if places.is_empty() {
+            places.push(tip);
+        } else if !places.contains(&tip) {
+            notes
+                .push(format!("commit {} is too late to give any points", short(&commits[tip].id)));
+        }
+        let mut own = commits.iter().zip(self.history.ancestors(tip)).filter(|it| it.1);
+        let is_cut = |(it, _): (&Commit, bool)| it.parents.is_empty() && self.cost(&entry.id, it).1;
+        if *is_shallow && own.any(is_cut) {
+            let text = "The clone lacks the history before the due time: can you run `git fetch \
+                        --unshallow` in it?";
+            self.ask(entry, &commits[tip].id, text, "the commits that it has count");
+        }
+        let mut versions: Vec<Entry<F::Submission>> = Vec::new();
+        for at in places {
+            let mut version = self.version(entry, &commits[at])?;
+            if let Err(why) = &version {
+                let text =
+                    format!("Its {why}: can you clone it again, whole and without a filter?");
+                self.ask(entry, "", &text, "let the score stand");
+            }
+            if Some(at) == *head
+                && entry.package.is_ok()
+                && version.as_ref().is_ok_and(|it| it.digest != entry.digest)
+            {
+                notes.push(
+                    "its files have changes that are not committed, and not graded".to_owned(),
+                );
+                if self.prefers_files(entry) {
+                    return Ok(Vec::new());
+                }
+            }
+            let Ok(version) = &mut version else { continue };
+            // The same sources again, or none, cannot give more.
+            let is_new = versions.iter().all(|earlier| earlier.digest != version.digest);
+            if versions.is_empty() || (is_new && version.package.is_ok()) {
+                versions.retain(|earlier| earlier.package.is_ok());
+                versions.push(version.clone());
+            }
+        }
+        if versions.is_empty() {
+            // No commit can be read, so the files stand in for the last one.
+            entry.handed_in.time = Some(commits[tip].time);
+        }
+        versions.iter_mut().for_each(|it| it.handed_in.notes.extend(notes.iter().cloned()));
+        Ok(versions)
+    }
+
+    /// Asks whether files that differ from the last commit count in its place.
+    fn prefers_files(&self, entry: &mut Entry<F::Submission>) -> bool {
+        let text =
+            "Its files have changes that are not committed: do the commits count, or the files?";
+        let mut asked =
+            doubt(Topic::Commit, &[&entry.id, &entry.digest], text, "grade the commits");
+        asked.answers.insert(0, answer(FILES, "grade the files, as on time"));
+        let prefers =
+            self.intake.answers.settle(asked, &mut entry.questions).as_deref() == Some(FILES);
+        if prefers {
+            entry.handed_in.is_late = Some(false);
+        }
+        prefers
+    }
+
+    /// Asks about branches with work that `head` lacks, of which `versions` are graded. Returns the
+    /// name and the end of the branch that the instructor chose.
+    fn other_branch(
+        &self,
+        entry: &mut Entry<F::Submission>,
+        head: usize,
+        versions: &[Entry<F::Submission>],
+    ) -> Result<Option<(&str, usize)>> {
+        let History { commits, branches, is_detached, .. } = &self.history;
+        let is_merged = self.history.ancestors(head);
+        let graded = versions.first().unwrap_or(entry);
+        let graded_commit =
+            commits.iter().find(|it| Some(&it.id) == graded.handed_in.commit.as_ref());
+        let graded_commit = graded_commit.unwrap_or(&commits[head]);
+        let digest = |at: usize| Ok(self.version(entry, &commits[at])?.ok().map(|it| it.digest));
+        let mut others = Vec::new();
+        for (name, tip) in branches.iter().filter(|it| !is_merged[it.1]).take(MAX_BRANCHES) {
+            let is_own = self.history.ancestors(*tip);
+            let best = self.candidates(&entry.id, *tip).into_iter().find(|at| !is_merged[*at]);
+            // Whoever checks out an earlier commit by its id has chosen already.
+            let Some(best) = best.filter(|_| !(*is_detached && is_own[head])) else { continue };
+            let Ok(version) = self.version(entry, &commits[best])? else { continue };
+            let fork = (0..commits.len()).find(|at| is_own[*at] && is_merged[*at]);
+            let fork: Option<String> = fork.map_or(Ok::<_, Error>(None), digest)?;
+            let is_new = version.package.is_ok()
+                && Some(&version.digest) != fork.as_ref()
+                && versions.iter().chain([graded]).all(|it| it.digest != version.digest);
+            let is_later = commits[best].time > graded_commit.time
+                && self.cost(&entry.id, &commits[best]) <= self.cost(&entry.id, graded_commit);
+            let has_only_work = graded.package.is_err() || fork.as_ref() == Some(&graded.digest);
+            if is_new && (is_later || has_only_work) {
+                others.push((name.as_str(), *tip));
+            }
+        }
+        if others.is_empty() {
+            return Ok(None);
+        }
+        let choice = |tip: usize| short(&commits[tip].id);
+        let facts: Vec<&str> =
+            [&*entry.id].into_iter().chain(others.iter().map(|it| choice(it.1))).collect();
+        let text = "Another branch has work that the one which is checked out lacks: which counts?";
+        let grade =
+            |(name, tip): &(&str, usize)| answer(choice(*tip), &format!("grade the branch {name}"));
+        let kept = answer(ACCEPT, "keep the branch that is checked out");
+        let answers = others.iter().map(grade).chain([kept]).collect();
+        let asked = Question { answers, ..doubt(Topic::Commit, &facts, text, "") };
+        let chosen = self.intake.answers.settle(asked, &mut entry.questions);
+        Ok(others.into_iter().find(|(_, tip)| Some(choice(*tip)) == chosen.as_deref()))
+    }
+
+    /// `entry` as it was at `commit`, with the questions on that commit alone; or why the commit
+    /// cannot be read.
+    fn version(
+        &self,
+        entry: &Entry<F::Submission>,
+        commit: &Commit,
+    ) -> Result<Result<Entry<F::Submission>, NoPackage>> {
+        let (folder, inside) = self.places;
+        let class = self.intake.path.canonicalize().unwrap_or_default();
+        let owner = folder.strip_prefix(class).unwrap_or(folder);
+        let workspace = self.intake.workspace.part(&names::of_path(owner));
+        let (files, checked_out) = self.repository.check_out(commit, &workspace)?;
+        let notes = match checked_out {
+            Ok(notes) => notes,
+            Err(why) => return Ok(Err(NoPackage(why))),
+        };
+        let workspace = workspace.part(&format!("{} {}", short(&commit.id), inside.display()));
+        let upload = Upload::named(owner.to_owned(), files.join(inside).components().collect());
+        let mut opened = self.intake.opener(true).open(&upload, &files, &workspace)?;
+        let mut handed_in = entry.handed_in.clone();
+        let new: Vec<String> = notes.into_iter().chain(opened.notes).collect();
+        handed_in.notes.retain(|note| !new.contains(note));
+        handed_in.notes.extend(new);
+        handed_in.notes.insert(0, format!("commit {}", short(&commit.id)));
+        (handed_in.commit, handed_in.time) = (Some(commit.id.clone()), Some(commit.time));
+        let found: Found<F::Submission> = opened.found.remove(0);
+        let Entry { path, package, digest, .. } = Entry::new(String::new(), found);
+        let questions = opened.questions;
+        Ok(Ok(Entry { path, package, digest, handed_in, questions, ..entry.clone() }))
+    }
+}

@@ -1,0 +1,170 @@
+//! One row of a class, before it is graded.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+
+use reports::class::{HandedIn, Question, Row, Status, TestCounts};
+use reports::score::Score;
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::files::folder_name;
+use crate::intake::finder::{Found, NoPackage, Submission};
+use crate::{matching, names};
+
+/// The rows that earlier calls have graded.
+pub trait Graded: Sync {
+    /// The row of the submission `id` when it was graded last.
+    fn row(&self, id: &str) -> Option<&Row>;
+
+    /// All rows, in the order of their ids.
+    fn rows(&self) -> Vec<&Row>;
+}
+
+/// The folder with the reports on each submission, in that of the class's reports.
+pub const REPORTS: &str = "reports";
+
+/// The folder for the reports on the submission `id`, relative to that of the class's.
+pub fn reports_of(id: &str) -> String {
+    format!("{REPORTS}/{}", folder_name(id))
+}
+
+/// A submission that is to be graded.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Entry<S> {
+    /// Name of the submission, in plain characters: the student's, or with the submission's folder
+    /// behind it if the student has several. No two have the same.
+    pub id: String,
+    /// The student's id: the platform's, the list's, or the name of a folder or an archive.
+    pub student: String,
+    /// Ids that earlier versions gave it.
+    pub former: Vec<String>,
+    /// Everything else that the student is known by, as keys for matching.
+    pub aliases: BTreeSet<String>,
+    /// The student's name, where a list or the platform says it.
+    pub name: Option<String>,
+    /// The list's other columns.
+    pub columns: BTreeMap<String, String>,
+    /// Folder of the submission.
+    pub path: PathBuf,
+    /// The package, or why there is none.
+    pub package: Result<S, NoPackage>,
+    /// A hash of all that is taken of it as the class is read; or of why nothing is.
+    pub digest: String,
+    /// How it was handed in.
+    pub handed_in: HandedIn,
+    /// The folder of its repository, and the folder in that to which the row is confined.
+    pub repository: Option<(PathBuf, PathBuf)>,
+    /// Other commits, the least late first, each of which counts if it gives more.
+    pub later: Vec<Self>,
+    /// The doubts about it that the instructor has not settled yet.
+    pub questions: Vec<Question>,
+}
+
+impl<S: Submission> Entry<S> {
+    /// The submission of `student` that was `found`.
+    pub(crate) fn new(student: String, found: Found<S>) -> Self {
+        Self {
+            digest: found.digest(),
+            id: student.clone(),
+            student,
+            former: Vec::new(),
+            aliases: BTreeSet::new(),
+            name: None,
+            columns: BTreeMap::new(),
+            path: found.path,
+            package: found.package,
+            handed_in: HandedIn::default(),
+            repository: None,
+            later: Vec::new(),
+            questions: Vec::new(),
+        }
+    }
+
+    /// Its row before anything is known, out of `of` points.
+    pub fn blank(&self, of: f64) -> Row {
+        let path = self.package.as_ref().map_or(&*self.path, S::path);
+        Row {
+            id: self.id.clone(),
+            name: self.name.clone(),
+            columns: self.columns.clone(),
+            path: path.to_string_lossy().into_owned(),
+            handed_in: self.handed_in.clone(),
+            status: Status::Graded,
+            provisional: None,
+            questions: Vec::new(),
+            is_outdated: false,
+            reason: None,
+            unrounded: None,
+            score: Score::none_of(of).rounded(),
+            earned: None,
+            days_late: None,
+            suites: Vec::new(),
+            tests: TestCounts::default(),
+            runs: 0,
+            failed_runs: 0,
+            flaky: Vec::new(),
+            confinement: None,
+            wall_s: 0.0,
+            reports: reports_of(&self.id),
+        }
+    }
+
+    /// Writes into `row`, which was graded with the same sources, what is known of them now.
+    pub fn describe(&self, row: &mut Row) {
+        row.name.clone_from(&self.name);
+        row.columns.clone_from(&self.columns);
+        // Among several commits, grading has chosen.
+        if self.later.is_empty() {
+            row.handed_in.clone_from(&self.handed_in);
+        }
+    }
+
+    /// The same for all partners in a group, and for nobody else; none without a submission.
+    pub fn work(&self) -> Option<(&Path, &str)> {
+        self.package.is_ok().then_some((&self.path, &self.digest))
+    }
+
+    /// Takes over what a list said of the submission when it was graded, where none is given now.
+    pub fn remember(&mut self, graded: &dyn Graded) {
+        if let Some(row) = graded.row(&self.id) {
+            self.name = row.name.clone().or(self.name.take());
+            self.columns.clone_from(&row.columns);
+        }
+    }
+
+    /// Takes the id under which an earlier version graded it, since a grade book may have that.
+    pub(crate) fn keep_id(&mut self, graded: &dyn Graded) {
+        let is_graded =
+            |id: &&String| graded.row(id).is_some_and(|row| row.status != Status::NoSubmission);
+        if let (None, Some(id)) = (graded.row(&self.id), self.former.iter().find(is_graded)) {
+            self.aliases.insert(matching::key(&self.student));
+            self.student = id.split('/').next().unwrap_or(id).to_owned();
+            self.id.clone_from(id);
+        }
+    }
+}
+
+/// Gives those that look the same names of their own: a folder may be called as another one is
+/// shown. Two rows of one name would replace each other for ever, and nobody could tell them apart.
+pub(crate) fn tell_apart<S>(entries: &mut [Entry<S>]) {
+    loop {
+        let mut count = BTreeMap::<String, usize>::new();
+        for entry in entries.iter() {
+            *count.entry(names::seen(&entry.id)).or_default() += 1;
+        }
+        if count.values().all(|&many| many == 1) {
+            return;
+        }
+        let mut hashes = BTreeSet::new();
+        for entry in entries.iter_mut().filter(|entry| count[&names::seen(&entry.id)] > 1) {
+            let mut hash = xxh3_64(entry.path.as_os_str().as_bytes());
+            // Namesakes in one group, or without a submission, have one path.
+            while !hashes.insert(hash) {
+                hash = hash.wrapping_add(1);
+            }
+            entry.id = format!("{} #{hash:016x}", entry.id);
+            entry.student.clone_from(&entry.id);
+        }
+    }
+}

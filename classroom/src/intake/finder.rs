@@ -1,0 +1,105 @@
+//! The interface through which a caller says what a submission is.
+
+use std::fmt::Debug;
+use std::path::{Path, PathBuf};
+
+use super::workspace::Workspace;
+use crate::Result;
+
+/// Work that can be graded: a package, in whichever language.
+pub trait Submission: Clone + Debug + Send + Sync {
+    /// Its folder.
+    fn path(&self) -> &Path;
+
+    /// A hash of all that is taken of a submission, or of the reason why there is none.
+    fn digest(found: Result<&Self, &NoPackage>) -> String;
+}
+
+/// The rules by which submissions are found in folders.
+pub trait Finder: Sync {
+    /// The kind of work that it finds.
+    type Submission: Submission;
+
+    /// Whether `folder` is a submission itself.
+    fn is_submission(&self, folder: &Path) -> bool;
+
+    /// Whether `folder` is a copy of the toolkit, which is nobody's work.
+    fn is_toolkit(&self, folder: &Path) -> bool;
+
+    /// The submissions in `folder` and at most `depth` folders down. Links are followed as long as
+    /// they stay in `root`.
+    fn all(&self, folder: &Path, root: &Path, depth: usize) -> Finds<Self::Submission>;
+
+    /// Whether `folder`, in which `finds` were made, has source files without a package.
+    fn has_single_files(&self, folder: &Path, finds: &Finds<Self::Submission>) -> bool;
+
+    /// The package that those files make with the starter, written to `workspace`. Returns none if
+    /// no file has a place in it.
+    fn laid_over_starter(
+        &self,
+        folder: &Path,
+        finds: &Finds<Self::Submission>,
+        workspace: &Workspace,
+    ) -> Result<Option<Finds<Self::Submission>>>;
+}
+
+/// The submissions in one folder.
+#[derive(Clone, Debug)]
+pub struct Finds<S> {
+    /// The submissions, or else one entry that says why there is none.
+    pub found: Vec<Found<S>>,
+    /// Whether they are the student's work, and no untouched starter or part of a package.
+    pub is_work: bool,
+    /// Sentences on what was chosen and what was left out.
+    pub notes: Vec<String>,
+    /// A clause for each choice that was a guess.
+    pub guesses: Vec<String>,
+}
+
+impl<S> Finds<S> {
+    /// Whether there is any submission.
+    pub fn has_any(&self) -> bool {
+        self.found.iter().any(|one| one.package.is_ok())
+    }
+}
+
+/// A folder with a submission, or where one should be.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Found<S> {
+    /// The folder, as it was reached.
+    pub path: PathBuf,
+    /// The package, or why there is none.
+    pub package: Result<S, NoPackage>,
+}
+
+impl<S> Found<S> {
+    /// Converts the package, and keeps the folder.
+    pub fn map<T>(self, change: impl FnOnce(S) -> T) -> Found<T> {
+        Found { path: self.path, package: self.package.map(change) }
+    }
+
+    /// The `folder` without a submission, because of `why`.
+    pub fn nothing(folder: &Path, why: &str) -> Self {
+        let package = Err(NoPackage(format!("no submission in {}: {why}", folder.display())));
+        Self { path: folder.to_owned(), package }
+    }
+}
+
+impl<S: Submission> Found<S> {
+    /// See [`Submission::digest`].
+    pub(crate) fn digest(&self) -> String {
+        S::digest(self.package.as_ref())
+    }
+}
+
+/// Why there is no package to grade, in words. Lists of what was handed in keep it, and these are
+/// cloned and compared, which an [`anyhow::Error`] cannot be.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct NoPackage(pub String);
+
+impl From<anyhow::Error> for NoPackage {
+    fn from(why: anyhow::Error) -> Self {
+        Self(format!("{why:#}"))
+    }
+}

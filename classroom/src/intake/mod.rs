@@ -1,0 +1,39 @@
+//! From what students handed in to submissions.
+//!
+//! ```text
+//! download ─► uploads, one for each student or group ─► unpacked ─► submissions
+//! ```
+//!
+//! | module | what |
+//! | --- | --- |
+//! | [`download`] | a class as its platform delivers it, sorted into uploads |
+//! | `items` | the files and folders at its top |
+//! | `file_names` | Canvas's and Moodle's names for files |
+//! | [`pattern`] | any other platform's names for files |
+//! | `gradescope` | the metadata of Gradescope's export |
+//! | [`autograder`] | the times that Gradescope gives an autograder |
+//! | [`upload`] | the submission that counts in one upload |
+//! | `search` | all candidates for it |
+//! | [`finder`] | the caller's part: what a submission is |
+//! | [`folders`] | bounded walks through folders |
+//! | [`repository`] | the commits of a student's repository |
+//! | [`archive`] | the entries of zip and tar files |
+//! | `extract` | those entries on the disk, within limits |
+//! | [`workspace`] | the folder for all that is unpacked |
+
+pub mod archive;
+pub mod autograder;
+pub mod download;
+mod extract;
+mod file_names;
+pub mod finder;
+pub mod folders;
+mod gradescope;
+mod items;
+pub mod pattern;
+pub mod repository;
+mod search;
+pub mod upload;
+pub mod workspace;
+
+pub use file_names::without_copy_number;

@@ -1,0 +1,286 @@
+//! Looks through an upload for everything that could be the student's submission.
+//!
+//! Archives are unpacked level by level, except those that lie inside of a submission.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use protocol::harmless;
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::archive::{self, Failure};
+use super::extract::{self, Extraction, Usage, is_clutter};
+use super::file_names::without_copy_number;
+use super::finder::{Finder, Finds, Submission};
+use super::folders::{below, files_below};
+use super::upload::{Attempt, Part};
+use super::workspace::{self, Workspace};
+use crate::Result;
+use crate::files::{self, Links, SETTINGS_CAP};
+
+/// Archives inside of each other, and archives in all.
+const MAX_NESTING: usize = 4;
+const MAX_ARCHIVES: usize = 50;
+/// Folders in each other that are looked into first. Deeper ones count only if these have no work:
+/// a package's own folders may hold examples and copies.
+const USUAL_DEPTH: usize = 5;
+
+/// Endings of the files that students write.
+const SOURCES: [&str; 4] = ["rs", "go", "py", "java"];
+
+/// A folder in which a submission may lie.
+#[derive(Clone, Debug)]
+pub(super) struct Place {
+    pub(super) folder: PathBuf,
+    /// The folder that links may not leave.
+    root: PathBuf,
+    /// The name of its file or folder in the upload.
+    pub(super) name: String,
+    pub(super) attempt: Attempt,
+    /// Whether it has single source files, and no package as the student packed it.
+    is_loose: bool,
+    rank: u64,
+    /// Archives that lie around it.
+    nesting: usize,
+    /// The time of its newest file, where it came out of an archive.
+    modified: i64,
+}
+
+/// A place, and what is in it.
+#[derive(Clone, Debug)]
+pub(super) struct Candidate<S> {
+    pub(super) place: Place,
+    pub(super) finds: Finds<S>,
+}
+
+impl<S: Submission> Candidate<S> {
+    /// A hash of its submissions.
+    pub(super) fn digest(&self) -> String {
+        self.finds.found.iter().map(super::finder::Found::digest).collect()
+    }
+}
+
+pub(super) struct Search<'a, F: Finder> {
+    finder: &'a F,
+    workspace: &'a Workspace,
+    usage: Usage,
+    archives: usize,
+    /// How often each kind of folder was asked for in the workspace.
+    written: BTreeMap<&'static str, usize>,
+    pub(super) notes: Vec<String>,
+    /// A sentence for each archive that was not unpacked.
+    pub(super) failures: Vec<String>,
+    /// The different pieces of the student's work, the likeliest first.
+    pub(super) work: Vec<Candidate<F::Submission>>,
+    /// The places without work, the innermost last.
+    pub(super) rest: Vec<Candidate<F::Submission>>,
+}
+
+impl<'a, F: Finder> Search<'a, F> {
+    pub(super) fn new(finder: &'a F, workspace: &'a Workspace) -> Self {
+        let (written, notes, failures, work, rest) = Default::default();
+        let usage = Usage::default();
+        Self { finder, workspace, usage, archives: 0, written, notes, failures, work, rest }
+    }
+
+    /// Looks into the `parts` of one attempt. Links are followed as long as they stay in `root`.
+    pub(super) fn add(&mut self, parts: &[Part], root: &Path) -> Result<()> {
+        let (mut places, mut archives, mut files) = (Vec::new(), Vec::new(), Vec::new());
+        for part in parts.iter().cloned() {
+            let is_outside = part.path.canonicalize().is_ok_and(|real| !real.starts_with(root));
+            match () {
+                () if is_outside || !part.path.is_file() => {
+                    places.push(Place { root: root.to_owned(), ..Place::of(&part, &part.path) });
+                }
+                () if archive::is_archive(&part.path) => archives.push(part),
+                () => files.push(part),
+            }
+        }
+        places.extend(self.gather(&files)?);
+        let (mut work, rest): (Vec<_>, Vec<_>) =
+            self.levels(places, archives)?.into_iter().partition(|it| it.finds.is_work);
+        for Candidate { place, finds } in rest {
+            let workspace = self.numbered("laid");
+            match self.finder.laid_over_starter(&place.folder, &finds, &workspace)? {
+                Some(finds) => {
+                    work.push(Candidate { place: Place { is_loose: true, ..place }, finds })
+                }
+                None => self.rest.push(Candidate { place, finds }),
+            }
+        }
+        work.sort_by_key(|Candidate { place: it, .. }| {
+            (it.is_loose, Reverse(it.rank), it.nesting, Reverse((it.modified, it.name.clone())))
+        });
+        for candidate in work {
+            if !self.work.iter().any(|known| is_copy(&candidate, known)) {
+                self.work.push(candidate);
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether `candidate` has source files that belong to no package.
+    pub(super) fn has_single_files(&self, candidate: &Candidate<F::Submission>) -> bool {
+        self.finder.has_single_files(&candidate.place.folder, &candidate.finds)
+    }
+
+    /// A workspace for one more folder of this `kind`. The first is the upload's own, so that
+    /// paths in messages read well.
+    fn numbered(&mut self, kind: &'static str) -> Workspace {
+        let count = self.written.entry(kind).or_default();
+        *count += 1;
+        match *count {
+            1 => self.workspace.clone(),
+            number => self.workspace.part(&format!("{kind} {number}")),
+        }
+    }
+
+    /// Copies single files into one folder, under the names that the student gave them.
+    fn gather(&mut self, files: &[Part]) -> Result<Option<Place>> {
+        let Some(last) = files.iter().max_by_key(|file| file.rank) else { return Ok(None) };
+        let stamp: String = files.iter().map(|file| workspace::stamp(&file.path)).collect();
+        let (folder, done) = self.numbered("files").part("files").fill(&stamp, |to| {
+            Extraction::new(self.usage, false).run(to, |done| {
+                for file in files {
+                    done.usage.add_file(file.path.metadata()?.len())?;
+                    let name = Path::new(&file.name).file_name().or(file.path.file_name());
+                    fs::copy(&file.path, to.join(name.unwrap_or_default()))
+                        .map_err(Failure::Disk)?;
+                }
+                Ok(())
+            })
+        })?;
+        let source = files.iter().rfind(|file| is_source(file.name.as_ref())).unwrap_or(last);
+        let place = Place { is_loose: true, rank: last.rank, ..Place::of(source, &folder) };
+        Ok(self.admit(place, done))
+    }
+
+    fn unpack(&mut self, part: &Part, nesting: usize) -> Result<Option<Place>> {
+        self.archives += 1;
+        // The first has its own name, so that paths in messages read well.
+        let name = match self.archives {
+            1 => part.name.clone(),
+            number => format!("{number} {}", part.name),
+        };
+        let unpack = |to: &Path| Extraction::of(&part.path, to, self.usage);
+        let (folder, done) =
+            self.workspace.part(&name).fill(&workspace::stamp(&part.path), unpack)?;
+        Ok(self.admit(Place { nesting, ..Place::of(part, &folder) }, done))
+    }
+
+    /// `place`, unless the extraction that filled it was refused.
+    fn admit(&mut self, place: Place, done: Extraction) -> Option<Place> {
+        self.usage = done.usage;
+        self.notes.extend(done.notes());
+        if let Some(why) = done.refusal {
+            self.failures.push(format!("`{}` {why}", place.name));
+            return None;
+        }
+        Some(Place { modified: done.modified, ..place })
+    }
+
+    /// Looks into `places`, then into `archives` and those that lie in the places, and so on.
+    fn levels(
+        &mut self,
+        mut places: Vec<Place>,
+        mut archives: Vec<Part>,
+    ) -> Result<Vec<Candidate<F::Submission>>> {
+        let mut all = Vec::new();
+        for nesting in 1.. {
+            for place in places {
+                let (finds, depth) = self.look_into(&place);
+                let is_beside =
+                    |part: &Part| !finds.found.iter().any(|it| part.path.starts_with(&it.path));
+                let inside = archives_in(&place, depth).into_iter();
+                archives.extend(inside.filter(|it| !finds.is_work || is_beside(it)));
+                all.push(Candidate { place, finds });
+            }
+            let limit = match () {
+                () if archives.is_empty() => break,
+                () if nesting > MAX_NESTING => {
+                    format!("{MAX_NESTING} archives inside of each other")
+                }
+                () if self.archives + archives.len() > MAX_ARCHIVES => {
+                    format!("{MAX_ARCHIVES} archives")
+                }
+                () => {
+                    let unpacked = archives.drain(..).map(|it| self.unpack(&it, nesting));
+                    places = unpacked.filter_map(Result::transpose).collect::<Result<_>>()?;
+                    continue;
+                }
+            };
+            self.failures.push(format!("there are more than {limit}; hand in one archive"));
+            break;
+        }
+        Ok(all)
+    }
+
+    /// The submissions in `place`, and how deep they were looked for.
+    fn look_into(&self, place: &Place) -> (Finds<F::Submission>, usize) {
+        let finds = self.finder.all(&place.folder, &place.root, USUAL_DEPTH);
+        if finds.is_work {
+            return (finds, USUAL_DEPTH);
+        }
+        (self.finder.all(&place.folder, &place.root, extract::MAX_DEPTH), extract::MAX_DEPTH)
+    }
+}
+
+impl Place {
+    /// The place in `folder` that has the content of `part`.
+    fn of(part: &Part, folder: &Path) -> Self {
+        Self {
+            folder: folder.to_owned(),
+            root: folder.to_owned(),
+            name: harmless::line(&part.path.file_name().unwrap_or_default().to_string_lossy()),
+            attempt: part.attempt,
+            is_loose: false,
+            rank: part.rank,
+            nesting: 0,
+            modified: 0,
+        }
+    }
+}
+
+/// Whether `candidate` has the same submissions as `known`, or only single files out of it.
+fn is_copy<S: Submission>(candidate: &Candidate<S>, known: &Candidate<S>) -> bool {
+    let sources = |it: &Candidate<S>| -> BTreeSet<u64> {
+        let files = files_below(&it.place.folder).into_iter().filter(|file| is_source(file));
+        files.map(|file| content_hash(&file)).collect()
+    };
+    candidate.place.attempt == known.place.attempt
+        && (candidate.digest() == known.digest()
+            || (candidate.place.is_loose && sources(candidate).is_subset(&sources(known))))
+}
+
+pub(super) fn is_source(file: &Path) -> bool {
+    file.extension().is_some_and(|kind| SOURCES.iter().any(|source| kind == *source))
+}
+
+/// A hash of a source file, whatever ends its lines.
+pub(super) fn content_hash(file: &Path) -> u64 {
+    let mut bytes = files::bytes(file, SETTINGS_CAP, Links::Refused).unwrap_or_default();
+    bytes.retain(|byte| *byte != b'\r');
+    xxh3_64(&bytes)
+}
+
+/// The archives in `place`; links are none.
+fn archives_in(place: &Place, depth: usize) -> Vec<Part> {
+    let is_inside = |it: &PathBuf| it.canonicalize().is_ok_and(|it| it.starts_with(&place.root));
+    let folders = below(&place.folder, depth).into_iter().filter(is_inside);
+    let entries = folders.flat_map(|folder| fs::read_dir(folder).into_iter().flatten().flatten());
+    let is_file = |entry: &fs::DirEntry| {
+        entry.file_type().is_ok_and(|kind| kind.is_file()) && !is_clutter(&entry.file_name())
+    };
+    let paths = entries.filter(is_file).map(|entry| entry.path());
+    let mut paths: Vec<PathBuf> =
+        paths.filter(|path| archive::is_archive(path)).take(MAX_ARCHIVES + 1).collect();
+    paths.sort();
+    let part = |path| {
+        let part = Part::new(path);
+        let (name, copy) = without_copy_number(&part.name, false);
+        Part { name, rank: place.rank + copy, attempt: place.attempt, ..part }
+    };
+    paths.into_iter().map(part).collect()
+}

@@ -1,0 +1,87 @@
+//! A class as its course platform sees it: who handed in what and when, and which grades go back.
+//! Nothing here builds or runs a submission.
+//!
+//! ```text
+//! download ─► uploads ─► roster: an entry for each student ─► commits ─► (grading) ─► export
+//!                        list ─┘                 exceptions, lateness ─┘
+//! ```
+//!
+//! Whatever cannot be read or matched for certain becomes a question to the instructor, and holds
+//! its row back from every export: see [`review`].
+//!
+//! | module | what |
+//! | --- | --- |
+//! | [`intake`] | from a download, an archive or a repository to submissions |
+//! | [`roster`] | the students of a download, and those of a list |
+//! | [`entry`] | one of them |
+//! | [`list`] | a platform's gradebook, or a course's own list |
+//! | `matching` | the line of that list for each upload, as far as ids and names say it |
+//! | `owners` | questions about the uploads and students that are left |
+//! | `worksheet` | Moodle's remarks on a submission |
+//! | [`commits`] | the commits of a repository that are graded |
+//! | [`lateness`] | how late work is, and what that costs |
+//! | [`exceptions`] | exceptions that a course makes for single students |
+//! | [`adjustment`] | from the points that tests give to those that count |
+//! | [`review`] | questions, and the answers that were given |
+//! | [`export`] | grades for a platform |
+//! | [`table`] | CSV files and workbooks |
+//! | [`time`] | dates and times as people write them |
+//! | [`names`] | ids of students and submissions |
+//! | [`files`] | names of folders, and text as people save it |
+
+#![allow(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    reason = "a class is read outside every world"
+)]
+#![allow(clippy::missing_errors_doc, reason = "`Error` says when each of its kinds occurs")]
+
+pub mod adjustment;
+pub mod commits;
+pub mod entry;
+pub mod exceptions;
+pub mod export;
+pub mod files;
+pub mod intake;
+pub mod lateness;
+pub mod list;
+mod matching;
+pub mod names;
+mod owners;
+mod parallel;
+pub mod review;
+pub mod roster;
+pub mod table;
+pub mod time;
+mod worksheet;
+
+use std::fmt::Display;
+
+/// Why a class cannot be read or exported. No error is a student's fault.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// A file, a flag or a setting of the course is wrong. The line names the cause and the remedy.
+    #[error("{0}")]
+    Input(String),
+    /// The folder of the class's reports cannot be written.
+    #[error("{0}")]
+    Write(String),
+    /// The machine lacks something, such as git.
+    #[error("{what}: {why}")]
+    Machine {
+        /// The work that could not be done.
+        what: String,
+        /// The cause and the remedy.
+        why: String,
+    },
+}
+
+/// A value, or an [`Error`].
+pub type Result<T, E = Error> = std::result::Result<T, E>;
+
+impl Error {
+    /// An [`Error::Input`]. Where the message is an error, it names the causes, too.
+    fn input(message: impl Display) -> Self {
+        Self::Input(format!("{message:#}"))
+    }
+}

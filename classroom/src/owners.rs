@@ -1,0 +1,220 @@
+//! Questions about whose work an upload is, where ids and names do not say it for certain.
+
+use reports::class::{Platform, Question, Topic};
+
+use crate::matching::{self, Author, Match, Matches, key, letters, mailbox};
+use crate::review::{ACCEPT, Answers, answer, doubt, question};
+use crate::table::Table;
+use crate::table::column::Column;
+
+/// Students who are offered as the owner of an upload.
+const OFFERED: usize = 3;
+/// A larger group is a tutorial or a section, whose members hand in alone.
+const MAX_GROUP: usize = 6;
+
+/// Beginnings of names that platforms and students give to groups.
+const GROUP_WORDS: [&str; 6] = ["team", "group", "gruppe", "grupo", "equipe", "projectgroup"];
+
+/// A list, and the uploads that are to be found in it.
+pub(crate) struct Owners<'a> {
+    pub(crate) table: &'a Table,
+    /// The id of each line's student.
+    pub(crate) students: &'a [String],
+    /// Whether each line has its submission already, by its path.
+    pub(crate) has_path: &'a [bool],
+    pub(crate) authors: &'a [Author<'a>],
+    pub(crate) answers: &'a Answers,
+}
+
+impl Owners<'_> {
+    /// Applies the instructor's answers to `matches`. Returns the open question of each author.
+    pub(crate) fn settle(&self, matches: &mut Matches) -> Vec<Option<Question>> {
+        let groups = matching::groups(self.table);
+        let mut open = vec![None; self.authors.len()];
+        for line in 0..self.students.len() {
+            let Some(Match::Author(at)) = matches.lines[line] else { continue };
+            let author = &self.authors[at];
+            let name = author.person.and_then(|it| it.name.as_deref()).unwrap_or_default();
+            if groups.contains_key(&letters(name)) || self.resembles(author, line) {
+                continue;
+            }
+            // Moodle numbers its groups apart from its participants, so the match is an accident.
+            if author.upload.handed_in.platform == Some(Platform::Moodle) {
+                matches.set_line(line, None);
+                continue;
+            }
+            let student = &self.students[line];
+            let text = format!(
+                "{} has the id of {student} and another name, as a group's upload has: whose is \
+                 it? Name all members with commas between them, or add a column `group` to the \
+                 list.",
+                author.shown()
+            );
+            open[at] = self.ask(at, &text, Some(line), matches);
+        }
+        // An answer may take a line from another author, who is asked about then.
+        let mut is_asked = vec![false; self.authors.len()];
+        loop {
+            let taken = matches.taken();
+            let left = (0..is_asked.len()).filter(|at| !is_asked[*at] && !taken.contains(at));
+            let left: Vec<usize> = left.collect();
+            if left.is_empty() {
+                return open;
+            }
+            for at in left {
+                is_asked[at] = true;
+                let text = format!(
+                    "The list has nobody for the upload of {}: whose is it? Any id on the list is \
+                     an answer, and so are several with commas between them.",
+                    self.authors[at].shown()
+                );
+                open[at] = self.ask(at, &text, None, matches);
+            }
+        }
+    }
+
+    /// Asks whose the upload of the author `at` is, which has the line `own` so far.
+    fn ask(
+        &self,
+        at: usize,
+        text: &str,
+        own: Option<usize>,
+        matches: &mut Matches,
+    ) -> Option<Question> {
+        let mut asked = question(Topic::Student, &["whose", &self.authors[at].shown()], text);
+        for line in self.likeliest(at, matches) {
+            let name = self.table.name(&self.table.rows[line]);
+            let student = &self.students[line];
+            let name = name.filter(|it| it != student).map(|it| format!(" ({it})"));
+            let whose = format!("{student}{}", name.unwrap_or_default());
+            asked.answers.push(match own.map(|own| &self.students[own]) {
+                Some(own) => answer(&format!("{own},{student}"), &format!("{whose} is a member")),
+                None => answer(student, &format!("it belongs to {whose}")),
+            });
+        }
+        asked.answers.push(match own {
+            Some(own) => answer(ACCEPT, &format!("it belongs to {} alone", self.students[own])),
+            None => answer(ACCEPT, "it belongs to nobody on the list"),
+        });
+        let fits = |choice: &str| choice == ACCEPT || self.lines(choice).is_some();
+        let Some(choice) = self.answers.choice_if(&asked, fits) else { return Some(asked) };
+        let lines = self.lines(&choice).filter(|_| choice != ACCEPT)?;
+        if let Some(own) = own.filter(|own| !lines.contains(own)) {
+            matches.set_line(own, None);
+        }
+        for line in lines.into_iter().filter(|line| Some(*line) != own) {
+            matches.set_line(line, Some(Match::Assigned(at)));
+        }
+        None
+    }
+
+    /// The lines that `choice` names: one student, or several between commas.
+    fn lines(&self, choice: &str) -> Option<Vec<usize>> {
+        let line = |name: &str| {
+            let (table, name) = (self.table, key(name));
+            let by_id = self.students.iter().position(|student| key(student) == name);
+            let has =
+                |at: &usize| table.identifying().any(|it| key(&table.rows[*at].cells[it]) == name);
+            let mut others = (0..table.rows.len()).filter(has);
+            let line = by_id.or_else(|| others.next().filter(|_| others.next().is_none()));
+            line.filter(|line| !name.is_empty() && !self.has_path[*line])
+        };
+        line(choice).map(|line| vec![line]).or_else(|| choice.split(',').map(line).collect())
+    }
+
+    /// The students without an upload whose ids or names are most like the author's.
+    fn likeliest(&self, at: usize, matches: &Matches) -> Vec<usize> {
+        let shown = letters(&self.authors[at].shown());
+        let likeness = |line: usize| {
+            let cells =
+                self.table.identifying().map(|it| letters(&self.table.rows[line].cells[it]));
+            cells.map(|cell| strsim::sorensen_dice(&cell, &shown)).fold(0.0, f64::max)
+        };
+        let is_free = |line: &usize| matches.lines[*line].is_none() && !self.has_path[*line];
+        let mut free: Vec<(usize, f64)> =
+            (0..self.students.len()).filter(is_free).map(|it| (it, likeness(it))).collect();
+        free.sort_by(|a, b| b.1.total_cmp(&a.1));
+        free.into_iter().take(OFFERED).map(|(line, _)| line).collect()
+    }
+
+    /// Whether the platform's name or address for `author` can be that of the student in `line`.
+    fn resembles(&self, author: &Author<'_>, line: usize) -> bool {
+        let (table, row) = (self.table, &self.table.rows[line]);
+        let Some(person) = author.person else { return true };
+        let name = letters(person.name.as_deref().unwrap_or_default());
+        let has_address = person.email.as_deref().is_some_and(|email| {
+            let mut cells = table.identifying().map(|at| key(&row.cells[at]));
+            cells.any(|cell| cell == key(email) || cell == mailbox(email))
+        });
+        // Moodle calls everybody so under anonymous marking.
+        if name.is_empty() || name == "participant" || has_address {
+            return true;
+        }
+        let Some(listed) = table.name(row) else { return !is_group_name(&name) };
+        // Some platforms drop the letters that are not ASCII.
+        let forms =
+            |word: &str| [letters(word), letters(&word.replace(|it: char| !it.is_ascii(), ""))];
+        let is_part = |form: &String| form.chars().count() > 1 && name.contains(form);
+        let mut words = listed.split([' ', ',', '-', '_']).flat_map(forms);
+        let is_whole = matching::name_keys(&listed).iter().any(|whole| name.ends_with(whole));
+        is_whole || (words.any(|form| is_part(&form)) && !is_group_name(&name))
+    }
+
+    /// Asks about each student without an upload whose small group has exactly one. Returns the
+    /// open question of each line.
+    pub(crate) fn settle_partners(&self, matches: &mut Matches) -> Vec<Option<Question>> {
+        let mut open = vec![None; self.students.len()];
+        for lines in matching::groups(self.table).values().filter(|it| it.len() <= MAX_GROUP) {
+            let mut authors = lines.iter().filter_map(|line| Some(matches.lines[*line]?.author()));
+            let Some(at) = authors.next() else { continue };
+            if authors.any(|other| self.authors[other].at != self.authors[at].at) {
+                continue;
+            }
+            let shown = self.authors[at].shown();
+            for &line in lines {
+                if matches.lines[line].is_some() || self.has_path[line] {
+                    continue;
+                }
+                let group =
+                    self.table.cell(&self.table.rows[line], Column::Group).unwrap_or_default();
+                let text = format!(
+                    "Nothing was handed in under this name, but {shown} of the same group \
+                     `{group}` did: does that count for both?"
+                );
+                let facts = ["partner", &self.students[line], &shown];
+                let mut asked = doubt(Topic::Upload, &facts, &text, "nothing was handed in");
+                asked.answers.insert(0, answer("partner", &format!("grade the work of {shown}")));
+                match self.answers.choice(&asked).as_deref() {
+                    Some(ACCEPT) => {}
+                    Some(_) => matches.set_line(line, Some(Match::Partner(at))),
+                    None => open[line] = Some(asked),
+                }
+            }
+        }
+        open
+    }
+}
+
+/// Whether the `letters` of a name are those of a group: `team3`, and not `teamanjo`.
+fn is_group_name(letters: &str) -> bool {
+    let rest = GROUP_WORDS.iter().find_map(|word| letters.strip_prefix(word));
+    rest.is_some_and(|rest| {
+        rest.chars().count() < 2 || rest.contains(|it: char| it.is_ascii_digit())
+    })
+}
+
+/// The question about an `author` in a class without a list, if the platform names no student.
+pub(crate) fn without_list(author: &Author<'_>) -> Option<Question> {
+    let platform = author.upload.handed_in.platform?;
+    let shown = author.shown();
+    let what = match author.person {
+        None => "names no student",
+        Some(person) if platform == Platform::Gradescope || person.email.is_some() => return None,
+        Some(it) if is_group_name(&letters(it.name.as_ref().unwrap_or(&it.id))) => {
+            "looks like a group"
+        }
+        Some(_) => return None,
+    };
+    let text = format!("{shown} {what}: whose is it? A --list with a column `group` can say that.");
+    Some(doubt(Topic::Student, &["unnamed", &shown], &text, "keep one row for it"))
+}

@@ -1,0 +1,459 @@
+//! The rows of a class: one for each student in the download or on the list.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Component, Path, PathBuf};
+
+use reports::class::{HandedIn, List as StoredList, Platform, Question, Topic};
+
+use crate::entry::{Entry, Graded, tell_apart};
+use crate::intake::download::{Download, Hints};
+use crate::intake::finder::{Finder, Found, NoPackage, Submission};
+use crate::intake::pattern::NamePattern;
+use crate::intake::upload::{Opened, Opener, Upload};
+use crate::intake::workspace::Workspace;
+use crate::intake::{archive, repository};
+use crate::lateness::Late;
+use crate::list::List;
+use crate::matching::{self, Author, Match, Matches};
+use crate::owners::{self, Owners};
+use crate::review::{Answers, doubt};
+use crate::table::Row;
+use crate::table::column::Column;
+use crate::time::Calendar;
+use crate::{Error, Result, names, parallel};
+
+/// The folder for what is unpacked, in that of the class's reports.
+const UNPACKED: &str = "submissions";
+
+/// Said of a student on the list who has no upload.
+const ABSENT: &str = "nothing was handed in";
+
+/// The place and the rules for reading a class.
+#[derive(Debug)]
+pub struct Intake<F> {
+    /// The download, as it was named.
+    pub path: PathBuf,
+    /// The rules by which submissions are found.
+    pub finder: F,
+    /// The folder for all that is unpacked.
+    pub workspace: Workspace,
+    /// The course's pattern for the names of files, if it has one.
+    pub pattern: Option<NamePattern>,
+    /// How times are read.
+    pub calendar: Calendar,
+    /// The rules for late work.
+    pub late: Option<Late>,
+    /// The instructor's answers.
+    pub answers: Answers,
+    /// The folder of the class's reports, canonical if it exists.
+    out: PathBuf,
+    /// The course's files and folders, canonical, which may lie among the submissions.
+    own: Vec<PathBuf>,
+}
+
+/// A class, read.
+#[derive(Debug)]
+pub struct Roster<S> {
+    /// The rows, in the order of the list.
+    pub entries: Vec<Entry<S>>,
+    /// The download that they come from.
+    pub download: Download,
+    /// The list, for the export of grades.
+    pub list: Option<StoredList>,
+    /// The columns of the list by which students were found.
+    pub matched_by: Vec<String>,
+    /// Names of those who handed something in and are not on the list.
+    pub unlisted: Vec<String>,
+    /// Ids of the rows that an answer has removed or given to a student.
+    pub settled: BTreeSet<String>,
+}
+
+impl<F: Finder> Intake<F> {
+    /// The intake of the download at `path`, whose reports go to `out`. The course's `own` files
+    /// and folders are nobody's work.
+    pub fn new(path: &Path, out: &Path, finder: F, calendar: Calendar, own: &[&Path]) -> Self {
+        let own = own.iter().chain([&out]).filter_map(|path| path.canonicalize().ok()).collect();
+        let out = out.canonicalize().unwrap_or_else(|_| out.to_owned());
+        let workspace = Workspace::new(&out.join(UNPACKED));
+        let (path, pattern, late, answers) = (path.to_owned(), None, None, Answers::default());
+        Self { path, finder, workspace, pattern, calendar, late, answers, out, own }
+    }
+
+    pub(crate) fn opener(&self, has_one_row: bool) -> Opener<'_, F> {
+        let Self { finder, answers, late, .. } = self;
+        Opener { finder, answers, late: late.as_ref(), has_one_row }
+    }
+
+    /// Opens `upload`, whose links may lead anywhere in the folder around it. One with a `root` of
+    /// its own was named by a path, and has one row.
+    fn open(&self, upload: &Upload, root: Option<&Path>) -> Result<Opened<F::Submission>> {
+        let around = upload.parts.first().and_then(|part| part.path.parent());
+        let workspace = self.workspace.part(&names::of_path(&upload.name));
+        self.opener(root.is_some()).open(upload, root.or(around).unwrap_or(&self.path), &workspace)
+    }
+
+    /// Refuses a folder that cannot hold a class.
+    fn check(&self, download: &Download) -> Result<()> {
+        let folder = &*download.folder;
+        // A platform puts the single Go files of all students into one folder.
+        let has_platform = download.uploads.iter().any(|it| it.handed_in.platform.is_some());
+        let is_archive = self.path.is_file();
+        let shown = if is_archive { self.path.display() } else { folder.display() };
+        if self.finder.is_submission(folder) && !has_platform {
+            let why = "name the folder that holds the class, or use `grader run -S`";
+            return Err(Error::input(format!("{shown} is a submission itself; {why}")));
+        }
+        if self.out == folder {
+            let why =
+                "the reports would end up among the submissions; name another folder with --out";
+            return Err(Error::input(format!("{shown} holds the class: {why}")));
+        }
+        Ok(())
+    }
+}
+
+impl<S: Submission> Roster<S> {
+    /// Reads the download, and finds those on the `list` in it.
+    pub fn read(intake: &Intake<impl Finder<Submission = S>>, list: Option<&List>) -> Result<Self> {
+        let ids = |list: &List| list.table.rows.iter().filter_map(|row| list.id(row)).collect();
+        let hints = Hints {
+            own: &intake.own,
+            pattern: intake.pattern.as_ref(),
+            calendar: &intake.calendar,
+            users: list.map(ids).unwrap_or_default(),
+        };
+        let download = Download::read(&intake.path, &intake.workspace, &intake.finder, &hints)?;
+        let (entries, matched_by, unlisted, settled) = Default::default();
+        let mut this = Self { entries, download, list: None, matched_by, unlisted, settled };
+        let lines = match list {
+            Some(list) if list.has_paths() => this.add_by_paths(intake, list)?,
+            _ => this.add_all(intake, list)?,
+        };
+        if this.entries.is_empty() {
+            let why = "expected a platform's download, or a folder or an archive for each student";
+            let shown = intake.path.display();
+            return Err(Error::input(format!("there are no submissions in {shown}: {why}")));
+        }
+        tell_apart(&mut this.entries);
+        this.ask_about_loose_files(&intake.answers);
+        let student = |at: &usize| this.entries[*at].student.clone();
+        this.list = list.map(|list| list.stored(lines.iter().map(student)));
+        Ok(this)
+    }
+
+    /// Gives each entry the id under which an earlier version graded it.
+    pub fn keep_ids(&mut self, graded: &dyn Graded) {
+        for entry in self.entries.iter_mut().filter(|entry| !entry.former.is_empty()) {
+            let student = entry.student.clone();
+            entry.keep_id(graded);
+            let lines = self.list.iter_mut().filter(|_| entry.student != student);
+            for line in lines.flat_map(|list| &mut list.lines).filter(|line| line.id == student) {
+                line.id.clone_from(&entry.student);
+            }
+        }
+    }
+
+    /// Asks about each student without an upload who is named in a file that was passed over.
+    fn ask_about_loose_files(&mut self, answers: &Answers) {
+        let is_absent = |it: &&mut Entry<S>| it.package.as_ref().is_err_and(|why| why.0 == ABSENT);
+        for file in &self.download.loose {
+            let stem = file.rsplit_once('.').map_or(&**file, |(stem, _)| stem);
+            let words = stem.split(['_', '-', ' ', '.']).chain([stem]).map(matching::key);
+            let keys: BTreeSet<String> = words.chain([matching::letters(stem)]).collect();
+            for entry in self.entries.iter_mut().filter(is_absent) {
+                if keys.iter().any(|key| key.len() > 2 && entry.aliases.contains(key)) {
+                    let text = format!(
+                        "Nothing was handed in but `{file}`, which is no archive or source file by \
+                         its name: is it worth nothing?"
+                    );
+                    let asked =
+                        doubt(Topic::Upload, &[&entry.id, file], &text, "let the score stand");
+                    answers.settle(asked, &mut entry.questions);
+                }
+            }
+        }
+    }
+
+    /// Adds everybody on the list, then all others who handed something in. Returns the place of
+    /// each line's first entry.
+    fn add_all(
+        &mut self,
+        intake: &Intake<impl Finder<Submission = S>>,
+        list: Option<&List>,
+    ) -> Result<Vec<usize>> {
+        let Download { folder, uploads, .. } = &self.download;
+        intake.check(&self.download)?;
+        let opened = parallel::map(uploads, |upload| {
+            let opened = intake.open(upload, None)?;
+            let id = |path: &PathBuf| id_within(upload, &opened.folder, path).unwrap_or_default();
+            let ruled_out: Vec<String> = opened.ruled_out.iter().map(id).collect();
+            Ok((entries(upload, opened, folder), ruled_out))
+        });
+        let (read, ruled_out): (Vec<_>, Vec<_>) = opened.into_iter().collect::<Result<_>>()?;
+        let authors = authors(uploads.iter().enumerate());
+        let own = |author: &Author<'_>, question: Option<&Question>| -> Vec<Entry<S>> {
+            read[author.at].iter().map(|entry| asking(of_author(entry, author), question)).collect()
+        };
+        let mut rule_out = |at: usize, student: &str| {
+            let name = names::of_path(&uploads[at].name);
+            self.settled.extend(ruled_out[at].iter().map(|id| id.replacen(&name, student, 1)));
+        };
+        let Some(list) = list else {
+            for author in &authors {
+                let asked = owners::without_list(author);
+                let entries =
+                    own(author, asked.filter(|it| intake.answers.choice(it).is_none()).as_ref());
+                rule_out(author.at, &entries[0].student);
+                self.entries.extend(entries);
+            }
+            return Ok(Vec::new());
+        };
+        let (table, answers) = (&list.table, &intake.answers);
+        let mut matches = Matches::of(table, &authors);
+        let students: Vec<_> =
+            table.rows.iter().map(|row| list.student(row, matches.by.first())).collect();
+        let has_path = &vec![false; students.len()];
+        let owners = Owners { table, students: &students, has_path, authors: &authors, answers };
+        let of_authors = owners.settle(&mut matches);
+        let of_lines = owners.settle_partners(&mut matches);
+        let mut lines = Vec::new();
+        for (line, (row, student)) in table.rows.iter().zip(&students).enumerate() {
+            let entries = match matches.lines[line] {
+                Some(Match::Author(at)) => own(&authors[at], of_authors[at].as_ref()),
+                Some(found) => {
+                    let author = &authors[found.author()];
+                    let partner = |entry| of_partner(entry, author, found, student.clone());
+                    read[author.at].iter().map(partner).collect()
+                }
+                None => vec![asking(absent(student.clone(), folder), of_lines[line].as_ref())],
+            };
+            if let Some(found) = matches.lines[line] {
+                rule_out(authors[found.author()].at, &entries[0].student);
+            }
+            lines.push(self.entries.len());
+            self.entries.extend(entries.into_iter().map(|entry| list.describe(entry, row)));
+        }
+        let taken = matches.taken();
+        for (at, author) in authors.iter().enumerate() {
+            let entries = own(author, of_authors[at].as_ref());
+            if taken.contains(&at) {
+                self.settled.extend(entries.into_iter().map(|entry| entry.id));
+            } else {
+                self.unlisted.push(author.shown());
+                self.entries.extend(entries);
+            }
+        }
+        self.matched_by = matches.by;
+        Ok(lines)
+    }
+
+    /// Adds the submissions that the list names by their paths. Other uploads are added only while
+    /// they may be those of a student who has none. Returns the place of each line's entry.
+    fn add_by_paths(
+        &mut self,
+        intake: &Intake<impl Finder<Submission = S>>,
+        list: &List,
+    ) -> Result<Vec<usize>> {
+        let Download { folder, uploads, .. } = &self.download;
+        let mut places = BTreeMap::new();
+        for (at, upload) in uploads.iter().enumerate() {
+            let paths = upload.parts.iter().map(|part| part.path.clone());
+            places.extend(paths.chain([folder.join(&upload.name)]).map(|path| (path, at)));
+        }
+        let given = |row: &Row| {
+            let path = names::with_slashes(folder, list.table.cell(row, Column::Path)?);
+            let is_down = |part| matches!(part, Component::Normal(_) | Component::CurDir);
+            let is_inside = Path::new(&path).components().all(is_down);
+            Some((names::folder(folder, &path).components().collect::<PathBuf>(), is_inside))
+        };
+        let given: Vec<Option<(PathBuf, bool)>> = list.table.rows.iter().map(given).collect();
+        let around = |path: &Path| path.ancestors().find_map(|up| places.get(up).copied());
+        let named: BTreeSet<usize> =
+            given.iter().flatten().filter_map(|it| around(&it.0)).collect();
+        let others = authors(uploads.iter().enumerate().filter(|(at, _)| !named.contains(at)));
+        let mut matches = Matches::of(&list.without_paths(), &others);
+        let is_there = |(path, _): &(PathBuf, bool)| {
+            places.contains_key(path) || path.symlink_metadata().is_ok()
+        };
+        let has_path: &Vec<bool> =
+            &given.iter().map(|it| it.as_ref().is_some_and(is_there)).collect();
+        let mut questions = Vec::new();
+        if has_path.iter().zip(&matches.lines).any(|(has_path, found)| !has_path && found.is_none())
+        {
+            let student = |(row, given): (&Row, &Option<(PathBuf, bool)>)| {
+                let name = given
+                    .as_ref()
+                    .map(|it| names::of_path(it.0.strip_prefix(folder).unwrap_or(&it.0)));
+                list.id(row).or(name).unwrap_or_else(|| list.student(row, None))
+            };
+            let students: &Vec<String> = &list.table.rows.iter().zip(&given).map(student).collect();
+            let (table, answers) = (&list.table, &intake.answers);
+            questions = Owners { table, students, has_path, authors: &others, answers }
+                .settle(&mut matches);
+        }
+        let lines: Vec<_> = list.table.rows.iter().zip(&given).zip(&matches.lines).collect();
+        let listed = parallel::map(&lines, |&((row, given), found)| {
+            let (upload, root, name) = match (given, found) {
+                (_, Some(found)) => {
+                    let name = given
+                        .as_ref()
+                        .map(|it| names::of_path(it.0.strip_prefix(folder).unwrap_or(&it.0)));
+                    let name = name.unwrap_or_else(|| list.student(row, None));
+                    (others[found.author()].upload.clone(), folder.clone(), name)
+                }
+                (Some((path, is_inside)), None) => {
+                    let name = names::of_path(path.strip_prefix(folder).unwrap_or(path));
+                    // A path out of the class is meant by the list's author; a link, by a student.
+                    let real = path.canonicalize().ok().filter(|_| !is_inside);
+                    let mut upload = match (places.get(path), &real) {
+                        (Some(at), None) => uploads[*at].clone(),
+                        _ => {
+                            Upload::named(name.clone().into(), real.clone().unwrap_or(path.clone()))
+                        }
+                    };
+                    let platforms = around(path).map(|at| uploads[at].handed_in.clone());
+                    upload.handed_in = platforms.unwrap_or_default();
+                    (upload, real.unwrap_or(folder.clone()), name)
+                }
+                (None, None) => {
+                    return Ok(list.describe(absent(list.student(row, None), folder), row));
+                }
+            };
+            let opened = Opened { ruled_out: Vec::new(), ..intake.open(&upload, Some(&root))? };
+            let student = list.id(row).unwrap_or(name);
+            let mut entry = entries(&upload, opened, folder).remove(0);
+            if let [person] = &upload.people[..] {
+                entry = of_author(&entry, &Author { at: 0, upload: &upload, person: Some(person) });
+            }
+            let entry = asking(entry, found.and_then(|it| questions.get(it.author())?.as_ref()));
+            Ok(list
+                .describe(Entry { id: student.clone(), student, former: Vec::new(), ..entry }, row))
+        });
+        self.entries = listed.into_iter().collect::<Result<_>>()?;
+        let mut ids = BTreeSet::new();
+        if let Some(twin) = self.entries.iter().find(|entry| !ids.insert(&entry.id)) {
+            return Err(list.wrong(format!("two submissions are called {}", twin.id)));
+        }
+        let (lines, taken) = ((0..self.entries.len()).collect(), matches.taken());
+        for (at, author) in others.iter().enumerate().filter(|(at, _)| !taken.contains(at)) {
+            self.unlisted.push(author.shown());
+            if let Some(question) = questions.get(at).and_then(Option::as_ref) {
+                let opened =
+                    Opened { ruled_out: Vec::new(), ..intake.open(author.upload, Some(folder))? };
+                let entry = of_author(&entries(author.upload, opened, folder)[0], author);
+                self.entries.push(asking(entry, Some(question)));
+            }
+        }
+        self.matched_by = ["`path`".to_owned()].into_iter().chain(matches.by).collect();
+        Ok(lines)
+    }
+}
+
+fn authors<'a>(uploads: impl Iterator<Item = (usize, &'a Upload)>) -> Vec<Author<'a>> {
+    let of = |(at, upload): (usize, &'a Upload)| {
+        let people = upload.people.iter().map(Some).chain(upload.people.is_empty().then_some(None));
+        people.map(move |person| Author { at, upload, person })
+    };
+    uploads.flat_map(of).collect()
+}
+
+/// The id of the submission at `path`, one of several in the `folder` of `upload`.
+fn id_within(upload: &Upload, folder: &Path, path: &Path) -> Option<String> {
+    let inside = path.strip_prefix(folder).ok()?;
+    Some(names::of_path(&upload.name.join(inside).components().collect::<PathBuf>()))
+}
+
+fn asking<S>(mut entry: Entry<S>, question: Option<&Question>) -> Entry<S> {
+    entry.questions.extend(question.cloned());
+    entry
+}
+
+/// An entry for each submission that was found in `upload`, which lies in the folder `class`.
+fn entries<S: Submission>(upload: &Upload, opened: Opened<S>, class: &Path) -> Vec<Entry<S>> {
+    let Opened { folder, found, notes, ruled_out, attempt, questions } = opened;
+    let student = names::of_path(&upload.name);
+    let in_class = |path: &Path| path.strip_prefix(class).ok().map(names::of_path);
+    let time = attempt.time.or(upload.handed_in.time);
+    let is_late = attempt.is_late.or(upload.handed_in.is_late);
+    let handed_in = &HandedIn { time, is_late, ..upload.handed_in.clone() };
+    let notes: Vec<String> = handed_in.notes.iter().cloned().chain(notes).collect();
+    // Whoever renames the only package has handed in again, and is no other student.
+    let is_alone = found.len() + ruled_out.len() == 1;
+    let parts = upload.parts.iter().map(|part| &part.path);
+    let top = parts.clone().find(|part| **part == folder).filter(|_| handed_in.platform.is_none());
+    let entry = |one: Found<S>| {
+        let id = id_within(upload, &folder, &one.path).or_else(|| in_class(&one.path));
+        let id = id.filter(|_| !is_alone).unwrap_or(student.clone());
+        let by_path = in_class(&one.path).filter(|_| !is_alone || !notes.is_empty());
+        let by_folder = in_class(&folder).filter(|_| is_alone);
+        let repository = top.and_then(|top| repository::around(&one.path, top)).map(|repository| {
+            let inside = one.path.strip_prefix(&repository).ok().filter(|_| !is_alone);
+            let inside = inside.map(Path::to_owned).unwrap_or_default();
+            (repository, inside)
+        });
+        let names = parts.clone().filter_map(|part| part.file_name()?.to_str());
+        // Before a pattern described them, each file was a student.
+        let by_file = names.clone().filter(|_| handed_in.platform == Some(Platform::Other));
+        let by_file = by_file.rev().map(|name| names::plain(archive::stem(name).unwrap_or(name)));
+        Entry {
+            id,
+            questions: questions.clone(),
+            former: by_folder.into_iter().chain(by_path).chain(by_file).collect(),
+            aliases: names.map(matching::key).collect(),
+            handed_in: HandedIn { notes: notes.clone(), ..handed_in.clone() },
+            repository,
+            ..Entry::new(student.clone(), one)
+        }
+    };
+    found.into_iter().map(entry).collect()
+}
+
+/// `entry` as the row of `student`.
+fn renamed<S: Clone>(entry: &Entry<S>, student: String) -> Entry<S> {
+    let inside = entry.id.strip_prefix(&entry.student).unwrap_or_default();
+    Entry { id: format!("{student}{inside}"), student, ..entry.clone() }
+}
+
+/// `entry` as the row of one of the students whom the platform names for it.
+fn of_author<S: Clone>(entry: &Entry<S>, author: &Author<'_>) -> Entry<S> {
+    let Some(person) = author.person else { return entry.clone() };
+    let mut entry = renamed(entry, names::plain(&person.id));
+    let partners = author.upload.people.iter().filter(|other| *other != person);
+    let partners: Vec<&str> = partners.map(|it| it.name.as_deref().unwrap_or(&it.id)).collect();
+    if !partners.is_empty() {
+        entry.handed_in.notes.push(format!("handed in with {}", partners.join(", ")));
+    }
+    if author.upload.people.first() != Some(person) {
+        entry.former.clear();
+    }
+    let ids = [&person.email, &person.number].into_iter().flatten();
+    entry.aliases.extend(ids.flat_map(|id| [matching::key(id), matching::mailbox(id)]));
+    entry.aliases.extend(person.name.iter().flat_map(|name| matching::name_keys(name)));
+    entry.name.clone_from(&person.name);
+    entry.handed_in.email.clone_from(&person.email);
+    entry.handed_in.user =
+        if person.email.is_some() { person.number.clone() } else { Some(person.id.clone()) };
+    entry
+}
+
+/// `entry` as the row of `student`, who is in the group of its `author` or was `found` by the
+/// instructor.
+fn of_partner<S: Clone>(
+    entry: &Entry<S>,
+    author: &Author<'_>,
+    found: Match,
+    student: String,
+) -> Entry<S> {
+    let mut entry = Entry { former: Vec::new(), ..renamed(entry, student) };
+    let how = if matches!(found, Match::Assigned(_)) { "as" } else { "by the group" };
+    entry.handed_in.notes.push(format!("handed in {how} {}", author.shown()));
+    entry
+}
+
+fn absent<S: Submission>(student: String, class: &Path) -> Entry<S> {
+    let package = Err(NoPackage(ABSENT.to_owned()));
+    Entry::new(
+        student.clone(),
+        Found { path: class.join(crate::files::folder_name(&student)), package },
+    )
+}

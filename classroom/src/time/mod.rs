@@ -1,0 +1,219 @@
+//! Times at which work is due or handed in.
+
+mod reading;
+
+use anyhow::{Context, Result, anyhow, bail};
+use jiff::civil::{Date, Time};
+use jiff::fmt::temporal::{DateTimeParser, DateTimePrinter};
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, Zoned};
+
+/// A moment as somebody wrote it. A [`Calendar`] supplies what the text leaves open.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Moment {
+    day: Day,
+    time: Option<Time>,
+    zone: Zone,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Day {
+    /// The date, and the order of its numbers if they fit only one.
+    Known(Date, Option<DateOrder>),
+    /// A date such as `12/1/2026`, read month first and day first.
+    Either(Date, Date),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Zone {
+    Missing,
+    Known(TimeZone),
+    /// An abbreviation that several zones have, such as `CST`.
+    Abbreviated(String),
+}
+
+/// The order of day and month in a date such as `12/1/2026`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub enum DateOrder {
+    /// The first of December.
+    MonthFirst,
+    /// The twelfth of January.
+    DayFirst,
+}
+
+/// The time of day that a date alone stands for; the student has the benefit of the doubt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Meaning {
+    /// Work is due: the last minute of the day.
+    Due,
+    /// Work was handed in: the first.
+    Submitted,
+}
+
+/// The conventions by which moments are read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Calendar {
+    /// Zone of the times that name none.
+    pub zone: TimeZone,
+    /// Order of the dates that fit both.
+    pub order: Option<DateOrder>,
+}
+
+impl Moment {
+    /// Whether it was written without a time zone.
+    pub fn is_local(&self) -> bool {
+        self.zone == Zone::Missing
+    }
+
+    /// The order of day and month, if its date fits only one.
+    pub fn order(&self) -> Option<DateOrder> {
+        match self.day {
+            Day::Known(_, order) => order,
+            Day::Either(..) => None,
+        }
+    }
+}
+
+impl Calendar {
+    /// The time that `moment` means.
+    ///
+    /// # Errors
+    /// When it may mean several.
+    pub fn resolve(&self, moment: &Moment, meaning: Meaning) -> Result<Zoned> {
+        let date = match (moment.day, self.order) {
+            (Day::Known(date, _), _)
+            | (Day::Either(date, _), Some(DateOrder::MonthFirst))
+            | (Day::Either(_, date), Some(DateOrder::DayFirst)) => date,
+            (Day::Either(one, other), None) => bail!(
+                "it may be {one} or {other}; write it that way, or set `date-order` below [late] \
+                 in grader.toml to \"month-first\" or \"day-first\""
+            ),
+        };
+        let usual = match meaning {
+            Meaning::Due => Time::constant(23, 59, 0, 0),
+            Meaning::Submitted => Time::MIN,
+        };
+        let zone = if let Zone::Known(zone) = &moment.zone { zone } else { &self.zone };
+        let time = date.to_datetime(moment.time.unwrap_or(usual)).to_zoned(zone.clone())?;
+        match &moment.zone {
+            Zone::Abbreviated(name) if time.strftime("%Z").to_string() != *name => Err(anyhow!(
+                "{name} is not the time zone of the class; write an offset such as -05:00, or \
+                 set `time-zone` below [late] in grader.toml"
+            )),
+            _ => Ok(time),
+        }
+    }
+}
+
+/// Reads a time zone: `America/New_York`, `-05:00`, or what [`zone_name`] wrote.
+pub fn zone(text: &str) -> Result<TimeZone> {
+    let zone = DateTimeParser::new().parse_time_zone(text.trim()).ok();
+    zone.or_else(|| reading::abbreviated(&text.trim().to_uppercase()))
+        .context("expected a time zone that this machine knows: `America/New_York`, or `-05:00`")
+}
+
+/// The text that [`zone`] reads. A zone without a name, such as a copied `/etc/localtime`, is
+/// known by its offset at the time `around`.
+pub fn zone_name(zone: &TimeZone, around: Timestamp) -> String {
+    let name = |zone| DateTimePrinter::new().time_zone_to_string(zone).ok();
+    let fixed = TimeZone::fixed(zone.to_offset(around));
+    name(zone).filter(|_| !zone.is_unknown()).or_else(|| name(&fixed)).unwrap_or_default()
+}
+
+/// A time for people: `2026-12-01 23:59 EST`.
+pub fn shown(time: &Zoned) -> String {
+    let format = if time.second() == 0 { "%Y-%m-%d %H:%M %Z" } else { "%Y-%m-%d %H:%M:%S %Z" };
+    time.strftime(format).to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::lateness::days_after;
+
+    fn read(text: &str, order: Option<DateOrder>) -> Result<Zoned> {
+        Calendar { zone: zone("America/New_York")?, order }.resolve(&text.parse()?, Meaning::Due)
+    }
+
+    fn at(text: &str) -> Zoned {
+        read(text, None).expect(text)
+    }
+
+    #[test]
+    fn moments_are_read_as_platforms_and_spreadsheets_write_them() {
+        let all = "2026-12-21 23:59|2026-12-21T23:59:00|2026-12-21|2026-12-22T04:59Z\
+            |2026-12-21T23:59-05:00|2026-12-21 23:59:00 -0500|2026-12-21 23:59:00 -0500 EST\
+            |2026-12-22 04:59:00.000000000 Z|2026-12-22 04:59:00 UTC|2026-12-22 05:59:00+01\
+            |2026-12-21T20:59[America/Los_Angeles]|2026-12-22 05:59 Europe/Berlin\
+            |2026-12-21T23:59-05:00[America/New_York]|2026-12-21 16:59 AoE|20261222T045900Z\
+            |2026/12/21 11:59:00 PM EST|2026/12/21 11:59:00 PM GMT-5|12/21/2026 23:59\
+            |21/12/2026 23:59|12/21/26 11:59 PM|12/21/2026, 11:59\u{202f}p.m.|21.12.2026 23:59\
+            |21.12.26, 23:59 Uhr|21-Dec-26|21-12-2026 23:59|Monday, 21 December 2026, 11:59 PM\
+            |Dec 21, 2026 at 11:59pm|December 21st 2026 8:59pm PT|Mon Dec 21 23:59:00 2026 -0500\
+            |Mon, 21 Dec 2026 23:59:00 -0500|11:59 PM 12/21/2026|46377.999305556|46377\
+            |46377,999305556|1797915540|1797915540000|20261221|2026年12月21日 23:59\
+            |Mon Dec 21 2026 23:59:00 GMT-0500 (Eastern Standard Time)";
+        for text in all.split('|') {
+            assert_eq!(at(text).timestamp().to_string(), "2026-12-22T04:59:00Z", "{text}");
+        }
+        assert_eq!(at("2026-12-20 24:00"), at("2026-12-21 12am"));
+        assert_eq!(at("1.2.2026"), at("2026-02-01"));
+    }
+
+    #[test]
+    fn a_doubtful_moment_is_refused() {
+        let all = "|tomorrow|23:59|2026-13-01 10:00|Dec 1|12/1|3|2 days|2026-02-30|1/2/03\
+            |2026-12-01 25:00|2026-12-01 13:00 AM|2026-12-01 10:00 CST|2026-12-01 10.30\
+            |2026-12-01 noon|2026-12-01 +2|2026-12-01 10:00 11:00|12/1/2026 9:05";
+        for text in all.split('|') {
+            assert!(read(text, None).is_err(), "{text}");
+        }
+        let by = |order| read("12/1/2026", Some(order)).expect("settled").date().to_string();
+        assert_eq!(by(DateOrder::MonthFirst), "2026-12-01");
+        assert_eq!(by(DateOrder::DayFirst), "2026-01-12");
+    }
+
+    #[test]
+    fn a_day_late_is_a_day_of_the_calendar() {
+        for (due, time, days) in [
+            ("2026-03-01T23:59Z", "2026-02-20T00:00Z", 0),
+            ("2026-03-01T23:59Z", "2026-03-01T23:59:59Z", 0),
+            ("2026-03-01T23:59Z", "2026-03-02T00:00:00Z", 1),
+            ("2026-03-01T23:59Z", "2026-03-02T23:59:59Z", 1),
+            ("2026-03-01T23:59Z", "2026-03-03T00:00:00Z", 2),
+            // Clocks go back: the day has 25 hours.
+            ("2026-10-31T23:59", "2026-11-01T23:30", 1),
+            ("2026-10-31T23:59", "2026-11-02T00:00-05:00", 2),
+            // Clocks go forward: the day has 23 hours.
+            ("2026-03-28T23:59[Europe/Berlin]", "2026-03-30T00:30[Europe/Berlin]", 2),
+            ("2026-03-28T23:59[Europe/Berlin]", "2026-03-28T23:58[Europe/Berlin]", 0),
+        ] {
+            assert_eq!(days_after(at(time).timestamp(), &at(due)), days, "{time}");
+        }
+    }
+
+    #[test]
+    fn the_name_of_a_zone_reads_back() {
+        for text in ["America/New_York", "UTC", "-05:00", "EST5EDT,M3.2.0,M11.1.0"] {
+            assert_eq!(zone_name(&zone(text).expect(text), Timestamp::UNIX_EPOCH), text);
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn a_written_time_reads_back_or_is_refused(minute in 27_000_000..37_000_000_i64) {
+            let time = Timestamp::from_second(minute * 60).unwrap().to_zoned(TimeZone::UTC);
+            for (format, order) in [
+                ("%-m/%-d/%y %-I:%M %p UTC", DateOrder::MonthFirst),
+                ("%d/%m/%Y %H:%M:%S %z", DateOrder::DayFirst),
+                ("%A, %-d %B %Y, %-I:%M %p GMT", DateOrder::MonthFirst),
+            ] {
+                let text = time.strftime(format).to_string();
+                prop_assert_eq!(&read(&text, Some(order)).unwrap(), &time, "{}", text);
+                prop_assert!(read(&text, None).ok().is_none_or(|read| read == time), "{}", text);
+            }
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! The questions that hold a row back: those about its upload, and those that its runs raised.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::os::unix::ffi::OsStrExt;
+
+use classroom::adjustment::Rules;
+use classroom::review::{Answers, doubt};
+use reports::class::{Question, Row, Topic};
+use reports::units::plural;
+use reports::{Report, replay};
+
+use super::Entry;
+use super::journal::Done;
+
+/// The flags of a call that the next one must not repeat. Each has one value.
+const ONE_OFF: [&str; 2] = ["--answer", "--again"];
+
+/// Characters of a failure's message that a question quotes; the report has all.
+const MAX_CAUSE_CHARS: usize = 200;
+
+/// The open questions of a class.
+pub(crate) struct Review<'a> {
+    /// The questions about each submission's upload, by its id.
+    asked: BTreeMap<String, Vec<Question>>,
+    /// The submissions whose points were set by hand, so that only their student can be in doubt.
+    decided: BTreeSet<String>,
+    answers: &'a Answers,
+}
+
+impl<'a> Review<'a> {
+    pub(crate) fn new(entries: &[Entry], rules: &Rules, answers: &'a Answers) -> Self {
+        let asking = entries.iter().filter(|entry| !entry.questions.is_empty());
+        let ids = entries.iter().map(|entry| entry.id.clone());
+        Self {
+            asked: asking.map(|entry| (entry.id.clone(), entry.questions.clone())).collect(),
+            decided: ids.filter(|id| rules.is_decided(id)).collect(),
+            answers,
+        }
+    }
+
+    /// The open questions about the submission `id`, whose runs gave `done` if it is graded.
+    pub(crate) fn open(&self, id: &str, done: Option<&Done>) -> Vec<Question> {
+        let of_runs = done.into_iter().flat_map(|done| &done.questions);
+        let of_runs = of_runs.filter(|question| self.answers.choice(question).is_none());
+        let all = self.asked.get(id).into_iter().flatten().chain(of_runs);
+        all.filter(|it| it.topic == Topic::Student || !self.decided.contains(id)).cloned().collect()
+    }
+
+    /// Whether the submission is run again in each call, since its tests gave no verdict.
+    pub(crate) fn is_undetermined(&self, done: &Done) -> bool {
+        self.open(&done.row.id, Some(done)).iter().any(|it| it.topic == Topic::Undetermined)
+    }
+
+    /// `row` under review if it has open questions, each with the commands that answer it.
+    pub(crate) fn hold(&self, row: Row, id: &str, done: Option<&Done>) -> Row {
+        let mut questions = self.open(id, done);
+        for Question { id, answers, .. } in &mut questions {
+            for answer in answers {
+                let words = ["--answer".into(), format!("{id}={}", answer.choice).into()];
+                answer.line = replay::line(this_command().into_iter().chain(words));
+            }
+        }
+        row.with_questions(questions)
+    }
+}
+
+/// The words of this call, without those that are meant for it alone.
+fn this_command() -> Vec<OsString> {
+    let (mut words, mut all) = (Vec::new(), std::env::args_os());
+    while let Some(word) = all.next() {
+        let name = word.as_bytes().split(|byte| *byte == b'=').next().unwrap_or_default();
+        match ONE_OFF.iter().find(|flag| flag.as_bytes() == name) {
+            Some(flag) if word == *flag => drop(all.next()),
+            Some(_) => {}
+            None => words.push(word),
+        }
+    }
+    words
+}
+
+/// The questions that the `report` on `entry` raises.
+pub(crate) fn of_runs(entry: &Entry, report: &Report) -> Vec<Question> {
+    let Some(first) = report.not_judged().next() else { return Vec::new() };
+    let failure = first.failures.first();
+    let why = failure.map_or("for an unknown reason", |it| it.message.lines().next().unwrap_or(""));
+    let why = why.chars().take(MAX_CAUSE_CHARS).collect::<String>();
+    let place = failure.and_then(|it| it.location.as_ref()).map(|it| format!(" at {it}"));
+    let text = format!(
+        "{} gave no verdict, through no fault of the submission ({}{}: {why}): does the score \
+         stand without those points? If not, mend the cause, and run the command again.",
+        plural(report.not_judged().count() as u64, "test"),
+        first.id,
+        place.unwrap_or_default(),
+    );
+    let tests = report.not_judged().map(|test| test.id.as_str());
+    let facts: Vec<&str> = [&*entry.student, &entry.digest].into_iter().chain(tests).collect();
+    vec![doubt(Topic::Undetermined, &facts, &text, "let the score stand")]
+}

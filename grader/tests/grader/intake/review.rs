@@ -1,0 +1,233 @@
+//! Questions about doubtful rows, and the lines that answer them.
+
+use snapbox::{assert_data_eq, str};
+
+use super::gradebooks::{canvas_imports, moodle_imports};
+use super::repositories::{commit, git};
+use super::{LATE, file, package, put, rows, said, zip};
+use crate::toolkit::{dir_with_toolkit, library};
+use crate::{TestDir, read, read_valid};
+
+/// Runs the line that `text` has for `choice`, as a shell would split it.
+fn paste(dir: &TestDir, text: &str, choice: &str, code: i32) -> String {
+    let line = text.lines().find(|line| line.ends_with(&format!("={choice}'"))).expect(text);
+    let words = shlex::split(line).expect("a command");
+    let words: Vec<&str> = words[1..].iter().map(String::as_str).collect();
+    said(dir, &words.join(" ").replace("--progress none ", ""), code)
+}
+
+/// The list of questions in `text`, with the command's name in place of its path.
+fn questions(text: &str) -> String {
+    let lines = text.lines().skip_while(|line| !line.contains(" for you; "));
+    let lines = lines.take_while(|line| !line.contains("submission  "));
+    let line = |line: &str| match line.split_once(" --answer ") {
+        Some((_, answer)) => format!("      … --answer {answer}\n"),
+        None => format!("{line}\n"),
+    };
+    lines.map(line).collect()
+}
+
+#[test]
+fn answers_settle_rows_and_last_until_the_files_change() {
+    let dir = dir_with_toolkit();
+    let gradebook = "Student,ID,SIS Login ID,Section,Lab (72)\nPoints Possible,,,,200\n\
+                     Ann,1,ann,A,\nBob,2,bob,A,\nCy,3,cy,A,EX\nDee,4,dee,A,\nEve,5,eve,A,\n";
+    put(
+        &dir,
+        &[
+            package("class/ann/old/", "bad"),
+            package("class/ann/new/", "good"),
+            package("class/$(bobby)/", "half"),
+            file("class/eve/report.pdf", "%PDF"),
+            file("list.csv", gradebook),
+        ],
+    );
+    let command = "class class --list list.csv --export canvas --html";
+    let before = said(&dir, &format!("{command} --no-run"), 124);
+    assert_data_eq!(
+        questions(&before),
+        str![[r#"
+2 questions for you; paste one line below each:
+
+  ann/new (Ann), ann/old (Ann): It has 2 packages: which one counts?
+    grade `new`:
+      … --answer '1d9bd35d=new'
+    grade `old`:
+      … --answer '1d9bd35d=old'
+    keep a row for each:
+      … --answer '1d9bd35d=accept'
+
+  $(bobby): $(bobby) is not on the list: whose is it? Any id of the list will do, and several with commas between them.
+    it belongs to bob (Bob):
+      … --answer '47b85070=bob'
+    it belongs to cy (Cy):
+      … --answer '47b85070=cy'
+    it belongs to dee (Dee):
+      … --answer '47b85070=dee'
+    it belongs to nobody on the list:
+      … --answer '47b85070=accept'
+
+
+"#]]
+    );
+    let first = said(&dir, command, 124);
+    assert_eq!(questions(&first), questions(&before));
+    read_valid(&dir.path("class-grades/summary.json"), "class-1");
+    assert!(canvas_imports(&dir).1.is_empty(), "no 0 while an upload has no student");
+    assert!(read(&dir.path("class-grades/index.html")).contains("=bob"));
+
+    let second = paste(&dir, &first, "bob", 124);
+    paste(&dir, &second, "new", 0);
+    said(&dir, &format!("{command} --again ann"), 0);
+    assert_data_eq!(
+        rows(&dir),
+        str![[r#"
+ann/new|Ann|4.0|
+bob|Bob|3.0|handed in as $(bobby)
+cy|Cy|0.0|nothing was handed in
+dee|Dee|0.0|nothing was handed in
+eve|Eve|0.0|no submission in class/eve: there is no Cargo.toml
+
+"#]]
+    );
+    let grades = [("1", 200.0), ("2", 150.0), ("4", 0.0), ("5", 0.0)];
+    assert_eq!(canvas_imports(&dir).1, grades.map(|(id, it)| (id.to_owned(), it)).into());
+
+    dir.write("class/ann/old/src/lib.rs", &library("half"));
+    assert!(said(&dir, command, 124).contains("It has 2 packages"));
+    assert!(!canvas_imports(&dir).1.contains_key("1"));
+    assert!(read(&dir.path("class-grades/summary.csv")).contains(",review,"));
+    let wrong = ["x", "1234=accept"].map(|it| said(&dir, &format!("class class --answer {it}"), 2));
+    assert!(
+        wrong[0].contains("expected QUESTION=CHOICE") && wrong[1].contains("no question `1234`")
+    );
+}
+
+#[test]
+fn an_export_rounds_once() {
+    let dir = dir_with_toolkit();
+    let gradebook = "Student,ID,Section,Lab (72)\nPoints Possible,,,200\nAnn,1,A,\n";
+    put(&dir, &[package("class/1/", "bad"), file("list.csv", gradebook)]);
+    dir.write("ex.csv", "id,points\n1,1.3349\n");
+    said(&dir, "class class --list list.csv --exceptions ex.csv --export canvas", 0);
+    assert_eq!(canvas_imports(&dir).1, [("1".to_owned(), 66.75)].into());
+}
+
+#[test]
+fn the_worksheet_is_a_second_witness() {
+    let dir = dir_with_toolkit();
+    let mut sheet =
+        "Identifier,Full name,Status,Grade,Maximum grade,Last modified (submission)\n".to_owned();
+    for (number, (name, status, day)) in [
+        ("Ann", "Draft (not submitted)", 1),
+        ("Bob", "Submitted for grading - Grace period used", 1),
+        ("Cy", "Submitted for grading", 2),
+        ("Dee", "Submitted for grading", 1),
+        ("Eve", "Submitted for grading - Graded - follow up submission received", 1),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        sheet += &format!("Participant {number},{name},{status},,4,2026-12-0{day} 10:00\n");
+        if name != "Dee" {
+            put(&dir, &[package(&format!("class/{name}_{number}_assignsubmission_file/"), "good")]);
+        }
+    }
+    put(&dir, &[file("sheet.csv", &sheet), file("grader.toml", LATE)]);
+    let command = "class class --list sheet.csv --export moodle";
+    assert_data_eq!(
+        questions(&said(&dir, command, 124)),
+        str![[r#"
+4 questions for you; paste one line below each:
+
+  0 (Ann): Moodle has it as a draft that was not submitted: does it count? If not, give `points` in the exceptions.
+    it counts:
+      … --answer '11a47d54=accept'
+
+  1 (Bob): Moodle's remark `Grace period used` is not understood: does it change anything? An extension can be given as
+  `due` in the exceptions.
+    it changes nothing:
+      … --answer '5c9ce6fe=accept'
+
+  2 (Cy): Moodle does not call it late, but it counts as handed in 1 day late, which takes off 10 % (at 2026-12-02
+  10:00 EST, due 2026-12-01 23:59 EST): are `due` and `time-zone` right?
+    the penalty stands:
+      … --answer '722444a7=accept'
+
+  3 (Dee): The worksheet says that work was submitted, and the download has none: can you download it again?
+    nothing was handed in:
+      … --answer 'e89e8eba=accept'
+
+
+"#]]
+    );
+    assert_eq!(moodle_imports(&dir, 4.0), [(4, 4.0)].into());
+    assert!(read(&dir.path("class-grades/reports/0/student.txt")).contains("provisional"));
+    dir.write("sheet.csv", &sheet.replace("Participant ", "Participant 7"));
+    assert!(said(&dir, command, 2).contains("download the list of this assignment again"));
+}
+
+#[test]
+fn a_clone_with_work_elsewhere_or_without_history_is_held() {
+    let dir = dir_with_toolkit();
+    commit(&dir, "ann", &[("01T10:00", "bad")]);
+    git(&dir, "ann", "checkout -q -b lab3", "01T11:00");
+    commit(&dir, "ann", &[("01T11:00", "good")]);
+    git(&dir, "ann", "checkout -q -", "01T11:00");
+    commit(&dir, "bob", &[("01T10:00", "good"), ("09T10:00", "half")]);
+    let origin = dir.path("class/bob").display().to_string();
+    git(&dir, "bob", &format!("clone -q --depth 1 file://{origin} ../cy"), "09T10:00");
+    dir.write("grader.toml", LATE);
+    let text = said(&dir, "class class", 124);
+    assert_data_eq!(
+        questions(&text),
+        str![[r#"
+2 questions for you; paste one line below each:
+
+  ann: Another branch has work that the one which is checked out lacks: which counts?
+    grade the branch lab3:
+      … --answer 'a37c390a=796e6ad600'
+    keep the branch that is checked out:
+      … --answer 'a37c390a=accept'
+
+  cy: The clone lacks the history before the due time: can you run `git fetch --unshallow` in it?
+    the commits that it has count:
+      … --answer 'cc213573=accept'
+
+
+"#]]
+    );
+    let branch = text.lines().skip_while(|line| !line.contains("grade the branch lab3")).nth(1);
+    let commit = branch.and_then(|line| line.rsplit('=').next()).expect("a line");
+    git(&dir, "cy", "fetch -q --unshallow", "09T10:00");
+    paste(&dir, &text, commit.trim_end_matches('\''), 0);
+    assert_eq!(rows(&dir).matches("|4.0|").count(), 3, "{}", rows(&dir));
+}
+
+#[test]
+fn a_pattern_describes_another_platform() {
+    let dir = dir_with_toolkit();
+    let work = |way| zip(&[package("", way)]);
+    put(
+        &dir,
+        &[
+            file("class/ann+9+2026-12-01 10:00+a.zip", work("bad")),
+            file("class/ann+10+2026-12-02 10:00+a.zip", work("good")),
+            file("class/bob+1+2026-12-01 10:00+a.zip", work("half")),
+            file("class/bob+2+2026-12-09 10:00+a.zip", work("good")),
+        ],
+    );
+    let settings = |names: &str| format!("class.file-names = '{names}'\n{LATE}");
+    dir.write("grader.toml", &settings("{login}+{attempt}+{time}+{file}"));
+    said(&dir, "class class", 124);
+    assert_data_eq!(
+        rows(&dir),
+        str![[r#"
+ann||3.6|handed in 1 day late, which takes off 10 % (at 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST); of 2 attempts, the latest counts
+bob||0.0?|handed in 8 days late, and nothing is accepted after 3 days (at 2026-12-09 10:00 EST, due 2026-12-01 23:59 EST); of 2 attempts, the latest counts; of all that was handed in, `bob+2+2026-12-09 10:00+a.zip` counts
+
+"#]]
+    );
+    dir.write("grader.toml", &settings("autolab"));
+    assert!(said(&dir, "class class", 2).contains("no name in the download fits Autolab"));
+}
