@@ -17,13 +17,15 @@ const WANTED: [&str; 3] = ["harness", "grader", "submission-deps"];
 const PARTS: [&str; 6] = ["assets", "build.rs", "build", "src", "schema", "templates"];
 
 /// Parts of the workspace's folder that are packed besides its manifest, where it has them.
-const COMMON: [&str; 11] = [
+const COMMON: [&str; 13] = [
     "Cargo.lock",
     "LICENSE-APACHE",
     "LICENSE-MIT",
     "clippy.toml",
     "rustfmt.toml",
-    "backends/go",
+    "backends/go/judge",
+    "backends/go/runtime",
+    "backends/go/shell",
     "docs",
     // The Rafts beside them are solutions.
     "sdk/go/go.mod",

@@ -129,7 +129,7 @@ impl<'a> Grading<'a> {
             suites: self.suites.clone(),
             count: self.plan.count,
             is_named: self.plan.selection.is_named(),
-            made_with: self.harness.made_with(self.source)?,
+            made_with: crate::build::made_with(self.harness, self.source)?,
         })
     }
 

@@ -13,6 +13,7 @@ mod wording;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+pub(crate) use go_labs::settings::GoSettings;
 use protocol::{Clock, Policy};
 use serde::Deserialize;
 use serde::de::{self, Deserializer};
@@ -27,9 +28,8 @@ pub(crate) use reading::parse;
 use reading::{text, word};
 use tables::Change;
 pub(crate) use tables::{
-    AssignmentSettings, BuildSettings, ClassSettings, GoClock, GoSettings, HistorySettings,
-    LateSettings, LimitSettings, PointSettings, ProofSettings, ResultSettings, SuiteSettings,
-    TestOutput, TestSettings,
+    AssignmentSettings, BuildSettings, ClassSettings, HistorySettings, LateSettings, LimitSettings,
+    PointSettings, ProofSettings, ResultSettings, SuiteSettings, TestOutput, TestSettings,
 };
 
 /// Name of the file.

@@ -7,6 +7,7 @@ use std::process::Command;
 use protocol::harmless;
 use serde::{Deserialize, Serialize};
 
+use super::cache::OTHER_BUILDS;
 use super::diagnosis::{Diagnosis, Diagnostic};
 use super::memo::Memo;
 use crate::exit::{Result, SETUP, Stop};
@@ -15,9 +16,6 @@ use crate::plan::toolkit::Toolkit;
 use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity};
-
-/// Said by whoever waits for another process that builds the same.
-pub(super) const OTHER_BUILDS: &str = "another grader is building, this one waits";
 
 /// A message of cargo, as far as it matters here.
 #[derive(Deserialize)]

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::{Component, Path, PathBuf};
 
-use protocol::{cut, harmless};
+pub(crate) use backend::refusal::Refusal;
 use semver::Version;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -51,26 +51,6 @@ pub(crate) struct Dependency {
     pub(crate) features: Vec<String>,
     /// The key that says where the package comes from: `git`, `path`.
     pub(crate) origin: Option<&'static str>,
-}
-
-/// Something that is refused, and why.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Refusal {
-    /// The file, relative to the package.
-    pub(crate) file: PathBuf,
-    /// The line, from 1; none where the file as a whole is meant.
-    pub(crate) line: Option<usize>,
-    /// The reason: what is wrong and what would be right.
-    pub(crate) why: String,
-}
-
-impl std::fmt::Display for Refusal {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        // Names may have been chosen to spoil what is shown.
-        let file = self.file.display();
-        let line = self.line.map_or_else(String::new, |line| format!(":{line}"));
-        f.write_str(&cut(&harmless::line(&cut(&format!("{file}{line}: {}", self.why)))))
-    }
 }
 
 impl Manifest {

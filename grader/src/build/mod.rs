@@ -14,25 +14,19 @@
 //! | `locks` | locks in it that the runtime does not see, for the suite `weather` |
 //! | `cargo` | one call of cargo |
 //! | `memo` | cargo's last answer, while it holds |
-//! | `diagnosis` | messages of the compiler |
-//! | [`go`] | from a Go package to a program with its tests, and to what judges it |
 //! | `libraries` | the libraries that the compiler of a submission may read |
-//! | `cache` | folders that are kept while somebody uses them |
 //! | [`exploration`] | the suite that explores |
 //! | `style_check` | runs the toolchain's formatter and linter, for the suite `style` |
 //! | `list` | asks a program for its suites and tests |
 //! | [`servers`] | servers in other languages: builds them, and talks to one |
 //! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
 
-mod cache;
 pub(crate) mod cargo;
 mod changes;
 mod code;
 mod course;
-mod diagnosis;
 pub(crate) mod exploration;
 mod extra_libraries;
-pub(crate) mod go;
 mod libraries;
 mod list;
 mod locks;
@@ -49,15 +43,15 @@ pub(crate) mod trial;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::Arc;
-use std::time::Duration;
 
-use confine::{Limits, Placed, Sandbox, children};
-use protocol::{Catalogue, Isolation, Request, SuiteInfo, harmless};
+pub(crate) use backend::harness::{Harness, Needs};
+use backend::harness::{TOOL_LIMITS, adopt_orphans, place, request};
+use backend::{cache, diagnosis};
+use confine::Sandbox;
+use protocol::{Catalogue, Isolation, SuiteInfo, harmless};
 use runner::{Judge, Program};
 use sha2::{Digest, Sha256};
-use tempfile::TempDir;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::exit::{Result, SETUP, Stop};
@@ -69,209 +63,45 @@ use crate::plan::submission::Source;
 use crate::plan::{Base, embedded};
 use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
-use go::GoBuilder;
 use prebuilt::{BuildFor, Prebuilt};
 use rust::{Programs, RustBuilder};
 use servers::Ready;
 use sources::Sources;
 
-/// Limits for each process of a tool that builds a submission in another language than Rust.
-const TOOL_LIMITS: Limits = Limits {
-    address_bytes: Some(16 << 30),
-    processes: Some(1000),
-    file_bytes: Some(1 << 30),
-    open_files: Some(1024),
-    cpu_s: Some(600),
-};
-
-/// Gives the ids of the suites of a catalogue that will be run. Of a whole course in Go, only their
-/// labs are built.
-pub(crate) type Wanted<'a> = &'a dyn Fn(&Catalogue) -> Vec<String>;
-
-/// The runs that a submission is built for.
-#[derive(Clone, Copy)]
-pub(crate) struct Needs<'a> {
-    /// Their suites.
-    pub(crate) suites: Wanted<'a>,
-    /// How they are hosted. Runs in one process need a second program.
-    pub(crate) isolation: Isolation,
+/// The harness of the executable `program`, which is asked for its suites.
+fn given(program: &Path, sandbox: &Sandbox, interrupt: &Interrupt) -> Result<Harness> {
+    let placed = place(program, sandbox)?;
+    adopt_orphans();
+    let catalogue = with_exploration(list::ask(placed.path(), sandbox, interrupt)?);
+    let sources = catalogue.sources.clone();
+    let program = Program { sources, ..Program::confined(placed.path(), sandbox) };
+    Ok(Harness::new(program, (vec![placed], None), sandbox, catalogue))
 }
 
-impl Needs<'_> {
-    /// Runs of all suites, hosted so.
-    pub(crate) fn all(isolation: Isolation) -> Self {
-        Self { suites: &all, isolation }
-    }
+/// Applies the course's scenarios and limits to `harness`.
+fn changed(mut harness: Harness, settings: &BuildSettings) -> Result<Harness> {
+    harness.program.adjustments = Arc::new(changes::apply(&mut harness.catalogue, settings)?);
+    harness.course = course_terms(settings)?;
+    Ok(harness)
 }
 
-/// The ids of all suites.
-pub(crate) fn all(catalogue: &Catalogue) -> Vec<String> {
-    catalogue.suites.iter().map(|suite| suite.id.clone()).collect()
-}
-
-/// A submission that is built, and what judges it.
-#[derive(Debug)]
-pub(crate) struct Harness {
-    /// The program that makes its runs.
-    program: Program,
-    /// The harnesses of a whole course's labs, which make the runs of their own tests.
-    parts: Vec<Harness>,
-    /// The files that this is started from. They are gone when it is dropped.
-    files: (Vec<Placed>, Option<TempDir>),
-    /// The sandbox that confines its processes.
-    pub(crate) sandbox: Sandbox,
-    /// How its runs are hosted; none where there is no choice.
-    pub(crate) isolation: Option<Isolation>,
-    /// The suites and tests for the submission.
-    pub(crate) catalogue: Catalogue,
-    /// A hash of the course's own labs, scenarios and limits, if it has any.
-    course: Option<String>,
-    /// Remarks on what it was built from, for reports.
-    pub(crate) notes: Vec<String>,
-    /// Why labs of a whole course in Go do not build, while others do. Their tests fail.
-    pub(crate) unbuilt: Vec<Stop>,
-    /// Wall time that went into building the toolkit first, which is not the submission's.
-    pub(crate) toolkit_time: Duration,
-}
-
-impl Harness {
-    /// Whether the submission's servers need no clock but the simulated one. Those in other
-    /// languages do, and labs in Go share a process with their tests.
-    pub(crate) fn can_do_without_clocks(&self) -> bool {
-        let Program { command, judge, .. } = &self.program;
-        command.is_none()
-            && self.isolation != Some(Isolation::None)
-            && judge.as_ref().is_none_or(|judge| judge.obeys)
-    }
-
-    /// Whether the submission may have code that runs before `main`.
-    pub(crate) fn may_run_before_main(&self) -> bool {
-        self.program.judge.as_ref().is_some_and(|judge| judge.anew)
-    }
-
-    /// That of the executable `program`, which is asked for its suites.
-    fn of(program: &Path, sandbox: &Sandbox, interrupt: &Interrupt) -> Result<Self> {
-        let placed = place(program, sandbox)?;
-        adopt_orphans();
-        let catalogue = with_exploration(list::ask(placed.path(), sandbox, interrupt)?);
-        let sources = catalogue.sources.clone();
-        Ok(Self {
-            program: Program { sources, ..Program::confined(placed.path(), sandbox) },
-            parts: Vec::new(),
-            files: (vec![placed], None),
-            sandbox: sandbox.clone(),
-            isolation: None,
-            catalogue,
-            course: None,
-            unbuilt: Vec::new(),
-            notes: Vec::new(),
-            toolkit_time: Duration::ZERO,
-        })
-    }
-
-    /// That of `program`, which `builder` has made, and of its judge.
-    fn built(program: &Path, builder: &RustBuilder<'_>) -> Result<Self> {
-        let RustBuilder { sandbox, interrupt, prebuilt, .. } = builder;
-        let placed = place(program, sandbox)?;
-        let judge = place(&prebuilt.judge, sandbox)?;
-        adopt_orphans();
-        let catalogue = list::ask_both(judge.path(), placed.path(), sandbox, interrupt)?;
-        let catalogue = with_exploration(catalogue);
-        changes::check_labs(&catalogue, builder.settings)?;
-        let locks = rust::locks_of(program).map_err(|error| {
-            let program = program.display();
-            machine::fault(format_args!("cannot read the files beside {program}"), error)
-        })?;
-        let path = judge.path().to_owned();
-        let anew = builder.settings.may_run_before_main();
-        let how = Some(Judge { path, locks, anew, obeys: true });
-        Ok(Self {
-            program: Program { judge: how, ..Program::confined(placed.path(), sandbox) },
-            parts: Vec::new(),
-            files: (vec![placed, judge], None),
-            sandbox: (*sandbox).clone(),
-            isolation: Some(Isolation::Full),
-            catalogue,
-            course: None,
-            unbuilt: Vec::new(),
-            notes: Vec::new(),
-            toolkit_time: prebuilt.time,
-        })
-    }
-
-    /// Creates the harness for a submission's `programs`, for runs with this isolation.
-    fn hosted(
-        programs: &Programs,
-        isolation: Isolation,
-        builder: &RustBuilder<'_>,
-    ) -> Result<Self> {
-        let mut harness = Self::built(&programs.node, builder)?;
-        if let Some(joined) = &programs.joined {
-            let placed = place(joined, builder.sandbox)?;
-            harness.program.joined = Some(placed.path().to_owned());
-            harness.files.0.push(placed);
+/// All that the runs of `harness` are made with, by name: the same on every machine that has it.
+pub(crate) fn made_with(harness: &Harness, source: &Source) -> Result<BTreeMap<String, String>> {
+    let submission = match source {
+        Source::Package(_) | Source::Go(_) | Source::Command(_) => digest(Ok(source)),
+        Source::Harness(_) => {
+            let program = &harness.program.path;
+            let content = std::fs::read(program).map_err(|error| {
+                machine::fault(format_args!("cannot read {}", program.display()), error)
+            })?;
+            format!("{:016x}", xxh3_64(&content))
         }
-        Self { isolation: Some(isolation), ..harness }.changed(builder.settings)
-    }
-
-    /// Applies the course's scenarios and limits.
-    fn changed(mut self, settings: &BuildSettings) -> Result<Self> {
-        self.program.adjustments = Arc::new(changes::apply(&mut self.catalogue, settings)?);
-        self.course = course_terms(settings)?;
-        Ok(self)
-    }
-
-    /// Returns the command that measures the runtime with this submission: a program and its first
-    /// arguments.
-    pub(crate) fn bench(&self) -> Command {
-        let Program { path, judge, .. } = &self.program;
-        let mut command = Command::new(judge.as_ref().map_or(path, |judge| &judge.path));
-        command.arg("bench").arg("--node").arg(path);
-        command
-    }
-
-    /// All that its runs are made with, each under its name: the same on every machine that has it.
-    pub(crate) fn made_with(&self, source: &Source) -> Result<BTreeMap<String, String>> {
-        let submission = match source {
-            Source::Package(_) | Source::Go(_) | Source::Command(_) => digest(Ok(source)),
-            Source::Harness(_) => {
-                let program = &self.program.path;
-                let content = std::fs::read(program).map_err(|error| {
-                    machine::fault(format_args!("cannot read {}", program.display()), error)
-                })?;
-                format!("{:016x}", xxh3_64(&content))
-            }
-        };
-        let made_with =
-            [("the submission's content", submission), ("the toolkit", embedded::name())];
-        let shared = self.isolation.filter(|it| *it != Isolation::Full);
-        let all = made_with.into_iter().chain(shared.map(|it| ("--isolation", it.to_string())));
-        let all = all.chain(self.course.clone().map(|course| (COURSE, course)));
-        Ok(all.map(|(name, content)| (name.to_owned(), content)).collect())
-    }
-
-    /// The same, where each server is told everything twice after each run, and must answer the
-    /// same. Points depend on it, and so does a replay.
-    pub(crate) fn checking_determinism(mut self) -> Self {
-        if let Some(command) = &mut self.program.command {
-            command.check_determinism = true;
-        }
-        self
-    }
-
-    /// Returns the program that makes its runs.
-    pub(crate) fn program(&self) -> Program {
-        self.program.clone()
-    }
-
-    /// Returns the programs that make the runs of some tests in its place, by the tests' ids.
-    pub(crate) fn programs(&self) -> BTreeMap<String, Program> {
-        let of = |part: &Self| {
-            let tests = part.catalogue.suites.iter().flat_map(|suite| &suite.tests);
-            tests.map(|test| (test.id.clone(), part.program())).collect::<Vec<_>>()
-        };
-        self.parts.iter().flat_map(of).collect()
-    }
+    };
+    let made_with = [("the submission's content", submission), ("the toolkit", embedded::name())];
+    let shared = harness.isolation.filter(|it| *it != Isolation::Full);
+    let all = made_with.into_iter().chain(shared.map(|it| ("--isolation", it.to_string())));
+    let all = all.chain(harness.course.clone().map(|course| (COURSE, course)));
+    Ok(all.map(|(name, content)| (name.to_owned(), content)).collect())
 }
 
 /// A hash of all that is taken of the submission `source`; or of why nothing is.
@@ -283,7 +113,7 @@ pub(crate) fn digest(source: Result<&Source, &NoPackage>) -> String {
     };
     match source {
         Err(NoPackage(why)) => add(why.as_bytes()),
-        Ok(Source::Go(package)) => go::hash(package, &mut hash),
+        Ok(Source::Go(package)) => go_labs::build::hash(package, &mut hash),
         Ok(Source::Command(servers)) => servers.content().iter().for_each(|part| add(part)),
         Ok(source) => match Sources::read(source.path()) {
             Err(refusals) => refusals.iter().for_each(|one| add(one.to_string().as_bytes())),
@@ -318,30 +148,6 @@ fn course_terms(settings: &BuildSettings) -> Result<Option<String>> {
 fn with_exploration(mut catalogue: Catalogue) -> Catalogue {
     catalogue.suites.push(exploration::suite(&catalogue));
     catalogue
-}
-
-/// From here on, what a submission leaves behind comes to us. The compiler's own servers do not:
-/// they are meant to stay.
-fn adopt_orphans() {
-    let _ = children::adopt_orphans();
-}
-
-/// Puts `program` where runs can start it.
-fn place(program: &Path, sandbox: &Sandbox) -> Result<Placed> {
-    sandbox.place(program).map_err(|error| {
-        let program = program.display();
-        machine::fault(
-            format_args!("cannot copy {program} to a place where its user can run it"),
-            error,
-        )
-    })
-}
-
-/// A request for one run of `test` outside of a session.
-fn request(test: &str) -> Result<Request> {
-    let nonce = runner::secret::nonce()
-        .map_err(|error| Stop::new(SETUP, format!("cannot draw a nonce: {error}")))?;
-    Ok(Request::new(test, 0, nonce))
 }
 
 /// Builds the submission, unless a harness is given, and asks it for its tests. If that fails in a
@@ -380,8 +186,10 @@ fn build(source: &Source, needs: Needs<'_>, base: &Base, interrupt: &Interrupt) 
     match source {
         Source::Harness(program) => {
             let isolation = Some(needs.isolation).filter(|it| *it != Isolation::Full);
-            Harness { isolation, ..Harness::of(program, &base.sandbox, interrupt)? }
-                .changed(&base.settings.build)
+            changed(
+                Harness { isolation, ..given(program, &base.sandbox, interrupt)? },
+                &base.settings.build,
+            )
         }
         Source::Command(servers) => {
             with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
@@ -389,11 +197,11 @@ fn build(source: &Source, needs: Needs<'_>, base: &Base, interrupt: &Interrupt) 
             })
         }
         Source::Go(package) => {
-            GoBuilder::new(base, package.race, interrupt, true)?.harness(package, needs.suites)
+            base.go(package.race, interrupt, true)?.harness(package, needs.suites)
         }
         Source::Package(package) if is_reference(package, base)? => {
             with_builder(BuildFor::Reference, base, interrupt, |builder| {
-                Harness::hosted(&builder.reference(needs.isolation)?, needs.isolation, builder)
+                builder.hosted(&builder.reference(needs.isolation)?, needs.isolation)
             })
         }
         Source::Package(package) => {
@@ -440,10 +248,41 @@ pub(crate) fn with_builder<T>(
 }
 
 impl RustBuilder<'_> {
+    /// The harness of a `program` that it has made, and of its judge.
+    fn built(&self, program: &Path) -> Result<Harness> {
+        let Self { sandbox, interrupt, prebuilt, settings, .. } = self;
+        let placed = place(program, sandbox)?;
+        let judge = place(&prebuilt.judge, sandbox)?;
+        adopt_orphans();
+        let catalogue = list::ask_both(judge.path(), placed.path(), sandbox, interrupt)?;
+        let catalogue = with_exploration(catalogue);
+        changes::check_labs(&catalogue, settings)?;
+        let locks = rust::locks_of(program).map_err(|error| {
+            let program = program.display();
+            machine::fault(format_args!("cannot read the files beside {program}"), error)
+        })?;
+        let (path, anew) = (judge.path().to_owned(), settings.may_run_before_main());
+        let how = Some(Judge { path, locks, anew, obeys: true });
+        let program = Program { judge: how, ..Program::confined(placed.path(), sandbox) };
+        let harness = Harness::new(program, (vec![placed, judge], None), sandbox, catalogue);
+        Ok(Harness { isolation: Some(Isolation::Full), toolkit_time: prebuilt.time, ..harness })
+    }
+
+    /// Creates the harness for a submission's `programs`, for runs with this isolation.
+    fn hosted(&self, programs: &Programs, isolation: Isolation) -> Result<Harness> {
+        let mut harness = self.built(&programs.node)?;
+        if let Some(joined) = &programs.joined {
+            let placed = place(joined, self.sandbox)?;
+            harness.program.joined = Some(placed.path().to_owned());
+            harness.files.0.push(placed);
+        }
+        changed(Harness { isolation: Some(isolation), ..harness }, self.settings)
+    }
+
     /// The submission in `package`, built, and its suites: those that run it, and the one that only
     /// reads its sources.
     pub(crate) fn harness(&self, package: &Package, isolation: Isolation) -> Result<Harness> {
-        let mut harness = Harness::hosted(&self.programs(package, isolation)?, isolation, self)?;
+        let mut harness = self.hosted(&self.programs(package, isolation)?, isolation)?;
         harness.catalogue.suites.push(style::suite::info(style::Rule::default_points));
         Ok(harness)
     }
@@ -467,20 +306,19 @@ impl RustBuilder<'_> {
         let name = servers.folder.file_name().unwrap_or(servers.folder.as_os_str());
         catalogue.submission = harmless::line(&name.to_string_lossy());
         let program = Program::confined(placed.path(), self.sandbox);
+        let program = Program { sources: reads, command: Some(command), ..program };
         let harness = Harness {
-            program: Program { sources: reads, command: Some(command), ..program },
-            parts: Vec::new(),
-            files: (vec![placed], stage),
-            sandbox: self.sandbox.clone(),
-            isolation: None,
-            catalogue: with_exploration(catalogue),
-            course: None,
-            unbuilt: Vec::new(),
             notes: servers::not_apart(self.sandbox).into_iter().collect(),
             toolkit_time: self.prebuilt.time,
+            ..Harness::new(
+                program,
+                (vec![placed], stage),
+                self.sandbox,
+                with_exploration(catalogue),
+            )
         };
         servers::greet(&harness.program(), &servers.command, self.interrupt)?;
-        harness.changed(self.settings)
+        changed(harness, self.settings)
     }
 
     /// The suites that submissions are graded by.

@@ -8,19 +8,17 @@
 //! uses it, and a class does not build the same thing twice.
 
 use std::ffi::OsString;
-use std::fmt::Write;
 use std::fs::File;
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use backend::refusal::refused;
 use confine::Sandbox;
 use protocol::{Isolation, Locks};
-use reports::github::Mistake;
 use sha2::{Digest, Sha256};
-use tempfile::TempDir;
 
-use super::cache::{prune, short_name, touch};
+use super::cache::{PROGRAM, keep, prune, short_name, touch};
 use super::code::Code;
 use super::locks;
 use super::manifest::{Manifest, Refusal};
@@ -29,7 +27,7 @@ use super::rustc::{
     self, Call, CompileError, NotBuilt, as_if_in, in_folder, library_file, link_to, option,
 };
 use super::sources::Sources;
-use super::{COURSE, Harness, course_terms};
+use super::{COURSE, course_terms};
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 use crate::package::Package;
@@ -75,8 +73,7 @@ pub(crate) struct Programs {
     pub(crate) joined: Option<PathBuf>,
 }
 
-/// Name of the program in its folder, and of the folder with the sources beside it.
-pub(super) const PROGRAM: &str = "submission";
+/// Name of the folder with the sources, beside the program.
 const SOURCE: &str = "source";
 /// The source of the program's `main`, which is ours.
 const MAIN: &str = "main.rs";
@@ -117,7 +114,7 @@ impl RustBuilder<'_> {
 
     /// The programs of the submission in `package`, for runs with this isolation.
     pub(crate) fn programs(&self, package: &Package, isolation: Isolation) -> Result<Programs> {
-        let refused = |refusals: Vec<Refusal>| refused(package, &refusals);
+        let refused = |refusals: Vec<Refusal>| refused(&package.name, &package.path, &refusals);
         let sources = Sources::read(&package.path).map_err(refused)?;
         let uses = self.uses(&sources).map_err(refused)?;
         let name = sources.manifest.name.clone();
@@ -155,7 +152,7 @@ impl RustBuilder<'_> {
         let (parts, folder) = (self.nothing()?, stage.path());
         let stage = Stage { builder: self, parts: &parts, here: folder, folder };
         stage.build().map_err(|why| why.stop(broken))?;
-        Harness::built(&folder.join(PROGRAM), self).map(drop)
+        self.built(&folder.join(PROGRAM)).map(drop)
     }
 
     /// The programs of the toolkit's own solutions.
@@ -480,32 +477,6 @@ pub(super) fn variables(manifest: &Manifest) -> Vec<(&'static str, String)> {
     ]
 }
 
-/// Most refusals that are listed; a manifest may have a million.
-const REFUSALS_SHOWN: usize = 50;
-
-/// The end of a command whose submission asks for what it may not have.
-pub(super) fn refused(package: &Package, refusals: &[Refusal]) -> Stop {
-    let Package { name, path } = package;
-    let (why, details) = match refusals {
-        [one] => (one.to_string(), String::new()),
-        many => {
-            let mut all = String::new();
-            for refusal in many.iter().take(REFUSALS_SHOWN) {
-                let _ = writeln!(all, "{refusal}");
-            }
-            if many.len() > REFUSALS_SHOWN {
-                let _ = writeln!(all, "… and {} more", many.len() - REFUSALS_SHOWN);
-            }
-            (format!("{} problems were found", many.len()), all)
-        }
-    };
-    let message = format!("`{name}` in {} does not build: {why}", path.display());
-    let mistakes = refusals.iter().take(REFUSALS_SHOWN).map(|Refusal { file, line, why }| {
-        Mistake { file: path.join(file), line: *line, what: why.clone() }
-    });
-    Stop::does_not_build(message).with_details(details).with_mistakes(mistakes.collect())
-}
-
 /// The end of a command that cannot even build a submission of ours.
 fn broken(error: CompileError) -> Stop {
     let (why, details) = error.told();
@@ -533,13 +504,4 @@ fn does_not_build(package: &Package, error: &CompileError) -> Stop {
     }
     let message = format!("`{name}` in {} does not build: {why}", path.display());
     Stop::does_not_build(message).with_details(details).with_mistakes(mistakes)
-}
-
-/// Moves what was made to its place; somebody else may have made the same meanwhile.
-pub(super) fn keep(stage: TempDir, folder: &Path) -> io::Result<()> {
-    let path = stage.keep();
-    match std::fs::rename(&path, folder) {
-        Err(_) if folder.join(PROGRAM).is_file() => std::fs::remove_dir_all(&path),
-        moved => moved,
-    }
 }

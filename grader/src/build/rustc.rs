@@ -11,6 +11,7 @@ use confine::place::is_public;
 use confine::{Job, Limits, Mode, Rules, Sandbox};
 use protocol::{cut, harmless};
 
+pub(super) use super::diagnosis::CompileError;
 use super::diagnosis::{Diagnosis, Diagnostic};
 use super::prebuilt::Compiler;
 use crate::exit::{Result, Stop};
@@ -44,34 +45,6 @@ pub(super) struct Call<'a> {
     pub(super) arguments: Vec<OsString>,
     /// Variables that the source may read.
     pub(super) variables: &'a [(&'static str, String)],
-}
-
-/// The reason why a source does not build.
-pub(super) enum CompileError {
-    /// The compiler's errors in the source.
-    Errors(Diagnosis),
-    /// Another reason, such as how the compiler ended and what it said last.
-    Other(String),
-}
-
-impl CompileError {
-    /// The first error in short, and all of them as the compiler shows them.
-    pub(super) fn told(&self) -> (String, String) {
-        match self {
-            Self::Other(why) => (why.clone(), String::new()),
-            Self::Errors(diagnosis) => {
-                let first = diagnosis.first().unwrap_or_default();
-                let short = match diagnosis.count() {
-                    0 | 1 => first.to_owned(),
-                    many if diagnosis.is_enough().is_break() => {
-                        format!("{first} (and at least {} more)", many - 1)
-                    }
-                    many => format!("{first} (and {} more)", many - 1),
-                };
-                (short, diagnosis.rendered())
-            }
-        }
-    }
 }
 
 /// Why there is no program.

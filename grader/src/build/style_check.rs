@@ -13,7 +13,7 @@ use std::process::Stdio;
 
 use style::{ToolError, ToolOutput, tools};
 
-use super::rust::{RustBuilder, library_arguments, refused, variables};
+use super::rust::{RustBuilder, library_arguments, variables};
 use super::rustc::{Call, Ended, option};
 use super::sources::Sources;
 use crate::exit::Result;
@@ -21,6 +21,7 @@ use crate::machine;
 use crate::package::Package;
 use crate::process::Line;
 use crate::terminal::Activity;
+use backend::refusal::refused;
 
 /// Where the sources are in the folder of a look; the rest of it is for what the tools write.
 const SOURCE: &str = "source";
@@ -36,9 +37,9 @@ impl RustBuilder<'_> {
     /// # Errors
     /// When it cannot be read, or the tools cannot be run.
     pub(crate) fn look(&self, package: &Package) -> Result<style::Findings> {
-        let sources =
-            Sources::read(&package.path).map_err(|refusals| refused(package, &refusals))?;
-        let uses = self.uses(&sources).map_err(|refusals| refused(package, &refusals))?;
+        let refuse = |refusals: Vec<_>| refused(&package.name, &package.path, &refusals);
+        let sources = Sources::read(&package.path).map_err(refuse)?;
+        let uses = self.uses(&sources).map_err(refuse)?;
         let failed = |error: io::Error| machine::fault("cannot look at the sources", error);
         let all = self.toolkit.programs();
         fs::create_dir_all(&all).map_err(failed)?;

@@ -1,18 +1,14 @@
-//! Tries the machine with a known-good submission.
-//!
-//! A submission that does not build, does not start or runs out of time is to blame only if a
-//! known-good one in the same language builds and runs here, with the same tools and sandbox. The
-//! trial is made after each such failure and never remembered, because a machine can break in the
-//! middle of a class.
+//! The known-good submissions in Rust and in other languages, for a [trial](backend::trial).
 
 use std::path::Path;
-use std::{fs, io};
 
-use super::go::GoBuilder;
+pub(crate) use backend::trial::blame;
+use backend::trial::{attempt, write};
+
 use super::prebuilt::BuildFor;
 use super::rust::RustBuilder;
 use super::with_builder;
-use crate::exit::{Defect, LISTING_FAILED, MACHINE, Result, Stop};
+use crate::exit::{Result, Stop};
 use crate::language::{self, Language};
 use crate::machine::{self, tools, tools::Tool};
 use crate::package::SERVERS;
@@ -20,25 +16,9 @@ use crate::plan::Base;
 use crate::plan::command::Servers;
 use crate::plan::submission::Source;
 use crate::signals::Interrupt;
-use crate::terminal::Activity;
 
 /// A server that needs only a shell, for languages without a starter package.
 const SHELL_SERVER: &str = r#"while read -r event; do echo '{"type":"done"}'; done"#;
-
-/// Returns `stop`, unless it blames a submission and the `trial` fails: then the machine's fault.
-/// The trial gets the output of the failure, which may name a missing tool.
-pub(crate) fn blame(stop: Stop, trial: impl FnOnce(&str) -> Result<()>) -> Stop {
-    if !may_be_the_machines(&stop) {
-        return stop;
-    }
-    trial(&stop.details).err().unwrap_or(stop)
-}
-
-/// Whether a broken machine may have caused `stop`: a submission failed to build or to start, or
-/// the judge did.
-fn may_be_the_machines(stop: &Stop) -> bool {
-    stop.defect().map_or(stop.code == LISTING_FAILED, Defect::is_of_build)
-}
 
 /// Whether a failed build is worth a trial although no points depend on it. Students should not
 /// wait for one after each compiler error.
@@ -57,7 +37,7 @@ pub(crate) fn of(source: &Source, output: &str, base: &Base, interrupt: &Interru
     match source {
         // It was built elsewhere, and has no language.
         Source::Harness(_) => Ok(()),
-        Source::Go(package) => go_lab(&GoBuilder::new(base, package.race, interrupt, true)?),
+        Source::Go(package) => base.go(package.race, interrupt, true)?.trial(),
         Source::Package(_) | Source::Command(_) => {
             with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
                 with(builder, source, output)
@@ -99,11 +79,6 @@ pub(crate) fn rust(builder: &RustBuilder<'_>) -> Result<()> {
     attempt("submission in Rust", None, builder.shows, || quiet.try_sample())
 }
 
-/// The trial for labs in Go.
-pub(crate) fn go_lab(builder: &GoBuilder<'_>) -> Result<()> {
-    attempt("lab in Go", None, false, || builder.try_sample())
-}
-
 /// The trial for servers in `language`: its starter package must build and answer the first event.
 pub(crate) fn servers(language: &Language, builder: &RustBuilder<'_>) -> Result<()> {
     let (what, advice) = (format!("{} server", language.name), tools::advice(language.name));
@@ -126,39 +101,4 @@ fn start(files: &[(&str, &str)], builder: &RustBuilder<'_>) -> Result<()> {
     let servers = servers.map_err(|why| machine::fault("cannot read the sample", why))?;
     // A quiet builder takes nothing from the cache.
     RustBuilder { shows: false, ..*builder }.judge_of(&servers).map(drop)
-}
-
-/// Writes the `files` of a sample, by name and text, to a temporary folder.
-pub(super) fn write(files: &[(&str, &str)]) -> Result<tempfile::TempDir> {
-    let write = || -> io::Result<_> {
-        let folder = tempfile::Builder::new().prefix("sample-").tempdir()?;
-        for (name, text) in files {
-            let file = folder.path().join(name);
-            fs::create_dir_all(file.parent().unwrap_or(folder.path()))?;
-            fs::write(file, text)?;
-        }
-        Ok(folder)
-    };
-    write().map_err(|error| machine::fault("cannot write a sample submission", error))
-}
-
-/// Runs the `trial` of a known-good `what`, and turns its failure into a fault of the machine.
-fn attempt(
-    what: &str,
-    advice: Option<String>,
-    shows: bool,
-    trial: impl FnOnce() -> Result<()>,
-) -> Result<()> {
-    let _activity = shows.then(|| Activity::new(format!("trying a known-good {what}")));
-    machine::check()?;
-    trial().map_err(|stop| {
-        let failed = format!("even a known-good {what} fails on this machine");
-        let fault = match advice {
-            _ if stop.code == MACHINE => Stop::new(MACHINE, format!("{failed}: {}", stop.message)),
-            _ if stop.defect().is_none() && !may_be_the_machines(&stop) => return stop,
-            Some(advice) => Stop::new(MACHINE, format!("{failed}: {}; {advice}", stop.message)),
-            None => machine::fault(failed, &stop.message),
-        };
-        fault.with_details(stop.details)
-    })
 }

@@ -510,7 +510,7 @@ mod tests {
     #[test]
     fn what_is_no_journal_keeps_nobody_waiting() {
         let folder = tempfile::tempdir().expect("a folder");
-        files::make_pipe(&folder.path().join(FILE));
+        crate::class::make_pipe(&folder.path().join(FILE));
         let refused = Journal::open(folder.path(), &mut terms(1, "20"), true).expect_err("a pipe");
         assert!(refused.message.ends_with("journal.jsonl is not a regular file"), "{refused:?}");
     }

@@ -60,3 +60,11 @@ use crate::plan::submission::Source;
 pub(crate) type Entry = classroom::entry::Entry<Source>;
 /// The submissions of a class.
 pub(crate) type Roster = classroom::roster::Roster<Source>;
+
+/// Makes a pipe with a name, which nobody writes to.
+#[cfg(test)]
+fn make_pipe(path: &std::path::Path) {
+    use rustix::fs::{CWD, FileType, Mode, mknodat};
+    let mode = Mode::RUSR | Mode::WUSR;
+    mknodat(CWD, path, FileType::Fifo, mode, 0).expect("a pipe");
+}

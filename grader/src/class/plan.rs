@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use go_labs::plan::course::Course;
 use jiff::tz::TimeZone;
 use protocol::Isolation;
 use reports::Shard;
@@ -18,7 +19,6 @@ use crate::exit::{Result, SETUP, Stop};
 use crate::intake::finder::{Finder, Lab};
 use crate::intake::starter::Starters;
 use crate::plan::TestPlan;
-use crate::plan::go::course::Course;
 use crate::plan::marking::Marking;
 use crate::settings::Settings;
 use crate::workers::environment::Builder;

@@ -143,7 +143,7 @@ fn nothing_in_a_folder_keeps_a_class_waiting() {
         ("journal.jsonl/x", ""),
     ]);
     let manifest = |of: &str| class.path().join(of).join("Cargo.toml");
-    files::make_pipe(&manifest("pipe"));
+    crate::class::make_pipe(&manifest("pipe"));
     symlink("/dev/zero", manifest("endless")).expect("linked");
     let sparse = fs::File::create(manifest("sparse")).expect("made");
     sparse.set_len(3 << 30).expect("sparse");

@@ -15,7 +15,6 @@ use reports::units::plural;
 use reports::{Aggregate, Shard};
 use runner::shares::Shares;
 
-use crate::build::go::GoBuilder;
 use crate::build::prebuilt::{BuildFor, Prebuilt};
 use crate::build::rust::RustBuilder;
 use crate::build::servers;
@@ -58,7 +57,9 @@ use classroom::commits;
 
 /// Grades what is not graded yet, and sums up.
 pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
-    base.settings.go.overrule(&args.go);
+    let go = &mut base.settings.go;
+    go.tests = args.go.tests.clone().or_else(|| go.tests.take());
+    go.race = args.go.race.unwrap_or(go.race);
     base.settings.starter = args.starter.starter.clone().or(base.settings.starter.take());
     let start = Instant::now();
     let no_run = args.tests.no_run;
@@ -162,7 +163,7 @@ fn builder<'a>(
 ) -> Result<Builder<'a>> {
     if let Lab::Go(course) = lab {
         course.remark().iter().for_each(|remark| crate::terminal::warn(remark));
-        return Ok(Builder::Go(GoBuilder::new(base, false, interrupt, false)?, course));
+        return Ok(Builder::Go(base.go(false, interrupt, false)?, course));
     }
     let settings = &base.settings.build;
     let built = Prebuilt::build(BuildFor::Submissions(&[]), toolkit, settings, interrupt)?;

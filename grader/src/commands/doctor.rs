@@ -7,11 +7,11 @@ use std::process::Command;
 use anstyle::{AnsiColor, Style};
 use anyhow::ensure;
 use confine::{Mode, children};
+use go_labs::build::toolchain;
 use protocol::harmless;
 use reports::units::plural;
 use rustix::fs::{Access, access, statvfs};
 
-use crate::build::go::{GoBuilder, toolchain};
 use crate::build::prebuilt::{self, BuildFor};
 use crate::build::{self, trial};
 use crate::exit::{MACHINE, PASSED, Result, Stop};
@@ -137,8 +137,8 @@ fn tried(trial: Result<()>, is_needed: bool) -> Finding {
 
 /// The toolchain for labs in Go, and a trial of it.
 fn go_lab(base: &Base, interrupt: &Interrupt) -> Finding {
-    let trial = GoBuilder::new(base, false, interrupt, true).and_then(|go| trial::go_lab(&go));
-    match (tried(trial, base.settings.go.tests.is_some()), toolchain::found(base)) {
+    let trial = base.go(false, interrupt, true).and_then(|go| go.trial());
+    match (tried(trial, base.settings.go.tests.is_some()), toolchain::found(&base.settings.go)) {
         (Fine(works), Ok(toolchain)) => Fine(format!("{works}, with {toolchain}")),
         (finding, _) => finding,
     }

@@ -1,13 +1,13 @@
 //! The commands under `grader go`.
 
+use go_labs::build::install;
+use go_labs::plan::course::Course;
 use reports::units;
 
-use crate::build::go::{GoBuilder, install};
 use crate::cli::GradescopeArgs;
 use crate::exit::{PASSED, Result, Stop, WRITE_FAILED};
 use crate::files::write_if_changed;
 use crate::plan::Base;
-use crate::plan::go::course::Course;
 use crate::proof;
 use crate::scaffold::gradescope;
 use crate::signals::Interrupt;
@@ -48,7 +48,7 @@ pub(crate) fn gradescope(args: &GradescopeArgs, base: &Base) -> Result<u8> {
     let interrupt = Interrupt::listen()?;
     let mut activity = Activity::new("checking the course's tests".into());
     activity.at("compiling");
-    let builder = GoBuilder::new(base, false, &interrupt, false)?;
+    let builder = base.go(false, &interrupt, false)?;
     let (catalogue, carried) = (builder.suites(&course)?, builder.carried(&course)?);
     drop(activity);
     course.remark().iter().for_each(|remark| terminal::warn(remark));

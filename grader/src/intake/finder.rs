@@ -4,6 +4,8 @@ use std::path::Path;
 
 use classroom::intake::finder::{self, Finds, NoPackage, Submission};
 use classroom::intake::workspace::Workspace;
+use go_labs::plan::course::Course;
+use go_labs::plan::handed_in;
 use protocol::harmless;
 
 use super::starter::{Laid, Starters, rust_files};
@@ -12,8 +14,6 @@ use crate::build::manifest::{Manifest, inherited_edition};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::package::{self, Package};
 use crate::plan::command::Servers;
-use crate::plan::go::course::Course;
-use crate::plan::go::handed_in;
 use crate::plan::search::{self, Found};
 use crate::plan::submission::{GoPackage, Source};
 use crate::plan::toolkit;

@@ -7,13 +7,13 @@ use classroom::intake::upload::{Opener, Upload};
 use classroom::intake::workspace::Workspace;
 use classroom::review::Answers;
 use etcetera::base_strategy::{BaseStrategy, Xdg};
+use go_labs::plan::course::Course;
 
 use super::finder::{Finder, Lab, lacks_library};
 use super::starter::Starters;
 use crate::cli::SubmissionArgs;
 use crate::exit::{Result, Stop, USAGE};
 use crate::plan::Base;
-use crate::plan::go::course::Course;
 use crate::plan::search::Found;
 use crate::plan::submission::Source;
 use crate::{files, terminal};

@@ -3,7 +3,6 @@
 pub(crate) mod command;
 pub(crate) mod embedded;
 mod failed;
-pub(crate) mod go;
 pub(crate) mod isolation;
 pub(crate) mod jobs;
 pub(crate) mod late;
@@ -20,6 +19,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use confine::Sandbox;
+use go_labs::build::GoBuilder;
 use reports::Shard;
 
 use crate::cli::values::{Count, Extent, Seed};
@@ -29,6 +29,7 @@ use crate::files::{absolute, current_folder};
 use crate::history::Store;
 use crate::lab;
 use crate::settings::{Settings, Unnamed};
+use crate::signals::Interrupt;
 use crate::terminal::{self, Detail, ProgressMode};
 use command::Servers;
 use jobs::Jobs;
@@ -93,6 +94,22 @@ impl Base {
     /// The toolkit that a package is linked to.
     pub(crate) fn toolkit_to_link(&self) -> Result<Toolkit> {
         Toolkit::to_link(self.named_toolkit.as_deref())
+    }
+
+    /// Creates the builder of labs in Go; see [`GoBuilder::new`].
+    pub(crate) fn go<'a>(
+        &self,
+        race: bool,
+        interrupt: &'a Interrupt,
+        shows: bool,
+    ) -> Result<GoBuilder<'a>> {
+        let base = go_labs::settings::Base {
+            settings: self.settings.go.clone(),
+            allow_unsafe: self.settings.build.allow_unsafe,
+            sandbox: self.sandbox.clone(),
+            target: self.toolkit()?.target().join("grader"),
+        };
+        GoBuilder::new(base, race, interrupt, shows)
     }
 
     /// The store of past sessions.

@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 pub(crate) use classroom::intake::finder::Found;
 use classroom::intake::folders::MAX_FOLDERS;
 pub(crate) use classroom::intake::folders::{below, folders};
+use go_labs::plan::handed_in;
 
 use protocol::{cut, harmless};
 
 use super::command::Servers;
-use super::go::handed_in;
 use super::submission::Source;
 use super::toolkit;
 use crate::package::{self, NoPackage, Package, SERVERS};

@@ -4,18 +4,18 @@ use std::io::{self, Cursor, Write};
 use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
+use go_labs::build::carried::Carried;
+use go_labs::build::network::uses_ports;
+use go_labs::plan::course::Course;
+use go_labs::plan::is_source;
+use go_labs::plan::syntax::GoFile;
 use minijinja::context;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
 use super::draft::{Draft, File};
 use super::template::render;
-use crate::build::go::carried::Carried;
-use crate::build::go::network::uses_ports;
 use crate::plan::embedded::ARCHIVE;
-use crate::plan::go::course::Course;
-use crate::plan::go::is_source;
-use crate::plan::go::syntax::GoFile;
 use crate::settings::{FILE, GoSettings, Settings};
 
 const SETUP: &str = include_str!("../../templates/ci/setup.sh");

@@ -4,6 +4,7 @@ use std::fmt::Display;
 use std::str::FromStr;
 
 use anyhow::{Result, anyhow};
+pub(super) use backend::settings::word;
 use serde::de::{self, Deserialize, DeserializeOwned, Deserializer};
 
 use super::wording;
@@ -20,36 +21,6 @@ pub(crate) fn parse<T: DeserializeOwned>(text: &str) -> Result<T> {
         let line = text.lines().nth(number - 1).unwrap_or_default().trim();
         anyhow!(":{number}: {}, in `{line}`", wording::plain(error.message()))
     })
-}
-
-/// Reads one of the words that the flag takes.
-pub(super) fn word<'de, D: Deserializer<'de>, W: clap::ValueEnum>(
-    from: D,
-) -> Result<Option<W>, D::Error> {
-    let text = String::deserialize(from)?;
-    W::from_str(&text, false).map(Some).map_err(|_| {
-        let known: Vec<String> = W::value_variants()
-            .iter()
-            .filter_map(|value| Some(value.to_possible_value()?.get_name().to_owned()))
-            .collect();
-        de::Error::custom(format!("expected one of {}, not {text:?}", known.join(", ")))
-    })
-}
-
-/// Reads options for the tests of a lab in Go. Most of those of `go test` are the grader's own.
-pub(super) fn test_flags<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<String>, D::Error> {
-    let flags = Vec::<String>::deserialize(from)?;
-    let is_ours = |flag: &&String| {
-        let name = flag.trim_start_matches('-').split('=').next().unwrap_or_default();
-        name.starts_with("test.") && !matches!(name, "test.v" | "test.short")
-    };
-    match flags.iter().find(is_ours) {
-        Some(flag) => {
-            let why = format!("{flag} is set by the grader; only -test.v and -test.short are free");
-            Err(de::Error::custom(why))
-        }
-        None => Ok(flags),
-    }
 }
 
 /// Reads a time in quotation marks, or one of TOML's own.

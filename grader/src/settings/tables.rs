@@ -10,9 +10,9 @@ use reports::unobserved::Unobserved;
 use scenario::Scenario;
 use serde::Deserialize;
 
-use super::reading::{moment, test_flags, text, word};
+use super::reading::{moment, text, word};
+use crate::cli::Gradebook;
 use crate::cli::values::{Extent, Seconds, Span};
-use crate::cli::{GoArgs, Gradebook};
 use crate::history::Retention;
 use classroom::intake::pattern::NamePattern;
 use classroom::table::Points;
@@ -77,52 +77,6 @@ impl BuildSettings {
     pub(crate) fn may_run_before_main(&self) -> bool {
         self.allow_unsafe || !self.dependencies.is_empty()
     }
-}
-
-/// Labs in Go.
-#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
-pub(crate) struct GoSettings {
-    /// The toolchain: the command `go`, or its folder (`GOROOT`). `GRADER_GO` wins over it; without
-    /// either, `go` is looked up in `PATH`.
-    pub(crate) toolchain: Option<PathBuf>,
-    /// See `--tests`; with it, `grader class` takes submissions in Go.
-    pub(crate) tests: Option<PathBuf>,
-    /// Folder in `tests` of the package that is graded alone: `raft`. Without it, all labs are.
-    pub(crate) package: Option<PathBuf>,
-    /// Folders in `tests` of other packages that students write, too: `["raft"]`. A package that
-    /// lacks a function or a type which the course's files use need not be named.
-    pub(crate) written: Vec<PathBuf>,
-    /// Suites of the course's own: for the id of each, a regular expression for the names of its
-    /// tests. Other tests are grouped by what their names end with.
-    pub(crate) suites: BTreeMap<String, String>,
-    /// Kind of simulated clock: `seeded` or `synctest`. Without it, what suits the
-    /// toolchain's version.
-    #[serde(deserialize_with = "word")]
-    pub(crate) clock: Option<GoClock>,
-    /// See `--race`.
-    pub(crate) race: bool,
-    /// Options that the tests get, as in `["-debug"]`. Of those of `go test`, `-test.v` and
-    /// `-test.short` are allowed.
-    #[serde(deserialize_with = "test_flags")]
-    pub(crate) flags: Vec<String>,
-}
-
-impl GoSettings {
-    /// What was typed wins over the file.
-    pub(crate) fn overrule(&mut self, typed: &GoArgs) {
-        self.tests = typed.tests.clone().or_else(|| self.tests.take());
-        self.race = typed.race.unwrap_or(self.race);
-    }
-}
-
-/// Kind of simulated clock for a lab in Go.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub(crate) enum GoClock {
-    /// Go's runtime with our changes, in which a run follows from its seed.
-    Seeded,
-    /// Go's package of this name, with the runtime as it is.
-    Synctest,
 }
 
 /// The solutions by which a course proves itself before it grades.

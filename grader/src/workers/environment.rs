@@ -2,17 +2,17 @@
 
 use std::path::PathBuf;
 
+use go_labs::build::GoBuilder;
+use go_labs::plan::course::Course;
 use protocol::Catalogue;
 use reports::Report;
 use runner::shares::Load;
 
 use super::Turn;
-use crate::build::go::GoBuilder;
 use crate::build::rust::RustBuilder;
 use crate::build::{self, Harness, Needs, trial};
 use crate::exit::Result;
 use crate::grading::Grading;
-use crate::plan::go::course::Course;
 use crate::plan::submission::Source;
 use crate::plan::{Base, TestPlan};
 use crate::session::early_stop::Enough;
@@ -95,7 +95,7 @@ impl Environment<'_> {
     fn trial(&self, source: &Source, output: &str) -> Result<()> {
         match &self.builder {
             Builder::Rust(builder) => trial::with(builder, source, output),
-            Builder::Go(builder, _) => trial::go_lab(builder),
+            Builder::Go(builder, _) => builder.trial(),
         }
     }
 

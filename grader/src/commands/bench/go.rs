@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use reports::model::Totals;
 
 use super::{COUNT, Figures, Runs, figures, graded};
-use crate::build::go::GoBuilder;
 use crate::build::{self, Harness};
 use crate::exit::Result;
 use crate::plan::Base;
@@ -40,7 +39,7 @@ pub(super) fn measure_own(base: &Base, interrupt: &Interrupt) -> Result<Figures>
     if !course.is_dir() {
         return Ok(figures);
     }
-    if let Err(stop) = GoBuilder::new(base, false, interrupt, false) {
+    if let Err(stop) = base.go(false, interrupt, false) {
         terminal::warn(&format!("labs in Go are not measured: {}", stop.message));
         return Ok(figures);
     }
@@ -121,7 +120,7 @@ impl<'a> Lab<'a> {
     /// The time to build a package, in a whole course the first, and the figures of single suites.
     fn details(&self, package: &GoPackage) -> Result<Figures> {
         let package = package.labs.first().unwrap_or(package);
-        let builder = GoBuilder::new(self.base, package.race, self.interrupt, false)?;
+        let builder = self.base.go(package.race, self.interrupt, false)?;
         let seconds = (0..BUILT).map(|number| builder.build_s(package, number));
         let mut seconds = seconds.collect::<Result<Vec<f64>>>()?;
         seconds.sort_by(f64::total_cmp);

@@ -22,8 +22,9 @@ struct Field {
 /// A table of the keys at the top of the file, and one for each table in it.
 pub(crate) fn describe() -> String {
     let sources =
-        ["settings.rs", "settings/tables.rs"].map(|file| root().join("grader/src").join(file));
-    let source = sources.map(|file| fs::read_to_string(file).expect("the source")).concat();
+        ["grader/src/settings.rs", "grader/src/settings/tables.rs", "backends/go/src/settings.rs"];
+    let source = sources.map(|file| fs::read_to_string(root().join(file)).expect("the source"));
+    let source = source.concat().replace("pub(crate) ", "pub ");
     let structs = structs(&source);
     let mut top = HEAD.to_owned();
     let mut tables = Vec::new();
@@ -51,7 +52,7 @@ fn structs(source: &str) -> BTreeMap<&str, Vec<Field>> {
     let mut name = "";
     let (mut words, mut is_key) = (Vec::new(), true);
     for line in source.lines() {
-        if let Some(rest) = line.strip_prefix("pub(crate) struct ") {
+        if let Some(rest) = line.strip_prefix("pub struct ") {
             name = rest.split([' ', '(']).next().unwrap_or_default();
             structs.insert(name, Vec::new());
             words.clear();
@@ -59,7 +60,7 @@ fn structs(source: &str) -> BTreeMap<&str, Vec<Field>> {
             words.push(text);
         } else if line == "    #[serde(skip)]" && name != "Settings" {
             is_key = false;
-        } else if let Some(field) = line.strip_prefix("    pub(crate) ")
+        } else if let Some(field) = line.strip_prefix("    pub ")
             && let Some((key, kind)) = field.strip_suffix(',').and_then(|it| it.split_once(": "))
         {
             let field = Field {

@@ -1,0 +1,54 @@
+//! What a submission may not have in it.
+
+use std::fmt::Write;
+use std::path::{Path, PathBuf};
+
+use protocol::{cut, harmless};
+use reports::github::Mistake;
+
+use crate::exit::Stop;
+
+/// Something that is refused, and why.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Refusal {
+    /// The file, relative to the package.
+    pub file: PathBuf,
+    /// The line, from 1; none where the file as a whole is meant.
+    pub line: Option<usize>,
+    /// The reason: what is wrong and what would be right.
+    pub why: String,
+}
+
+impl std::fmt::Display for Refusal {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        // Names may have been chosen to spoil what is shown.
+        let file = self.file.display();
+        let line = self.line.map_or_else(String::new, |line| format!(":{line}"));
+        f.write_str(&cut(&harmless::line(&cut(&format!("{file}{line}: {}", self.why)))))
+    }
+}
+
+/// Most refusals that are listed; a manifest may have a million.
+const REFUSALS_SHOWN: usize = 50;
+
+/// The end of a command whose submission `name` in `path` asks for what it may not have.
+pub fn refused(name: &str, path: &Path, refusals: &[Refusal]) -> Stop {
+    let (why, details) = match refusals {
+        [one] => (one.to_string(), String::new()),
+        many => {
+            let mut all = String::new();
+            for refusal in many.iter().take(REFUSALS_SHOWN) {
+                let _ = writeln!(all, "{refusal}");
+            }
+            if many.len() > REFUSALS_SHOWN {
+                let _ = writeln!(all, "… and {} more", many.len() - REFUSALS_SHOWN);
+            }
+            (format!("{} problems were found", many.len()), all)
+        }
+    };
+    let message = format!("`{name}` in {} does not build: {why}", path.display());
+    let mistakes = refusals.iter().take(REFUSALS_SHOWN).map(|Refusal { file, line, why }| {
+        Mistake { file: path.join(file), line: *line, what: why.clone() }
+    });
+    Stop::does_not_build(message).with_details(details).with_mistakes(mistakes.collect())
+}

@@ -1,0 +1,197 @@
+//! A whole course: several labs in one catalogue, each with a program of its own.
+//!
+//! A lab that does not build, or was not handed in, fails its own tests and no others.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use protocol::{Catalogue, Failure, FailureKind, PROTOCOL, SuiteInfo};
+use regex_lite::Regex;
+
+use super::lab::{Lab, name};
+use super::{GoBuilder, lab_of, script, suites};
+use crate::exit::{Defect, Result, Stop};
+use crate::harness::{Harness, Wanted};
+use crate::plan::course::Course;
+use crate::plan::package::GoPackage;
+
+/// Lines of the compiler that each test of a lab shows.
+const MOST_LINES: usize = 20;
+
+/// One lab of a course.
+struct Part {
+    /// The lab's folder in the course.
+    folder: PathBuf,
+    catalogue: Catalogue,
+}
+
+impl GoBuilder<'_> {
+    /// The harness of the `whole` course. Only labs with `wanted` suites are built.
+    pub(super) fn harness_of_labs(&self, whole: &GoPackage, wanted: Wanted<'_>) -> Result<Harness> {
+        let mut notes = Vec::new();
+        let parts = if let Some(course) = &whole.course {
+            notes.extend(course.remark());
+            self.parts_of(course)?
+        } else {
+            let mut labs = Vec::new();
+            for package in &whole.labs {
+                // Not even its tests are known.
+                match Lab::read(package) {
+                    Ok(lab) => labs.push((package.inside(), lab)),
+                    Err(why) => notes
+                        .push(format!("`{}` is not graded: {why:#}", package.inside().display())),
+                }
+            }
+            self.parts(labs)?
+        };
+        let catalogue = joined(&parts, &name(&whole.folder).to_string_lossy());
+        if catalogue.suites.is_empty() {
+            let why = format!("there are no tests in {}", whole.folder.display());
+            return Err(super::no_tests(whole, [vec![why], notes].concat().join("; ")));
+        }
+        let start = Instant::now();
+        let judge = self.judge(&mut self.activity(&catalogue.submission))?;
+        let toolkit_time = start.elapsed();
+        let unbuilt = Failure::new(FailureKind::Internal, "its lab was not built");
+        let mut harness = Harness { toolkit_time, ..self.failing(&unbuilt, &judge)? };
+        let wanted = wanted(&catalogue);
+        let is_wanted =
+            |part: &Part| part.catalogue.suites.iter().any(|it| wanted.contains(&it.id));
+        let (mut broken, mut has_built) = (Vec::new(), false);
+        for Part { folder, catalogue } in parts.into_iter().filter(is_wanted) {
+            let built = match whole.labs.iter().find(|package| package.inside() == folder) {
+                None => {
+                    let why = format!("the submission has no package `{}`", folder.display());
+                    self.failing(&Failure::new(FailureKind::NotImplemented, why), &judge)?
+                }
+                Some(package) => {
+                    let lab =
+                        Lab::read(package).map_err(|why| super::unreadable(&package.folder, &why));
+                    match lab.and_then(|lab| self.harness_of(lab, package, catalogue.clone())) {
+                        Err(stop) if stop.defect() == Some(Defect::DoesNotBuild) => {
+                            let built = self.failing(&failure(&folder, &stop), &judge)?;
+                            broken.push(stop);
+                            built
+                        }
+                        built => built.inspect(|_| has_built = true)?,
+                    }
+                }
+            };
+            let new: Vec<_> =
+                built.notes.iter().filter(|it| !notes.contains(it)).cloned().collect();
+            notes.extend(new);
+            harness.program.network |= built.program.network;
+            harness.parts.push(Harness { catalogue, ..built });
+        }
+        if broken.len() == 1 && harness.parts.len() == 1 {
+            return Err(broken.remove(0));
+        }
+        // Nobody loses points for a machine that builds nothing.
+        if broken.iter().any(|stop| !has_built || stop.mistakes.is_empty()) {
+            self.trial()?;
+        }
+        notes.extend(broken.iter().map(|stop| stop.message.clone()));
+        Ok(Harness { catalogue, notes, unbuilt: broken, ..harness })
+    }
+
+    /// The suites of all labs of `course`.
+    pub(super) fn suites_of_labs(&self, course: &Course) -> Result<Catalogue> {
+        Ok(joined(&self.parts_of(course)?, &name(&course.folder).to_string_lossy()))
+    }
+
+    fn parts_of(&self, course: &Course) -> Result<Vec<Part>> {
+        let lab = |one: Course| Ok((one.package.clone(), lab_of(&one)?));
+        self.parts(course.each().into_iter().map(lab).collect::<Result<_>>()?)
+    }
+
+    /// The suites of `labs`, which are given with their folders.
+    fn parts(&self, labs: Vec<(PathBuf, Lab)>) -> Result<Vec<Part>> {
+        let named = &self.base.settings.suites;
+        suites::patterns(&labs.iter().flat_map(|(_, lab)| lab.tests()).collect::<Vec<_>>(), named)?;
+        let names: Vec<PathBuf> = labs.iter().map(|(folder, _)| name(folder)).collect();
+        let mut parts = Vec::new();
+        let mut taken = Vec::new();
+        for (folder, lab) in labs {
+            let tests = lab.tests();
+            let has_test = |pattern: &str| {
+                Regex::new(pattern).is_ok_and(|it| tests.iter().any(|test| it.is_match(test)))
+            };
+            let mut own = named.clone();
+            own.retain(|_, pattern| has_test(pattern));
+            let mut catalogue = catalogue(&lab, &own)?;
+            let is_alone = names.iter().filter(|it| **it == name(&folder)).count() == 1;
+            let called = if is_alone { name(&folder) } else { folder.clone() };
+            let called = called.to_string_lossy().replace('/', "-");
+            for suite in &mut catalogue.suites {
+                rename(suite, if called.is_empty() { "go" } else { &called }, &mut taken);
+            }
+            parts.push(Part { folder, catalogue });
+        }
+        Ok(parts)
+    }
+
+    /// A harness whose runs all end with `failure`.
+    fn failing(&self, failure: &Failure, judge: &Path) -> Result<Harness> {
+        let (program, placed) = self.failing_program(failure, judge)?;
+        Ok(Harness {
+            program,
+            parts: Vec::new(),
+            files: (vec![placed], None),
+            sandbox: self.base.sandbox.clone(),
+            catalogue: joined(&[], ""),
+            notes: Vec::new(),
+            isolation: None,
+            course: None,
+            unbuilt: Vec::new(),
+            toolkit_time: Duration::ZERO,
+        })
+    }
+}
+
+/// The suites of one lab, with those that the course has `named`.
+pub(super) fn catalogue(lab: &Lab, named: &BTreeMap<String, String>) -> Result<Catalogue> {
+    let mut catalogue = suites::catalogue(&lab.graded, &lab.tests(), named)?;
+    script::arrange(&mut catalogue, &lab.scripted, named);
+    Ok(catalogue)
+}
+
+/// Puts the name of its `lab` before the ids of `suite` and its tests, and adds the id to those
+/// that are `taken`.
+fn rename(suite: &mut SuiteInfo, lab: &str, taken: &mut Vec<String>) {
+    let mut id = match &*suite.id {
+        "go" => lab.to_owned(),
+        own if own == lab || own.starts_with(&format!("{lab}-")) => own.to_owned(),
+        own => format!("{lab}-{own}"),
+    };
+    // The lab `raft-2a` may lie beside a lab `raft` with tests 2A.
+    while taken.contains(&id) {
+        id += "-go";
+    }
+    for test in &mut suite.tests {
+        test.id.replace_range(..suite.id.len(), &id);
+    }
+    taken.push(id.clone());
+    suite.id = id;
+}
+
+fn joined(parts: &[Part], submission: &str) -> Catalogue {
+    let suites = parts.iter().flat_map(|part| part.catalogue.suites.clone()).collect();
+    Catalogue {
+        limits: std::collections::BTreeMap::new(),
+        without_run: Vec::new(),
+        protocol: PROTOCOL,
+        submission: submission.to_owned(),
+        sources: Vec::new(),
+        suites,
+    }
+}
+
+/// The failure of each test of the lab in `folder`, whose build has ended with `stop`.
+fn failure(folder: &Path, stop: &Stop) -> Failure {
+    let why = stop.message.split_once("does not build: ").map_or(&*stop.message, |(_, why)| why);
+    let message = format!("`{}` does not build: {why}", folder.display());
+    let lines = stop.details.lines().filter(|line| !line.is_empty()).take(MOST_LINES);
+    let details = lines.map(protocol::cut).collect();
+    Failure { details, ..Failure::new(FailureKind::Check, protocol::cut(&message)) }
+}

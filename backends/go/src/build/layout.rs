@@ -1,0 +1,127 @@
+//! The files of a built lab where its runs reach them, and all that the judge has to know of it.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+use confine::Placed;
+use protocol::{Catalogue, Failure, Locks};
+use runner::{Judge, Program};
+use serde::Serialize;
+
+use super::compile::made;
+use super::lab::Lab;
+use super::{GoBuilder, suites};
+use crate::cache::PROGRAM;
+use crate::exit::Result;
+use crate::harness::place;
+use crate::plan::syntax::texts;
+
+/// The argument of the judge: `lab` in `harness/lab.go`, which explains the fields.
+#[derive(Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, as the judge reads them")]
+struct About<'a> {
+    folders: BTreeMap<&'a Path, &'a Path>,
+    functions: BTreeMap<&'a str, &'a str>,
+    seconds: f64,
+    seeded: bool,
+    starts_programs: bool,
+    runs_go: bool,
+    folder: PathBuf,
+    data: Option<PathBuf>,
+    links: BTreeMap<PathBuf, PathBuf>,
+    programs: Vec<PathBuf>,
+    flags: &'a [String],
+    knows_level: bool,
+}
+
+impl GoBuilder<'_> {
+    /// The program that makes the runs of `lab`, which was compiled in `stage`, and the files that
+    /// it is started from.
+    pub(super) fn program(
+        &self,
+        lab: &Lab,
+        catalogue: &Catalogue,
+        flags: &[String],
+        (stage, judge): (&Path, &Path),
+    ) -> Result<(Program, Vec<Placed>)> {
+        let sandbox = &self.base.sandbox;
+        let mut placed = BTreeMap::new();
+        let mut put = |file: PathBuf| -> Result<PathBuf> {
+            if !placed.contains_key(&file) {
+                placed.insert(file.clone(), place(&file, sandbox)?);
+            }
+            Ok(placed[&file].path().to_owned())
+        };
+        let (mut links, mut programs) = (BTreeMap::new(), Vec::new());
+        let data = lab.data.files.iter().map(|(path, bytes)| (lab.in_run(path), &**bytes));
+        let mut data: BTreeMap<PathBuf, &[u8]> = data.collect();
+        for program in &lab.programs {
+            let file = put(made(stage, lab, &program.package))?;
+            programs.extend((!program.is_plugin).then(|| file.clone()));
+            data.remove(&lab.in_run(&program.output));
+            links.insert(lab.in_run(&program.output), file);
+        }
+        let zip = stage.join("data.zip");
+        let packed = super::data::packed(&data).and_then(|bytes| write_executable(&zip, &bytes));
+        packed.map_err(|error| self.failed(&error))?;
+        let data = if data.is_empty() { None } else { Some(put(zip)?) };
+        let path = put(judge.join(PROGRAM))?;
+        let program = Program {
+            judge: Some(Judge { path, locks: Locks::default(), anew: false, obeys: false }),
+            sources: data.iter().cloned().collect(),
+            starts: lab.starts_programs.then(|| links.values().cloned().collect()),
+            ..Program::confined(put(made(stage, lab, &lab.package))?, sandbox)
+        };
+        let tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
+        let limits = tests.clone().filter_map(|test| test.limits.time_s);
+        let about = About {
+            folders: lab.folders(),
+            functions: tests.map(|test| (&*test.id, &*test.course_name)).collect(),
+            seconds: limits.fold(suites::LIMIT_S, f64::max),
+            seeded: self.runtime.is_some(),
+            starts_programs: lab.starts_programs,
+            runs_go: runs_go(lab),
+            folder: lab.in_run(lab.inside()),
+            data,
+            links,
+            programs,
+            flags,
+            knows_level: lab.files.values().any(|file| file.text.contains("\"vlevel\"")),
+        };
+        let about = serde_json::to_string(&about).map_err(|error| self.failed(&error.into()))?;
+        let args = program.args.iter().cloned().chain([about.into()]).collect();
+        Ok((Program { args, ..program }, placed.into_values().collect()))
+    }
+
+    /// A program whose runs all end with `failure`: the judge alone. And the judge's file.
+    pub(super) fn failing_program(
+        &self,
+        failure: &Failure,
+        judge: &Path,
+    ) -> Result<(Program, Placed)> {
+        let placed = place(&judge.join(PROGRAM), &self.base.sandbox)?;
+        let path = placed.path().to_owned();
+        let mut program = Program::confined(&path, &self.base.sandbox);
+        program.judge = Some(Judge { path, locks: Locks::default(), anew: false, obeys: false });
+        program.args.push(serde_json::json!({ "unbuilt": failure }).to_string().into());
+        Ok((program, placed))
+    }
+}
+
+/// Whether the tests of `lab` may call `go`. With a course, a submission's files do not count: its
+/// failure could pass for a refusal.
+fn runs_go(lab: &Lab) -> bool {
+    let mut testers = lab.files.values().filter(|file| file.is_ours || !lab.has_course);
+    let is_command = |text: &&str| *text == "go" || text.contains("go build");
+    lab.starts_programs
+        && lab.scripted.is_empty()
+        && testers.any(|file| texts(&file.text).iter().any(is_command))
+}
+
+/// Writes a file with the mode that it needs to be placed like a program.
+fn write_executable(file: &Path, bytes: &[u8]) -> std::io::Result<()> {
+    fs::write(file, bytes)?;
+    fs::set_permissions(file, fs::Permissions::from_mode(0o755))
+}

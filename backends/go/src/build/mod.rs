@@ -1,0 +1,385 @@
+//! From a Go package to a program with its own tests, or the course's, and to what judges it.
+//!
+//! ```text
+//! package ─► lab ─► refusals? ─► stage ─► fetch ─► compile ─► layout
+//! ```
+//!
+//! | module | what |
+//! | --- | --- |
+//! | `toolchain` | finds Go |
+//! | `install` | downloads it |
+//! | `lab` | the files that a package is built from, the course's among them |
+//! | `reader` | finds these files, and says which of two counts |
+//! | `module` | its `go.mod` |
+//! | `imports` | import paths, and the folders that they mean |
+//! | `data` | the files that its tests read |
+//! | `refusals` | what a submission may not have in it |
+//! | `suites` | the suites, by the names of the tests |
+//! | `labs` | a whole course: several labs in one catalogue |
+//! | `carried` | what an autograder needs besides the course's folder |
+//! | `script`, `shell/` | Go tests for a test script, and their interpreter of bash |
+//! | `stage` | the sources as `go` gets them |
+//! | `loops` | makes their loops count on the seeded clock |
+//! | `dependencies` | does so in copies of other modules |
+//! | `fetch` | downloads the modules that it needs |
+//! | `compile` | builds its test binary, programs and plugins |
+//! | `layout` | puts them where runs reach them |
+//! | `network` | the network that its runs get |
+//! | `command` | one call of `go` |
+//! | `errors` | what it says of a package that does not build |
+//! | `runtime` | changes Go's runtime, so that a run follows from its seed |
+//! | `judge` | the program that judges runs |
+//! | `sample` | a known-good lab, with which the machine is tried |
+//! | `harness/` | the part in Go: it judges a run, and runs the test in another process |
+
+/// The text of a file in `backends/go`.
+macro_rules! go_source {
+    ($path:literal) => {
+        include_str!(concat!("../../", $path))
+    };
+}
+
+pub mod carried;
+mod command;
+mod compile;
+mod data;
+mod dependencies;
+mod errors;
+mod fetch;
+mod imports;
+pub mod install;
+mod judge;
+mod lab;
+mod labs;
+mod layout;
+mod loops;
+mod module;
+pub mod network;
+mod reader;
+mod refusals;
+mod runtime;
+mod sample;
+mod script;
+mod stage;
+mod suites;
+pub mod toolchain;
+
+use std::ffi::OsString;
+use std::fmt::Write;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use protocol::Catalogue;
+use runner::Program;
+use sha2::{Digest, Sha256};
+use tempfile::TempDir;
+
+use crate::cache::{prune, short_name};
+use crate::diagnosis::CompileError;
+use crate::exit::{Defect, NO_TESTS, Result, Stop};
+use crate::harness::{Harness, Wanted, adopt_orphans};
+use crate::machine;
+use crate::plan::course::Course;
+use crate::plan::package::GoPackage;
+use crate::refusal::refused;
+use crate::settings::Base;
+use crate::settings::GoClock;
+use crate::signals::Interrupt;
+use crate::terminal::Activity;
+use lab::Lab;
+use network::Network;
+use runtime::Runtime;
+use toolchain::Toolchain;
+
+/// All that is needed to build Go packages.
+pub struct GoBuilder<'a> {
+    /// The toolchain.
+    toolchain: Toolchain,
+    /// The runtime for submissions, where it is not the toolchain's own.
+    runtime: Option<Runtime>,
+    /// Whether submissions are built with the race detector.
+    race: bool,
+    /// Our folder for all that is made.
+    target: PathBuf,
+    /// Settings and sandbox.
+    base: Base,
+    /// When to stop.
+    interrupt: &'a Interrupt,
+    /// Whether to show what is being done.
+    shows: bool,
+    /// The packages in which [`check_course`](Self::check_course) has found nothing wrong.
+    checked: Mutex<Vec<PathBuf>>,
+}
+
+/// A remark for reports.
+const RACES: &str = "built with the race detector: the simulated clock is synctest, and a seed \
+                     does not fix a run";
+
+impl<'a> GoBuilder<'a> {
+    /// One that builds with the toolchain that `base` means, and the race detector if `race` or the
+    /// settings say so.
+    ///
+    /// # Errors
+    /// When there is none, or not one for the clock that is wanted.
+    pub fn new(base: Base, race: bool, interrupt: &'a Interrupt, shows: bool) -> Result<Self> {
+        let toolchain = Toolchain::find(base.settings.toolchain.as_deref())?;
+        let race = race || base.settings.race;
+        // The detector has threads and a memory of its own, which follow from no seed.
+        let clock = if race { Some(GoClock::Synctest) } else { base.settings.clock };
+        let runtime = Runtime::of(&toolchain, clock)?;
+        let target = base.target.clone();
+        let checked = Mutex::default();
+        Ok(Self { toolchain, runtime, race, target, base, interrupt, shows, checked })
+    }
+
+    /// The program of `package` with its tests, and the judge. Of a whole course, those of the labs
+    /// with `wanted` suites.
+    pub fn harness(&self, package: &GoPackage, wanted: Wanted<'_>) -> Result<Harness> {
+        if !package.labs.is_empty() {
+            return self.harness_of_labs(package, wanted);
+        }
+        let lab = Lab::read(package).map_err(|why| unreadable(&package.folder, &why))?;
+        let catalogue = self.catalogue(&lab)?;
+        let mut harness = self.harness_of(lab, package, catalogue)?;
+        harness.notes.extend(package.course.as_ref().and_then(Course::remark));
+        Ok(harness)
+    }
+
+    /// The line that shows that `name` is being built.
+    fn activity(&self, name: &str) -> Activity {
+        if self.shows { Activity::new(format!("building `{name}`")) } else { Activity::unseen() }
+    }
+
+    /// The harness of a `lab` that was read from `package`, and whose tests are in `catalogue`.
+    fn harness_of(&self, lab: Lab, package: &GoPackage, catalogue: Catalogue) -> Result<Harness> {
+        let folder = &package.folder;
+        let name = folder.file_name().unwrap_or_default().to_string_lossy();
+        // A script's tests share no process with the submission.
+        let is_free =
+            package.course.is_none() || self.base.allow_unsafe || !lab.scripted.is_empty();
+        let refusals = if is_free { Vec::new() } else { refusals::of(&lab) };
+        if !refusals.is_empty() {
+            return Err(refused(&name, folder, &refusals));
+        }
+        let mut activity = self.activity(&name);
+        let start = Instant::now();
+        if let Some(course) = package.course.as_ref().filter(|_| lab.is_replaced) {
+            self.check_course(course, &mut activity)?;
+        }
+        if catalogue.suites.is_empty() {
+            let folder = folder.display();
+            return Err(no_tests(
+                package,
+                format!(
+                    "there are no tests in {folder}: a test is a function `TestName` in a file \
+                 `name_test.go`, or a script with `go build` that prints `--- NAME test: PASS`"
+                ),
+            ));
+        }
+        let judge = self.judge(&mut activity)?;
+        let toolkit_time = start.elapsed();
+        activity.at("compiling");
+        let flags = &self.base.settings.flags;
+        Ok(Harness { toolkit_time, ..self.assemble(lab, folder, catalogue, flags, &judge)? })
+    }
+
+    /// Compiles `lab`, whose package lies in `folder` and whose tests get `flags`, and puts it
+    /// together with the `judge`.
+    fn assemble(
+        &self,
+        lab: Lab,
+        folder: &Path,
+        catalogue: Catalogue,
+        flags: &[String],
+        judge: &Path,
+    ) -> Result<Harness> {
+        let network = Network::of(&lab, &self.base.sandbox)?;
+        let stage = self.build(&lab, folder, judge)?;
+        let (program, placed) = self.program(&lab, &catalogue, flags, (stage.path(), judge))?;
+        adopt_orphans();
+        let notes = lab.notes.into_iter().chain(network.note);
+        Ok(Harness {
+            program: Program { network: network.is_allowed, ..program },
+            parts: Vec::new(),
+            files: (placed, Some(stage)),
+            sandbox: self.base.sandbox.clone(),
+            catalogue,
+            notes: notes.chain(self.race.then(|| RACES.to_owned())).collect(),
+            isolation: None,
+            course: None,
+            unbuilt: Vec::new(),
+            toolkit_time: Duration::ZERO,
+        })
+    }
+
+    /// Seconds to compile `package` after a change, which `number` makes another than the last.
+    pub fn build_s(&self, package: &GoPackage, number: usize) -> Result<f64> {
+        let package = package.labs.first().unwrap_or(package);
+        let mut lab = Lab::read(package).map_err(Stop::usage)?;
+        for file in lab.files.values_mut() {
+            let _ = write!(file.text, "\n// {number}, {}\n", std::process::id());
+        }
+        let judge = self.judge(&mut Activity::unseen())?;
+        let start = Instant::now();
+        self.build(&lab, &package.folder, &judge)?;
+        Ok(start.elapsed().as_secs_f64())
+    }
+
+    /// The suites of the course's own tests.
+    pub fn suites(&self, course: &Course) -> Result<Catalogue> {
+        course.each().iter().try_for_each(|lab| self.check_course(lab, &mut Activity::unseen()))?;
+        if course.labs.is_empty() {
+            self.catalogue(&lab_of(course)?)
+        } else {
+            self.suites_of_labs(course)
+        }
+    }
+
+    /// Refuses a course's files that make a whole package without a submission, as a handout does
+    /// with its skeleton. They would count in place of what students have written.
+    fn check_course(&self, course: &Course, activity: &mut Activity) -> Result<()> {
+        let checked = || self.checked.lock().unwrap_or_else(PoisonError::into_inner);
+        if checked().contains(&course.package) {
+            return Ok(());
+        }
+        let lab = lab_of(course)?;
+        let stage = self.stage()?;
+        let judge = self.judge(activity)?;
+        activity.at("compiling the course's tests");
+        let mut answer = self.compile(&lab, stage.path(), &judge)?;
+        answer.errors = errors::plain(&answer.errors, true);
+        let found = errors::of_course(&answer.errors, &lab, course);
+        if let Some(why) = found.or_else(|| lab.is_complete(&answer.errors, course)) {
+            let folder = course.folder.display();
+            return Err(Stop::usage(format!("the course's tests in {folder} {why}")));
+        }
+        if answer.is_ok || errors::are_of_a_skeleton(&answer.errors) {
+            let names = lab.sources().join(", ");
+            return Err(Stop::usage(format!(
+                "the folder with the course's tests, {}, also has what students write, and that \
+                 would replace their work; of its files {names}, take out those that students \
+                 write, and leave the others",
+                course.folder.display()
+            )));
+        }
+        checked().push(course.package.clone());
+        Ok(())
+    }
+
+    /// All that a result depends on besides submission, plan and seed, in words.
+    pub fn terms(&self, course: &Course) -> Result<Vec<(&'static str, String)>> {
+        let mut hash = Sha256::new();
+        for one in course.each() {
+            let lab = lab_of(&one)?;
+            lab.hash_of(&lab.package, &mut hash);
+            lab.programs.iter().for_each(|program| lab.hash_of(&program.package, &mut hash));
+            lab.data.files.iter().for_each(|(path, bytes)| lab::add(&mut hash, path, bytes));
+        }
+        let settings = &self.base.settings;
+        Ok(vec![
+            ("sandbox", self.base.sandbox.mode().to_string()),
+            ("build.allow-unsafe", self.base.allow_unsafe.to_string()),
+            ("go.race", self.race.to_string()),
+            ("go.flags", settings.flags.join(" ")),
+            ("go.suites", format!("{:?}", settings.suites)),
+            ("compiler", self.toolchain.version.clone()),
+            ("the judge", self.key()),
+            ("the course's tests", short_name(hash)),
+        ])
+    }
+
+    fn catalogue(&self, lab: &Lab) -> Result<Catalogue> {
+        labs::catalogue(lab, &self.base.settings.suites)
+    }
+
+    /// The folder with all programs.
+    fn programs(&self) -> Result<PathBuf> {
+        let all = self.target.join("programs");
+        std::fs::create_dir_all(&all).map_err(|error| self.failed(&error))?;
+        Ok(all)
+    }
+
+    /// A new folder among them, in which something is built.
+    fn stage(&self) -> Result<TempDir> {
+        let all = self.programs()?;
+        prune(&all);
+        let stage = tempfile::Builder::new().prefix("building-").tempdir_in(&all);
+        stage.map_err(|error| self.failed(&error))
+    }
+
+    /// The arguments of `go` with which a program gets the runtime for submissions, whose files are
+    /// in `folder`.
+    fn on_runtime(&self, folder: &Path, stage: &Path) -> Result<Vec<OsString>> {
+        let Some(runtime) = &self.runtime else { return Ok(Vec::new()) };
+        let arguments = runtime.arguments(&self.toolchain, folder, stage);
+        arguments.map(Vec::from).map_err(|error| self.failed(&error))
+    }
+
+    /// The end of a command that cannot write where it builds.
+    fn failed(&self, error: &io::Error) -> Stop {
+        machine::fault(format_args!("cannot build in {}", self.target.display()), error)
+    }
+
+    /// Compiles `lab`, whose package lies in `folder`, and returns the folder with its executables.
+    fn build(&self, lab: &Lab, folder: &Path, judge: &Path) -> Result<TempDir> {
+        let stage = self.stage()?;
+        let answer = self.compile(lab, stage.path(), judge)?;
+        if answer.is_ok {
+            return Ok(stage);
+        }
+        let diagnosis = errors::read(&errors::plain(&answer.errors, lab.has_course));
+        Err(with_notes(does_not_build(folder, CompileError::Errors(diagnosis)), &lab.notes))
+    }
+}
+
+/// The lab that has nothing but the course's files.
+fn lab_of(course: &Course) -> Result<Lab> {
+    let (folder, course) = (PathBuf::new(), Some(course.clone()));
+    let nothing = GoPackage::new(folder, None, course);
+    Lab::read(&nothing).map_err(Stop::usage)
+}
+
+/// A hash of all that is taken of the submission `package`; or of why nothing is.
+pub fn hash(package: &GoPackage, hash: &mut Sha256) {
+    if !package.labs.is_empty() {
+        return package.labs.iter().for_each(|lab| self::hash(lab, hash));
+    }
+    match Lab::read(package) {
+        Ok(lab) => lab.hash(hash),
+        Err(why) => hash.update(format!("{why:#}")),
+    }
+}
+
+/// The same end, with the remarks on what was taken in place of what: that may be why.
+fn with_notes(stop: Stop, notes: &[String]) -> Stop {
+    let notes = notes.iter().map(|note| format!("note: {note}\n"));
+    let details = notes.fold(stop.details.clone(), |details, note| details + &note);
+    stop.with_details(details)
+}
+
+/// The end of a command that finds no tests for `package`. That is the submission's fault only
+/// where its own tests count.
+fn no_tests(package: &GoPackage, message: String) -> Stop {
+    match package.course {
+        Some(_) => Stop::new(NO_TESTS, message),
+        None => Stop::of_submission(Defect::NoTests, message),
+    }
+}
+
+/// The end of a command whose submission in `folder` cannot be read.
+fn unreadable(folder: &Path, why: &anyhow::Error) -> Stop {
+    does_not_build(folder, CompileError::Other(format!("{why:#}")))
+}
+
+/// The end of a command whose submission does not compile.
+fn does_not_build(folder: &Path, compile_error: CompileError) -> Stop {
+    let (why, details) = compile_error.told();
+    let mistakes = match compile_error {
+        CompileError::Errors(diagnosis) => diagnosis.mistakes_in(folder),
+        CompileError::Other(_) => Vec::new(),
+    };
+    let message = format!("the Go package in {} does not build: {why}", folder.display());
+    Stop::does_not_build(message).with_details(details).with_mistakes(mistakes)
+}

@@ -1,0 +1,63 @@
+//! Chooses the files that a run finds around its test. Each run has its own copy, so those of other
+//! folders than the package's are laid out only where its sources may reach them.
+
+use std::collections::BTreeSet;
+use std::ffi::OsStr;
+use std::path::{Path, PathBuf};
+
+use super::Reader;
+use super::programs::paths_in;
+use crate::build::data::{self, Data};
+use crate::build::lab::name;
+use crate::plan::syntax::line_with;
+
+/// The name of the folder with the `go.mod` in most courses, some of whose testers look for it.
+const SRC: &str = "src";
+
+/// Functions with which a test finds its way to other folders without a `..`.
+const WAYS: [&str; 4] = ["Abs", "Command", "CommandContext", "Getwd"];
+
+impl Reader<'_> {
+    /// The name of the lab's folder in a run. With a course, it does not depend on what students or
+    /// Gradescope call theirs.
+    pub(super) fn top(&self) -> PathBuf {
+        let own = self.package.root.as_deref().filter(|_| self.package.course.is_none());
+        own.and_then(Path::file_name).unwrap_or(SRC.as_ref()).into()
+    }
+
+    /// The files for the tests by their paths from the lab's folder, of which `..` is the one above
+    /// a folder `src`. With `takes_all`, whatever the sources say.
+    pub(super) fn data(&self, takes_all: bool) -> Data {
+        let course = self.package.course.as_ref();
+        let root = course.map(|course| &course.folder).or(self.package.root.as_ref());
+        let own = course.map_or(self.package.folder.clone(), |it| it.folder.join(&self.inside));
+        let mut data = Data::read(&own, data::MAX_BYTES).below(&self.inside);
+        let paths = paths_in(self.files.values());
+        let words: BTreeSet<&OsStr> =
+            paths.iter().flat_map(|path| Path::new(path).iter()).collect();
+        let goes_up = takes_all || words.contains(OsStr::new(".."));
+        let has_way = |text: &str| WAYS.iter().any(|way| line_with(text, way).is_some());
+        let may_leave = goes_up || self.files.values().any(|file| has_way(&file.text));
+        let Some(root) = root.filter(|_| may_leave) else { return data };
+        // Without a `go.mod`, the folder above the package may be somebody's home.
+        let is_lab = takes_all || course.is_some() || root.join("go.mod").is_file();
+        let has_programs = |folder: &Path| {
+            self.programs.iter().any(|program| program.output.parent() == Some(folder))
+        };
+        let is_named = |file: &Path| {
+            let mut folders = file.ancestors().skip(1).filter(|it| !self.inside.starts_with(it));
+            // A folder with programs is named for their sake.
+            let is_of_data = |folder: &Path| goes_up || !has_programs(folder);
+            words.contains(name(file).as_os_str())
+                || folders.any(|it| words.contains(name(it).as_os_str()) && is_of_data(it))
+        };
+        data.add(root, Path::new(""), |file| (goes_up && is_lab) || is_named(file));
+        if let Some(above) = root.parent().filter(|_| goes_up && root.ends_with(SRC)) {
+            let is_named = |file: &Path| {
+                file.iter().nth(1).is_some_and(|first| first != SRC && words.contains(first))
+            };
+            data.add(above, Path::new(".."), is_named);
+        }
+        data
+    }
+}

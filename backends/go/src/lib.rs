@@ -1,0 +1,25 @@
+//! Labs in Go, graded by their own tests or by those of a course.
+//!
+//! | module | what |
+//! | --- | --- |
+//! | [`settings`] | the table `[go]` of the settings file |
+//! | [`plan`] | finds the labs in a folder, and reads a course's files |
+//! | [`build`] | from a package to a program with its tests, and to what judges it |
+//!
+//! The parts in Go lie beside this crate's sources: `judge/`, `runtime/` and `shell/`.
+
+#![allow(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    reason = "the grader lives outside every world"
+)]
+#![allow(clippy::missing_errors_doc, reason = "a `Stop` says itself why the command ends")]
+
+pub mod build;
+pub mod plan;
+pub mod settings;
+
+use backend::{
+    cache, diagnosis, exit, files, harness, machine, process, refusal, signals, terminal,
+};
+use classroom::intake::{finder, folders};

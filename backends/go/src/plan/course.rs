@@ -1,0 +1,224 @@
+//! A course's own files for a lab in Go: its tests, and what else it hands out and nobody should
+//! change.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use super::{TEST, is_source, is_test, missing, tested_folders};
+use crate::exit::{Result, Stop};
+use crate::files::Links;
+use crate::settings::GoSettings;
+
+/// Most bytes of a Go file.
+const MAX_BYTES: u64 = 16 << 20;
+
+/// The course's files, which count in place of the submission's.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Course {
+    /// Their folder, absolute. It is laid out like the lab.
+    pub folder: PathBuf,
+    /// The folder in it with the tests that count: `raft`.
+    pub package: PathBuf,
+    /// Folders in it of other packages that students write, too.
+    pub written: Vec<PathBuf>,
+    /// Folders in it of packages that lack something, which students must write.
+    pub incomplete: BTreeSet<PathBuf>,
+    /// The folders of all labs, where several are graded; `package` is the first then.
+    pub labs: Vec<PathBuf>,
+    /// Folders with tests that are not graded then, since students write nothing of them.
+    pub complete: Vec<PathBuf>,
+}
+
+impl Course {
+    /// The files in `folder`, or in its folder `src`, where labs were before there were modules.
+    /// Where there are tests of several packages, the settings say which one counts, or else the
+    /// path of the submission's package does. Otherwise all count of which students write a part.
+    ///
+    /// # Errors
+    /// When the folder cannot be read, or has no such package.
+    pub fn read(folder: &Path, settings: &GoSettings, submission: Option<&Path>) -> Result<Self> {
+        let (named, written) = (settings.package.as_deref(), settings.written.clone());
+        let shown = folder.display();
+        let wrong = |why: &str| Stop::usage(format!("the course's tests in {shown} {why}"));
+        let unread = |error: io::Error| wrong(&format!("cannot be read: {error}"));
+        let mut folder = folder.canonicalize().map_err(unread)?;
+        let old = folder.join("src");
+        if !folder.join("go.mod").exists() && old.is_dir() {
+            folder = old;
+        }
+        let sources = sources(&folder).map_err(|why| wrong(&format!("cannot be read: {why}")))?;
+        let tested = tested_folders(&folder);
+        let packages: BTreeSet<&Path> = tested.iter().map(PathBuf::as_path).collect();
+        let incomplete = missing::incomplete(&sources);
+        let course = Self { folder, written, incomplete, ..Self::default() };
+        let is_named = |package: &&&Path| match (named, submission) {
+            (Some(named), _) => **package == named,
+            (None, Some(path)) => packages.len() == 1 || path.ends_with(package),
+            (None, None) => packages.len() == 1,
+        };
+        let listed = || {
+            let names = packages.iter().map(|package| package.display().to_string());
+            names.collect::<Vec<_>>().join(", ")
+        };
+        match (packages.iter().find(is_named), named) {
+            (Some(package), _) => Ok(Self { package: package.to_path_buf(), ..course }),
+            (None, _) if packages.is_empty() => Err(wrong(&format!("have no *{TEST}"))),
+            (None, Some(named)) => {
+                let named = named.display();
+                Err(wrong(&format!("have no {named}/*{TEST}, but those of {}", listed())))
+            }
+            (None, None) => {
+                let has_source = |package: &Path| {
+                    sources.keys().any(|file| file.parent() == Some(package) && !is_test(file))
+                };
+                let is_lab = |it: &PathBuf| course.is_written(it) || !has_source(it);
+                let (mut labs, complete): (Vec<_>, _) = tested.iter().cloned().partition(is_lab);
+                let package = labs.first().cloned().ok_or_else(|| {
+                    let remedy = "take out the files that students write";
+                    wrong(&format!("have all of each package ({}); {remedy}", listed()))
+                })?;
+                if labs.len() == 1 {
+                    labs.clear();
+                }
+                Ok(Self { package, labs, complete, ..course })
+            }
+        }
+    }
+
+    /// The course for each of its labs alone.
+    pub fn each(&self) -> Vec<Self> {
+        let one = |package: &PathBuf| Self {
+            package: package.clone(),
+            labs: Vec::new(),
+            complete: Vec::new(),
+            ..self.clone()
+        };
+        if self.labs.is_empty() { vec![self.clone()] } else { self.labs.iter().map(one).collect() }
+    }
+
+    /// A remark on the packages whose tests are not graded, if there are any.
+    pub fn remark(&self) -> Option<String> {
+        let names: Vec<_> = self.complete.iter().map(|it| it.display().to_string()).collect();
+        let why = "the course's folder has all of these packages, so their tests are not graded";
+        (!names.is_empty()).then(|| format!("{why}: {}", names.join(", ")))
+    }
+
+    /// The texts of its Go files, by their places in the lab.
+    ///
+    /// # Errors
+    /// When one cannot be read.
+    pub fn sources(&self) -> Result<BTreeMap<PathBuf, String>, String> {
+        sources(&self.folder)
+    }
+
+    /// All files, relative to the folder.
+    ///
+    /// # Errors
+    /// When a folder cannot be read.
+    pub fn files(&self) -> io::Result<Vec<PathBuf>> {
+        files(&self.folder)
+    }
+
+    /// Whether students write the package in this folder of the lab besides the one that counts.
+    pub fn is_written(&self, folder: &Path) -> bool {
+        self.incomplete.contains(folder) || self.written.iter().any(|written| written == folder)
+    }
+
+    /// Whether `folder` is called like the package in a lab that lies in `root` or below.
+    pub fn is_place(&self, folder: &Path, root: &Path) -> bool {
+        folder.strip_prefix(root).is_ok_and(|below| below.ends_with(&self.package))
+    }
+
+    /// The folder of the lab whose package lies in `folder`; none where somebody handed in the
+    /// package alone, which is all that there is in `root`.
+    pub fn root_of(&self, folder: &Path, root: &Path) -> Option<PathBuf> {
+        let parts = self.package.components().count();
+        let up = if self.is_place(folder, root) { parts } else { 1 };
+        folder.ancestors().nth(up).filter(|lab| lab.starts_with(root)).map(Path::to_owned)
+    }
+}
+
+fn sources(folder: &Path) -> Result<BTreeMap<PathBuf, String>, String> {
+    let files = files(folder).map_err(|error| error.to_string())?;
+    let text = |file: PathBuf| {
+        let text = crate::files::text(&folder.join(&file), MAX_BYTES, Links::Followed);
+        Ok((file, text.map_err(|why| why.to_string())?))
+    };
+    files.into_iter().filter(|file| is_source(file)).map(text).collect()
+}
+
+/// The files below `folder`, relative to it.
+fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    let (mut files, mut open) = (Vec::new(), vec![PathBuf::new()]);
+    while let Some(inside) = open.pop() {
+        for entry in fs::read_dir(folder.join(&inside))? {
+            let entry = entry?;
+            let path = inside.join(entry.file_name());
+            if entry.file_name().as_encoded_bytes().starts_with(b".") {
+                continue;
+            }
+            if entry.path().is_dir() { open.push(path) } else { files.push(path) }
+        }
+    }
+    files.sort();
+    Ok(files)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn course(files: &[&str]) -> tempfile::TempDir {
+        let folder = tempfile::tempdir().expect("a folder");
+        for file in files {
+            let path = folder.path().join(file);
+            fs::create_dir_all(path.parent().expect("a folder")).expect("made");
+            fs::write(path, "").expect("written");
+        }
+        folder
+    }
+
+    /// The package that counts, or why none does.
+    fn package(
+        files: &[&str],
+        named: Option<&str>,
+        submission: Option<&str>,
+    ) -> Result<PathBuf, String> {
+        let course = course(files);
+        let settings = GoSettings { package: named.map(PathBuf::from), ..GoSettings::default() };
+        let found = Course::read(course.path(), &settings, submission.map(Path::new));
+        found.map(|course| course.package).map_err(|stop| stop.message)
+    }
+
+    #[test]
+    fn the_package_with_the_tests_counts() {
+        let one = ["raft/a_test.go", "labrpc/labrpc.go"];
+        assert_eq!(package(&one, None, None), Ok("raft".into()));
+        assert_eq!(package(&one, None, Some("/ann/lab")), Ok("raft".into()));
+        assert_eq!(package(&["src/raft/a_test.go"], None, None), Ok("raft".into()));
+        let two = ["raft/a_test.go", "kv/b_test.go"];
+        assert_eq!(package(&two, Some("kv"), None), Ok("kv".into()));
+        assert_eq!(package(&two, None, Some("/ann/src/kv")), Ok("kv".into()));
+    }
+
+    #[test]
+    fn what_is_not_clear_is_an_error() {
+        let why = |files: &[&str], named| package(files, named, None).expect_err("wrong");
+        assert!(why(&["a.go"], None).ends_with("have no *_test.go"));
+        let two = ["raft/a_test.go", "kv/b_test.go"];
+        let whole = [&two[..], &["raft/a.go", "kv/b.go"]].concat();
+        assert!(why(&whole, None).contains("have all of each package (kv, raft); take out"));
+        assert!(why(&two, Some("x")).ends_with("have no x/*_test.go, but those of kv, raft"));
+    }
+
+    #[test]
+    fn a_lab_ends_where_its_student_does() {
+        let course =
+            Course { folder: "/course".into(), package: "raft/raft".into(), ..Course::default() };
+        let root = |folder: &str| course.root_of(Path::new(folder), Path::new("/class/ann"));
+        assert_eq!(root("/class/ann/lab/raft/raft"), Some("/class/ann/lab".into()));
+        assert_eq!(root("/class/ann/lab/mine"), Some("/class/ann/lab".into()));
+        assert_eq!(root("/class/ann"), None);
+    }
+}
