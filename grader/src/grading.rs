@@ -129,7 +129,7 @@ impl<'a> Grading<'a> {
             suites: self.suites.clone(),
             count: self.plan.count,
             is_named: self.plan.selection.is_named(),
-            made_with: crate::build::made_with(self.harness, self.source)?,
+            made_with: crate::build::made_with(self.harness, self.source),
         })
     }
 
@@ -148,8 +148,8 @@ impl<'a> Grading<'a> {
             tests
         };
         let mut tests = planned(&plan.world);
-        let on_real_clock = match (self.source, plan.world.clock) {
-            (Source::Go(_), Clock::Sim) => planned(&plan.world.on(Clock::Real)),
+        let on_real_clock = match (self.source.has_contracts(), plan.world.clock) {
+            (false, Clock::Sim) => planned(&plan.world.on(Clock::Real)),
             _ => Vec::new(),
         };
         // A Go test may compute for as long as on the real clock, and its judge may start it twice.

@@ -244,6 +244,11 @@ impl Settings {
         file.filter(|_| self.build != BuildSettings::default())
     }
 
+    /// The file, where it gives a course labs, scenarios or limits of its own.
+    pub(crate) fn of_course(&self) -> Option<&Path> {
+        self.of_build().filter(|_| self.build.has_course())
+    }
+
     /// The file, where it says how labs in Go are built and which suites they have.
     pub(crate) fn of_go(&self) -> Option<&Path> {
         let file = self.file.as_ref().map(|file| file.path.as_path());

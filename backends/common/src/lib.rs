@@ -3,6 +3,7 @@
 //!
 //! | module | what |
 //! | --- | --- |
+//! | [`interface`] | what the command asks of a backend |
 //! | [`harness`] | a submission that is built, and what judges it |
 //! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
 //! | [`diagnosis`] | messages of a compiler |
@@ -28,6 +29,7 @@ pub mod diagnosis;
 pub mod exit;
 pub mod files;
 pub mod harness;
+pub mod interface;
 pub mod machine;
 pub mod process;
 pub mod refusal;

@@ -5,6 +5,7 @@
 //! | [`settings`] | the table `[go]` of the settings file |
 //! | [`plan`] | finds the labs in a folder, and reads a course's files |
 //! | [`build`] | from a package to a program with its tests, and to what judges it |
+//! | `interface` | what the command calls |
 //!
 //! The parts in Go lie beside this crate's sources: `judge/`, `runtime/` and `shell/`.
 
@@ -16,6 +17,7 @@
 #![allow(clippy::missing_errors_doc, reason = "a `Stop` says itself why the command ends")]
 
 pub mod build;
+mod interface;
 pub mod plan;
 pub mod settings;
 
@@ -23,3 +25,4 @@ use backend::{
     cache, diagnosis, exit, files, harness, machine, process, refusal, signals, terminal,
 };
 use classroom::intake::{finder, folders};
+pub use interface::CourseTests;

@@ -2,6 +2,7 @@
 //!
 //! | module | what |
 //! | --- | --- |
+//! | [`backends`] | the builder of each kind of submission |
 //! | [`prebuilt`] | the libraries that submissions are linked to, built once by `cargo` |
 //! | `extra_libraries` | libraries that a course adds to them |
 //! | `course` | compiles a course's own labs and tests, and links a judge with them |
@@ -21,6 +22,7 @@
 //! | [`servers`] | servers in other languages: builds them, and talks to one |
 //! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
 
+pub(crate) mod backends;
 pub(crate) mod cargo;
 mod changes;
 mod code;
@@ -52,7 +54,6 @@ use confine::Sandbox;
 use protocol::{Catalogue, Isolation, SuiteInfo, harmless};
 use runner::{Judge, Program};
 use sha2::{Digest, Sha256};
-use xxhash_rust::xxh3::xxh3_64;
 
 use crate::exit::{Result, SETUP, Stop};
 use crate::lab::RAFT;
@@ -63,10 +64,10 @@ use crate::plan::submission::Source;
 use crate::plan::{Base, embedded};
 use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
+use backends::Tools;
 use prebuilt::{BuildFor, Prebuilt};
 use rust::{Programs, RustBuilder};
 use servers::Ready;
-use sources::Sources;
 
 /// The harness of the executable `program`, which is asked for its suites.
 fn given(program: &Path, sandbox: &Sandbox, interrupt: &Interrupt) -> Result<Harness> {
@@ -86,45 +87,21 @@ fn changed(mut harness: Harness, settings: &BuildSettings) -> Result<Harness> {
 }
 
 /// All that the runs of `harness` are made with, by name: the same on every machine that has it.
-pub(crate) fn made_with(harness: &Harness, source: &Source) -> Result<BTreeMap<String, String>> {
-    let submission = match source {
-        Source::Package(_) | Source::Go(_) | Source::Command(_) => digest(Ok(source)),
-        Source::Harness(_) => {
-            let program = &harness.program.path;
-            let content = std::fs::read(program).map_err(|error| {
-                machine::fault(format_args!("cannot read {}", program.display()), error)
-            })?;
-            format!("{:016x}", xxh3_64(&content))
-        }
-    };
-    let made_with = [("the submission's content", submission), ("the toolkit", embedded::name())];
+pub(crate) fn made_with(harness: &Harness, source: &Source) -> BTreeMap<String, String> {
+    let made_with =
+        [("the submission's content", digest(Ok(source))), ("the toolkit", embedded::name())];
     let shared = harness.isolation.filter(|it| *it != Isolation::Full);
     let all = made_with.into_iter().chain(shared.map(|it| ("--isolation", it.to_string())));
     let all = all.chain(harness.course.clone().map(|course| (COURSE, course)));
-    Ok(all.map(|(name, content)| (name.to_owned(), content)).collect())
+    all.map(|(name, content)| (name.to_owned(), content)).collect()
 }
 
 /// A hash of all that is taken of the submission `source`; or of why nothing is.
 pub(crate) fn digest(source: Result<&Source, &NoPackage>) -> String {
     let mut hash = Sha256::new();
-    let mut add = |text: &[u8]| {
-        hash.update((text.len() as u64).to_le_bytes());
-        hash.update(text);
-    };
     match source {
-        Err(NoPackage(why)) => add(why.as_bytes()),
-        Ok(Source::Go(package)) => go_labs::build::hash(package, &mut hash),
-        Ok(Source::Command(servers)) => servers.content().iter().for_each(|part| add(part)),
-        Ok(source) => match Sources::read(source.path()) {
-            Err(refusals) => refusals.iter().for_each(|one| add(one.to_string().as_bytes())),
-            Ok(sources) => {
-                for (file, text) in &sources.files {
-                    add(file.as_os_str().as_encoded_bytes());
-                    add(text.as_bytes());
-                }
-                add(sources.rustfmt.unwrap_or_default().as_bytes());
-            }
-        },
+        Ok(source) => source.hash(&mut hash),
+        Err(NoPackage(why)) => backend::interface::add(&mut hash, why),
     }
     let mut text = String::new();
     for byte in &hash.finalize()[..16] {
@@ -163,11 +140,12 @@ pub(crate) fn harness_for(
     base: &Base,
     interrupt: &Interrupt,
 ) -> Result<Harness> {
-    build(source, needs, base, interrupt).map_err(|stop| {
+    let tools = Tools::new(base, interrupt);
+    tools.build(source, needs).map_err(|stop| {
         if !trial::is_suspect(&stop, source) {
             return stop;
         }
-        trial::blame(stop, |output| trial::of(source, output, base, interrupt))
+        trial::blame(stop, |output| tools.trial(source, output))
     })
 }
 
@@ -178,38 +156,10 @@ pub(crate) fn harness_for_points(
     base: &Base,
     interrupt: &Interrupt,
 ) -> Result<Harness> {
-    build(source, needs, base, interrupt)
-        .map_err(|stop| trial::blame(stop, |output| trial::of(source, output, base, interrupt)))
-}
-
-fn build(source: &Source, needs: Needs<'_>, base: &Base, interrupt: &Interrupt) -> Result<Harness> {
-    match source {
-        Source::Harness(program) => {
-            let isolation = Some(needs.isolation).filter(|it| *it != Isolation::Full);
-            changed(
-                Harness { isolation, ..given(program, &base.sandbox, interrupt)? },
-                &base.settings.build,
-            )
-        }
-        Source::Command(servers) => {
-            with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
-                builder.judge_of(servers)
-            })
-        }
-        Source::Go(package) => {
-            base.go(package.race, interrupt, true)?.harness(package, needs.suites)
-        }
-        Source::Package(package) if is_reference(package, base)? => {
-            with_builder(BuildFor::Reference, base, interrupt, |builder| {
-                builder.hosted(&builder.reference(needs.isolation)?, needs.isolation)
-            })
-        }
-        Source::Package(package) => {
-            with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
-                builder.harness(package, needs.isolation)
-            })
-        }
-    }
+    let tools = Tools::new(base, interrupt);
+    tools
+        .build(source, needs)
+        .map_err(|stop| trial::blame(stop, |output| tools.trial(source, output)))
 }
 
 /// Whether these are the toolkit's own solutions.
@@ -277,14 +227,6 @@ impl RustBuilder<'_> {
             harness.files.0.push(placed);
         }
         changed(Harness { isolation: Some(isolation), ..harness }, self.settings)
-    }
-
-    /// The submission in `package`, built, and its suites: those that run it, and the one that only
-    /// reads its sources.
-    pub(crate) fn harness(&self, package: &Package, isolation: Isolation) -> Result<Harness> {
-        let mut harness = self.hosted(&self.programs(package, isolation)?, isolation)?;
-        harness.catalogue.suites.push(style::suite::info(style::Rule::default_points));
-        Ok(harness)
     }
 
     /// The judge of `servers` that a command starts, and the suites of Raft.

@@ -5,17 +5,13 @@ use std::path::Path;
 pub(crate) use backend::trial::blame;
 use backend::trial::{attempt, write};
 
-use super::prebuilt::BuildFor;
 use super::rust::RustBuilder;
-use super::with_builder;
 use crate::exit::{Result, Stop};
 use crate::language::{self, Language};
 use crate::machine::{self, tools, tools::Tool};
 use crate::package::SERVERS;
-use crate::plan::Base;
 use crate::plan::command::Servers;
 use crate::plan::submission::Source;
-use crate::signals::Interrupt;
 
 /// A server that needs only a shell, for languages without a starter package.
 const SHELL_SERVER: &str = r#"while read -r event; do echo '{"type":"done"}'; done"#;
@@ -23,32 +19,12 @@ const SHELL_SERVER: &str = r#"while read -r event; do echo '{"type":"done"}'; do
 /// Whether a failed build is worth a trial although no points depend on it. Students should not
 /// wait for one after each compiler error.
 pub(super) fn is_suspect(stop: &Stop, source: &Source) -> bool {
-    let is_explained = match source {
-        Source::Command(_) => {
-            !stop.details.is_empty() && Tool::missed_in(&stop.details).next().is_none()
-        }
-        _ => !stop.mistakes.is_empty(),
-    };
-    !is_explained || [&stop.message, &stop.details].iter().any(|it| machine::advice(it).is_some())
+    !source.explains(stop)
+        || [&stop.message, &stop.details].iter().any(|it| machine::advice(it).is_some())
 }
 
-/// Makes the trial for the language of `source`, whose failure has printed `output`.
-pub(crate) fn of(source: &Source, output: &str, base: &Base, interrupt: &Interrupt) -> Result<()> {
-    match source {
-        // It was built elsewhere, and has no language.
-        Source::Harness(_) => Ok(()),
-        Source::Go(package) => base.go(package.race, interrupt, true)?.trial(),
-        Source::Package(_) | Source::Command(_) => {
-            with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
-                with(builder, source, output)
-            })
-        }
-    }
-}
-
-/// Like [`of`], with a `builder` that is ready.
-pub(crate) fn with(builder: &RustBuilder<'_>, source: &Source, output: &str) -> Result<()> {
-    let Source::Command(failed) = source else { return rust(builder) };
+/// The trial for the language of servers that have `failed`, and printed `output`.
+pub(super) fn like(failed: &Servers, output: &str, builder: &RustBuilder<'_>) -> Result<()> {
     let commands = failed.build.iter().chain([&failed.command]);
     let started = commands.filter_map(|command| Tool::started_by(command));
     let tools: Vec<Tool> = started.chain(Tool::missed_in(output)).collect();

@@ -97,9 +97,9 @@ pub(crate) fn bench(args: BenchArgs, base: &Base) -> Result<u8> {
     let screen = Screen::beside(json.as_ref());
     let source = intake::source(&args.submission, base)?;
     let interrupt = Interrupt::listen()?;
-    let figures = match &source {
-        Source::Go(package) => go::measure(package, &source, base, &interrupt)?,
-        _ => measure(&source, args.mapreduce, base, &interrupt)?,
+    let figures = match source.go() {
+        Some(package) => go::measure(package, &source, base, &interrupt)?,
+        None => measure(&source, args.mapreduce, base, &interrupt)?,
     };
 
     screen.print(&table(&figures))?;

@@ -14,7 +14,6 @@ use crate::intake;
 use crate::machine;
 use crate::plan::Base;
 use crate::plan::command::Servers;
-use crate::plan::submission::Source;
 use crate::signals::Interrupt;
 use crate::terminal::{self, Detail, Screen};
 use crate::trace::TraceFile;
@@ -29,7 +28,7 @@ const LAST_WORDS: usize = 20;
 /// Talks to a server and says what it does wrong.
 pub(crate) fn check(args: &CheckArgs, base: &Base) -> Result<u8> {
     let source = intake::source(&args.submission, base)?;
-    let Source::Command(Servers { command, .. }) = &source else {
+    let Some(Servers { command, .. }) = source.servers() else {
         let why = "this is for servers that speak JSON lines: name the command that starts one \
                    with --node, or write it into the submission's node.toml";
         return Err(Stop::usage(why));

@@ -6,6 +6,7 @@ use std::fmt::Write;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use go_labs::CourseTests;
 use jiff::Timestamp;
 use protocol::Catalogue;
 use reports::class;
@@ -44,7 +45,6 @@ use crate::exit::{self, CLASS_UNFINISHED, PASSED, Result, Stop, WRITE_FAILED};
 use crate::intake::finder::Lab;
 use crate::plan::Base;
 use crate::plan::select::labs_of;
-use crate::plan::submission::Source;
 use crate::plan::toolkit::Toolkit;
 use crate::proof::Proof;
 use crate::session::about;
@@ -135,8 +135,7 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
 
 /// The folders of this machine that the reports on a submission may name.
 fn places(plan: &ClassPlan, roster: &Roster, toolkit: &Toolkit) -> Places {
-    let course =
-        if let Lab::Go(course) = &plan.intake.finder.lab { Some(&course.folder) } else { None };
+    let course = plan.intake.finder.lab.course().map(|course| &course.folder);
     let class = [&roster.download.folder, &plan.out].into_iter().chain(course).cloned();
     let ours = [plan.intake.workspace.path(), toolkit.root()].map(Path::to_owned);
     let machine = [Some(toolkit.target()), env::home_dir(), Some(env::temp_dir())];
@@ -145,7 +144,7 @@ fn places(plan: &ClassPlan, roster: &Roster, toolkit: &Toolkit) -> Places {
 
 /// Says so where the machine cannot keep the servers of a submission apart.
 fn warn_of_servers(entries: &[Entry], base: &Base) {
-    let has_servers = |entry: &Entry| matches!(entry.package, Ok(Source::Command(_)));
+    let has_servers = |entry: &Entry| matches!(&entry.package, Ok(it) if it.servers().is_some());
     if entries.iter().any(has_servers)
         && let Some(why) = servers::not_apart(&base.sandbox)
     {
@@ -161,9 +160,9 @@ fn builder<'a>(
     prebuilt: &'a mut Option<Prebuilt>,
     interrupt: &'a Interrupt,
 ) -> Result<Builder<'a>> {
-    if let Lab::Go(course) = lab {
+    if let Some(course) = lab.course() {
         course.remark().iter().for_each(|remark| crate::terminal::warn(remark));
-        return Ok(Builder::Go(base.go(false, interrupt, false)?, course));
+        return Ok(Builder::Go(CourseTests { course, builder: base.go(false, interrupt, false)? }));
     }
     let settings = &base.settings.build;
     let built = Prebuilt::build(BuildFor::Submissions(&[]), toolkit, settings, interrupt)?;

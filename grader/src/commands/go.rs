@@ -1,5 +1,6 @@
 //! The commands under `grader go`.
 
+use go_labs::CourseTests;
 use go_labs::build::install;
 use go_labs::plan::course::Course;
 use reports::units;
@@ -52,7 +53,7 @@ pub(crate) fn gradescope(args: &GradescopeArgs, base: &Base) -> Result<u8> {
     let (catalogue, carried) = (builder.suites(&course)?, builder.carried(&course)?);
     drop(activity);
     course.remark().iter().for_each(|remark| terminal::warn(remark));
-    let builder = Builder::Go(builder, &course);
+    let builder = Builder::Go(CourseTests { course: &course, builder });
     let environment = Environment { base, builder, interrupt: &interrupt };
     let plan = proof::autograder::check(&environment, &catalogue, settings)?;
     let suites = plan.selection.apply(&catalogue)?;

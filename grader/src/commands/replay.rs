@@ -104,13 +104,10 @@ fn suggest_the_real_clock(result: &RunResult) {
 
 /// Why a run with the same seed may be another one.
 fn changed(source: &Source) -> &'static str {
-    match source {
-        Source::Go(_) => {
-            "Go, the toolkit or the submission has changed, or the run depends on the machine"
-        }
-        Source::Package(_) | Source::Command(_) | Source::Harness(_) => {
-            "the submission or the toolkit has changed"
-        }
+    if source.has_contracts() {
+        "the submission or the toolkit has changed"
+    } else {
+        "Go, the toolkit or the submission has changed, or the run depends on the machine"
     }
 }
 

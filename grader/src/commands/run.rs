@@ -9,7 +9,8 @@ use reports::{Report, Shard, Writer};
 use runner::shares::Shares;
 
 use super::next_step;
-use crate::build::{self, Harness, Needs, trial};
+use crate::build::backends::Tools;
+use crate::build::{self, Harness, Needs};
 use crate::cli::values::Seed;
 use crate::cli::{NoTests, RunArgs};
 use crate::exit::{self, Fault, NO_TESTS, Result, Stop};
@@ -18,7 +19,6 @@ use crate::grading::Grading;
 use crate::intake;
 use crate::machine;
 use crate::outputs::Outputs;
-use crate::plan::submission::Source;
 use crate::plan::{Base, Plan};
 use crate::proof::autograder;
 use crate::session::deadline::{self, Deadline};
@@ -101,7 +101,7 @@ impl Call<'_> {
             grading.order = Order::TestByTest;
         }
         plan.marking.check(&harness.catalogue)?;
-        if let (true, Source::Package(package)) = (grading.reads(), &plan.source) {
+        if let Some(package) = plan.source.package().filter(|_| grading.reads()) {
             grading.style = Some(build::look(package, base, &interrupt)?);
         }
         if plan.no_run {
@@ -129,7 +129,7 @@ impl Call<'_> {
         let has_points = report.score.as_ref().is_some_and(|marks| marks.score.points > 0.0);
         if is_graded && is_out_of_time && !has_points && interrupt.signal().is_none() {
             // The deadline has cancelled the token of `interrupt`.
-            trial::of(&plan.source, "", base, &Interrupt::listen()?)?;
+            Tools::new(base, &Interrupt::listen()?).trial(&plan.source, "")?;
         }
         self.deliver(&report, part, &harness, &interrupt)?;
         Ok(interrupt.signal().map_or_else(|| self.code(&report), exit::interrupted))
@@ -177,7 +177,7 @@ impl Call<'_> {
         let folder = logs.folder().to_owned();
         let report = grading.report(&session, about, logs, &shares.join(), cancel, &mut reporter);
         let mut report = self.marked(report);
-        if self.plan.source.has_traces() {
+        if self.plan.source.has_contracts() {
             let aftermath = interrupt.cancel_aftermath();
             let what = "recording some runs for the report";
             let mut activity = Activity::new(what.to_owned());

@@ -166,7 +166,7 @@ impl ExplorePlan {
             ("--policy", policy.map_or_else(String::new, |policy| policy.to_string())),
             ("--keep-going", keep_going.to_string()),
         ]);
-        terms.extend(crate::build::made_with(harness, &self.source)?);
+        terms.extend(crate::build::made_with(harness, &self.source));
         Ok(terms)
     }
 }

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use backend::interface::Find;
 use classroom::intake::finder::{self, Finds, NoPackage, Submission};
 use classroom::intake::workspace::Workspace;
 use go_labs::plan::course::Course;
@@ -13,9 +14,8 @@ use crate::build;
 use crate::build::manifest::{Manifest, inherited_edition};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::package::{self, Package};
-use crate::plan::command::Servers;
 use crate::plan::search::{self, Found};
-use crate::plan::submission::{GoPackage, Source};
+use crate::plan::submission::Source;
 use crate::plan::toolkit;
 
 /// The kind of submission that a class hands in.
@@ -29,6 +29,22 @@ pub(crate) enum Lab {
     Go(Course),
 }
 
+impl Lab {
+    /// The course's tests, for labs in Go.
+    pub(crate) fn course(&self) -> Option<&Course> {
+        if let Self::Go(course) = self { Some(course) } else { None }
+    }
+
+    /// The backends that find its submissions. Where two find one in a folder, the first counts.
+    fn backends(&self) -> Vec<&dyn Find<Source>> {
+        match self {
+            Self::Any => vec![&search::InAnyLanguage, &search::InRust],
+            Self::Rust => vec![&search::InRust],
+            Self::Go(course) => vec![course],
+        }
+    }
+}
+
 /// The rules by which submissions are found.
 #[derive(Debug)]
 pub(crate) struct Finder {
@@ -38,7 +54,7 @@ pub(crate) struct Finder {
 
 impl Submission for Source {
     fn path(&self) -> &Path {
-        self.path()
+        (**self).path()
     }
 
     fn digest(found: Result<&Self, &NoPackage>) -> String {
@@ -54,12 +70,7 @@ impl finder::Finder for Finder {
     }
 
     fn is_submission(&self, folder: &Path) -> bool {
-        let has_package = || folder.join(Manifest::FILE).is_file() && Package::read(folder).is_ok();
-        match &self.lab {
-            Lab::Any => has_package() || Servers::own(folder).is_some(),
-            Lab::Rust => has_package(),
-            Lab::Go(_) => handed_in::is_package(folder),
-        }
+        self.lab.backends().iter().any(|backend| backend.is_submission(folder))
     }
 
     /// Leaves out untouched starters if there are other submissions.
@@ -70,7 +81,9 @@ impl finder::Finder for Finder {
         let (starters, mut others): (Vec<_>, Vec<_>) =
             self.any(folder, root, depth).into_iter().partition(is_untouched);
         // The search ends at a package, and a solution may lie inside of the starter.
-        for starter in starters.iter().filter(|one| matches!(one.package, Ok(Source::Package(_)))) {
+        for starter in
+            starters.iter().filter(|one| matches!(&one.package, Ok(it) if it.package().is_some()))
+        {
             let inside = search::folders(&starter.path).unwrap_or_default();
             let inside = inside.iter().flat_map(|folder| self.any(folder, root, depth));
             others.extend(inside.filter(|one| one.package.is_ok() && !is_untouched(one)));
@@ -91,12 +104,13 @@ impl finder::Finder for Finder {
         // Whoever spoiled the Cargo.toml is told so, whatever else there is.
         let is_work = |one: &Found<Source>| match &one.package {
             Ok(source) => !self.is_partial(source),
-            Err(_) => package::may_be_submission(&one.path) && !matches!(self.lab, Lab::Go(_)),
+            Err(_) => package::may_be_submission(&one.path) && self.lab.course().is_none(),
         };
         let is_work = others.iter().any(is_work);
         let mut notes: Vec<String> = starters.iter().map(note).collect();
-        let is_below =
-            |one: &Found<Source>| matches!(one.package, Ok(Source::Go(_))) && one.path != folder;
+        let is_below = |one: &Found<Source>| {
+            matches!(&one.package, Ok(it) if it.go().is_some()) && one.path != folder
+        };
         if others.iter().all(is_below) && handed_in::is_package(folder) {
             notes.push(
                 "the Go files at the top are not graded, but those in the lab's folder".into(),
@@ -130,25 +144,14 @@ impl finder::Finder for Finder {
 
 impl Finder {
     fn any(&self, folder: &Path, root: &Path, depth: usize) -> Vec<Found<Source>> {
-        let packages =
-            || search::all(folder, root, depth).into_iter().map(|one| one.map(Source::Package));
-        match &self.lab {
-            Lab::Any => {
-                let servers = search::servers(folder, root, depth);
-                // Where there are both, the servers count, as in `grader run`.
-                let is_new = |one: &Found<Source>| {
-                    let is_there = servers.iter().any(|other| other.path == one.path);
-                    servers.is_empty() || (one.package.is_ok() && !is_there)
-                };
-                let packages: Vec<_> = packages().filter(is_new).collect();
-                servers.into_iter().chain(packages).collect()
-            }
-            Lab::Rust => packages().collect(),
-            Lab::Go(course) => {
-                let source = |one: Found<GoPackage>| one.map(Source::Go);
-                handed_in::all(folder, root, course, depth + 1).into_iter().map(source).collect()
-            }
+        let mut all: Vec<Found<Source>> = Vec::new();
+        for backend in self.lab.backends() {
+            let is_new = |one: &Found<Source>| all.iter().all(|other| other.path != one.path);
+            let mut found = backend.all(folder, root, depth);
+            found.retain(|one| all.is_empty() || (one.package.is_ok() && is_new(one)));
+            all.extend(found);
         }
+        all
     }
 
     /// The folder with single Rust files, if `finds` in `folder` has no whole package of the
@@ -160,7 +163,7 @@ impl Finder {
     ) -> Option<(&'a Path, Vec<&'a Path>)> {
         let paths = || finds.found.iter().map(|one| one.path.as_path()).collect();
         match &finds.found[..] {
-            _ if matches!(self.lab, Lab::Go(_)) || folder.is_symlink() || finds.is_work => None,
+            _ if self.lab.course().is_some() || folder.is_symlink() || finds.is_work => None,
             [Found { package: Ok(source), path }] if self.is_partial(source) => {
                 Some((path, vec![]))
             }
@@ -173,14 +176,14 @@ impl Finder {
     /// Whether `source` is a package that lacks files which the starter has.
     fn is_partial(&self, source: &Source) -> bool {
         let lacks_module = |package: &Package| self.starters.has_missing_module(&package.path);
-        lacks_library(source) || matches!(source, Source::Package(it) if lacks_module(it))
+        lacks_library(source) || source.package().is_some_and(lacks_module)
     }
 }
 
 /// Whether it is a `Cargo.toml` without the library that it names: a platform has flattened the
 /// folders, or only some files were handed in.
 pub(super) fn lacks_library(source: &Source) -> bool {
-    let Source::Package(Package { path, .. }) = source else { return false };
+    let Some(Package { path, .. }) = source.package() else { return false };
     let text = files::text(&path.join(Manifest::FILE), SETTINGS_CAP, Links::Refused);
     let manifest = Manifest::parse(&text.unwrap_or_default(), inherited_edition(path));
     manifest.is_ok_and(|manifest| path.join(manifest.library).symlink_metadata().is_err())

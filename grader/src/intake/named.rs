@@ -48,11 +48,10 @@ pub(crate) fn source(args: &SubmissionArgs, base: &Base) -> Result<Source> {
     let opened = opener.open(&Upload::named(PathBuf::new(), real.clone()), &real, &workspace)?;
     let folder = match (&opened.found[..], plain) {
         (_, Some(plain)) if opened.notes.is_empty() && opened.folder == real => return plain,
-        ([Found { package: Ok(Source::Go(package)), .. }], _) => {
-            let lab = package.root.as_ref().filter(|root| root.starts_with(&opened.folder));
-            lab.unwrap_or(&package.folder).clone()
+        ([Found { package: Ok(source), .. }], _) => {
+            let lab = source.go().and_then(|package| package.root.as_deref());
+            lab.filter(|root| root.starts_with(&opened.folder)).unwrap_or(source.path()).to_owned()
         }
-        ([Found { package: Ok(source), .. }], _) => source.path().to_owned(),
         (_, Some(plain)) if opened.folder == real => return plain,
         ([Found { package: Err(why), .. }], _) if opened.folder == real => {
             return Err(Stop::no_package(why));

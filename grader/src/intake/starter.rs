@@ -19,7 +19,7 @@ use crate::files::{self, Links, SETTINGS_CAP};
 use crate::lab::{Lab, Labs};
 use crate::language;
 use crate::plan::search;
-use crate::plan::submission::{GoPackage, Source};
+use crate::plan::submission::Source;
 use crate::scaffold::draft::Draft;
 
 const LIBRARY: &str = "src/lib.rs";
@@ -83,23 +83,22 @@ impl Starters {
             let mut sources = files.iter().filter(|(file, _)| is_rust(file));
             sources.all(|(file, text)| has(&folder.join(file), text))
         };
-        match source {
-            Source::Package(package) => {
-                let is_ours = |labs: Labs| {
-                    // Templates are filled in only when the plain files fit.
-                    let mut files = labs.each().flat_map(Lab::starter_files);
-                    let fits = files.all(|(path, text)| has(&folder.join(path), text));
-                    fits && has_sources(&ours(labs, &package.name))
-                };
-                self.course.as_ref().is_some_and(|(files, _)| has_sources(files))
-                    || Labs::singly().chain([Labs::built_in()]).any(is_ours)
-            }
-            Source::Command(_) => language::all().iter().any(|language| {
+        if let Some(package) = source.package() {
+            let is_ours = |labs: Labs| {
+                // Templates are filled in only when the plain files fit.
+                let mut files = labs.each().flat_map(Lab::starter_files);
+                let fits = files.all(|(path, text)| has(&folder.join(path), text));
+                fits && has_sources(&ours(labs, &package.name))
+            };
+            self.course.as_ref().is_some_and(|(files, _)| has_sources(files))
+                || Labs::singly().chain([Labs::built_in()]).any(is_ours)
+        } else if source.servers().is_some() {
+            language::all().iter().any(|language| {
                 let own = |(name, _): &&(&str, &str)| [language.source, "node.toml"].contains(name);
                 language.files.iter().filter(own).all(|(name, text)| has(&folder.join(name), text))
-            }),
-            Source::Go(package) => is_the_courses(package),
-            Source::Harness(_) => false,
+            })
+        } else {
+            source.is_the_courses()
         }
     }
 
@@ -303,21 +302,4 @@ pub(super) fn rust_files(folder: &Path, starters: &[&Path]) -> Written {
 fn listed<'a>(files: impl Iterator<Item = &'a PathBuf>) -> Option<String> {
     let names: Vec<String> = files.map(|file| harmless::line(&file.to_string_lossy())).collect();
     remarks::listed(&names.iter().map(String::as_str).collect::<Vec<_>>())
-}
-
-/// Whether each Go file of `package` is as the course handed it out.
-fn is_the_courses(package: &GoPackage) -> bool {
-    if !package.labs.is_empty() {
-        return package.labs.iter().all(is_the_courses);
-    }
-    let Some(course) = &package.course else { return false };
-    let entries = fs::read_dir(&package.folder).into_iter().flatten().flatten();
-    let is_written = |name: &str| Path::new(name).extension().is_some_and(|kind| kind == "go");
-    let mut names = entries.filter_map(|entry| entry.file_name().into_string().ok());
-    names.all(|name| {
-        let given = course.folder.join(&course.package).join(&name);
-        !is_written(&name)
-            || name.ends_with("_test.go")
-            || fs::read_to_string(given).is_ok_and(|text| has(&package.folder.join(name), &text))
-    })
 }

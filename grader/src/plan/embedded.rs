@@ -111,8 +111,9 @@ mod tests {
     }
 
     /// All that may be in it, so that what is new in the workspace stays here until it is named.
-    const EMBEDDED: [&str; 22] = [
+    const EMBEDDED: [&str; 23] = [
         "backends",
+        "classroom",
         "docs",
         "engine",
         "grader",

@@ -19,12 +19,12 @@ pub(crate) fn resolve(asked: Isolation, is_own: bool) -> Isolation {
 /// Whether `source` is the reference, or the package in the current folder.
 pub(crate) fn is_own(source: &Source, args: &SubmissionArgs, settings: &Settings) -> bool {
     let is_named = args.submission.is_some() || settings.submission.is_some();
-    matches!(source, Source::Package(_)) && (args.reference || !is_named)
+    source.package().is_some() && (args.reference || !is_named)
 }
 
 /// Refuses one process for servers that a command starts.
 pub(crate) fn check(isolation: Isolation, source: &Source) -> Result<()> {
-    if isolation == Isolation::None && matches!(source, Source::Command(_)) {
+    if isolation == Isolation::None && source.servers().is_some() {
         let why = "servers that a command starts always have processes of their own; leave out \
                    --isolation none";
         return Err(Stop::usage(why));

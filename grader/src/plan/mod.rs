@@ -121,8 +121,8 @@ impl Base {
     pub(crate) fn source(&self, args: &SubmissionArgs) -> Result<Source> {
         let source = self.named_source(args)?;
         let races = args.go.race.unwrap_or(false);
-        if let Source::Go(package) = source {
-            return Ok(Source::Go(GoPackage { race: races, ..package }));
+        if let Some(package) = source.go() {
+            return Ok(GoPackage { race: races, ..package.clone() }.into());
         }
         match [(races, "--race"), (args.go.tests.is_some(), "--tests")].iter().find(|(is, _)| *is) {
             None => Ok(source),
@@ -160,7 +160,7 @@ impl Base {
         } else {
             Source::find(given, &folder, &self.toolkit()?)?
         };
-        if rust_only && !matches!(source, Source::Package(_)) {
+        if rust_only && source.package().is_none() {
             let place = source.path().display();
             return Err(Stop::no_package(format!(
                 "the submission in {place} is not in Rust, but the settings say `rust-only`"
@@ -171,7 +171,7 @@ impl Base {
 
     /// Warns where somebody may believe that settings beside the submission count, and they do not.
     pub(crate) fn hint_at_settings(&self, source: &Source) {
-        let Source::Package(package) = source else { return };
+        let Some(package) = source.package() else { return };
         let Some(beside) = Settings::nearest(&package.path) else { return };
         let in_use = self.settings.file.as_ref();
         let in_use = in_use.and_then(|file| file.path.canonicalize().ok());

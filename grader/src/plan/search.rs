@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use backend::interface::Find;
 pub(crate) use classroom::intake::finder::Found;
 use classroom::intake::folders::MAX_FOLDERS;
 pub(crate) use classroom::intake::folders::{below, folders};
@@ -41,21 +42,42 @@ pub(crate) fn all(folder: &Path, root: &Path, depth: usize) -> Vec<Found<Package
     found
 }
 
-/// The submissions in `folder` and below it that say how their servers are started. Links are
-/// followed as long as they stay in `root`.
-pub(crate) fn servers(folder: &Path, root: &Path, depth: usize) -> Vec<Found<Source>> {
-    let is_inside = |place: &PathBuf| place.canonicalize().is_ok_and(|real| real.starts_with(root));
-    // The toolkit's templates say how servers are started, too.
-    let is_own = |place: &PathBuf| {
-        let mut above = place.ancestors().skip(1).take_while(|up| up.starts_with(folder));
-        place.join(SERVERS).symlink_metadata().is_ok() && !above.any(toolkit::is_copy)
-    };
-    let found = below(folder, depth).into_iter().filter(is_own).filter(is_inside);
-    let found = found.filter_map(|path| {
-        let package = Servers::own(&path)?.map(Source::Command);
-        Some(Found { path, package: package.map_err(NoPackage::from) })
-    });
-    found.collect()
+/// Finds packages in Rust.
+pub(crate) struct InRust;
+
+impl Find<Source> for InRust {
+    fn is_submission(&self, folder: &Path) -> bool {
+        folder.join(MANIFEST).is_file() && Package::read(folder).is_ok()
+    }
+
+    fn all(&self, folder: &Path, root: &Path, depth: usize) -> Vec<Found<Source>> {
+        all(folder, root, depth).into_iter().map(|one| one.map(Source::Package)).collect()
+    }
+}
+
+/// Finds submissions that say how their servers are started.
+pub(crate) struct InAnyLanguage;
+
+impl Find<Source> for InAnyLanguage {
+    fn is_submission(&self, folder: &Path) -> bool {
+        Servers::own(folder).is_some()
+    }
+
+    fn all(&self, folder: &Path, root: &Path, depth: usize) -> Vec<Found<Source>> {
+        let is_inside =
+            |place: &PathBuf| place.canonicalize().is_ok_and(|real| real.starts_with(root));
+        // The toolkit's templates say how servers are started, too.
+        let is_own = |place: &PathBuf| {
+            let mut above = place.ancestors().skip(1).take_while(|up| up.starts_with(folder));
+            place.join(SERVERS).symlink_metadata().is_ok() && !above.any(toolkit::is_copy)
+        };
+        let found = below(folder, depth).into_iter().filter(is_own).filter(is_inside);
+        let found = found.filter_map(|path| {
+            let package = Servers::own(&path)?.map(Source::Command);
+            Some(Found { path, package: package.map_err(NoPackage::from) })
+        });
+        found.collect()
+    }
 }
 
 /// The submission in `folder` or below it, if there is exactly one. Links are followed as long as

@@ -1,9 +1,11 @@
 //! Finds the package that is the submission.
 
 use std::fs::{self, DirEntry};
+use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
 use anyhow::Error;
+use backend::interface::Submission;
 use go_labs::plan::course::Course;
 pub(crate) use go_labs::plan::package::GoPackage;
 use go_labs::plan::{TEST, handed_in};
@@ -27,7 +29,39 @@ pub(crate) enum Source {
     /// A command whose processes are servers, in any language.
     Command(Servers),
     /// A harness executable that exists.
-    Harness(PathBuf),
+    Harness(Executable),
+}
+
+/// The file of a harness that was built elsewhere, absolute.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Executable(pub(crate) PathBuf);
+
+/// Evaluates `$body` with `$it` as the submission in `$source`. This is the only match on all
+/// kinds: `build::backends` says what each of them does.
+macro_rules! dispatch {
+    ($source:expr, $it:ident => $body:expr) => {
+        match $source {
+            Source::Package($it) => $body,
+            Source::Go($it) => $body,
+            Source::Command($it) => $body,
+            Source::Harness($it) => $body,
+        }
+    };
+}
+pub(crate) use dispatch;
+
+impl Deref for Source {
+    type Target = dyn Submission;
+
+    fn deref(&self) -> &Self::Target {
+        dispatch!(self, it => it)
+    }
+}
+
+impl From<GoPackage> for Source {
+    fn from(package: GoPackage) -> Self {
+        Self::Go(package)
+    }
 }
 
 impl Source {
@@ -93,18 +127,8 @@ impl Source {
     /// The executable at `path`.
     pub(crate) fn harness(path: &Path) -> Result<Self> {
         match path.canonicalize() {
-            Ok(file) if file.is_file() => Ok(Self::Harness(file)),
+            Ok(file) if file.is_file() => Ok(Self::Harness(Executable(file))),
             _ => Err(Stop::usage(format!("no harness executable at {}", path.display()))),
-        }
-    }
-
-    /// Path of the package or the harness, as replay lines and reports name it.
-    pub(crate) fn path(&self) -> &Path {
-        match self {
-            Self::Package(package) => &package.path,
-            Self::Go(package) => &package.folder,
-            Self::Command(servers) => &servers.folder,
-            Self::Harness(file) => file,
         }
     }
 
@@ -124,20 +148,26 @@ impl Source {
         Ok(Self::Go(package))
     }
 
-    /// Whether its runs can be traced, so that there are pictures of them.
-    pub(crate) fn has_traces(&self) -> bool {
-        !matches!(self, Self::Go(_))
+    /// The package in Rust, if it is one.
+    pub(crate) fn package(&self) -> Option<&Package> {
+        if let Self::Package(package) = self { Some(package) } else { None }
+    }
+
+    /// The servers that a command starts, if it has them.
+    pub(crate) fn servers(&self) -> Option<&Servers> {
+        if let Self::Command(servers) = self { Some(servers) } else { None }
+    }
+
+    /// The lab in Go, if it is one.
+    pub(crate) fn go(&self) -> Option<&GoPackage> {
+        if let Self::Go(package) = self { Some(package) } else { None }
     }
 
     /// Refuses a Go package, for a command that needs a submission with contracts.
     pub(crate) fn with_contracts(self) -> Result<Self> {
-        match &self {
-            Self::Go(GoPackage { folder, .. }) => Err(Stop::usage(format!(
-                "{} is a lab in Go, which this command cannot use; see `grader run`",
-                folder.display()
-            ))),
-            _ => Ok(self),
-        }
+        let why = "is a lab in Go, which this command cannot use; see `grader run`";
+        let refused = Stop::usage(format!("{} {why}", self.path().display()));
+        if self.has_contracts() { Ok(self) } else { Err(refused) }
     }
 }
 

@@ -43,7 +43,7 @@ pub(crate) fn check(
 /// not build either. Loose files are laid over that starter, so its mistake would be everybody's.
 pub(crate) fn blame(stop: Stop, source: &Source, base: &Base, interrupt: &Interrupt) -> Stop {
     let is_suspect = stop.defect().is_some_and(Defect::is_of_build)
-        && matches!(source, Source::Package(_))
+        && source.package().is_some()
         && base.settings.starter.is_none();
     let Some(sources) = is_suspect.then(|| Sources::read(source.path()).ok()).flatten() else {
         return stop;

@@ -11,7 +11,7 @@ use crate::package::Package;
 use crate::plan::submission::Source;
 use crate::scaffold::draft::Draft;
 use crate::scaffold::folder;
-use crate::workers::environment::{Builder, Environment};
+use crate::workers::environment::Environment;
 
 /// What is expected of a control.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,11 +107,8 @@ fn named(role: Role, folder: &Path, environment: &Environment<'_>) -> Result<Con
         Stop::of_course(format!("{file}cannot use the {} in {folder}: {why}", role.name()))
     };
     let folder = folder.canonicalize().map_err(|error| wrong(&error.to_string()))?;
-    let tests = match &environment.builder {
-        Builder::Go(_, course) => Some(course.folder.clone()),
-        Builder::Rust(_) => None,
-    };
-    let go = GoArgs { tests, ..GoArgs::default() };
+    let go =
+        GoArgs { tests: environment.builder.folder().map(Path::to_owned), ..GoArgs::default() };
     let args = SubmissionArgs { submission: Some(folder.clone()), go, ..SubmissionArgs::default() };
     let source = base.source(&args).map_err(|stop| wrong(&stop.message))?;
     Ok(Control { role, source, folder, lab: None })

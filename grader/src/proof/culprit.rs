@@ -6,8 +6,7 @@ use reports::model::TestReport;
 
 use super::Proof;
 use crate::files::line_at;
-use crate::lab::{Labs, course};
-use crate::workers::environment::Builder;
+use crate::lab::Labs;
 
 /// `path` for a message: relative to the current folder, if it lies below that. A folder ends with
 /// a slash, so that a short name is seen to be one.
@@ -24,10 +23,8 @@ impl Proof<'_> {
         let suite = suites.find(|suite| suite.tests.iter().any(|own| own.id == test.id));
         let is_changed = suite.is_some_and(|suite| self.is_changed(suite, &test.id));
         let lab = Labs::all().each().find(|lab| suite.is_some_and(|suite| lab.has(suite)));
-        let folder = match &self.environment.builder {
-            Builder::Go(_, course) => Some(course.folder.clone()),
-            Builder::Rust(_) => lab.and_then(|lab| Some(lab.folder.as_ref()?.join("suite"))),
-        };
+        let folder = self.environment.builder.folder().map(Path::to_owned);
+        let folder = folder.or_else(|| Some(lab?.folder.as_ref()?.join("suite")));
         let source = self.definition(test, folder.as_ref());
         let source = source.or_else(|| folder.map(|folder| shown(&folder)));
         match source {
@@ -42,20 +39,7 @@ impl Proof<'_> {
     /// The file and the line where the course's sources name `test`. Files in `folder` come first,
     /// since two labs may have tests of one name.
     fn definition(&self, test: &TestReport, folder: Option<&PathBuf>) -> Option<String> {
-        let (mut files, name): (Vec<(PathBuf, String)>, _) = match &self.environment.builder {
-            Builder::Go(_, course) => {
-                let files = course.sources().ok()?.into_iter();
-                let files = files.map(|(file, text)| (course.folder.join(file), text));
-                (files.collect(), format!("func {}(", test.course_name))
-            }
-            Builder::Rust(_) => {
-                let files = self.settings().build.labs.iter().flat_map(|folder| {
-                    let files = course::files(folder).unwrap_or_default().into_iter();
-                    files.map(|(file, text)| (folder.join(file), text))
-                });
-                (files.collect(), format!("id: {:?}", test.short_id()))
-            }
-        };
+        let (mut files, name) = self.environment.builder.definition(test);
         files.sort_by_key(|(file, _)| !folder.is_some_and(|folder| file.starts_with(folder)));
         files.iter().find_map(|(file, text)| {
             Some(format!("{}:{}", shown(file), line_at(text, text.find(&name)?)))

@@ -37,12 +37,11 @@ use crate::lab::{self, Labs};
 use crate::machine;
 use crate::plan::TestPlan;
 use crate::plan::select::Selection;
-use crate::plan::submission::Source;
 use crate::session::queue::Order;
 use crate::settings::{FILE, Settings};
 use crate::suggest::hint;
 use crate::terminal::{self, Activity};
-use crate::workers::environment::{Builder, Environment, GradeOptions};
+use crate::workers::environment::{Environment, GradeOptions};
 use crate::workers::{self, Message, Turn, WorkerPool};
 use controls::{Control, Role};
 use record::Record;
@@ -154,7 +153,7 @@ impl Proof<'_> {
         let mut crates = folders
             .filter(|folder| !folder.join(lab::FILE).is_file())
             .flat_map(|folder| lab::course::crates(folder).unwrap_or_default());
-        matches!(self.environment.builder, Builder::Go(..))
+        self.environment.builder.folder().is_some()
             || Labs::all().each().any(|lab| lab.folder.is_some() && lab.has(suite))
             || crates.any(|own| !own.is_api)
             || suite.tests.iter().any(|test| self.is_changed(suite, &test.id))
@@ -266,11 +265,12 @@ impl Proof<'_> {
         let Environment { base, interrupt, .. } = self.environment;
         let ids = |_: &Catalogue| suites.iter().map(|suite| suite.id.clone()).collect();
         let needs = Needs { suites: &ids, isolation: self.tests.world.isolation };
-        let mut harness = match &control.source {
-            source @ Source::Package(package) if build::is_reference(package, base)? => {
+        let source = &control.source;
+        let mut harness = match source.package() {
+            Some(package) if build::is_reference(package, base)? => {
                 build::harness_for(source, needs, base, interrupt)?
             }
-            source => self.environment.build(source, needs)?,
+            _ => self.environment.build(source, needs)?,
         };
         harness.unbuilt.pop().map_or(Ok(harness), Err)
     }

@@ -14,7 +14,6 @@ use crate::exit::Result;
 use crate::files::write_if_changed;
 use crate::plan::TestPlan;
 use crate::terminal;
-use crate::workers::environment::Builder;
 
 /// The file of one proof, and what it says.
 pub(super) struct Record {
@@ -40,10 +39,7 @@ impl Record {
     ) -> Result<Self> {
         let environment = proof.environment;
         let TestPlan { explore, world, .. } = proof.tests;
-        let course = match &environment.builder {
-            Builder::Go(_, course) => Some(&course.folder),
-            Builder::Rust(_) => None,
-        };
+        let course = environment.builder.folder();
         let controls =
             controls.iter().map(|it| (it.role, &it.folder, build::digest(Ok(&it.source))));
         let key = format!(

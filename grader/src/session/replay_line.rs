@@ -13,10 +13,10 @@ use protocol::{Clock, Isolation, Limits, Policy};
 use reports::replay;
 use scenario::Scenario;
 
-use crate::build::Harness;
+use crate::build::{Harness, backends};
 use crate::files::absolute;
 use crate::plan::Base;
-use crate::plan::submission::{GoPackage, Source};
+use crate::plan::submission::Source;
 
 /// Program and settings that all runs of a session were made with.
 #[derive(Clone, Debug)]
@@ -36,17 +36,10 @@ pub(crate) struct Origin {
 impl Origin {
     /// The origin of runs of the program from `source`.
     pub(crate) fn new(source: &Source, harness: &Harness, base: &Base) -> Self {
-        let is_built = matches!(source, Source::Package(_) | Source::Command(_));
-        let config = match source {
-            Source::Package(_) => base.settings.of_build(),
-            Source::Go(_) => base.settings.of_go(),
-            Source::Command(_) | Source::Harness(_) => {
-                base.settings.of_build().filter(|_| base.settings.build.has_course())
-            }
-        };
+        let (toolkit, config) = backends::built_with(source, base);
         Self {
             source: source.clone(),
-            toolkit: base.named_toolkit().filter(|_| is_built),
+            toolkit,
             config: config.map(Path::to_owned),
             unconfined: base.sandbox.mode() == Mode::Off,
             explored: harness.isolation.map(|it| it.of_run(false, Clock::Sim)),
@@ -57,37 +50,18 @@ impl Origin {
     fn words(&self, verb: &str) -> Vec<OsString> {
         let typed = std::env::args_os().next().unwrap_or_default();
         let mut words = vec![command(typed.as_ref()), verb.into()];
-        let mut option = |name: &str, path: &Path| words.extend([name.into(), path.into()]);
-        match &self.source {
-            Source::Package(package) => option("-S", &package.path),
-            Source::Go(GoPackage { folder, course, .. }) => {
-                option("-S", folder);
-                if let Some(course) = course {
-                    option("--tests", &course.folder);
-                }
-            }
-            Source::Command(servers) => {
-                option("-S", &servers.folder);
-                if !servers.is_own {
-                    option("--node", Path::new(&servers.command));
-                }
-            }
-            Source::Harness(file) => option("--harness", file),
-        }
+        words.extend(self.source.options());
         for (name, path) in [("--toolkit", &self.toolkit), ("--config", &self.config)] {
             if let Some(path) = path {
-                option(name, path);
+                words.extend([name.into(), path.into()]);
             }
-        }
-        if matches!(self.source, Source::Go(GoPackage { race: true, .. })) {
-            words.push("--race".into());
         }
         words
     }
 
     /// The command that looks at the sources once more, by one test of a suite that reads.
     pub(crate) fn look_again(&self, test: &str) -> String {
-        if matches!(self.source, Source::Harness(_) | Source::Command(_)) {
+        if self.source.package().is_none() {
             return String::new();
         }
         let (suite, _) = test.split_once('/').unwrap_or((test, ""));
@@ -242,7 +216,7 @@ mod tests {
 
     #[test]
     fn a_scenario_is_one_word() {
-        let origin = origin(Source::Harness("/it".into()));
+        let origin = origin(Source::Harness(crate::plan::submission::Executable("/it".into())));
         let scenario: Scenario =
             "servers 5; until 3s; 1 partition 0 | 1; 2 heal".parse().expect("a scenario");
         let (_, args) = read(&line(&origin, ReplayTarget::Scenario(&scenario)).to_string());

@@ -2,15 +2,13 @@
 
 use std::path::PathBuf;
 
-use go_labs::build::GoBuilder;
-use go_labs::plan::course::Course;
-use protocol::Catalogue;
 use reports::Report;
 use runner::shares::Load;
 
 use super::Turn;
-use crate::build::rust::RustBuilder;
-use crate::build::{self, Harness, Needs, trial};
+pub(crate) use crate::build::backends::Builder;
+use crate::build::backends::Tools;
+use crate::build::{Harness, Needs, trial};
 use crate::exit::Result;
 use crate::grading::Grading;
 use crate::plan::submission::Source;
@@ -33,32 +31,6 @@ pub(crate) struct Environment<'a> {
     pub(crate) interrupt: &'a Interrupt,
 }
 
-/// How submissions of one language are built.
-pub(crate) enum Builder<'a> {
-    /// In Rust.
-    Rust(RustBuilder<'a>),
-    /// In Go, with the tests of a course.
-    Go(GoBuilder<'a>, &'a Course),
-}
-
-impl Builder<'_> {
-    /// The suites that submissions are graded by.
-    pub(crate) fn suites(&self) -> Result<Catalogue> {
-        match self {
-            Self::Rust(builder) => builder.suites(),
-            Self::Go(builder, course) => builder.suites(course),
-        }
-    }
-
-    /// All that a result depends on besides submission, plan and seed, in words.
-    pub(crate) fn terms(&self) -> Result<Vec<(&'static str, String)>> {
-        match self {
-            Self::Rust(builder) => builder.terms(),
-            Self::Go(builder, course) => builder.terms(course),
-        }
-    }
-}
-
 /// How a submission is graded, beside the plan.
 #[derive(Default)]
 pub(crate) struct GradeOptions<'a> {
@@ -75,28 +47,12 @@ pub(crate) struct GradeOptions<'a> {
 impl Environment<'_> {
     /// Builds a submission. A failure is blamed on it only if the machine passes the [trial].
     pub(crate) fn build(&self, source: &Source, needs: Needs<'_>) -> Result<Harness> {
-        let built = match (source, &self.builder) {
-            (Source::Package(package), Builder::Rust(builder)) => {
-                builder.harness(package, needs.isolation)
-            }
-            (Source::Go(package), Builder::Go(builder, _)) => {
-                builder.harness(package, needs.suites)
-            }
-            (Source::Command(servers), Builder::Rust(builder)) => {
-                builder.judge_of(servers).map(Harness::checking_determinism)
-            }
-            _ => build::harness(source, self.base, self.interrupt),
-        };
-        built.map_err(|stop| trial::blame(stop, |output| self.trial(source, output)))
+        let built = self.tools().build(source, needs).map(Harness::checking_determinism);
+        built.map_err(|stop| trial::blame(stop, |output| self.tools().trial(source, output)))
     }
 
-    /// Builds and runs a known-good submission in the language of `source`, whose failure has
-    /// printed `output`.
-    fn trial(&self, source: &Source, output: &str) -> Result<()> {
-        match &self.builder {
-            Builder::Rust(builder) => trial::with(builder, source, output),
-            Builder::Go(builder, _) => builder.trial(),
-        }
+    fn tools(&self) -> Tools<'_> {
+        Tools { shared: Some(&self.builder), ..Tools::new(self.base, self.interrupt) }
     }
 
     /// Builds a submission and runs its tests, giving up those that hang. Logs of failing runs go
@@ -136,11 +92,9 @@ impl Environment<'_> {
         grading.enough = options.enough;
         grading.order = options.order;
         grading.warnings_fail = options.warnings_fail;
-        if let (true, Source::Package(package), Builder::Rust(builder)) =
-            (grading.reads(), source, &self.builder)
-        {
+        if let Some(package) = source.package().filter(|_| grading.reads()) {
             let _core = holder.take_for(Load::Core);
-            grading.style = Some(builder.look(package)?);
+            grading.style = Some(self.tools().rust(|builder| builder.look(package))?);
         }
         let session = grading.session();
         let logs = Logs::prepare(None, || logs)?;
@@ -150,9 +104,9 @@ impl Environment<'_> {
         let mut report = grading.report(&session, about, logs, holder, cancel, quiet);
         if report.interrupted && !plan.fail_fast && self.interrupt.signal().is_none() {
             let _core = holder.take_untimed(Load::Core);
-            self.trial(source, "")?;
+            self.tools().trial(source, "")?;
         }
-        if options.pictures && source.has_traces() {
+        if options.pictures && source.has_contracts() {
             let _core = holder.take_for(Load::Core);
             timelines::keep(&mut report, &session, &folder, cancel);
         }

@@ -46,7 +46,7 @@ pub(super) fn measure_own(base: &Base, interrupt: &Interrupt) -> Result<Figures>
     for (folder, key) in LABS {
         let source = Source::find(Some(&course.join(folder)), toolkit.root(), &toolkit)?;
         let lab = Lab::build(&source, base, interrupt)?;
-        if let (Source::Go(package), true) = (&source, figures.is_empty()) {
+        if let Some(package) = source.go().filter(|_| figures.is_empty()) {
             figures = lab.details(package)?;
         }
         let whole = lab.whole()?;

@@ -1,0 +1,104 @@
+//! Labs in Go behind the interface of all backends.
+
+use std::ffi::OsString;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use backend::interface::{Build, Find, List, Submission};
+use protocol::Catalogue;
+use reports::model::TestReport;
+use sha2::Sha256;
+
+use crate::build::{self, GoBuilder};
+use crate::exit::Result;
+use crate::files::{self, Links, SETTINGS_CAP};
+use crate::finder::Found;
+use crate::harness::{Harness, Needs};
+use crate::plan::course::Course;
+use crate::plan::package::GoPackage;
+use crate::plan::{handed_in, is_test};
+
+impl Submission for GoPackage {
+    fn path(&self) -> &Path {
+        &self.folder
+    }
+
+    fn hash(&self, hash: &mut Sha256) {
+        build::hash(self, hash);
+    }
+
+    fn options(&self) -> Vec<OsString> {
+        let mut words = vec!["-S".into(), (&self.folder).into()];
+        words.extend(self.course.iter().flat_map(|it| ["--tests".into(), (&it.folder).into()]));
+        words.extend(self.race.then(|| "--race".into()));
+        words
+    }
+
+    fn has_contracts(&self) -> bool {
+        false
+    }
+
+    fn is_the_courses(&self) -> bool {
+        if !self.labs.is_empty() {
+            return self.labs.iter().all(Self::is_the_courses);
+        }
+        let Some(course) = &self.course else { return false };
+        let is_same = |name: &Path| {
+            let own = files::text(&self.folder.join(name), SETTINGS_CAP, Links::Refused);
+            let given = fs::read_to_string(course.folder.join(&course.package).join(name));
+            own.is_ok_and(|own| given.is_ok_and(|given| own.lines().eq(given.lines())))
+        };
+        let entries = fs::read_dir(&self.folder).into_iter().flatten().flatten();
+        let mut names = entries.map(|entry| PathBuf::from(entry.file_name()));
+        names.all(|it| it.extension() != Some("go".as_ref()) || is_test(&it) || is_same(&it))
+    }
+}
+
+impl<S: From<GoPackage>> Find<S> for Course {
+    fn is_submission(&self, folder: &Path) -> bool {
+        handed_in::is_package(folder)
+    }
+
+    fn all(&self, folder: &Path, root: &Path, depth: usize) -> Vec<Found<S>> {
+        let found = handed_in::all(folder, root, self, depth + 1);
+        found.into_iter().map(|one| one.map(S::from)).collect()
+    }
+}
+
+impl Build<GoPackage> for GoBuilder<'_> {
+    fn build(&self, package: &GoPackage, needs: Needs<'_>) -> Result<Harness> {
+        self.harness(package, needs.suites)
+    }
+
+    fn trial(&self, _: &GoPackage, _: &str) -> Result<()> {
+        self.trial()
+    }
+}
+
+/// The tests of a course, and the builder of its submissions.
+pub struct CourseTests<'a> {
+    /// The course's files.
+    pub course: &'a Course,
+    /// The builder that all submissions share.
+    pub builder: GoBuilder<'a>,
+}
+
+impl List for CourseTests<'_> {
+    fn suites(&self) -> Result<Catalogue> {
+        self.builder.suites(self.course)
+    }
+
+    fn terms(&self) -> Result<Vec<(&'static str, String)>> {
+        self.builder.terms(self.course)
+    }
+
+    fn folder(&self) -> Option<&Path> {
+        Some(&self.course.folder)
+    }
+
+    fn definition(&self, test: &TestReport) -> (Vec<(PathBuf, String)>, String) {
+        let files = self.course.sources().unwrap_or_default().into_iter();
+        let files = files.map(|(file, text)| (self.course.folder.join(file), text));
+        (files.collect(), format!("func {}(", test.course_name))
+    }
+}
