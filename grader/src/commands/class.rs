@@ -161,7 +161,7 @@ fn builder<'a>(
     interrupt: &'a Interrupt,
 ) -> Result<Builder<'a>> {
     if let Some(course) = lab.course() {
-        course.remark().iter().for_each(|remark| crate::terminal::warn(remark));
+        course.left_out.iter().for_each(|remark| crate::terminal::warn(remark));
         return Ok(Builder::Go(CourseTests { course, builder: base.go(false, interrupt, false)? }));
     }
     let settings = &base.settings.build;

@@ -52,7 +52,7 @@ pub(crate) fn gradescope(args: &GradescopeArgs, base: &Base) -> Result<u8> {
     let builder = base.go(false, &interrupt, false)?;
     let (catalogue, carried) = (builder.suites(&course)?, builder.carried(&course)?);
     drop(activity);
-    course.remark().iter().for_each(|remark| terminal::warn(remark));
+    course.left_out.iter().for_each(|remark| terminal::warn(remark));
     let builder = Builder::Go(CourseTests { course: &course, builder });
     let environment = Environment { base, builder, interrupt: &interrupt };
     let plan = proof::autograder::check(&environment, &catalogue, settings)?;

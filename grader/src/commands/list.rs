@@ -1,7 +1,7 @@
 //! `grader list`.
 
 use anstyle::Style;
-use protocol::{Catalogue, SuiteInfo, TestInfo};
+use protocol::{Catalogue, SuiteInfo, TestInfo, harmless};
 use reports::terminal::labelled;
 
 use crate::build;
@@ -12,7 +12,7 @@ use crate::plan::Base;
 use crate::plan::marking::Marking;
 use crate::plan::select::Selection;
 use crate::signals::Interrupt;
-use crate::terminal::Screen;
+use crate::terminal::{self, Screen};
 
 /// Shows the suites and their tests.
 pub(crate) fn list(args: ListArgs, base: &Base) -> Result<u8> {
@@ -25,6 +25,10 @@ pub(crate) fn list(args: ListArgs, base: &Base) -> Result<u8> {
         &Interrupt::listen()?,
     )?;
     Marking::new(&base.settings)?.check(&harness.catalogue)?;
+    harness
+        .notes
+        .iter()
+        .for_each(|note| terminal::tell(&format!("note: {}\n", harmless::line(note))));
     let suites = selection.apply(&harness.catalogue)?;
     let catalogue = Catalogue { suites, ..harness.catalogue };
     let text = if args.json {

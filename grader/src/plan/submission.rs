@@ -1,6 +1,6 @@
 //! Finds the package that is the submission.
 
-use std::fs::{self, DirEntry};
+use std::fs::{self};
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
@@ -74,13 +74,8 @@ impl Source {
         if let Some(lab) = own.filter(|_| given.is_none()).find(|lab| *lab == folder) {
             return Package::read(&lab.join("reference")).map(Self::Package).map_err(Stop::usage);
         }
-        if let Some(course) = GoPackage::of_course(&place) {
-            return Ok(Self::Go(course));
-        }
-        if let Some(folder) = go_package(&place) {
-            let module = folder.ancestors().find(|up| up.join("go.mod").is_file());
-            let root = module.or(folder.parent()).map(Path::to_owned);
-            return Ok(Self::Go(GoPackage::new(folder, root, None)));
+        if let Some(labs) = GoPackage::find(&place) {
+            return Ok(labs.into());
         }
         let below = || among_go_packages(&given.map_or(folder.to_owned(), |it| folder.join(it)));
         let package = match (given, toolkit.reference()) {
@@ -171,16 +166,8 @@ impl Source {
     }
 }
 
-/// The folder, absolute, if there are Go files in it and no package of Rust's.
-fn go_package(folder: &Path) -> Option<PathBuf> {
-    let is_go = |entry: DirEntry| entry.path().extension().is_some_and(|kind| kind == "go");
-    let mut entries = fs::read_dir(folder).ok()?.flatten();
-    let is_it = !folder.join("Cargo.toml").exists() && entries.any(is_go);
-    is_it.then(|| folder.canonicalize().ok()).flatten()
-}
-
 /// Folders below the one that was named, and in it, where a Go package may be.
-const GO_DEPTH: usize = 4;
+const GO_DEPTH: usize = 8;
 
 /// Says which package can be named in place of `folder`, if there are Go packages below it: those
 /// with tests, or where a course keeps them elsewhere, all.

@@ -9,6 +9,7 @@ mod class;
 mod clock;
 mod daemons;
 mod faults;
+mod finding;
 mod forgeries;
 mod gradescope;
 mod install;
@@ -460,10 +461,11 @@ fn a_suite_is_found_in_capitals_too() {
 }
 
 #[test]
-fn a_folder_of_packages_is_answered_with_their_names() {
+fn a_folder_of_several_kinds_is_answered_with_their_names() {
     let dir = TestDir::new();
     copy(&fixture("go"), &dir.path("lab"));
     fs::remove_file(dir.path("lab/go.mod")).expect("removed");
+    written::write(&dir, "lab", &[("tool/Cargo.toml", "[package]\nname = 'tool'\n")]);
     for command in [
         grader(&dir, "list").arg("-S").arg(dir.path("lab")),
         grader(&dir, "list").env_remove("GRADER_SUBMISSION").current_dir(dir.path("lab")),

@@ -1,10 +1,11 @@
 //! Files that an autograder carries besides the course's folder, since it may have no network.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::fetch::{DOWNLOADING, offline};
+use super::lab::Lab;
 use super::{GoBuilder, lab_of, stage};
 use crate::exit::{Result, Stop};
 use crate::plan::course::Course;
@@ -33,7 +34,15 @@ impl GoBuilder<'_> {
         for (path, bytes) in labs.iter().flat_map(|lab| &lab.data.files) {
             carried.beside.extend(path.strip_prefix("..").map(|it| (it.into(), bytes.clone())));
         }
-        let lab = &labs[0];
+        let mut modules = BTreeSet::new();
+        for lab in labs.iter().filter(|lab| modules.insert(lab.settings.content())) {
+            self.add_modules(lab, course, &mut carried.modules)?;
+        }
+        Ok(carried)
+    }
+
+    /// Adds the modules that the `go.mod` of a `lab` of `course` requires to `modules`.
+    fn add_modules(&self, lab: &Lab, course: &Course, modules: &mut Files) -> Result<()> {
         if let Some(folder) = lab.settings.local.iter().find(|it| !it.starts_with(&course.folder)) {
             return Err(Stop::usage(format!(
                 "`replace` in the course's go.mod names {}, which Gradescope does not have; move \
@@ -43,7 +52,7 @@ impl GoBuilder<'_> {
             )));
         }
         if !lab.settings.requires_any() || course.folder.join("vendor/modules.txt").is_file() {
-            return Ok(carried);
+            return Ok(());
         }
         // Students may import more of them than the tests do. A new cache gets all, and no others.
         let (stage, judge) = (self.stage()?, self.judge(&mut Activity::unseen())?);
@@ -58,9 +67,7 @@ impl GoBuilder<'_> {
         if errors.iter().any(|line| !line.starts_with(DOWNLOADING)) {
             return Err(offline(&errors, lab));
         }
-        add_proxy(&cache.join("cache/download"), Path::new(""), &mut carried.modules)
-            .map_err(failed)?;
-        Ok(carried)
+        add_proxy(&cache.join("cache/download"), Path::new(""), modules).map_err(failed)
     }
 }
 

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use protocol::{Catalogue, Failure, FailureKind, PROTOCOL, SuiteInfo};
 use regex_lite::Regex;
@@ -31,20 +31,22 @@ impl GoBuilder<'_> {
     pub(super) fn harness_of_labs(&self, whole: &GoPackage, wanted: Wanted<'_>) -> Result<Harness> {
         let mut notes = Vec::new();
         let parts = if let Some(course) = &whole.course {
-            notes.extend(course.remark());
             self.parts_of(course)?
         } else {
             let mut labs = Vec::new();
             for package in &whole.labs {
+                let place = whole.place_of(package);
                 // Not even its tests are known.
                 match Lab::read(package) {
-                    Ok(lab) => labs.push((package.inside(), lab)),
-                    Err(why) => notes
-                        .push(format!("`{}` is not graded: {why:#}", package.inside().display())),
+                    Ok(lab) => labs.push((place, lab, package.is_further)),
+                    Err(why) => notes.push(format!("`{}` is not graded: {why:#}", place.display())),
                 }
             }
-            self.parts(labs)?
+            self.parts(labs, whole.labs.iter().filter(|lab| !lab.is_further).count() == 1)?
         };
+        for Part { folder, .. } in parts.iter().filter(|part| part.catalogue.suites.is_empty()) {
+            notes.push(format!("`{}` is not graded: its files have no test", folder.display()));
+        }
         let catalogue = joined(&parts, &name(&whole.folder).to_string_lossy());
         if catalogue.suites.is_empty() {
             let why = format!("there are no tests in {}", whole.folder.display());
@@ -60,7 +62,7 @@ impl GoBuilder<'_> {
             |part: &Part| part.catalogue.suites.iter().any(|it| wanted.contains(&it.id));
         let (mut broken, mut has_built) = (Vec::new(), false);
         for Part { folder, catalogue } in parts.into_iter().filter(is_wanted) {
-            let built = match whole.labs.iter().find(|package| package.inside() == folder) {
+            let built = match whole.labs.iter().find(|package| whole.place_of(package) == folder) {
                 None => {
                     let why = format!("the submission has no package `{}`", folder.display());
                     self.failing(&Failure::new(FailureKind::NotImplemented, why), &judge)?
@@ -92,6 +94,7 @@ impl GoBuilder<'_> {
             self.trial()?;
         }
         notes.extend(broken.iter().map(|stop| stop.message.clone()));
+        notes.extend(whole.remarks());
         Ok(Harness { catalogue, notes, unbuilt: broken, ..harness })
     }
 
@@ -101,18 +104,23 @@ impl GoBuilder<'_> {
     }
 
     fn parts_of(&self, course: &Course) -> Result<Vec<Part>> {
-        let lab = |one: Course| Ok((one.package.clone(), lab_of(&one)?));
-        self.parts(course.each().into_iter().map(lab).collect::<Result<_>>()?)
+        let lab = |one: Course| Ok((one.package.clone(), lab_of(&one)?, false));
+        self.parts(course.each().into_iter().map(lab).collect::<Result<_>>()?, false)
     }
 
-    /// The suites of `labs`, which are given with their folders.
-    fn parts(&self, labs: Vec<(PathBuf, Lab)>) -> Result<Vec<Part>> {
+    /// The suites of `labs`, each with its folder and whether it is a further one. Where there
+    /// `is_one` lab besides those, its ids are the same as if it were alone.
+    fn parts(&self, labs: Vec<(PathBuf, Lab, bool)>, is_one: bool) -> Result<Vec<Part>> {
         let named = &self.base.settings.suites;
-        suites::patterns(&labs.iter().flat_map(|(_, lab)| lab.tests()).collect::<Vec<_>>(), named)?;
-        let names: Vec<PathBuf> = labs.iter().map(|(folder, _)| name(folder)).collect();
+        suites::patterns(
+            &labs.iter().flat_map(|(_, lab, _)| lab.tests()).collect::<Vec<_>>(),
+            named,
+        )?;
+        let names: Vec<_> =
+            labs.iter().map(|(it, _, is_further)| (name(it), *is_further)).collect();
         let mut parts = Vec::new();
         let mut taken = Vec::new();
-        for (folder, lab) in labs {
+        for (folder, lab, is_further) in labs {
             let tests = lab.tests();
             let has_test = |pattern: &str| {
                 Regex::new(pattern).is_ok_and(|it| tests.iter().any(|test| it.is_match(test)))
@@ -120,11 +128,17 @@ impl GoBuilder<'_> {
             let mut own = named.clone();
             own.retain(|_, pattern| has_test(pattern));
             let mut catalogue = catalogue(&lab, &own)?;
-            let is_alone = names.iter().filter(|it| **it == name(&folder)).count() == 1;
+            let rivals =
+                names.iter().filter(|(it, other)| *it == name(&folder) && (is_further || !other));
+            let is_alone = rivals.count() == 1;
             let called = if is_alone { name(&folder) } else { folder.clone() };
             let called = called.to_string_lossy().replace('/', "-");
             for suite in &mut catalogue.suites {
-                rename(suite, if called.is_empty() { "go" } else { &called }, &mut taken);
+                if is_one && !is_further {
+                    taken.push(suite.id.clone());
+                } else {
+                    rename(suite, if called.is_empty() { "go" } else { &called }, &mut taken);
+                }
             }
             parts.push(Part { folder, catalogue });
         }
@@ -134,18 +148,7 @@ impl GoBuilder<'_> {
     /// A harness whose runs all end with `failure`.
     fn failing(&self, failure: &Failure, judge: &Path) -> Result<Harness> {
         let (program, placed) = self.failing_program(failure, judge)?;
-        Ok(Harness {
-            program,
-            parts: Vec::new(),
-            files: (vec![placed], None),
-            sandbox: self.base.sandbox.clone(),
-            catalogue: joined(&[], ""),
-            notes: Vec::new(),
-            isolation: None,
-            course: None,
-            unbuilt: Vec::new(),
-            toolkit_time: Duration::ZERO,
-        })
+        Ok(Harness::new(program, (vec![placed], None), &self.base.sandbox, joined(&[], "")))
     }
 }
 

@@ -69,7 +69,7 @@ use std::fmt::Write;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use protocol::Catalogue;
 use runner::Program;
@@ -143,7 +143,7 @@ impl<'a> GoBuilder<'a> {
         let lab = Lab::read(package).map_err(|why| unreadable(&package.folder, &why))?;
         let catalogue = self.catalogue(&lab)?;
         let mut harness = self.harness_of(lab, package, catalogue)?;
-        harness.notes.extend(package.course.as_ref().and_then(Course::remark));
+        harness.notes.extend(package.remarks());
         Ok(harness)
     }
 
@@ -200,18 +200,10 @@ impl<'a> GoBuilder<'a> {
         let (program, placed) = self.program(&lab, &catalogue, flags, (stage.path(), judge))?;
         adopt_orphans();
         let notes = lab.notes.into_iter().chain(network.note);
-        Ok(Harness {
-            program: Program { network: network.is_allowed, ..program },
-            parts: Vec::new(),
-            files: (placed, Some(stage)),
-            sandbox: self.base.sandbox.clone(),
-            catalogue,
-            notes: notes.chain(self.race.then(|| RACES.to_owned())).collect(),
-            isolation: None,
-            course: None,
-            unbuilt: Vec::new(),
-            toolkit_time: Duration::ZERO,
-        })
+        let notes = notes.chain(self.race.then(|| RACES.to_owned())).collect();
+        let program = Program { network: network.is_allowed, ..program };
+        let files = (placed, Some(stage));
+        Ok(Harness { notes, ..Harness::new(program, files, &self.base.sandbox, catalogue) })
     }
 
     /// Seconds to compile `package` after a change, which `number` makes another than the last.
@@ -362,6 +354,7 @@ fn with_notes(stop: Stop, notes: &[String]) -> Stop {
 /// The end of a command that finds no tests for `package`. That is the submission's fault only
 /// where its own tests count.
 fn no_tests(package: &GoPackage, message: String) -> Stop {
+    let message = [vec![message], package.remarks()].concat().join("; ");
     match package.course {
         Some(_) => Stop::new(NO_TESTS, message),
         None => Stop::of_submission(Defect::NoTests, message),

@@ -24,7 +24,7 @@ pub(super) struct Module {
     pub(super) sums: String,
     /// Folders that stand in for modules, absolute.
     pub(super) local: Vec<PathBuf>,
-    /// Modules that students write themselves, and their folders in the lab.
+    /// Modules within the lab, such as those that students write, and their folders in it.
     pub(super) written: Vec<(String, PathBuf)>,
 }
 
@@ -71,8 +71,9 @@ impl Module {
     }
 
     /// Looks for the folders of `replace` directives from `root`, the folder of the `go.mod`. Where
-    /// a course lacks one within the lab, students write that module.
-    pub(super) fn find_local(&mut self, root: &Path, is_course: bool) {
+    /// a course lacks one within the lab, students write that module. `home` is the place of `root`
+    /// in the course, if there is one.
+    pub(super) fn find_local(&mut self, root: &Path, home: Option<&Path>) {
         for words in self.directives.iter_mut().filter(|words| words[0] == "replace") {
             let [_, module, .., arrow, target] = &mut words[..] else { continue };
             if arrow != "=>" || !target.starts_with(['.', '/']) {
@@ -82,7 +83,7 @@ impl Module {
             if let Some(folder) = folder.filter(|folder| folder.join(MODULE).is_file()) {
                 *target = folder.display().to_string();
                 self.local.push(folder);
-            } else if let Some(inside) = beside(Path::new(""), target).filter(|_| is_course) {
+            } else if let Some(inside) = home.and_then(|home| beside(home, target)) {
                 self.written.push((module.clone(), inside));
             }
         }

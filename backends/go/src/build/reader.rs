@@ -162,18 +162,32 @@ impl<'a> Reader<'a> {
         let text = |root: &Path, file: &str, links| {
             files::text(&root.join(file), SETTINGS_CAP, links).ok()
         };
-        let own = self.package.root.as_ref().and_then(|root| text(root, MODULE, Links::Refused));
+        let trusted = course.or(self.package.root.as_ref());
+        // A course may have a module or a GOPATH for each assignment.
+        let is_module =
+            |it: &&Path| trusted.is_some_and(|root| root.join(it).join(MODULE).is_file());
+        let home = self.inside.ancestors().find(is_module).unwrap_or(Path::new("")).to_owned();
+        let own = self.package.root.as_ref().map(|root| root.join(&home));
+        let own = own.and_then(|root| text(&root, MODULE, Links::Refused));
         let own = Module::read(&own.unwrap_or_default());
         self.renamed = own.name();
-        let trusted = course.or(self.package.root.as_ref());
-        let found = trusted.and_then(|root| Some((root, text(root, MODULE, Links::Followed)?)));
+        let trusted = trusted.map(|root| root.join(&home));
+        let found = trusted.as_ref().and_then(|it| Some((it, text(it, MODULE, Links::Followed)?)));
         self.settings = found.map_or(own.language_only(), |(root, said)| {
             let mut module = Module::read(&said);
             module.sums = text(root, SUMS, Links::Followed).unwrap_or_default();
-            module.find_local(root, course.is_some());
+            module.find_local(root, course.map(|_| &*home));
             module
         });
-        let name = self.settings.name().or_else(|| self.module_by_imports());
+        let gopath = self.inside.ancestors().skip(1).find(|it| it.ends_with("src"));
+        let mut name = self.settings.name();
+        if home != Path::new("") {
+            let names = [name.take(), self.renamed.take()].into_iter().flatten();
+            self.settings.written.extend(names.map(|name| (name, home.clone())));
+        } else if let Some(gopath) = gopath.filter(|_| name.is_none()) {
+            self.settings.written.push((String::new(), gopath.to_owned()));
+        }
+        let name = name.or_else(|| self.module_by_imports());
         let name = name.or_else(|| self.renamed.clone()).filter(|name| !name.is_empty());
         self.module = name.unwrap_or_else(|| UNNAMED.to_owned());
     }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use super::survey::Survey;
 use super::{TEST, is_source, is_test, missing, tested_folders};
 use crate::exit::{Result, Stop};
 use crate::files::Links;
@@ -12,6 +13,10 @@ use crate::settings::GoSettings;
 
 /// Most bytes of a Go file.
 const MAX_BYTES: u64 = 16 << 20;
+
+/// Why a package in the folder with the course's tests may be none of its labs.
+const ELSEWHERE: &str =
+    "these tests lie outside of the course's module or `src`; name their folder with --tests";
 
 /// The course's files, which count in place of the submission's.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -26,8 +31,8 @@ pub struct Course {
     pub incomplete: BTreeSet<PathBuf>,
     /// The folders of all labs, where several are graded; `package` is the first then.
     pub labs: Vec<PathBuf>,
-    /// Folders with tests that are not graded then, since students write nothing of them.
-    pub complete: Vec<PathBuf>,
+    /// Remarks on the tests in its folder that are not graded.
+    pub left_out: Vec<String>,
 }
 
 impl Course {
@@ -43,6 +48,7 @@ impl Course {
         let wrong = |why: &str| Stop::usage(format!("the course's tests in {shown} {why}"));
         let unread = |error: io::Error| wrong(&format!("cannot be read: {error}"));
         let mut folder = folder.canonicalize().map_err(unread)?;
+        let mut survey = Survey::of(&folder);
         let old = folder.join("src");
         if !folder.join("go.mod").exists() && old.is_dir() {
             folder = old;
@@ -62,8 +68,24 @@ impl Course {
             names.collect::<Vec<_>>().join(", ")
         };
         match (packages.iter().find(is_named), named) {
-            (Some(package), _) => Ok(Self { package: package.to_path_buf(), ..course }),
-            (None, _) if packages.is_empty() => Err(wrong(&format!("have no *{TEST}"))),
+            (Some(package), _) => {
+                // Whoever has chosen a package need not hear of the others.
+                let is_passed_over =
+                    |it: &&PathBuf| named.is_none() && it.starts_with(package) && it != package;
+                for other in &tested {
+                    if is_passed_over(&other) {
+                        let why = "only the package above them is graded; see `package` in [go]";
+                        survey.leave_out(&course.folder.join(other), why);
+                    } else {
+                        survey.grade(&course.folder, other);
+                    }
+                }
+                let left_out = survey.remarks(ELSEWHERE);
+                Ok(Self { package: package.to_path_buf(), left_out, ..course })
+            }
+            (None, _) if packages.is_empty() => Err(wrong(
+                &[vec![format!("have no *{TEST}")], survey.remarks(ELSEWHERE)].concat().join("; "),
+            )),
             (None, Some(named)) => {
                 let named = named.display();
                 Err(wrong(&format!("have no {named}/*{TEST}, but those of {}", listed())))
@@ -73,15 +95,23 @@ impl Course {
                     sources.keys().any(|file| file.parent() == Some(package) && !is_test(file))
                 };
                 let is_lab = |it: &PathBuf| course.is_written(it) || !has_source(it);
-                let (mut labs, complete): (Vec<_>, _) = tested.iter().cloned().partition(is_lab);
+                let (mut labs, complete): (Vec<_>, Vec<_>) =
+                    tested.iter().cloned().partition(is_lab);
                 let package = labs.first().cloned().ok_or_else(|| {
                     let remedy = "take out the files that students write";
                     wrong(&format!("have all of each package ({}); {remedy}", listed()))
                 })?;
+                tested.iter().for_each(|it| survey.grade(&course.folder, it));
+                let names: Vec<_> = complete.iter().map(|it| it.display().to_string()).collect();
+                let why =
+                    "the course's folder has all of these packages, so their tests are not graded";
+                let mut left_out = survey.remarks(ELSEWHERE);
+                left_out
+                    .extend((!names.is_empty()).then(|| format!("{why}: {}", names.join(", "))));
                 if labs.len() == 1 {
                     labs.clear();
                 }
-                Ok(Self { package, labs, complete, ..course })
+                Ok(Self { package, labs, left_out, ..course })
             }
         }
     }
@@ -91,17 +121,10 @@ impl Course {
         let one = |package: &PathBuf| Self {
             package: package.clone(),
             labs: Vec::new(),
-            complete: Vec::new(),
+            left_out: Vec::new(),
             ..self.clone()
         };
         if self.labs.is_empty() { vec![self.clone()] } else { self.labs.iter().map(one).collect() }
-    }
-
-    /// A remark on the packages whose tests are not graded, if there are any.
-    pub fn remark(&self) -> Option<String> {
-        let names: Vec<_> = self.complete.iter().map(|it| it.display().to_string()).collect();
-        let why = "the course's folder has all of these packages, so their tests are not graded";
-        (!names.is_empty()).then(|| format!("{why}: {}", names.join(", ")))
     }
 
     /// The texts of its Go files, by their places in the lab.

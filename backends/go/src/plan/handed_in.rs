@@ -6,8 +6,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::course::Course;
+use super::survey::Survey;
 use super::syntax::GoFile;
-use super::{is_source, is_test};
+use super::{has_tests, is_source, is_test};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::finder::{Found, NoPackage};
 use crate::folders::below;
@@ -40,10 +41,11 @@ pub fn all(folder: &Path, root: &Path, course: &Course, depth: usize) -> Vec<Fou
         let mut parts = below.strip_prefix(folder).unwrap_or(below).iter();
         !parts.any(|part| OTHERS.iter().any(|name| part == *name))
     };
-    let below = below(folder, depth).into_iter().filter(is_theirs);
+    let labs = course.each();
+    let deepest = labs.iter().map(|lab| lab.package.iter().skip(1).count()).max().unwrap_or(0);
+    let below = below(folder, depth + deepest).into_iter().filter(is_theirs);
     let mut candidates: Vec<Candidate> = below.filter_map(|folder| candidate(&folder)).collect();
     candidates.retain(|one| !is_outside(&one.folder));
-    let labs = course.each();
     let mut packages: Vec<_> =
         labs.iter().flat_map(|lab| in_place(&candidates, folder, lab)).collect();
     if packages.is_empty() {
@@ -57,8 +59,34 @@ pub fn all(folder: &Path, root: &Path, course: &Course, depth: usize) -> Vec<Fou
         let names = labs.iter().map(package_of).collect::<Vec<_>>().join("` or `");
         return none(format!("no submission in {folder}: there is no Go package `{names}`"));
     }
-    let found = |package: GoPackage| Found { path: package.folder.clone(), package: Ok(package) };
+    let found = |package: GoPackage| {
+        let left_out = left_out(&package, folder, course);
+        Found { path: package.folder.clone(), package: Ok(GoPackage { left_out, ..package }) }
+    };
     packages.into_iter().map(found).collect()
+}
+
+/// Remarks on the tests in `folder` that are neither those of `package` nor the course's.
+fn left_out(package: &GoPackage, folder: &Path, course: &Course) -> Vec<String> {
+    let mut survey = Survey::of(&folder.canonicalize().unwrap_or_default());
+    let labs = || package.labs.iter().chain([package]);
+    // The remarks of the course cover the student's copies of its files.
+    let ours = |path: &Path| {
+        let inside = labs().filter_map(|lab| path.strip_prefix(lab.root.as_ref()?).ok());
+        inside.map(|inside| course.folder.join(inside)).collect::<Vec<_>>()
+    };
+    let is_graded = |it: &Path| {
+        package.labs.iter().any(|lab| lab.folder == it)
+            || (package.labs.is_empty() && package.folder == it)
+    };
+    survey.packages.retain(|it| !is_graded(it) && !ours(it).iter().any(|it| has_tests(it)));
+    let why = "only the course's tests count, and it has none for them";
+    for script in std::mem::take(&mut survey.scripts) {
+        if !ours(&script).iter().any(|it| it.exists()) {
+            survey.leave_out(&script, "only the course's scripts count");
+        }
+    }
+    survey.remarks(why)
 }
 
 /// The packages among `candidates` in `folder` that lie where that of `course` belongs.

@@ -7,6 +7,7 @@
 //! | `missing` | finds the packages that students complete |
 //! | `package` | a submission: one package, or all labs of a course |
 //! | `script` | finds test scripts, and splits them into tests |
+//! | `survey` | finds all tests below a folder, and names those that are left out |
 //! | `syntax` | reads the names in a Go file |
 
 pub mod course;
@@ -14,6 +15,7 @@ pub mod handed_in;
 mod missing;
 pub mod package;
 pub(crate) mod script;
+mod survey;
 pub mod syntax;
 
 use std::collections::BTreeSet;
@@ -41,19 +43,30 @@ pub(crate) fn is_foreign(folder: &Path) -> bool {
 /// in it are passed over, as by `go test ./...`.
 pub(crate) fn tested_folders(root: &Path) -> BTreeSet<PathBuf> {
     const MAX_DEPTH: usize = 8;
-    let has_tests = |folder: &PathBuf| {
-        let mut files = fs::read_dir(folder).into_iter().flatten().flatten().map(|it| it.path());
-        files.any(|file| is_source(&file) && is_test(&file))
-    };
     let is_other = |folder: &Path| {
         let mut inner = folder.ancestors().filter(|above| *above != Path::new(""));
         root.join("go.mod").is_file() && inner.any(|it| root.join(it).join("go.mod").is_file())
     };
-    let folders = folders::below(root, MAX_DEPTH).into_iter().filter(has_tests);
+    let folders = folders::below(root, MAX_DEPTH).into_iter().filter(|it| has_tests(it));
     let folders = folders.filter_map(|folder| Some(folder.strip_prefix(root).ok()?.to_owned()));
     let folders = folders.chain(script::all(root).into_iter().map(|script| script.package));
     let folders = folders.filter(|folder| !is_foreign(folder) && !is_other(folder));
     folders.collect()
+}
+
+/// The entries of `folder` that are not hidden, in order.
+fn files_in(folder: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    let shown = entries.filter(|entry| !entry.file_name().as_encoded_bytes().starts_with(b"."));
+    let mut files: Vec<_> = shown.map(|entry| entry.path()).collect();
+    // So `test-mr.sh` comes before `test-mr-app.sh`.
+    files.sort_by_key(|file| (file.with_extension(""), file.clone()));
+    files
+}
+
+/// Whether there are files with tests in Go in `folder` itself.
+fn has_tests(folder: &Path) -> bool {
+    files_in(folder).iter().any(|file| is_source(file) && is_test(file))
 }
 
 /// Whether the file has tests, by its name.

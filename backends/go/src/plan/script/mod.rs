@@ -13,7 +13,6 @@ mod syntax;
 mod words;
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::{Component, Path, PathBuf};
 
 pub(crate) use split::Test;
@@ -21,7 +20,7 @@ use survey::{Build, UNKNOWN};
 use syntax::Parsed;
 
 use super::syntax::GoFile;
-use super::{is_foreign, is_source, is_test};
+use super::{has_tests, is_foreign, is_source};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::folders::below;
 
@@ -70,7 +69,7 @@ pub(crate) fn all(root: &Path) -> Vec<Script> {
 /// The scripts that grade the package in the folder `inside` of the lab; none if it has tests in
 /// Go.
 pub(crate) fn of_package(root: &Path, inside: &Path) -> Vec<Script> {
-    let mut scripts = if has_tests(root, inside) { Vec::new() } else { all(root) };
+    let mut scripts = if has_tests(&root.join(inside)) { Vec::new() } else { all(root) };
     scripts.retain(|script| script.package == inside || script.folder() == inside);
     scripts
 }
@@ -79,7 +78,7 @@ impl Script {
     fn read(root: &Path, file: PathBuf) -> Option<Self> {
         let bytes = files::bytes(&root.join(&file), MAX_BYTES, Links::Refused).ok()?;
         let text = String::from_utf8_lossy(&bytes);
-        if !["go build", "---", " test: ", "PASS"].iter().all(|words| text.contains(words)) {
+        if !gives_verdicts(&text) {
             return None;
         }
         let folder = file.parent()?.to_owned();
@@ -93,7 +92,7 @@ impl Script {
             Err(_) => vec![folder.clone()],
         };
         let mut script = Self { file, package: folder, content };
-        let tested = script.tested(root, &sources).filter(|tested| !has_tests(root, tested));
+        let tested = script.tested(root, &sources).filter(|tested| !has_tests(&root.join(tested)));
         script.package = tested.unwrap_or(script.package);
         Some(script)
     }
@@ -148,16 +147,13 @@ pub(crate) fn words_of(name: &str) -> Vec<String> {
 
 /// The entries of a `folder` of the lab in `root`, in order.
 fn files_in(root: &Path, folder: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(root.join(folder)).into_iter().flatten().flatten();
-    let mut files: Vec<_> = entries.map(|entry| folder.join(entry.file_name())).collect();
-    files.retain(|file| file.file_name().is_some_and(|it| it.as_encoded_bytes()[0] != b'.'));
-    // So `test-mr.sh` comes before `test-mr-app.sh`.
-    files.sort_by_key(|file| (file.with_extension(""), file.clone()));
-    files
+    let files = super::files_in(&root.join(folder)).into_iter();
+    files.map(|file| folder.join(file.file_name().unwrap_or_default())).collect()
 }
 
-fn has_tests(root: &Path, folder: &Path) -> bool {
-    files_in(root, folder).iter().any(|file| is_source(file) && is_test(file))
+/// Whether the `text` of a script builds programs and gives verdicts, as far as its words tell.
+pub(super) fn gives_verdicts(text: &str) -> bool {
+    ["go build", "---", " test: ", "PASS"].iter().all(|words| text.contains(words))
 }
 
 /// `path` without `.` and `..`; none if it leaves the lab.
