@@ -79,7 +79,7 @@ fn each_gets_what_the_code_deserves_however_it_was_handed_in() {
     );
     hand_in(&dir, "fay");
     change("fay/raft/raft.go", "rf.wait()", "rf.weit()");
-    write("gus/notes.txt", "I was ill");
+    write("gus/notes.md", "I was ill");
 
     grader(&dir, "class class --seed 1").assert().success();
     snapbox::assert_data_eq!(

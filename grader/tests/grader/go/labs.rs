@@ -103,7 +103,7 @@ fn a_class_and_gradescope_grade_all_labs_that_students_write() {
     write(&dir, "class/ann/hand in/src", &[VOTE, LOCK, added]);
     write(&dir, "class/bob", &[VOTE, BROKEN_LOCK]);
     write(&dir, "class/cy", &[VOTE]);
-    write(&dir, "class/dee", &[("notes.txt", "I was ill")]);
+    write(&dir, "class/dee", &[("notes.md", "I was ill")]);
     let done = grader(&dir, "class class --seed 1").assert().success();
     let said = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
     assert!(said.contains("so their tests are not graded: wire"), "{said}");
