@@ -60,12 +60,13 @@ fn checked(test: &TestReport) -> String {
 
 fn ran(test: &TestReport) -> String {
     let outcome = outcome_of_runs(test);
-    match test.not_made() {
+    let outcome = match test.not_made() {
         0 => outcome,
         _ if test.is_not_run() => "Not run: no run finished.".to_owned(),
         1 => format!("{outcome} 1 planned run was not made."),
         missing => format!("{outcome} {} planned runs were not made.", count(missing)),
-    }
+    };
+    [outcome].into_iter().chain(test.second_opinion_words()).collect::<Vec<_>>().join(" ")
 }
 
 fn outcome_of_runs(test: &TestReport) -> String {

@@ -34,6 +34,9 @@ pub struct TestCounts {
     /// Whether the submission's own choices left a property unobserved.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unobserved: bool,
+    /// Whether the real clock's pass counts in place of the simulated runs.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub passes_on_real_clock: bool,
 }
 
 impl TestCounts {
@@ -67,6 +70,7 @@ impl From<&TestReport> for TestCounts {
             failed: test.failed,
             errors: test.errors,
             unobserved: test.has_unobserved(),
+            passes_on_real_clock: test.passes_on_real_clock(),
         }
     }
 }

@@ -92,7 +92,7 @@ fn pointless(status: Status, name: String, message: String) -> Row {
 
 fn test(suite: &SuiteReport, test: &TestReport, scheme: &Scheme) -> Row {
     let status = match test.verdict {
-        TestVerdict::Pass if test.is_passed() => Status::Pass,
+        _ if test.is_passed() => Status::Pass,
         TestVerdict::Undetermined => Status::Error,
         _ => Status::Fail,
     };

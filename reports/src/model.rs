@@ -16,6 +16,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use crate::interval::Rate;
 use crate::sandbox::Sandbox;
 use crate::score::{Marks, Score};
+use crate::second_opinion::SecondOpinion;
 use crate::verdict::{NOT_RUN, PropertyVerdict, TestVerdict};
 
 /// Name of the report's schema, without its version.
@@ -247,6 +248,9 @@ pub struct TestReport {
     /// Points of the test, where points are given.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub score: Option<Score>,
+    /// Its runs on the real clock, where most simulated ones failed and points were at stake.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub second_opinion: Option<SecondOpinion>,
     /// Runs asked for.
     pub planned: u64,
     /// Whether it was given up: several runs hung and none passed, so fewer runs were made.
@@ -449,6 +453,7 @@ impl TestReport {
             limits: test.limits,
             verdict: TestVerdict::Undetermined,
             score: None,
+            second_opinion: None,
             planned,
             given_up: false,
             runs: 0,
@@ -606,14 +611,19 @@ impl TestReport {
         }
     }
 
-    /// Whether it passed in each of its planned runs, those apart in which the toolkit failed.
+    /// Whether it passed in each of its planned runs, those apart in which the toolkit failed; or
+    /// on the real clock, where that counts instead.
     pub fn is_passed(&self) -> bool {
-        self.verdict == TestVerdict::Pass && self.not_made() == 0
+        (self.verdict == TestVerdict::Pass && self.not_made() == 0) || self.passes_on_real_clock()
     }
 
     /// The verdict in words.
     pub fn words(&self) -> &'static str {
-        if self.is_not_run() { NOT_RUN } else { self.verdict.words() }
+        match () {
+            () if self.is_disputed() => "disputed",
+            () if self.is_not_run() => NOT_RUN,
+            () => self.verdict.words(),
+        }
     }
 
     /// The id without its suite: `consensus-no-failure`.

@@ -20,7 +20,8 @@ impl Report {
     /// All that is to be said, a line each.
     pub fn remarks(&self) -> impl Iterator<Item = String> {
         let shared = self.sandbox.as_ref().and_then(crate::Sandbox::shared_process);
-        self.notes.iter().cloned().chain(self.given_up()).chain(self.unobserved()).chain(shared)
+        let notes = self.notes.iter().cloned().chain(self.disputes());
+        notes.chain(self.given_up()).chain(self.unobserved()).chain(shared)
     }
 
     /// The suites that took too long as a whole, and how often: a sentence each.

@@ -211,6 +211,7 @@ impl Flaky {
         let counted = test.planned.saturating_sub(test.errors);
         let all = test.verdict == TestVerdict::Pass && test.passed() >= counted;
         match self {
+            _ if test.passes_on_real_clock => 1.0,
             _ if counted == 0 || test.runs == 0 || test.verdict == TestVerdict::Fail => 0.0,
             _ if all => 1.0,
             Self::AllOrNothing => 0.0,

@@ -93,6 +93,7 @@ impl EntryAuditor<'_> {
         let mut findings = Findings::default();
         workers.each(&order, try_one, |message| match message {
             Message::Begun(entry) => shown.message(entry.name()),
+            Message::Quiet => {}
             Message::Ended(entry, outcome) => match *outcome {
                 Ok(finding) => {
                     shown.done(&progress::line(&finding));

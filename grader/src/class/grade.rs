@@ -11,10 +11,12 @@ use reports::units::rounded;
 use super::Entry;
 use super::journal::Done;
 use super::plan::ClassPlan;
+use super::progress::UnderWay;
 use super::review;
 use super::writer::ReportWriter;
 use crate::exit::{Defect, Result, Stop};
 use crate::plan::submission::Source;
+use crate::session::event::Reporter;
 use crate::session::queue::Order;
 use crate::workers::Turn;
 use crate::workers::environment::{Environment, GradeOptions};
@@ -28,6 +30,8 @@ pub(crate) struct SubmissionGrader<'a> {
     pub(crate) environment: Environment<'a>,
     /// How their reports are written.
     pub(crate) writer: ReportWriter<'a>,
+    /// How far those are that are being graded.
+    pub(crate) under_way: UnderWay,
 }
 
 /// A piece of work with a time limit of its own.
@@ -132,8 +136,15 @@ impl SubmissionGrader<'_> {
     fn test(&self, entry: &Entry, source: &Source, turn: Turn<'_>) -> Result<Report> {
         let logs = self.writer.folders.logs(&entry.id);
         let (order, pictures) = (Order::TestByTest, self.plan.html);
-        let options = GradeOptions { order, pictures, ..GradeOptions::default() };
-        self.environment.grade(source, &self.plan.tests, options, logs, turn)
+        let mut tracker = self.under_way.track(&entry.id);
+        let reporter = Some(&mut tracker as &mut dyn Reporter);
+        let options =
+            GradeOptions { order, pictures, confirms: true, reporter, ..GradeOptions::default() };
+        let report = self.environment.grade(source, &self.plan.tests, options, logs, turn)?;
+        // An interrupt may have cut short the runs on the real clock.
+        let interrupt = self.environment.interrupt;
+        let is_cut = interrupt.signal().is_some() && report.disputes().is_some();
+        if is_cut { Err(interrupt.stop()) } else { Ok(report) }
     }
 
     /// A remark on the report as a whole, if there is one. A cancellation after the last run cost
@@ -144,8 +155,9 @@ impl SubmissionGrader<'_> {
             return Some(format!("its tests had not finished after {time}"));
         }
         let all: Vec<String> = report
-            .given_up()
+            .disputes()
             .into_iter()
+            .chain(report.given_up())
             .chain(report.overruns())
             .chain(report.unobserved())
             .collect();

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::os::unix::ffi::OsStrExt;
 
 use classroom::adjustment::Rules;
-use classroom::review::{Answers, doubt};
+use classroom::review::{Answers, answer, doubt};
 use reports::class::{Question, Row, Topic};
 use reports::units::plural;
 use reports::{Report, replay};
@@ -18,6 +18,9 @@ const ONE_OFF: [&str; 2] = ["--answer", "--again"];
 
 /// Characters of a failure's message that a question quotes; the report has all.
 const MAX_CAUSE_CHARS: usize = 200;
+
+/// The answer by which the simulated runs of disputed tests count.
+const SIMULATED: &str = "simulated";
 
 /// The open questions of a class.
 pub(crate) struct Review<'a> {
@@ -52,6 +55,11 @@ impl<'a> Review<'a> {
         self.open(&done.row.id, Some(done)).iter().any(|it| it.topic == Topic::Undetermined)
     }
 
+    /// Whether the instructor lets the simulated runs of the submission's disputed tests count.
+    pub(crate) fn overrules_real_clock(&self, done: &Done) -> bool {
+        done.questions.iter().any(|it| self.answers.choice(it).as_deref() == Some(SIMULATED))
+    }
+
     /// `row` under review if it has open questions, each with the commands that answer it.
     pub(crate) fn hold(&self, row: Row, id: &str, done: Option<&Done>) -> Row {
         let mut questions = self.open(id, done);
@@ -81,7 +89,19 @@ fn this_command() -> Vec<OsString> {
 
 /// The questions that the `report` on `entry` raises.
 pub(crate) fn of_runs(entry: &Entry, report: &Report) -> Vec<Question> {
-    let Some(first) = report.not_judged().next() else { return Vec::new() };
+    undetermined(entry, report).into_iter().chain(disputed(entry, report)).collect()
+}
+
+fn disputed(entry: &Entry, report: &Report) -> Option<Question> {
+    let text = format!("Some failures are {}: which clock counts?", report.disputes()?);
+    let facts = [&*entry.student, &entry.digest, &text];
+    let mut question = doubt(Topic::Disputed, &facts, &text, "the real clock, where it passes");
+    question.answers.push(answer(SIMULATED, "the simulated clock, so those points are lost"));
+    Some(question)
+}
+
+fn undetermined(entry: &Entry, report: &Report) -> Option<Question> {
+    let first = report.not_judged().next()?;
     let failure = first.failures.first();
     let why = failure.map_or("for an unknown reason", |it| it.message.lines().next().unwrap_or(""));
     let why = why.chars().take(MAX_CAUSE_CHARS).collect::<String>();
@@ -95,5 +115,5 @@ pub(crate) fn of_runs(entry: &Entry, report: &Report) -> Vec<Question> {
     );
     let tests = report.not_judged().map(|test| test.id.as_str());
     let facts: Vec<&str> = [&*entry.student, &entry.digest].into_iter().chain(tests).collect();
-    vec![doubt(Topic::Undetermined, &facts, &text, "let the score stand")]
+    Some(doubt(Topic::Undetermined, &facts, &text, "let the score stand"))
 }

@@ -58,19 +58,23 @@ impl ReportWriter<'_> {
     /// Gives the points that the runs deserve, and says why they are what they are.
     pub(crate) fn score(&self, done: &mut Done) {
         let scheme = &self.marking.scheme;
-        let row = done.row.clone();
+        let (row, mut counts) = (done.row.clone(), done.counts.clone());
+        if self.review.overrules_real_clock(done) {
+            let tests = counts.iter_mut().flat_map(|suite| &mut suite.tests);
+            tests.for_each(|test| test.passes_on_real_clock = false);
+        }
         done.row = if done.counts.is_empty() {
             Row { score: Score::none_of(self.of).rounded(), ..row }
         } else {
-            row.with_points(&done.counts, scheme)
+            row.with_points(&counts, scheme)
         };
         let mut reasons: Vec<String> =
-            done.cause.iter().cloned().chain(scheme.unearned(&done.counts)).collect();
+            done.cause.iter().cloned().chain(scheme.unearned(&counts)).collect();
         let adjustment = self.adjustment(&done.row);
         let earned = done.row.score;
         let points = adjustment.of(earned.points);
         done.row.score = Score { points: points.unwrap_or(earned.points), ..earned }.rounded();
-        let exact = if done.counts.is_empty() { earned } else { scheme.score(&done.counts) };
+        let exact = if done.counts.is_empty() { earned } else { scheme.score(&counts) };
         let exact = Score { points: adjustment.of(exact.points).unwrap_or(exact.points), ..exact };
         let is_same = |a: f64, b: f64| (a - b).abs() < 1e-9;
         let is_round = is_same(exact.points, done.row.score.points) && is_same(exact.of, earned.of);
@@ -97,7 +101,13 @@ impl ReportWriter<'_> {
         let row = &done.row;
         let Marking { scheme, hidden, .. } = self.marking;
         let all = (scheme, hidden.texts(), self.of, self.adjustment(row), &row.name);
-        let all = (all, &row.handed_in, &self.time_zone, self.is_provisional(done));
+        let all = (
+            all,
+            &row.handed_in,
+            &self.time_zone,
+            self.is_provisional(done),
+            self.review.overrules_real_clock(done),
+        );
         format!("{:016x}", xxh3_64(format!("{all:?}").as_bytes()))
     }
 
@@ -138,6 +148,7 @@ impl ReportWriter<'_> {
         let write = |file: &str, text: &str| self.folders.write(id, file, text);
         let options = Options { width: WIDTH, color: false };
         let mut full = report.clone();
+        full.overrule_real_clock(self.review.overrules_real_clock(done));
         self.marking.scheme.mark(&mut full);
         if let Some(marks) = &mut full.score {
             let points = done.row.earned.map(|_| done.row.score.points);

@@ -26,6 +26,10 @@ pub(crate) struct RunArgs {
     /// number of runs and the same seeds; if all passed, run all tests
     #[arg(long, conflicts_with = "shard")]
     pub(crate) rerun_failed: bool,
+    /// In a lab in Go, try failures that strike at least half of a test's runs on the real clock,
+    /// as is always done where points are given
+    #[arg(long, conflicts_with = "shard")]
+    pub(crate) confirm: bool,
     /// The part of the runs that is made.
     #[command(flatten)]
     pub(crate) shard: ShardArgs,

@@ -31,7 +31,7 @@ use crate::class::merge::{self, OtherResults};
 use crate::class::overview;
 use crate::class::places::Places;
 use crate::class::plan::ClassPlan;
-use crate::class::progress;
+use crate::class::progress::{self, UnderWay};
 use crate::class::recheck;
 use crate::class::rescore;
 use crate::class::review::Review;
@@ -119,7 +119,8 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     }
     let numbers = Numbers { entries: entries.len(), open: open.len(), waiting: waiting.len() };
     Screen::Stdout.print(&heading(&plan, &numbers, rescored))?;
-    let grader = SubmissionGrader { plan: &plan, environment, writer };
+    let grader =
+        SubmissionGrader { plan: &plan, environment, writer, under_way: UnderWay::default() };
     let trouble = grade_all(&grader, &waiting, start, &mut journal);
     merge::share_with_partners(entries, &grader.writer, &mut journal)?;
 
@@ -313,6 +314,13 @@ fn grade_all(
         workers.each(&round, grade, |message| match message {
             Message::Begun(job) if job.best.is_none() => shown.message(job.entry.id.clone()),
             Message::Begun(_) => {}
+            Message::Quiet => {
+                let line = grader.under_way.line();
+                if !line.is_empty() {
+                    shown.heartbeat(|| format!("under way: {line}"));
+                    shown.message(line);
+                }
+            }
             Message::Ended(job, outcome) => {
                 if let Some(rest) = (*outcome).as_ref().ok().and_then(|done| grader.rest(job, done))
                 {

@@ -3,9 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use reports::model::TestReport;
 use reports::part::{self, Head, Part};
 use reports::units::{clocks, count, plural};
-use reports::{Report, Shard, Writer};
+use reports::{Report, Shard, TestVerdict, Writer};
 use runner::shares::Shares;
 
 use super::next_step;
@@ -26,7 +27,7 @@ use crate::session::logs::Logs;
 use crate::session::part::PartFile;
 use crate::session::progress::ProgressReporter;
 use crate::session::queue::Order;
-use crate::session::{Session, timelines};
+use crate::session::{Session, second_opinion, timelines};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity, Detail};
 
@@ -175,10 +176,15 @@ impl Call<'_> {
         let mut reporter = ProgressReporter::new(self.base.progress);
         let (cancel, deadline) = (interrupt.cancel(), grading.deadline);
         let folder = logs.folder().to_owned();
-        let report = grading.report(&session, about, logs, &shares.join(), cancel, &mut reporter);
+        let (holder, aftermath) = (shares.join(), interrupt.cancel_aftermath());
+        let mut report = grading.report(&session, about, logs, &holder, cancel, &mut reporter);
+        if self.plan.confirms {
+            deadline::keep(deadline, aftermath, || {
+                second_opinion::add(&mut report, &session, &holder, aftermath, &mut reporter);
+            });
+        }
         let mut report = self.marked(report);
         if self.plan.source.has_contracts() {
-            let aftermath = interrupt.cancel_aftermath();
             let what = "recording some runs for the report";
             let mut activity = Activity::new(what.to_owned());
             activity.waits("each is made once more");
@@ -318,11 +324,16 @@ fn heading(session: &Session, grading: &Grading<'_>, about: &reports::Session) -
 pub(super) fn code(report: &Report, is_named: bool) -> u8 {
     let totals = &report.totals;
     let too_slow = report.iterations.iter().any(|all| all.over > 0);
-    if totals.fail > 0 || too_slow || (is_named && totals.not_implemented + totals.absent > 0) {
+    let standing = |verdict| report.tests().any(|it| it.verdict == verdict && !it.is_disputed());
+    let is_disputed = report.tests().any(TestReport::is_disputed);
+    if standing(TestVerdict::Fail)
+        || too_slow
+        || (is_named && totals.not_implemented + totals.absent > 0)
+    {
         exit::TESTS_FAILED
-    } else if totals.flaky > 0 {
+    } else if standing(TestVerdict::Flaky) {
         exit::FLAKY
-    } else if totals.undetermined > 0 || report.interrupted {
+    } else if totals.undetermined > 0 || is_disputed || report.interrupted {
         exit::UNDETERMINED
     } else {
         exit::PASSED

@@ -204,6 +204,8 @@ pub(crate) struct Plan {
     pub(crate) is_kept: bool,
     /// Whether all is built, and nothing run.
     pub(crate) no_run: bool,
+    /// Whether frequent failures are tried on the real clock.
+    pub(crate) confirms: bool,
 }
 
 /// The tests to run, how often and how.
@@ -267,6 +269,7 @@ impl Plan {
             session_time: args.session_time.or(settings.session_time).map(|time| time.0),
             is_kept: !args.no_history.unwrap_or(settings.history.off),
             no_run,
+            confirms: args.confirm || gives_points,
         })
     }
 }

@@ -1,6 +1,7 @@
 //! The events of a session, as one stream. The terminal only consumes it.
 
 use protocol::Figures;
+use reports::units::plural;
 use reports::{Noted, RunOutcome, TestVerdict};
 
 use super::Session;
@@ -41,6 +42,25 @@ pub(crate) enum Event<'a> {
     },
     /// No further run will come.
     Ended,
+    /// Afterwards, tests that failed often are tried on the real clock.
+    Confirming {
+        /// Tests that are tried now.
+        tests: u64,
+        /// Number of this run of each, from 1, and the most that are made.
+        run: u64,
+        of: u64,
+    },
+}
+
+impl Event<'_> {
+    /// The words for an [`Event::Confirming`].
+    pub(crate) fn confirming(&self) -> Option<String> {
+        let Self::Confirming { tests, run, of } = self else { return None };
+        Some(format!(
+            "trying {} on the real clock, run {run} of at most {of}",
+            plural(*tests, "test")
+        ))
+    }
 }
 
 /// A receiver of the events.

@@ -18,6 +18,7 @@ pub(crate) mod pool;
 pub(crate) mod progress;
 pub(crate) mod queue;
 pub(crate) mod replay_line;
+pub(crate) mod second_opinion;
 pub(crate) mod timelines;
 pub(crate) mod unfinished;
 
@@ -170,6 +171,11 @@ impl Session {
         (0..self.tests.len()).fold(0, |sum, test| sum.saturating_add(self.planned(test)))
     }
 
+    /// The program that makes the runs of the test with this index.
+    fn program_of(&self, test: usize) -> &Program {
+        self.programs.get(&self.tests[test].id).unwrap_or(&self.program)
+    }
+
     /// The seed of a run.
     pub(crate) fn seed_of(&self, job: Job) -> u64 {
         seeds::of_run(self.seed, &self.tests[job.test].id, job.iteration)
@@ -275,8 +281,7 @@ impl pool::Work for Runs<'_> {
     }
 
     fn program(&self, job: &Job) -> &Program {
-        let Session { program, programs, tests, .. } = self.session;
-        programs.get(&tests[job.test].id).unwrap_or(program)
+        self.session.program_of(job.test)
     }
 
     fn request(&self, job: &Job, nonce: String) -> Request {

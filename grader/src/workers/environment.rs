@@ -14,10 +14,11 @@ use crate::grading::Grading;
 use crate::plan::submission::Source;
 use crate::plan::{Base, TestPlan};
 use crate::session::early_stop::Enough;
+use crate::session::event::Reporter;
 use crate::session::logs::Logs;
 use crate::session::progress::ProgressReporter;
 use crate::session::queue::Order;
-use crate::session::timelines;
+use crate::session::{second_opinion, timelines};
 use crate::signals::Interrupt;
 use crate::terminal::ProgressMode;
 
@@ -42,6 +43,10 @@ pub(crate) struct GradeOptions<'a> {
     pub(crate) warnings_fail: bool,
     /// Whether timelines of some failing runs are kept.
     pub(crate) pictures: bool,
+    /// Whether frequent failures are tried on the real clock, outside of the submission's time.
+    pub(crate) confirms: bool,
+    /// The receiver of the session's events, if there is one.
+    pub(crate) reporter: Option<&'a mut dyn Reporter>,
 }
 
 impl Environment<'_> {
@@ -101,10 +106,15 @@ impl Environment<'_> {
         let about = grading.about(&logs, self.base);
         let folder = logs.folder().to_owned();
         let quiet = &mut ProgressReporter::new(ProgressMode::None);
-        let mut report = grading.report(&session, about, logs, holder, cancel, quiet);
+        let reporter = options.reporter.unwrap_or(quiet);
+        let mut report = grading.report(&session, about, logs, holder, cancel, reporter);
         if report.interrupted && !plan.fail_fast && self.interrupt.signal().is_none() {
             let _core = holder.take_untimed(Load::Core);
             self.tools().trial(source, "")?;
+        }
+        if options.confirms {
+            let signal = self.interrupt.cancel_aftermath();
+            second_opinion::add(&mut report, &session, holder, signal, reporter);
         }
         if options.pictures && source.has_contracts() {
             let _core = holder.take_for(Load::Core);

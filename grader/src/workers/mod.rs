@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crossbeam_channel::{Receiver, Sender, bounded, select};
+use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded, select};
 use runner::CancelToken;
 use runner::shares::{Holder, Shares};
 
@@ -19,7 +19,12 @@ pub(crate) enum Message<'a, T, R> {
     Begun(&'a T),
     /// It is done, or something failed that says nothing about it.
     Ended(&'a T, Box<Result<R>>),
+    /// Nothing has begun or ended for a while.
+    Quiet,
 }
+
+/// Time without a message after which there is [`Message::Quiet`].
+const WHILE: Duration = Duration::from_secs(1);
 
 /// The workers, and the limits for their work.
 pub(crate) struct WorkerPool<'a> {
@@ -77,7 +82,13 @@ impl WorkerPool<'_> {
                 });
             }
             drop(sender);
-            messages.into_iter().for_each(&mut on_message);
+            loop {
+                match messages.recv_timeout(WHILE) {
+                    Ok(message) => on_message(message),
+                    Err(RecvTimeoutError::Timeout) => on_message(Message::Quiet),
+                    Err(RecvTimeoutError::Disconnected) => break,
+                }
+            }
         });
     }
 

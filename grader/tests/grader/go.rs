@@ -19,6 +19,7 @@ mod mapreduce;
 mod modules;
 mod network;
 mod race;
+mod second_opinion;
 mod seeds;
 mod verdicts;
 mod written;

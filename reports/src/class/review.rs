@@ -31,6 +31,8 @@ pub enum Topic {
     Time,
     /// Tests that gave no verdict, because the course's code or the machine failed.
     Undetermined,
+    /// Tests that fail on the simulated clock, and are not known to fail on the real one.
+    Disputed,
 }
 
 /// One way to settle a [`Question`].

@@ -379,7 +379,8 @@ fn outcome(test: &TestReport, evidence: Evidence) -> String {
         0 => String::new(),
         warnings => format!(", {}", plural(warnings as u64, "warning")),
     };
-    format!("{words}{missing}{errors}{warnings}")
+    let real = test.second_opinion_words().map(|it| format!(". {it}")).unwrap_or_default();
+    format!("{words}{missing}{errors}{warnings}{real}")
 }
 
 fn costs(test: &TestReport, virtual_time: bool) -> Vec<Cost> {

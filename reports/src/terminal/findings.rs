@@ -74,7 +74,7 @@ fn others(page: &mut Page, test: &TestReport, shown: usize) {
 /// `part2/reconcile-long-logs: flaky`; `in_full` also how often it failed and what it tests.
 fn heading(page: &mut Page, test: &TestReport, in_full: bool) {
     let name = page.painter.paint(TextStyle::Bold, &plain(&test.id));
-    let verdict = page.painter.paint(style(test.verdict), &test.verdict.to_string());
+    let verdict = page.painter.paint(style(test.verdict), test.words());
     page.line(&format!("{name}: {verdict}"));
     if !in_full {
         return;
@@ -86,6 +86,9 @@ fn heading(page: &mut Page, test: &TestReport, in_full: bool) {
             (failed, runs) => format!("{} of {} runs", count(failed), count(runs)),
         };
         page.wrapped(2, &format!("failed in {often} ({})", rate.words()));
+    }
+    if let Some(words) = test.second_opinion_words() {
+        page.wrapped(2, &words);
     }
     if test.errors > 0 {
         let do_not = if test.errors == 1 { "does not" } else { "do not" };

@@ -38,6 +38,9 @@ impl Reporter for ProgressReporter {
                 *view = Some(View::new(session, self.mode));
             }
             (Event::Ended, view) => *view = None,
+            (Event::Confirming { .. }, _) => {
+                Progress::new(self.mode, None, "").line(&event.confirming().unwrap_or_default());
+            }
             (_, Some(view)) => view.see(event),
             (_, None) => {}
         }
