@@ -169,10 +169,23 @@ impl Rules {
         let handed_in = || entries.iter().filter(|entry| entry.package.is_ok());
         let are_timed = handed_in().filter(has_time).count() * 2 > handed_in().count();
         for entry in entries {
+            // The choice among attempts did not know of an extension that saves the latest.
+            if self.extension(&entry.id).is_some()
+                && self.adjustment(&entry.id, &entry.handed_in).off < 1.0
+            {
+                entry.questions.retain(|question| question.topic != Topic::Time);
+            }
             for question in self.doubts(entry, are_timed) {
                 answers.settle(question, &mut entry.questions);
             }
         }
+    }
+
+    /// The due time of the submission `id`, where it is later than that of the class.
+    fn extension(&self, id: &str) -> Option<&Zoned> {
+        let own = self.exceptions.get(id).and_then(|exception| exception.due.as_ref());
+        let due = own.or_else(|| self.listed.get(id)?.1.as_ref())?;
+        (*due > self.late.as_ref()?.due).then_some(due)
     }
 
     fn doubts<S>(&self, entry: &Entry<S>, are_timed: bool) -> Vec<Question> {
@@ -186,6 +199,13 @@ impl Rules {
                 let text = "The worksheet says that work was submitted, and the download has none: \
                             can you download it again?";
                 ask(Topic::Upload, text, "nothing was handed in");
+            }
+            if let Some(due) =
+                self.extension(&entry.id).filter(|it| it.timestamp() > Timestamp::now())
+            {
+                let text =
+                    format!("Its extension runs until {}: can the grade wait?", time::shown(due));
+                ask(Topic::Time, &text, "no, nothing was handed in");
             }
             return all;
         }
@@ -219,6 +239,10 @@ impl Rules {
                 why.unwrap_or_default()
             );
             ask(Topic::Time, &text, "the penalty stands");
+        } else if days == Some(0) && remarks.is_late {
+            let text =
+                "Moodle calls it late, but it counts as on time: are `due` and `time-zone` right?";
+            ask(Topic::Time, text, "it was on time");
         }
         all
     }

@@ -1,5 +1,6 @@
 //! Chooses the commits of each student's repository that are graded.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use reports::class::{HandedIn, Question, Topic};
@@ -7,10 +8,12 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::adjustment::Rules;
 use crate::entry::{Entry, Graded};
+use crate::files::{self, Links, SETTINGS_CAP};
 use crate::intake::finder::{Finder, Found, NoPackage};
+use crate::intake::folders::{files_below, is_source};
 use crate::intake::repository::{Commit, History, Repository, short};
 use crate::intake::upload::Upload;
-use crate::review::{ACCEPT, answer, doubt};
+use crate::review::{ACCEPT, Answers, answer, doubt};
 use crate::roster::Intake;
 use crate::{Error, Result, names, parallel};
 
@@ -21,6 +24,8 @@ const MAX_BRANCHES: usize = 10;
 
 /// The answer by which a repository's files count as they lie.
 const FILES: &str = "files";
+/// The answer by which the authors' times of commits count.
+const WRITTEN: &str = "written";
 
 /// Replaces each of `entries` that lies in a repository by its commits. Where nothing is due, or
 /// the course says when it was handed in, its files count as they lie. `scheme` is a text that
@@ -39,6 +44,7 @@ pub fn choose<F: Finder>(
         match Repository::open(folder).and_then(|it| Ok((it.history()?, it))) {
             Ok((mut history, repository)) => {
                 if is_timed {
+                    ask_about_rebase(&mut entry, &mut history, rules, &intake.answers);
                     keep_penalty(&mut entry, &mut history, graded);
                 }
                 let places = (folder.as_path(), inside.as_path());
@@ -65,6 +71,40 @@ pub fn choose<F: Finder>(
         }
     }
     Ok(())
+}
+
+/// Asks which time counts if a commit was written on time, and rebased or amended later.
+fn ask_about_rebase<S>(
+    entry: &mut Entry<S>,
+    history: &mut History,
+    rules: &Rules,
+    answers: &Answers,
+) {
+    let Some(head) = history.head else { return };
+    let is_late = |time| {
+        let handed_in = HandedIn { time: Some(time), ..HandedIn::default() };
+        rules.adjustment(&entry.id, &handed_in).days_late != Some(0)
+    };
+    let own = history.commits.iter().zip(history.ancestors(head)).filter(|it| it.1).map(|it| it.0);
+    let mut rebased =
+        own.filter(|it| it.authored < it.time && is_late(it.time) && !is_late(it.authored));
+    let Some(commit) = rebased.next() else { return };
+    let text = format!(
+        "Commit {} was written on time, and rebased or amended later: which time counts?",
+        short(&commit.id)
+    );
+    let mut asked = doubt(Topic::Commit, &[&entry.id, &text], &text, "when it was last changed");
+    asked.answers.insert(0, answer(WRITTEN, "when it was written"));
+    if answers.settle(asked, &mut entry.questions).as_deref() == Some(WRITTEN) {
+        history.set_times(|commit| commit.authored);
+    }
+}
+
+/// The different lines of the source files in `folder`.
+fn source_lines(folder: &Path) -> BTreeSet<String> {
+    let sources = files_below(folder).into_iter().filter(|file| is_source(file));
+    let texts = sources.filter_map(|file| files::text(&file, SETTINGS_CAP, Links::Refused).ok());
+    texts.flat_map(|text| text.lines().map(|it| it.trim().to_owned()).collect::<Vec<_>>()).collect()
 }
 
 /// A student who replaces a late commit by one with an earlier time keeps the penalty.
@@ -277,7 +317,6 @@ impl<F: Finder> Chooser<'_, F> {
         let graded_commit =
             commits.iter().find(|it| Some(&it.id) == graded.handed_in.commit.as_ref());
         let graded_commit = graded_commit.unwrap_or(&commits[head]);
-        let digest = |at: usize| Ok(self.version(entry, &commits[at])?.ok().map(|it| it.digest));
         let mut others = Vec::new();
         for (name, tip) in branches.iter().filter(|it| !is_merged[it.1]).take(MAX_BRANCHES) {
             let is_own = self.history.ancestors(*tip);
@@ -286,14 +325,25 @@ impl<F: Finder> Chooser<'_, F> {
             let Some(best) = best.filter(|_| !(*is_detached && is_own[head])) else { continue };
             let Ok(version) = self.version(entry, &commits[best])? else { continue };
             let fork = (0..commits.len()).find(|at| is_own[*at] && is_merged[*at]);
-            let fork: Option<String> = fork.map_or(Ok::<_, Error>(None), digest)?;
-            let is_new = version.package.is_ok()
-                && Some(&version.digest) != fork.as_ref()
-                && versions.iter().chain([graded]).all(|it| it.digest != version.digest);
+            let fork =
+                fork.map(|at| self.version(entry, &commits[at])).transpose()?.and_then(Result::ok);
+            let cost = self.cost(&entry.id, &commits[best]);
+            let is_as_early = |it: &&Entry<F::Submission>| {
+                self.rules.adjustment(&it.id, &it.handed_in).off <= cost.0
+            };
+            let mut known = versions.iter().filter(is_as_early).chain([graded]).chain(&fork);
+            if version.package.is_err() || known.any(|it| it.digest == version.digest) {
+                continue;
+            }
             let is_later = commits[best].time > graded_commit.time
-                && self.cost(&entry.id, &commits[best]) <= self.cost(&entry.id, graded_commit);
-            let has_only_work = graded.package.is_err() || fork.as_ref() == Some(&graded.digest);
-            if is_new && (is_later || has_only_work) {
+                && cost <= self.cost(&entry.id, graded_commit);
+            // An older branch is a leftover, unless more was written on it than since it forked.
+            let common = fork.map(|it| source_lines(&it.path)).unwrap_or_default();
+            let (own, others_lines) = (source_lines(&version.path), source_lines(&graded.path));
+            let only_in = |these: &BTreeSet<String>, those| {
+                these.difference(those).filter(|it| !common.contains(*it)).count()
+            };
+            if is_later || only_in(&own, &others_lines) >= only_in(&others_lines, &own) {
                 others.push((name.as_str(), *tip));
             }
         }

@@ -59,6 +59,8 @@ pub struct Entry<S> {
     pub later: Vec<Self>,
     /// The doubts about it that the instructor has not settled yet.
     pub questions: Vec<Question>,
+    /// Whether the work for which it was graded before is now only somebody else's.
+    pub is_reassigned: bool,
 }
 
 impl<S: Submission> Entry<S> {
@@ -78,6 +80,7 @@ impl<S: Submission> Entry<S> {
             repository: None,
             later: Vec::new(),
             questions: Vec::new(),
+            is_reassigned: false,
         }
     }
 
@@ -142,6 +145,17 @@ impl<S: Submission> Entry<S> {
             self.student = id.split('/').next().unwrap_or(id).to_owned();
             self.id.clone_from(id);
         }
+    }
+}
+
+/// Marks those of `entries` without a submission whose earlier grade was for work that is still
+/// there. It did not go missing: an answer or the list has given it to others.
+pub fn mark_reassigned<S: Submission>(entries: &mut [Entry<S>], graded: &dyn Graded) {
+    let paths = entries.iter().filter_map(|entry| entry.package.as_ref().ok());
+    let paths: BTreeSet<PathBuf> = paths.map(|package| package.path().to_owned()).collect();
+    for entry in entries.iter_mut().filter(|entry| entry.package.is_err()) {
+        entry.is_reassigned =
+            graded.row(&entry.id).is_some_and(|row| paths.contains(Path::new(&row.path)));
     }
 }
 

@@ -62,6 +62,8 @@ pub(crate) struct Matches {
     /// The words for each column by which something was matched.
     pub(crate) by: Vec<String>,
     taken: BTreeSet<usize>,
+    /// The authors whose student the instructor has given another upload.
+    replaced: BTreeSet<usize>,
 }
 
 /// A key for each line, and for each author the keys to try.
@@ -204,7 +206,13 @@ impl Matches {
 
     /// The places of the authors who are on the list.
     pub(crate) fn taken(&self) -> BTreeSet<usize> {
-        self.lines.iter().flatten().map(|found| found.author()).collect()
+        let current = self.lines.iter().flatten().map(|found| found.author());
+        current.chain(self.replaced.iter().copied()).collect()
+    }
+
+    /// Gives `line` the upload of the author `at`, in place of any that it has.
+    pub(crate) fn assign(&mut self, line: usize, at: usize) {
+        self.replaced.extend(self.lines[line].replace(Match::Assigned(at)).map(Match::author));
     }
 
     /// Overrules the match of `line`.

@@ -38,8 +38,8 @@ impl Owners<'_> {
             if groups.contains_key(&letters(name)) || self.resembles(author, line) {
                 continue;
             }
-            // Moodle numbers its groups apart from its participants, so the match is an accident.
-            if author.upload.handed_in.platform == Some(Platform::Moodle) {
+            // Elsewhere the match is an accident: a mistyped id, or a group's own number.
+            if author.upload.handed_in.platform != Some(Platform::Canvas) {
                 matches.set_line(line, None);
                 continue;
             }
@@ -52,25 +52,20 @@ impl Owners<'_> {
             );
             open[at] = self.ask(at, &text, Some(line), matches);
         }
-        // An answer may take a line from another author, who is asked about then.
-        let mut is_asked = vec![false; self.authors.len()];
-        loop {
-            let taken = matches.taken();
-            let left = (0..is_asked.len()).filter(|at| !is_asked[*at] && !taken.contains(at));
-            let left: Vec<usize> = left.collect();
-            if left.is_empty() {
-                return open;
-            }
-            for at in left {
-                is_asked[at] = true;
-                let text = format!(
-                    "The list has nobody for the upload of {}: whose is it? Any id on the list is \
-                     an answer, and so are several with commas between them.",
-                    self.authors[at].shown()
-                );
-                open[at] = self.ask(at, &text, None, matches);
+        let taken = matches.taken();
+        for at in (0..self.authors.len()).filter(|at| !taken.contains(at)) {
+            let text = format!(
+                "The list has nobody for the upload of {}: whose is it? Any id on the list is an \
+                 answer, and so are several with commas between them.",
+                self.authors[at].shown()
+            );
+            let earlier = self.namesake(at, matches).and_then(|line| matches.lines[line]);
+            open[at] = self.ask(at, &text, None, matches);
+            if let Some(earlier) = earlier.filter(|it| open[it.author()].is_none()) {
+                open[earlier.author()] = open[at].clone();
             }
         }
+        open
     }
 
     /// Asks whose the upload of the author `at` is, which has the line `own` so far.
@@ -82,6 +77,9 @@ impl Owners<'_> {
         matches: &mut Matches,
     ) -> Option<Question> {
         let mut asked = question(Topic::Student, &["whose", &self.authors[at].shown()], text);
+        if let Some(student) = self.namesake(at, matches).map(|line| &self.students[line]) {
+            asked.answers.push(answer(student, &format!("it replaces the upload of {student}")));
+        }
         for line in self.likeliest(at, matches) {
             let name = self.table.name(&self.table.rows[line]);
             let student = &self.students[line];
@@ -103,9 +101,20 @@ impl Owners<'_> {
             matches.set_line(own, None);
         }
         for line in lines.into_iter().filter(|line| Some(*line) != own) {
-            matches.set_line(line, Some(Match::Assigned(at)));
+            matches.assign(line, at);
         }
         None
+    }
+
+    /// The line whose upload's name begins that of the author `at`, as `ann` begins `ann_v2`.
+    fn namesake(&self, at: usize, matches: &Matches) -> Option<usize> {
+        let name = |at: usize| self.authors[at].upload.name.to_string_lossy();
+        let own = name(at);
+        let begins = |found: Match| {
+            let rest = own.strip_prefix(&*name(found.author()));
+            rest.is_some_and(|rest| rest.starts_with(['-', '_', ' ', '.']))
+        };
+        matches.lines.iter().position(|found| found.is_some_and(begins))
     }
 
     /// The lines that `choice` names: one student, or several between commas.
@@ -155,9 +164,12 @@ impl Owners<'_> {
         let forms =
             |word: &str| [letters(word), letters(&word.replace(|it: char| !it.is_ascii(), ""))];
         let is_part = |form: &String| form.chars().count() > 1 && name.contains(form);
-        let mut words = listed.split([' ', ',', '-', '_']).flat_map(forms);
+        let words = listed.split([' ', ',', '-', '_']);
+        let shared = words.filter(|word| forms(word).iter().any(is_part)).count();
         let is_whole = matching::name_keys(&listed).iter().any(|whole| name.ends_with(whole));
-        is_whole || (words.any(|form| is_part(&form)) && !is_group_name(&name))
+        // Canvas gives a group one member's id, and groups call themselves after their members.
+        let needed = if author.upload.handed_in.platform == Some(Platform::Canvas) { 2 } else { 1 };
+        is_whole || (shared >= needed && !is_group_name(&name))
     }
 
     /// Asks about each student without an upload whose small group has exactly one. Returns the

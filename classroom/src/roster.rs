@@ -159,9 +159,11 @@ impl<S: Submission> Roster<S> {
         for file in &self.download.loose {
             let stem = file.rsplit_once('.').map_or(&**file, |(stem, _)| stem);
             let words = stem.split(['_', '-', ' ', '.']).chain([stem]).map(matching::key);
-            let keys: BTreeSet<String> = words.chain([matching::letters(stem)]).collect();
+            let (keys, letters): (BTreeSet<String>, _) = (words.collect(), matching::letters(stem));
             for entry in self.entries.iter_mut().filter(is_absent) {
-                if keys.iter().any(|key| key.len() > 2 && entry.aliases.contains(key)) {
+                let is_within = |alias: &String| alias.len() > 3 && letters.contains(alias);
+                let has_word = keys.iter().any(|key| key.len() > 2 && entry.aliases.contains(key));
+                if has_word || entry.aliases.iter().any(is_within) {
                     let text = format!(
                         "Nothing was handed in but `{file}`, which is no archive or source file by \
                          its name: is it worth nothing?"

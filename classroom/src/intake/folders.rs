@@ -12,6 +12,14 @@ pub const MAX_FOLDERS: usize = 10_000;
 /// Entries of a folder that are looked at.
 const MAX_ENTRIES: usize = 100_000;
 
+/// Endings of the files that students write.
+const SOURCES: [&str; 4] = ["rs", "go", "py", "java"];
+
+/// Whether `file` is called like a source file.
+pub(crate) fn is_source(file: &Path) -> bool {
+    file.extension().is_some_and(|kind| SOURCES.iter().any(|source| kind == *source))
+}
+
 /// `folder` and the folders below it, as far down as `depth` folders; not those that tools make.
 pub fn below(folder: &Path, depth: usize) -> Vec<PathBuf> {
     let (mut found, mut open) = (Vec::new(), vec![(folder.to_owned(), 1)]);
@@ -52,7 +60,7 @@ pub fn is_made_by_tools(folder: &Path, name: &OsStr) -> bool {
 
 /// All files and links in `folder` and below it, in the order of their paths. No link is followed,
 /// and a folder that cannot be listed stands for its files.
-pub(super) fn files_below(folder: &Path) -> Vec<PathBuf> {
+pub fn files_below(folder: &Path) -> Vec<PathBuf> {
     let (mut files, mut open) = (Vec::new(), vec![(folder.to_owned(), 0)]);
     let mut left = MAX_ENTRIES;
     while let Some((next, depth)) = open.pop() {

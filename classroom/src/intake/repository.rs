@@ -42,6 +42,8 @@ pub(crate) struct Commit {
     pub(crate) id: String,
     /// The committer's time, or a parent's if that is later: nothing is older than its parent.
     pub(crate) time: Timestamp,
+    /// The author's time, which a rebase keeps.
+    pub(crate) authored: Timestamp,
     /// The places of its parents in the history.
     pub(crate) parents: Vec<usize>,
 }
@@ -62,19 +64,22 @@ pub(crate) struct History {
 }
 
 impl History {
-    /// Reads lines with a commit's time, id and parents, and behind a tab its references.
+    /// Reads lines with a commit's two times, id and parents, and behind a tab its references.
     fn parse(text: &str) -> Self {
         let lines: Vec<_> = text.lines().filter_map(|line| line.split_once('\t')).collect();
         let ids =
-            lines.iter().enumerate().filter_map(|(at, it)| Some((it.0.split(' ').nth(1)?, at)));
+            lines.iter().enumerate().filter_map(|(at, it)| Some((it.0.split(' ').nth(2)?, at)));
         let places: BTreeMap<&str, usize> = ids.collect();
         let mut this = Self::default();
         for (at, (commit, references)) in lines.into_iter().enumerate() {
             let mut words = commit.split(' ');
-            let time = words.next().and_then(|it| Timestamp::from_second(it.parse().ok()?).ok());
+            let [time, authored] = [words.next(), words.next()].map(|word| {
+                word.and_then(|it| Timestamp::from_second(it.parse().ok()?).ok())
+                    .unwrap_or(Timestamp::UNIX_EPOCH)
+            });
             let id = words.next().unwrap_or_default().to_owned();
             let parents = words.filter_map(|id| places.get(id).copied()).collect();
-            this.commits.push(Commit { id, time: time.unwrap_or(Timestamp::UNIX_EPOCH), parents });
+            this.commits.push(Commit { id, time, authored, parents });
             let references = references.split(", ");
             if let Some(head) = references.clone().find(|it| it.split(' ').next() == Some("HEAD")) {
                 (this.head, this.is_detached) = (Some(at), head == "HEAD");
@@ -84,11 +89,16 @@ impl History {
             let branch = references.filter(is_branch).find(|it| *it != "grafted");
             this.branches.extend(branch.map(|name| (name.to_owned(), at)));
         }
-        for at in (0..this.commits.len()).rev() {
-            let parents = this.commits[at].parents.iter().map(|it| this.commits[*it].time);
-            this.commits[at].time = parents.fold(this.commits[at].time, Timestamp::max);
-        }
+        this.set_times(|commit| commit.time);
         this
+    }
+
+    /// Gives each commit its `time`, or a parent's if that is later.
+    pub(crate) fn set_times(&mut self, time: fn(&Commit) -> Timestamp) {
+        for at in (0..self.commits.len()).rev() {
+            let parents = self.commits[at].parents.iter().map(|it| self.commits[*it].time);
+            self.commits[at].time = parents.fold(time(&self.commits[at]), Timestamp::max);
+        }
     }
 
     /// For each commit, whether it is the one at `tip` or an ancestor of it.
@@ -145,7 +155,7 @@ impl Repository {
     /// Its history; an empty one if git cannot read it.
     pub(crate) fn history(&self) -> io::Result<History> {
         let most = format!("--max-count={MAX_COMMITS}");
-        let log = ["log", "--date-order", "--format=%ct %H %P%x09%D", &most, "HEAD"];
+        let log = ["log", "--date-order", "--format=%ct %at %H %P%x09%D", &most, "HEAD"];
         // A branch that is broken must not hide the one that is checked out.
         for branches in [&["--branches", "--remotes"][..], &[]] {
             let (bytes, is_whole) = self.git(&[&log[..], branches].concat(), |output| {

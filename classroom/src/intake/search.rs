@@ -14,7 +14,7 @@ use super::archive::{self, Failure};
 use super::extract::{self, Extraction, Usage, is_clutter};
 use super::file_names::without_copy_number;
 use super::finder::{Finder, Finds, Submission};
-use super::folders::{below, files_below};
+use super::folders::{below, files_below, is_source};
 use super::upload::{Attempt, Part};
 use super::workspace::{self, Workspace};
 use crate::Result;
@@ -27,9 +27,6 @@ const MAX_ARCHIVES: usize = 50;
 /// a package's own folders may hold examples and copies.
 const USUAL_DEPTH: usize = 5;
 
-/// Endings of the files that students write.
-const SOURCES: [&str; 4] = ["rs", "go", "py", "java"];
-
 /// A folder in which a submission may lie.
 #[derive(Clone, Debug)]
 pub(super) struct Place {
@@ -40,7 +37,7 @@ pub(super) struct Place {
     pub(super) name: String,
     pub(super) attempt: Attempt,
     /// Whether it has single source files, and no package as the student packed it.
-    is_loose: bool,
+    pub(super) is_loose: bool,
     rank: u64,
     /// Archives that lie around it.
     nesting: usize,
@@ -252,10 +249,6 @@ fn is_copy<S: Submission>(candidate: &Candidate<S>, known: &Candidate<S>) -> boo
     candidate.place.attempt == known.place.attempt
         && (candidate.digest() == known.digest()
             || (candidate.place.is_loose && sources(candidate).is_subset(&sources(known))))
-}
-
-pub(super) fn is_source(file: &Path) -> bool {
-    file.extension().is_some_and(|kind| SOURCES.iter().any(|source| kind == *source))
 }
 
 /// A hash of a source file, whatever ends its lines.

@@ -3,7 +3,7 @@
 //! Only the platform can say which of several is the latest. Any other choice is a question, and so
 //! is everything that could be work and cannot be read.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
@@ -14,8 +14,8 @@ use reports::remarks;
 use super::archive;
 use super::extract::Extraction;
 use super::finder::{Finder, Found, NoPackage, Submission};
-use super::folders::files_below;
-use super::search::{Candidate, Search, content_hash, is_source};
+use super::folders::{files_below, is_source};
+use super::search::{Candidate, Search, content_hash};
 use super::workspace::Workspace;
 use crate::lateness::Late;
 use crate::review::{ACCEPT, Answers, answer, doubt, question};
@@ -155,6 +155,10 @@ impl<F: Finder> Opener<'_, F> {
         for part in &upload.parts {
             attempts.entry(part.attempt).or_default().push(part);
         }
+        // Some platforms make an attempt of each file, also of a report that follows the work.
+        if attempts.len() > 1 && attempts.values().any(|parts| !contents(parts).is_empty()) {
+            attempts.retain(|_, parts| !contents(parts).is_empty());
+        }
         let latest = attempts.keys().next_back().copied().unwrap_or_default();
         let is_accepted = |it: &Attempt| {
             self.late.zip(it.time).is_none_or(|(late, time)| late.at(time).off < 1.0)
@@ -172,6 +176,9 @@ impl<F: Finder> Opener<'_, F> {
             Some(work) => Some(work),
             None => choice.without_work(&search, !notes.is_empty()),
         };
+        if best.as_ref().is_some_and(|it| it.place.is_loose && it.place.attempt == latest) {
+            choice.ask_about_earlier_files(&attempts);
+        }
         choice.ask_about_failures(&search.failures, upload);
         let attempt = best.as_ref().map_or(latest, |it| it.place.attempt);
         if attempts.len() > 1 && attempt == latest {
@@ -206,7 +213,12 @@ struct Choice<'a> {
 impl Choice<'_> {
     /// Asks which of `options` counts: each is a name and a hash of its content. Returns the place
     /// of the one that was chosen, and none where all stays as it is.
-    fn pick(&mut self, why: &str, options: &[(String, String)], kept: &str) -> Option<usize> {
+    fn pick(
+        &mut self,
+        (topic, why): (Topic, &str),
+        options: &[(String, String)],
+        kept: &str,
+    ) -> Option<usize> {
         let mut labels: Vec<String> = Vec::new();
         for (at, (name, _)) in options.iter().enumerate() {
             let is_taken = name == ACCEPT || labels.contains(name);
@@ -214,7 +226,7 @@ impl Choice<'_> {
         }
         let hashes = options.iter().flat_map(|(name, hash)| [name.as_str(), hash]);
         let facts: Vec<&str> = [&*self.name].into_iter().chain(hashes).collect();
-        let mut asked = question(Topic::Upload, &facts, &format!("{why}: which one counts?"));
+        let mut asked = question(topic, &facts, &format!("{why}: which one counts?"));
         asked.answers = labels.iter().map(|it| answer(it, &format!("grade `{it}`"))).collect();
         asked.answers.push(answer(ACCEPT, kept));
         let choices: Vec<String> = asked.answers.iter().map(|it| it.choice.clone()).collect();
@@ -243,7 +255,7 @@ impl Choice<'_> {
             let options: Vec<_> = twins.iter().filter(|_| is_doubt).map(option).collect();
             let why = format!("It has {} files that were called `{name}`", twins.len());
             let differ = options.iter().any(|it| it.1 != options[0].1);
-            let chosen = differ.then(|| self.pick(&why, &options, KEEP_FIRST));
+            let chosen = differ.then(|| self.pick((Topic::Upload, &why), &options, KEEP_FIRST));
             kept.push(twins[chosen.flatten().unwrap_or(0)].clone());
         }
         kept
@@ -258,17 +270,24 @@ impl Choice<'_> {
     ) -> Option<Candidate<S>> {
         let mut best = work.first()?;
         let is_latest = best.place.attempt == latest;
-        if work.len() > 1 || !is_latest {
-            let why = match () {
-                () if !is_latest => "The latest attempt has no submission, and an earlier one has",
-                () if work.iter().any(|it| it.place.attempt != latest) => {
-                    "The latest attempt is too late for any points, and an earlier one is not"
-                }
-                () => "It has several submissions that differ",
+        if work.len() > 1 {
+            let why = match work.iter().filter(|it| it.place.attempt == latest).count() {
+                1 => (
+                    Topic::Time,
+                    "The latest attempt is too late for any points, an earlier one not",
+                ),
+                _ => (Topic::Upload, "It has several submissions that differ"),
             };
             let options: Vec<_> =
                 work.iter().map(|it| (it.place.name.clone(), it.digest())).collect();
             best = &work[self.pick(why, &options, KEEP_FIRST).unwrap_or(0)];
+        } else if !is_latest {
+            self.doubt(
+                &best.digest(),
+                "The latest attempt has no submission: does an earlier one count?",
+            );
+        }
+        if work.len() > 1 || !is_latest {
             notes.push(format!("of all that was handed in, `{}` counts", best.place.name));
         }
         for guess in &best.finds.guesses {
@@ -315,6 +334,24 @@ impl Choice<'_> {
         Some(best.clone())
     }
 
+    /// Asks whether the single files of the latest attempt are all, if earlier ones have others.
+    fn ask_about_earlier_files(&mut self, attempts: &BTreeMap<Attempt, Vec<&Part>>) {
+        // Each attempt on Canvas is whole.
+        let mut all =
+            attempts.iter().filter(|(it, _)| it.is_late.is_none()).map(|it| contents(it.1));
+        let latest = all.next_back().unwrap_or_default();
+        let others: BTreeSet<String> = all.flatten().filter(|it| !latest.contains(it)).collect();
+        let others =
+            others.iter().filter(|it| is_source(it.as_ref()) || archive::stem(it).is_some());
+        if let Some(others) = remarks::listed(&others.map(String::as_str).collect::<Vec<_>>()) {
+            let text = format!(
+                "The latest attempt has single files, and only earlier ones have {others}: does \
+                 it count alone? If not, put all that counts into the latest attempt."
+            );
+            self.doubt(&text, &text);
+        }
+    }
+
     fn ask_about_failures(&mut self, failures: &[String], upload: &Upload) {
         for failure in failures {
             let size = |part: &Part| part.path.metadata().ok().filter(std::fs::Metadata::is_file);
@@ -346,11 +383,24 @@ impl Choice<'_> {
         let why = format!("It has {} packages", found.len());
         let kept = if has_one_row { KEEP_FIRST } else { "keep a row for each" };
         let differ = options.iter().any(|it| it.1 != options[0].1);
-        let chosen = differ.then(|| self.pick(&why, &options, kept)).flatten();
+        let chosen = differ.then(|| self.pick((Topic::Upload, &why), &options, kept)).flatten();
         let Some(chosen) = chosen.or(has_one_row.then_some(0)) else { return Vec::new() };
         let chosen = found.remove(chosen);
         std::mem::replace(found, vec![chosen]).into_iter().map(|one| one.path).collect()
     }
+}
+
+/// The names of the files in `parts` that could be work, archives included.
+fn contents(parts: &[&Part]) -> BTreeSet<String> {
+    let files = |part: &&Part| match files_below(&part.path) {
+        _ if part.path.is_file() => vec![(part.path.clone(), part.name.clone())],
+        files => files.into_iter().map(|it| (it.clone(), Part::new(it).name)).collect(),
+    };
+    let files = parts.iter().flat_map(files);
+    files
+        .filter(|(file, _)| may_be_work(file) || archive::is_archive(file))
+        .map(|it| it.1)
+        .collect()
 }
 
 /// Whether `file` is there and could be a program, or lead to one. Archives were looked into.

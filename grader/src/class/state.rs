@@ -35,7 +35,12 @@ impl<'a> GradingState<'a> {
             None => Self::Waiting,
             Some(done) if done.digest == entry.digest && is_doubtful(done) => Self::Waiting,
             Some(done) if done.digest == entry.digest => Self::Graded(done),
-            Some(done) if entry.package.is_err() && is_grade(done) && !accept_missing => {
+            Some(done)
+                if entry.package.is_err()
+                    && is_grade(done)
+                    && !accept_missing
+                    && !entry.is_reassigned =>
+            {
                 Self::Missing(done)
             }
             Some(done) => Self::Outdated(done),

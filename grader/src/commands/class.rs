@@ -54,6 +54,7 @@ use crate::workers::environment::{Builder, Environment};
 use crate::workers::{self, Message, Turn, WorkerPool};
 use classroom::adjustment::Rules;
 use classroom::commits;
+use classroom::entry::mark_reassigned;
 
 /// Grades what is not graded yet, and sums up.
 pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
@@ -179,6 +180,7 @@ fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Resul
     }
     let rules = plan.rules(entries, grades, &BTreeSet::new())?;
     commits::choose(entries, &plan.intake, &rules, grades, &format!("{:?}", plan.marking.scheme))?;
+    mark_reassigned(entries, grades);
     let answers = &mut plan.intake.answers;
     rules.ask(entries, answers);
     // An answer counts only if its question was asked in this call.

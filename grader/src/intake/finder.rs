@@ -10,6 +10,7 @@ use go_labs::plan::handed_in;
 use protocol::harmless;
 
 use super::starter::{Laid, Starters, rust_files};
+use super::strays;
 use crate::build;
 use crate::build::manifest::{Manifest, inherited_edition};
 use crate::files::{self, Links, SETTINGS_CAP};
@@ -116,7 +117,11 @@ impl finder::Finder for Finder {
                 "the Go files at the top are not graded, but those in the lab's folder".into(),
             );
         }
-        Finds { found: others, is_work, notes, guesses: Vec::new() }
+        let guesses = match &others[..] {
+            [Found { package: Ok(Source::Package(it)), .. }] if is_work => strays::of(it, folder),
+            _ => Vec::new(),
+        };
+        Finds { found: others, is_work, notes, guesses }
     }
 
     fn has_single_files(&self, folder: &Path, finds: &Finds<Source>) -> bool {

@@ -5,10 +5,12 @@
 //! | --- | --- |
 //! | [`finder`] | the submissions in a folder |
 //! | [`starter`] | starter packages, and single files laid over them |
+//! | `strays` | work beside a package or inside it |
 //! | `named` | the one submission that `-S` names |
 
 pub(crate) mod finder;
 mod named;
 pub(crate) mod starter;
+mod strays;
 
 pub(crate) use named::source;

@@ -1,7 +1,7 @@
 //! Tries frequent failures on the real clock, before they cost points.
 //!
-//! A simulation differs from the machine in ways that nobody knows yet. Such a difference fails most
-//! runs of a test, while a rare failure is what simulation is for, and stands.
+//! A simulation differs from the machine in ways that nobody knows yet. Such a difference fails
+//! most runs of a test, while a rare failure is what simulation is for, and stands.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};

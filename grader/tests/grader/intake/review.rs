@@ -231,3 +231,94 @@ bob||0.0?|handed in 8 days late, and nothing is accepted after 3 days (at 2026-1
     dir.write("grader.toml", &settings("autolab"));
     assert!(said(&dir, "class class", 2).contains("no name in the download fits Autolab"));
 }
+
+/// The ids of the rows that `--no-run` asks about.
+fn asked(dir: &TestDir, words: &str) -> String {
+    let text = questions(&said(dir, &format!("class class --no-run {words}"), 124));
+    let first = text.lines().filter(|line| line.starts_with("  ") && !line.starts_with("   "));
+    let ids =
+        first.filter_map(|line| line.trim().split_once(": ")).map(|it| it.0.split(' ').next());
+    ids.flatten().collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn work_that_would_be_passed_over_is_asked_about() {
+    let dir = dir_with_toolkit();
+    let good = library("good");
+    put(
+        &dir,
+        &[
+            package("class/ann/lab/", "half"),
+            file("class/ann/lib.rs", &good),
+            package("class/bob/", "half"),
+            package("class/bob/final/", "good"),
+            file("class/Cy Wu lab3", zip(&[package("", "good")])),
+            package("class/dee/lab/", "good"),
+            file("class/dee/lib.rs", &good),
+            package("class/eve/", "half"),
+            package("class/eve_v2/", "good"),
+            file("list.csv", "login,name\nann,\nbob,\ncy,Cy Wu\ndee,\neve,\nfay,\ngus,\n"),
+            file("ex.csv", "login,due,submitted\nfay,2099-01-01,\nann,,2026-12-01\n"),
+        ],
+    );
+    assert_eq!(asked(&dir, "--list list.csv"), "ann bob cy eve,");
+    dir.write("grader.toml", LATE);
+    assert_eq!(asked(&dir, "--list list.csv --exceptions ex.csv"), "ann bob cy eve, fay");
+}
+
+#[test]
+fn later_attempts_add_to_earlier_ones_on_some_platforms() {
+    let dir = dir_with_toolkit();
+    let name =
+        |id: u8, day: u8, own: &str| format!("class/{id}-7 - A B - Dec {day}, 2026 900 AM/{own}");
+    let work = |way| zip(&[package("", way)]);
+    put(
+        &dir,
+        &[
+            file(&name(1, 1, "lab.zip"), work("good")),
+            file(&name(1, 2, "lib.rs"), library("half")),
+            file(&name(2, 1, "lab.zip"), work("good")),
+            file(&name(2, 2, "report.pdf"), "%PDF"),
+            file(&name(3, 1, "lab.zip"), work("half")),
+            file(&name(3, 8, "lab.zip"), work("good")),
+            package("starter/", "bad"),
+            file("grader.toml", format!("starter = 'starter'\n{LATE}")),
+            file("ex.csv", "id,due\n3,2026-12-09\n"),
+        ],
+    );
+    assert_eq!(asked(&dir, ""), "1 3");
+    assert_eq!(asked(&dir, "--exceptions ex.csv"), "1");
+}
+
+#[test]
+fn a_corrected_answer_takes_the_grade_back() {
+    let dir = dir_with_toolkit();
+    let gradebook = "Student,ID,Section,Lab (72)\nPoints Possible,,,4\n\
+                     \"Lee, Ann\",501,A,\n\"Kim, Bo\",502,A,\n\"Wu, Cy\",503,A,\n";
+    let upload = file("class/leekim_501_9001_a.zip", zip(&[package("", "good")]));
+    put(&dir, &[upload, file("list.csv", gradebook)]);
+    let text = said(&dir, "class class --list list.csv --export canvas", 124);
+    for (choice, grades) in [("501,503", [4.0, 0.0, 4.0]), ("501,502", [4.0, 4.0, 0.0])] {
+        paste(&dir, &text, choice, 0);
+        assert!(canvas_imports(&dir).1.values().eq(&grades), "{choice}: {}", rows(&dir));
+    }
+}
+
+#[test]
+fn work_that_was_on_time_before_a_squash_or_a_rebase_is_asked_about() {
+    let dir = dir_with_toolkit();
+    for student in ["ann", "bob", "cy"] {
+        commit(&dir, student, &[("01T08:00", "bad")]);
+        git(&dir, student, "checkout -q -b work", "01T09:00");
+        commit(&dir, student, &[("01T09:00", "good")]);
+    }
+    for (student, day) in [("ann", "02"), ("cy", "01")] {
+        git(&dir, student, "checkout -q -", "01T09:00");
+        commit(&dir, student, &[(&format!("{day}T10:00"), "good")]);
+    }
+    git(&dir, "bob", "commit -q --amend --no-edit", "09T10:00");
+    dir.write("grader.toml", LATE);
+    assert_eq!(asked(&dir, ""), "ann bob");
+    paste(&dir, &said(&dir, "class class", 124), "written", 124);
+    assert!(rows(&dir).contains("bob||4.0|"), "{}", rows(&dir));
+}
