@@ -338,7 +338,7 @@ impl<F: Finder> Chooser<'_, F> {
             let is_later = commits[best].time > graded_commit.time
                 && cost <= self.cost(&entry.id, graded_commit);
             // An older branch is a leftover, unless more was written on it than since it forked.
-            let common = fork.map(|it| source_lines(&it.path)).unwrap_or_default();
+            let common = fork.as_ref().map(|it| source_lines(&it.path)).unwrap_or_default();
             let (own, others_lines) = (source_lines(&version.path), source_lines(&graded.path));
             let only_in = |these: &BTreeSet<String>, those| {
                 these.difference(those).filter(|it| !common.contains(*it)).count()

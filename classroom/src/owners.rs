@@ -164,7 +164,7 @@ impl Owners<'_> {
         let forms =
             |word: &str| [letters(word), letters(&word.replace(|it: char| !it.is_ascii(), ""))];
         let is_part = |form: &String| form.chars().count() > 1 && name.contains(form);
-        let words = listed.split([' ', ',', '-', '_']);
+        let words = listed.split(|it: char| it.is_ascii() && !it.is_ascii_alphanumeric());
         let shared = words.filter(|word| forms(word).iter().any(is_part)).count();
         let is_whole = matching::name_keys(&listed).iter().any(|whole| name.ends_with(whole));
         // Canvas gives a group one member's id, and groups call themselves after their members.

@@ -325,7 +325,7 @@ fn a_test_of_which_nothing_is_known_gives_no_result() {
     assert!(!dir.path("results.json").exists() && dir.path("report.json").exists());
 
     let class = said(grader(&dir, "class class"), 124);
-    assert!(class.contains("bob: 1 test gave no verdict"), "{class}");
+    assert!(class.contains("bob: 3 of 4 points, under review"), "{class}");
     let summary = || fs::read_to_string(dir.path("class-grades/summary.csv")).expect("a summary");
     assert!(summary().contains("\nbob,,review,3,4,"), "{}", summary());
     // The fault may have passed, so the row is run again until its score is accepted.

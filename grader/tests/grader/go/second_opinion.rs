@@ -25,6 +25,9 @@ func TestFour(t *testing.T)  { if !IsRight() { t.Fatal("wrong") } }
 /// A course and a class. The simulated date is fixed, so `IsToday` holds on the real clock only.
 fn dir() -> Option<TestDir> {
     let dir = seeded_dir()?;
+    for folder in ["course", "class/ann", "class/bob"] {
+        std::fs::create_dir_all(dir.path(folder).join("lab")).expect("made");
+    }
     dir.write("course/go.mod", "module course\n\ngo 1.22\n");
     dir.write("course/lab/lab_test.go", TESTS);
     dir.write("grader.toml", "count = 2\nseed = 1\n[go]\ntests = 'course'\n");

@@ -57,7 +57,8 @@ fn answers_settle_rows_and_last_until_the_files_change() {
     keep a row for each:
       … --answer '1d9bd35d=accept'
 
-  $(bobby): $(bobby) is not on the list: whose is it? Any id of the list will do, and several with commas between them.
+  $(bobby): The list has nobody for the upload of $(bobby): whose is it? Any id on the list is an answer, and so are
+  several with commas between them.
     it belongs to bob (Bob):
       … --answer '47b85070=bob'
     it belongs to cy (Cy):
