@@ -108,6 +108,7 @@ impl<S: Submission> Entry<S> {
             failed_runs: 0,
             flaky: Vec::new(),
             confinement: None,
+            notes: Vec::new(),
             wall_s: 0.0,
             reports: reports_of(&self.id),
         }

@@ -20,7 +20,7 @@ pub(crate) fn of_test(suite: &SuiteReport, test: &TestReport, chars: usize) -> S
     let mut lines = vec![test.description.clone(), outcome(suite, test)];
     for failure in test.failures.iter().take(FAILURES_TOLD) {
         lines.push(String::new());
-        describe(&mut lines, suite, failure);
+        describe(&mut lines, suite, failure, suite.has_runs() && !test.is_unbuilt());
     }
     let more = test.failures.len().saturating_sub(FAILURES_TOLD) as u64;
     if more > 0 || test.unlisted_failures > 0 {
@@ -43,6 +43,7 @@ pub(crate) fn unobserved(test: &TestReport) -> Option<String> {
 /// The outcome of a test, in a sentence.
 pub(crate) fn outcome(suite: &SuiteReport, test: &TestReport) -> String {
     match suite.evidence {
+        Evidence::Runs if test.is_unbuilt() => "Failed: its lab does not build.".to_owned(),
         Evidence::Runs => ran(test),
         Evidence::Sources => checked(test),
     }
@@ -92,8 +93,8 @@ fn outcome_of_runs(test: &TestReport) -> String {
 }
 
 /// Adds all that is told of a failure.
-fn describe(lines: &mut Vec<String>, suite: &SuiteReport, failure: &FailureGroup) {
-    if !suite.has_runs() {
+fn describe(lines: &mut Vec<String>, suite: &SuiteReport, failure: &FailureGroup, was_run: bool) {
+    if !was_run {
         lines.push(failure.message.clone());
         lines.extend(failure.details.iter().map(|line| format!("  {line}")));
         return;

@@ -168,6 +168,9 @@ pub struct Row {
     /// How its runs were confined, in a line; none where all protections were in force.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub confinement: Option<String>,
+    /// Labs that do not build, and files that were replaced by the course's or left out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
     /// Wall seconds that it took, building included.
     pub wall_s: f64,
     /// The folder of its reports, relative to that of the class's.
@@ -237,6 +240,7 @@ impl Row {
         let partial =
             report.sandbox.as_ref().filter(|it| !it.is_whole() || it.shared_process().is_some());
         self.confinement = partial.map(Sandbox::words);
+        self.notes = report.notes_on_files();
         self.runs = totals.runs;
         self.failed_runs = totals.failed_runs;
         let flaky = report.tests().filter(|test| test.verdict == TestVerdict::Flaky);

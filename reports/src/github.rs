@@ -39,7 +39,16 @@ pub fn annotations(report: &Report, root: &Path) -> String {
         .iter()
         .map(|(name, words)| line("error", &[("title", name)], words))
         .collect();
-    errors.extend(failed.into_iter().map(|(suite, test)| of_test("error", suite, test, root)));
+    errors.extend(report.unbuilt().iter().map(|lab| {
+        let text = [&lab.failure.details[..], &[lab.consequence()]].concat().join("\n");
+        line(
+            "error",
+            &[("title", &words(&lab.failure.message))],
+            &account::bounded(&text, TEXT_CHARS),
+        )
+    }));
+    let failed = failed.into_iter().filter(|(_, test)| !test.is_unbuilt());
+    errors.extend(failed.map(|(suite, test)| of_test("error", suite, test, root)));
     let mut warnings: Vec<String> = not_run(report).into_iter().collect();
     let unobserved = report.unobserved();
     warnings.extend(unobserved.map(|words| line("warning", &[("title", "not checked")], &words)));

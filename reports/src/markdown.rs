@@ -39,8 +39,20 @@ pub fn render(report: &Report, most_bytes: usize) -> String {
         page += &table(suite);
     }
     let mut left_out = 0;
+    for lab in report.unbuilt() {
+        let heading = format!("\n#### {}\n\n", code(&lab.failure.message));
+        let told =
+            heading + &block(&[&lab.failure.details[..], &[lab.consequence()]].concat(), "text");
+        if page.len() + told.len() + LAST_WORDS > most_bytes {
+            left_out += 1;
+        } else {
+            page += &told;
+        }
+    }
+    let is_told =
+        |test: &&TestReport| test.verdict != TestVerdict::NotImplemented && !test.is_unbuilt();
     for suite in &report.suites {
-        for test in suite.tests.iter().filter(|test| test.verdict != TestVerdict::NotImplemented) {
+        for test in suite.tests.iter().filter(is_told) {
             for (i, failure) in test.failures.iter().take(FAILURES_TOLD).enumerate() {
                 let told = self::failure(suite, test, failure, i + 1);
                 if page.len() + told.len() + LAST_WORDS > most_bytes {
@@ -105,12 +117,15 @@ fn table(suite: &SuiteReport) -> String {
     text += "| test | verdict | passed | failure rate | time of a run |\n|---|---|---:|---|---:|\n";
     for test in &suite.tests {
         let passed = match suite.evidence {
-            Evidence::Runs => format!("{} of {}", count(test.passed()), count(test.runs)),
-            Evidence::Sources => "–".to_owned(),
+            Evidence::Runs if !test.is_unbuilt() => {
+                format!("{} of {}", count(test.passed()), count(test.runs))
+            }
+            Evidence::Runs | Evidence::Sources => "–".to_owned(),
         };
         let rate = test.failure_rate.map_or_else(|| "–".to_owned(), Rate::brief);
         let time = test.virtual_s.map(Scaled::durations);
-        let time = time.map_or_else(|| "–".to_owned(), |time| time.middle());
+        let time = time.map(|time| time.middle()).or_else(|| test.real_clock_mark());
+        let time = time.unwrap_or_else(|| "–".to_owned());
         let (name, verdict) = (cell(&code(test.short_id())), test.words());
         let _ = writeln!(
             text,
@@ -158,6 +173,7 @@ fn failure(
         let _ = write!(text, "\n{}\n", escaped(&test.description));
     }
     let often = match (suite.evidence, failure.runs) {
+        _ if test.is_unbuilt() => String::new(),
         (Evidence::Sources, _) => String::new(),
         (Evidence::Runs, runs) => format!(" in {} of {}", count(runs), plural(test.runs, "run")),
     };

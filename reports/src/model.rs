@@ -262,6 +262,10 @@ pub struct TestReport {
     pub failed: u64,
     /// Runs in which the toolkit itself failed: neither passed nor failed.
     pub errors: u64,
+    /// Runs that the simulated clock could not judge, and that were made on the real one. They have
+    /// no virtual seconds.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub real_clock_runs: u64,
     /// Failed runs over runs, with its 95 % interval; `None` with no run.
     pub failure_rate: Option<Rate>,
     /// Seconds on the clock in use, per run.
@@ -297,6 +301,11 @@ pub struct TestReport {
     /// Single runs in the order of their iterations: all of them, or, of very many, a fair sample
     /// ([`SAMPLE_CAP`](crate::sample::SAMPLE_CAP)).
     pub sampled_runs: Vec<SampledRun>,
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+fn is_zero(count: &u64) -> bool {
+    *count == 0
 }
 
 /// Least, middle and greatest of the runs that measured something.
@@ -459,6 +468,7 @@ impl TestReport {
             runs: 0,
             failed: 0,
             errors: 0,
+            real_clock_runs: 0,
             failure_rate: None,
             virtual_s: None,
             wall_s: None,
@@ -624,6 +634,11 @@ impl TestReport {
             () if self.is_not_run() => NOT_RUN,
             () => self.verdict.words(),
         }
+    }
+
+    /// Says how many of its runs left the simulated clock, if any did.
+    pub(crate) fn real_clock_mark(&self) -> Option<String> {
+        crate::units::on_real_clock(self.real_clock_runs, self.runs)
     }
 
     /// The id without its suite: `consensus-no-failure`.

@@ -1,7 +1,23 @@
 //! Remarks on a session as a whole, for its readers.
 
+use std::collections::BTreeSet;
+
+use protocol::harmless;
+
 use crate::account;
 use crate::model::{Report, TestReport};
+
+/// How the notes begin that name the files of a submission that did not count.
+pub const REPLACED: &str = "the course's files are used in place of changed ones";
+/// See [`REPLACED`].
+pub const LEFT_OUT: &str = "files that are not the course's are left out";
+
+/// Those notes among `lines`, each once. Below a compiler's errors, they begin with `note: `.
+pub fn on_files<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
+    let notes = lines.map(|line| line.strip_prefix("note: ").unwrap_or(line));
+    let notes = notes.filter(|note| note.starts_with(REPLACED) || note.starts_with(LEFT_OUT));
+    notes.map(harmless::line).collect::<BTreeSet<_>>().into_iter().rev().collect()
+}
 
 /// Most tests that a remark lists by their names.
 const LISTED: usize = 5;
@@ -22,6 +38,14 @@ impl Report {
         let shared = self.sandbox.as_ref().and_then(crate::Sandbox::shared_process);
         let notes = self.notes.iter().cloned().chain(self.disputes());
         notes.chain(self.given_up()).chain(self.unobserved()).chain(shared)
+    }
+
+    /// The parts of the submission that were not graded as they were handed in, a line each.
+    pub(crate) fn notes_on_files(&self) -> Vec<String> {
+        let unbuilt = self.unbuilt();
+        let details = unbuilt.iter().flat_map(|lab| &lab.failure.details);
+        let notes = on_files(self.notes.iter().chain(details).map(String::as_str));
+        unbuilt.iter().map(|lab| lab.failure.message.clone()).chain(notes).collect()
     }
 
     /// The suites that took too long as a whole, and how often: a sentence each.

@@ -10,6 +10,8 @@
 
 use std::collections::BTreeMap;
 
+use protocol::Clock;
+
 use crate::model::{SampledRun, Seed, Spread};
 use crate::outcome::RunOutcome;
 
@@ -21,6 +23,8 @@ pub const SAMPLE_CAP: usize = 1_000;
 pub enum Column {
     /// Microseconds on the clock in use.
     Virtual,
+    /// Microseconds on the simulated clock; none of a run on the real one.
+    Simulated,
     /// Wall microseconds.
     Wall,
     /// CPU microseconds.
@@ -33,7 +37,17 @@ pub enum Column {
     Commits,
 }
 
-const COLUMNS: usize = 6;
+impl Column {
+    /// The time of runs that are meant to be on `clock`.
+    pub(crate) fn time_on(clock: Clock) -> Self {
+        match clock {
+            Clock::Sim => Self::Simulated,
+            Clock::Real => Self::Virtual,
+        }
+    }
+}
+
+const COLUMNS: usize = 7;
 
 /// One run that is kept.
 #[derive(Clone, Debug)]
@@ -95,23 +109,24 @@ impl Sample {
     }
 
     /// The runs kept, in the order of their iterations; `places` gives the index of a failure by
-    /// its arrival number.
-    pub fn listed(&self, places: &[usize]) -> Vec<SampledRun> {
-        let mut runs: Vec<SampledRun> = self.kept.values().map(|run| run.listed(places)).collect();
+    /// its arrival number, and `time` is the column of their virtual seconds.
+    pub fn listed(&self, places: &[usize], time: Column) -> Vec<SampledRun> {
+        let mut runs: Vec<SampledRun> =
+            self.kept.values().map(|run| run.listed(places, time)).collect();
         runs.sort_unstable_by_key(|run| run.iteration);
         runs
     }
 }
 
 impl KeptRun {
-    fn listed(&self, places: &[usize]) -> SampledRun {
+    fn listed(&self, places: &[usize], time: Column) -> SampledRun {
         let figure = |column: Column| self.figures[column as usize];
         SampledRun {
             iteration: self.iteration,
             seed: self.seed,
             passed: self.passed,
             failure: self.group.map(|group| places[group]),
-            virtual_s: figure(Column::Virtual).map(seconds),
+            virtual_s: figure(time).map(seconds),
             wall_s: figure(Column::Wall).map_or(0.0, seconds),
             cpu_s: figure(Column::Cpu).map(seconds),
             rpcs: figure(Column::Rpcs),
@@ -172,6 +187,7 @@ fn figures(outcome: &RunOutcome) -> [Option<u64>; COLUMNS] {
     let [rpcs, bytes, commits] = traffic.unwrap_or_default();
     [
         record.map(|record| micros(record.virtual_s)),
+        record.filter(|record| record.clock == Clock::Sim).map(|record| micros(record.virtual_s)),
         Some(micros(outcome.wall_s)),
         outcome.cpu_s.or(record.map(|record| record.cpu_s)).map(micros),
         rpcs,

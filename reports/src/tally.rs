@@ -142,7 +142,10 @@ impl Aggregate {
         let Tally { sample, servers, .. } = self.tests.get(test)?;
         let count = |column| sample.counts(column).map_or(0, |spread| spread.median);
         Some(Figures {
-            virtual_s: sample.seconds(Column::Virtual)?.median,
+            virtual_s: sample
+                .seconds(Column::Simulated)
+                .or(sample.seconds(Column::Virtual))?
+                .median,
             servers: *servers,
             rpcs: count(Column::Rpcs),
             bytes: count(Column::Bytes),
@@ -167,7 +170,7 @@ impl Aggregate {
             },
             started: session.started.round(Unit::Second).unwrap_or(session.started),
             interrupted,
-            totals: self.totals(&suites, wall),
+            totals: self.totals(&suites, wall, session.clock),
             score: None,
             suites,
             iterations: self.iterations.iter().map(Iterations::report).collect(),
@@ -178,8 +181,9 @@ impl Aggregate {
     }
 
     fn suite(&self, suite: &SuiteInfo, clock: Clock) -> SuiteReport {
+        let own = suite.clock.unwrap_or(clock);
         let tests: Vec<TestReport> =
-            suite.tests.iter().map(|test| self.test(test, suite.implemented)).collect();
+            suite.tests.iter().map(|test| self.test(test, suite.implemented, own)).collect();
         let medians = tests.iter().map(|test| test.virtual_s.map(|spread| spread.median));
         // Rounded anew: a sum of rounded numbers is not itself round.
         let iteration_s = medians.sum::<Option<f64>>().map(|sum| seconds(micros(sum)));
@@ -200,16 +204,16 @@ impl Aggregate {
         }
     }
 
-    fn test(&self, test: &TestInfo, implemented: bool) -> TestReport {
+    fn test(&self, test: &TestInfo, implemented: bool, clock: Clock) -> TestReport {
         let report = match self.checks.get(&test.id) {
             Some(check) => SourceCheck::report(check.as_ref(), test),
-            None => self.tests[&test.id].report(test),
+            None => self.tests[&test.id].report(test, clock).without_runs_if_unbuilt(),
         };
         let verdict = if implemented { report.verdict } else { TestVerdict::NotImplemented };
         TestReport { verdict, ..report }
     }
 
-    fn totals(&self, suites: &[SuiteReport], wall: Duration) -> Totals {
+    fn totals(&self, suites: &[SuiteReport], wall: Duration, clock: Clock) -> Totals {
         let mut totals =
             Totals { wall_s: seconds(micros(wall.as_secs_f64())), ..Totals::default() };
         for test in suites.iter().flat_map(|suite| &suite.tests) {
@@ -222,7 +226,7 @@ impl Aggregate {
             micros as f64 / 1e6
         };
         totals.cpu_s = sum(Column::Cpu, |_| true);
-        totals.virtual_s = sum(Column::Virtual, |suite| suite.clock.is_none());
+        totals.virtual_s = sum(Column::time_on(clock), |suite| suite.clock.is_none());
         totals
     }
 }
@@ -252,6 +256,8 @@ struct Tally {
     /// The earliest iteration with a warning, and its seed.
     warned: Option<(u64, u64)>,
     servers: u32,
+    /// Runs that count and were on the real clock.
+    real_clock_runs: u64,
     /// Index of the iterations that its runs belong to; none without a limit on them.
     iterations: Option<usize>,
 }
@@ -275,6 +281,8 @@ impl Tally {
         };
         if !kind.is_some_and(FailureKind::says_nothing) {
             self.properties.add(outcome.iteration, outcome.record.as_ref(), failure.as_ref());
+            let is_real = outcome.record.as_ref().is_some_and(|it| it.clock == Clock::Real);
+            self.real_clock_runs += u64::from(is_real);
             self.sample.add(outcome, failure.is_none(), group);
         }
         noted
@@ -288,8 +296,8 @@ impl Tally {
         }
     }
 
-    /// The report on the test.
-    fn report(&self, test: &TestInfo) -> TestReport {
+    /// The report on the test, whose runs were meant to be on `clock`.
+    fn report(&self, test: &TestInfo, clock: Clock) -> TestReport {
         let Counts { runs, failed, errors, .. } = self.counts;
         let explored = runs + errors + u64::from(self.is_exploring);
         let planned = if self.explores { self.planned.max(explored) } else { self.planned };
@@ -300,7 +308,8 @@ impl Tally {
             failed,
             errors,
             failure_rate: Rate::of(failed, runs),
-            virtual_s: self.sample.seconds(Column::Virtual),
+            real_clock_runs: if clock == Clock::Sim { self.real_clock_runs } else { 0 },
+            virtual_s: self.sample.seconds(Column::time_on(clock)),
             wall_s: self.sample.seconds(Column::Wall),
             cpu_s: self.sample.seconds(Column::Cpu),
             rpcs: self.sample.counts(Column::Rpcs),
@@ -312,7 +321,7 @@ impl Tally {
             warned_seed: self.warned.map(|(_, seed)| Seed(seed)),
             failures,
             unlisted_failures: self.failures.unlisted(),
-            sampled_runs: self.sample.listed(&places),
+            sampled_runs: self.sample.listed(&places, Column::time_on(clock)),
             ..TestReport::planned(test, planned)
         }
     }

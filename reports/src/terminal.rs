@@ -40,7 +40,8 @@ pub fn render(report: &Report, options: Options) -> String {
     }
     absent(&mut page, report);
     // What stops at code that is not written costs nothing worth telling.
-    let measured = run_tests(report).any(|test| test.runs > 0 && !unwritten::is_unwritten(test));
+    let measured = run_tests(report)
+        .any(|test| test.runs > 0 && !unwritten::is_unwritten(test) && !test.is_unbuilt());
     if measured {
         page.blank();
         let legend = "Failure rates come with their 95 % interval. Costs are those of one run: \
@@ -170,6 +171,11 @@ fn suite_section(page: &mut Page, suite: &SuiteReport, clock: Clock) {
         page.wrapped(2, &format!("not implemented yet: {tests}"));
         return;
     }
+    if suite.tests.iter().all(TestReport::is_unbuilt) {
+        let tests = plural(suite.tests.len() as u64, "test");
+        page.wrapped(2, &format!("its lab does not build: {tests}"));
+        return;
+    }
     for table in tables::of(suite, clock, page.width - 2) {
         page.blank();
         page.table(2, &table);
@@ -279,7 +285,15 @@ pub(crate) const NOTHING_TESTED: &str = "nothing was tested";
 
 /// `350 runs (53 failed) in 2.10 s wall, 3.20 s CPU, 10 432 s simulated (4 968×)`
 pub(crate) fn work(report: &Report) -> String {
-    let totals = &report.totals;
+    let unbuilt: u64 = report.tests().filter(|it| it.is_unbuilt()).map(|it| it.failed).sum();
+    let totals = &Totals {
+        runs: report.totals.runs.saturating_sub(unbuilt),
+        failed_runs: report.totals.failed_runs.saturating_sub(unbuilt),
+        ..report.totals
+    };
+    if unbuilt > 0 && totals.runs + totals.errors == 0 {
+        return "nothing was run, since no lab builds".to_owned();
+    }
     if totals.runs + totals.errors == 0 {
         return "nothing was run; `grader run` runs what this package has".to_owned();
     }
@@ -300,7 +314,9 @@ pub(crate) fn work(report: &Report) -> String {
     } else {
         String::new()
     };
-    format!("{}{failed}{errors} {times}{virtual_s}", plural(totals.runs, "run"))
+    let real: u64 = report.tests().map(|test| test.real_clock_runs).sum();
+    let real = some(real, format!("; {} on the real clock", plural(real, "run")));
+    format!("{}{failed}{errors} {times}{virtual_s}{real}", plural(totals.runs, "run"))
 }
 
 /// Runs of these tests that do not count, in words.

@@ -207,6 +207,15 @@ fn decimals(x: f64, digits: i32) -> usize {
     (digits - 1 - exponent).max(0) as usize
 }
 
+/// Says that `real` of so many `runs` left the simulated clock; nothing if none did.
+pub fn on_real_clock(real: u64, runs: u64) -> Option<String> {
+    match real {
+        0 => None,
+        all if all >= runs => Some("on the real clock".to_owned()),
+        some => Some(format!("{} on the real clock", count(some))),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

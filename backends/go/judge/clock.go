@@ -61,6 +61,8 @@ func (left remains) cannotJudge(all []goroutine) string {
 		return "a goroutine computes without end, or waits for something outside of the test"
 	case strings.Contains(first, "all goroutines are asleep"):
 		return "a goroutine waits for a lock, or for a channel that was made before the test"
+	case strings.Contains(first, "asynctimerchan"):
+		return "the lab stops or resets timers, and synctest lacks those of a go.mod before 1.23"
 	case strings.Contains(first, "synctest"):
 		return nameCrash(first).Message
 	default:

@@ -71,7 +71,7 @@ func (left remains) cause(last *failure) *failure {
 		why := crashOf(printed.firstCrash)
 		why.Message = "a program that the test started crashed: " + why.Message
 		return why
-	case len(printed.fatal) > 0 && last.Kind != "check":
+	case len(printed.fatal) > 0 && (last.Kind != "check" || last == printed.logFatal):
 		// A tester that gives up in another goroutine than the test's leaves the test waiting.
 		why := &failure{Kind: "check"}
 		left.quote(why)
@@ -136,6 +136,9 @@ func (left remains) complained() *failure {
 			why.Message += " " + line
 		}
 	}
+	if _, subtest, ok := strings.Cut(left.printed.failed, "/"); ok {
+		why.Step = "subtest " + subtest
+	}
 	if strings.Contains(why.Location, ".sh:") {
 		// A script leaves the details to tools such as cmp.
 		isOwn := func(line string) bool { return strings.HasPrefix(line, "--- ") }
@@ -177,6 +180,9 @@ func (left remains) late() *failure {
 
 // exited is the failure of a test whose process ended without a word of the runtime's.
 func (left remains) exited() *failure {
+	if left.printed.logFatal != nil {
+		return left.printed.logFatal
+	}
 	message := fmt.Sprintf("the process ended before the test was over (%v)", left.state)
 	if left.outcome.Secret != "" {
 		message = fmt.Sprintf("the test passed, but then its process failed (%v)", left.state)
@@ -188,7 +194,7 @@ func (left remains) exited() *failure {
 		message += "; it last printed: " + last[0]
 	} else if len(left.printed.stamped) > 0 {
 		last = left.printed.stamped
-		message += "; it last logged: " + last[0]
+		message += "; it last logged: " + headline(last)
 	} else if len(last) > 0 {
 		message += "; it last printed: " + last[len(last)-1]
 	}

@@ -127,17 +127,10 @@ func (o order) carryOut(at site, shown io.Writer) remains {
 	flags := slices.Concat([]string{"-test.paniconexit0", "-test.timeout=0"}, tested.Flags, o.flags)
 	command := exec.Command(at.program, flags...)
 	command.ExtraFiles = []*os.File{results}
-	command.Dir, command.Env = at.folder, os.Environ()
-	if o.needsBubble() {
-		command.Env = append(command.Env, "GODEBUG=asynctimerchan=0")
-	}
+	command.Dir, command.Env = at.folder, o.environment(at)
 	var notes *os.File
 	if o.Seeded {
 		notes = o.prepare(command, at)
-	}
-	command.Env = slices.Concat(command.Env, tempVariables(at), []string{roleMarker + "=test"})
-	if tested.RunsGo {
-		command.Env = append(command.Env, offerGo())
 	}
 	input := filled(text)
 	defer input.Close()

@@ -26,6 +26,11 @@ type lab struct {
 	StartsPrograms bool `json:"starts_programs"`
 	// RunsGo tells whether they may call `go`.
 	RunsGo bool `json:"runs_go"`
+	// ReusesTimers tells whether it may behave differently with the timers of before Go 1.23.
+	ReusesTimers bool `json:"reuses_timers"`
+	// Module is the import path of Top, the lab's own folder in the run's temporary one.
+	Module string `json:"module"`
+	Top    string `json:"top"`
 	// Folder is the working folder of its tests, seen from the run's temporary one.
 	Folder string `json:"folder"`
 	// Data is a zip file with the files that each run gets, if there are any.
@@ -44,6 +49,11 @@ type lab struct {
 
 // tested is the lab that is judged.
 var tested lab
+
+// labFolder returns the path of the lab's own folder in this run.
+func labFolder() string {
+	return filepath.Join(os.TempDir(), tested.Top)
+}
 
 // A site is the place of one run.
 type site struct {

@@ -73,38 +73,83 @@ func takeOrder() {
 	must(syscall.Dup3(int(nothing.Fd()), 0, 0))
 }
 
-// Prepare leaves m the test that was ordered, which then tells its outcome itself. Whatever a
-// TestMain does after it, no test passes by that.
+// Prepare leaves m the test, the example or the fuzz test that was ordered, which then tells its
+// outcome itself. Whatever a TestMain does after it, no test passes by that.
 func Prepare(m *testing.M) {
 	if given == nil {
 		return
 	}
-	// This field has been there since Go 1.4. There is no other way to the tests.
-	field := reflect.ValueOf(m).Elem().FieldByName("tests")
-	tests := (*[]testing.InternalTest)(unsafe.Pointer(field.UnsafeAddr()))
+	tests := field[[]testing.InternalTest](m, "tests")
+	examples := field[[]testing.InternalExample](m, "examples")
+	fuzzTests := field[[]testing.InternalFuzzTarget](m, "fuzzTargets")
+	for _, example := range *examples {
+		*tests = append(*tests, testing.InternalTest{Name: example.Name, F: asTest(example)})
+	}
+	*examples = nil
 	*tests = slices.DeleteFunc(*tests, func(test testing.InternalTest) bool {
 		return test.Name != given.Test
 	})
-	for i := range *tests {
-		(*tests)[i].F = observed((*tests)[i].F)
+	*fuzzTests = slices.DeleteFunc(*fuzzTests, func(test testing.InternalFuzzTarget) bool {
+		return test.Name != given.Test
+	})
+	if len(*fuzzTests) > 0 {
+		*fuzzTests = (*fuzzTests)[:1]
+		(*fuzzTests)[0].Fn = observed((*fuzzTests)[0].Fn, func(func(*testing.F)) func(*testing.F) {
+			return func(*testing.F) { NeedsRealClock("synctest has no fuzz tests") }
+		})
+		return
+	}
+	*tests = []testing.InternalTest{{Name: given.Test, F: observed(asOne(*tests), inBubble)}}
+}
+
+// asOne returns a test that runs all of tests, which have one name. There are two if a package and
+// its external tests both have it, and none if a build constraint excludes its file.
+func asOne(tests []testing.InternalTest) func(*testing.T) {
+	return func(t *testing.T) {
+		switch len(tests) {
+		case 0:
+			t.SkipNow()
+		case 1:
+			tests[0].F(t)
+		default:
+			for _, test := range tests {
+				t.Run(test.Name, test.F)
+			}
+		}
 	}
 }
 
+// field returns the unexported field at path in the struct that from points to. The package testing
+// has no other way to its tests and to their deadline. In a version of Go without the field,
+// writing to the result has no effect.
+func field[T any](from any, path ...string) *T {
+	value := reflect.ValueOf(from)
+	for _, name := range path {
+		if value = value.Elem().FieldByName(name); !value.IsValid() {
+			return new(T)
+		}
+	}
+	return (*T)(unsafe.Pointer(value.UnsafeAddr()))
+}
+
 // observed returns the same test, on the clock that was ordered; when all of it is over, it tells
-// how it ended.
-func observed(body func(*testing.T)) func(*testing.T) {
+// how it ended. bubbled puts it on the clock of a bubble.
+func observed[T testing.TB](body func(T), bubbled func(func(T)) func(T)) func(T) {
 	result := outcome{Secret: given.Secret}
-	noting := func(t *testing.T) {
+	noting := func(t T) {
 		begun := time.Now()
-		defer func() {
+		// With -test.timeout, a timer would keep the runtime from noticing a deadlock.
+		*field[time.Time](t, "tstate", "deadline") = begun.Add(seconds(given.Seconds))
+		// The first cleanup runs last, after parallel subtests.
+		t.Cleanup(func() {
 			result.Skipped, result.Seconds = t.Skipped(), time.Since(begun).Seconds()
-		}()
+		})
 		body(t)
 	}
 	if given.needsBubble() {
-		noting = inBubble(noting)
+		noting = bubbled(noting)
 	}
-	return func(t *testing.T) {
+	return func(t T) {
 		t.Cleanup(func() {
 			result.Failed = t.Failed()
 			result.tell()

@@ -4,6 +4,7 @@ package graderharness
 
 import (
 	"bufio"
+	"cmp"
 	"hash"
 	"hash/fnv"
 	"io"
@@ -29,6 +30,10 @@ type output struct {
 	// MIT's since 2025: a line such as `Fatal: no leader`, and right after it, places.
 	fatal   []string
 	inFatal bool
+	// failed is the name of the last test or subtest that the testing package called failed.
+	failed string
+	// logFatal is the failure for a call of log.Fatal in the test's own process.
+	logFatal *failure
 	// before are the last lines before the testing package said that the test failed.
 	before []string
 	// unknown is an option that the tests do not have.
@@ -71,6 +76,47 @@ func (o *output) readFatal(line string) {
 	if o.inFatal {
 		o.fatal = append(o.fatal, line)
 	}
+}
+
+// logFatalMark begins the line in which the package std tells of a call of log.Fatal.
+const logFatalMark = "\x00log.Fatal at "
+
+// readLogFatal reads the rest of that line: lab/raft/config.go:173 "apply error"
+func readLogFatal(call string) *failure {
+	at, quoted, _ := strings.Cut(call, " \"")
+	message, _ := strconv.Unquote("\"" + quoted)
+	lines := strings.Split(strings.TrimSpace(message), "\n")
+	why := &failure{Kind: "check", Message: cmp.Or(headline(lines), "log.Fatal")}
+	if place, ok := ofSubmission(at); ok {
+		why.Location = place
+	}
+	if len(lines) > 1 {
+		why.Details = lines[:min(len(lines), longestMessage)]
+	}
+	return why
+}
+
+// headline joins the lines of a message. Those after the first are often long values, of which it
+// keeps the beginning.
+func headline(lines []string) string {
+	const longest = 40
+	words := strings.Fields(lines[0])
+	for _, line := range lines[1:min(len(lines), mostDetails)] {
+		if letters := []rune(strings.TrimSpace(line)); len(letters) > longest {
+			line = string(letters[:longest]) + "…"
+		}
+		words = append(words, strings.Fields(line)...)
+	}
+	return strings.Join(words, " ")
+}
+
+// withoutLabFolder returns line with the lab's files named as the compiler names them. The path of
+// a run's folder is drawn by the machine.
+func withoutLabFolder(line string) string {
+	if tested.Top == "" || !strings.Contains(line, tested.Top) {
+		return line
+	}
+	return strings.ReplaceAll(line, labFolder()+"/", tested.Module+"/")
 }
 
 var (
@@ -119,6 +165,14 @@ func (o *output) end() {
 
 // read takes in a line.
 func (o *output) read(line string) {
+	if before, call, ok := strings.Cut(line, logFatalMark); ok {
+		if o.logFatal == nil {
+			o.logFatal = readLogFatal(withoutLabFolder(call))
+		}
+		if line = before; line == "" {
+			return
+		}
+	}
 	if o.crash != nil {
 		if register.MatchString(line) {
 			return
@@ -126,10 +180,12 @@ func (o *output) read(line string) {
 		line = addresses.ReplaceAllString(line, "")
 	}
 	_, _ = o.log.WriteString(line + "\n")
+	line = withoutLabFolder(line)
 	o.readFatal(line)
 	switch {
 	case strings.HasPrefix(strings.TrimSpace(line), "--- FAIL: "):
 		o.complaints, o.before = []string{}, slices.Clone(o.last)
+		o.failed, _, _ = strings.Cut(strings.TrimPrefix(strings.TrimSpace(line), "--- FAIL: "), " ")
 	case o.complaints != nil && strings.HasPrefix(line, "    "):
 		o.complaints = append(o.complaints, strings.TrimSpace(line))
 	case o.complaints == nil && logged.MatchString(line) && len(o.logged) < mostLines:

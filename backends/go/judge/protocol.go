@@ -64,6 +64,7 @@ type figures struct {
 type failure struct {
 	Kind     string   `json:"kind"`
 	Message  string   `json:"message"`
+	Step     string   `json:"step,omitempty"`
 	Location string   `json:"location,omitempty"`
 	Details  []string `json:"details,omitempty"`
 }

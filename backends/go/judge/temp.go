@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// tempVariables tell the test where its temporary files go. Unless the run's folder is mounted at
-// /tmp, our runtime puts it in place of that in all paths.
+// tempVariables tell the test where its temporary files go; the first is TMPDIR. Unless the run's
+// folder is mounted at /tmp, our runtime puts it in place of that in all paths.
 func tempVariables(at site) []string {
 	own := os.TempDir()
 	if !tested.Seeded || own == "/tmp" {

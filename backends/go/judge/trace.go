@@ -103,11 +103,6 @@ func (o order) prepare(command *exec.Cmd, at site) *os.File {
 	command.ExtraFiles = append(command.ExtraFiles, notes)
 	// The testing package takes this from the number of processors, which is 1 here.
 	command.Args = append(command.Args, "-test.parallel=8")
-	// Whatever takes memory changes the run. So the environment is always the same.
-	command.Env = nil
-	for _, name := range []string{"HOME", "LANG", "PATH"} {
-		command.Env = append(command.Env, name+"="+os.Getenv(name))
-	}
 	return notes
 }
 

@@ -120,6 +120,7 @@ impl SubmissionGrader<'_> {
             Err(failed) => {
                 done.row.status = failed.status;
                 done.cause = Some(failed.why.clone());
+                done.row.notes = reports::remarks::on_files(failed.details.lines());
                 &failed.details
             }
         };

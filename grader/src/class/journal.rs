@@ -371,6 +371,7 @@ mod tests {
             failed_runs: 0,
             flaky: Vec::new(),
             confinement: None,
+            notes: Vec::new(),
             wall_s: 0.0,
             reports: String::new(),
         };

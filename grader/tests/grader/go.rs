@@ -22,6 +22,7 @@ mod race;
 mod second_opinion;
 mod seeds;
 mod verdicts;
+mod world;
 mod written;
 
 use std::collections::BTreeMap;
@@ -347,7 +348,7 @@ fn a_course_that_would_replace_what_students_write_is_refused() {
     for words in ["run", "class lab"] {
         let failed = grader(&dir, words).assert().code(USAGE);
         let said = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-        let names = "of its files config.go, election.go, raft.go, replication.go, take out";
+        let names = "which are among raft/election.go, raft/raft.go, raft/replication.go";
         assert!(said.contains("also has what students write"), "{said}");
         assert!(said.contains(names), "{said}");
     }

@@ -25,6 +25,8 @@ pub fn render(class: &Class) -> String {
     headings.extend(facts.iter().map(|(heading, _)| (*heading).to_owned()));
     let has_questions = class.submissions.iter().any(|row| !row.questions.is_empty());
     headings.extend(has_questions.then(|| "questions".to_owned()));
+    let has_notes = class.submissions.iter().any(|row| !row.notes.is_empty());
+    headings.extend(has_notes.then(|| "notes".to_owned()));
     // Whoever looks for a heading of ours finds ours, whatever the list calls its columns.
     let of_list = |&column: &&str| {
         let mut ours = headings.iter().map(String::as_str).chain(["id", "name"]);
@@ -40,6 +42,7 @@ pub fn render(class: &Class) -> String {
         cells.extend(facts.iter().map(|(_, cell)| safe(&cell(&row.handed_in).unwrap_or_default())));
         let questions: Vec<&str> = row.questions.iter().map(|it| it.text.as_str()).collect();
         cells.extend(has_questions.then(|| safe(&questions.join(" "))));
+        cells.extend(has_notes.then(|| safe(&row.notes.join("; "))));
         write(&mut writer, &cells);
     }
     let bytes = writer.into_inner().expect("a vector takes everything");

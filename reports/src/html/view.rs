@@ -19,6 +19,7 @@ use crate::score;
 use crate::terminal::iterations::took;
 use crate::terminal::text::plain;
 use crate::terminal::{NOTHING_TESTED, uncounted, work};
+use crate::unbuilt::Unbuilt;
 use crate::units::{Scaled, bytes, clocks, count, duration, percent, plural};
 use crate::verdict::TestVerdict;
 
@@ -32,13 +33,24 @@ const MOST_OPEN: usize = 10;
 #[derive(Debug, Serialize)]
 pub(super) struct Page<'a> {
     pub(super) head: Head,
-    /// The tests that did not pass. They come first.
+    /// The labs that do not build. They come first.
+    unbuilt: Vec<UnbuiltLab>,
+    /// The other tests that did not pass. They come next.
     failed: Vec<Test<'a>>,
     /// The suites, with their other tests.
     suites: Vec<Suite<'a>>,
     /// Runs that need more of a limit than this are slow.
     slow: String,
     written: Written,
+}
+
+#[derive(Debug, Serialize)]
+struct UnbuiltLab {
+    id: String,
+    verdict: Verdict,
+    message: String,
+    consequence: String,
+    details: String,
 }
 
 #[derive(Debug, Serialize)]
@@ -142,17 +154,24 @@ impl<'a> Page<'a> {
             suites.iter_mut().flat_map(|suite| suite.tests.extract_if(.., |of| of.is_first));
         let mut failed: Vec<Test<'_>> = tests.collect();
         failed.iter_mut().take(MOST_OPEN).for_each(|test| test.is_open = true);
+        let unbuilt: Vec<_> = report.unbuilt().iter().map(unbuilt_lab).collect();
+        let unbuilt_links = unbuilt.iter().map(|lab| FailedTest {
+            id: lab.id.clone(),
+            verdict: lab.verdict,
+            why: Some("does not build".to_owned()),
+        });
         Self {
             head: Head {
                 brand: "lab report",
                 subject: words(&report.submission.name),
                 headline: headline(report),
                 verdict: worst(report, over),
-                failed: FailedTests::of(failed.iter().map(link)),
+                failed: FailedTests::of(unbuilt_links.chain(failed.iter().map(link))),
                 counts: report.totals.verdicts().map(counted).collect(),
                 facts: facts(report),
                 remarks: remarks(report),
             },
+            unbuilt,
             failed,
             suites,
             slow: percent(SLOW),
@@ -161,10 +180,21 @@ impl<'a> Page<'a> {
     }
 }
 
+fn unbuilt_lab(lab: &Unbuilt<'_>) -> UnbuiltLab {
+    UnbuiltLab {
+        // The message begins with the lab's folder in backquotes.
+        id: words(lab.failure.message.split('`').nth(1).unwrap_or_default()) + "/",
+        verdict: verdict(TestVerdict::Fail),
+        message: words(&lab.failure.message),
+        consequence: lab.consequence(),
+        details: all_words(&lab.failure.details, MOST_DETAILS).join("\n"),
+    }
+}
+
 /// Whether the page shows a test first: there is something to find out about it.
 fn is_first(test: &TestReport) -> bool {
     match test.verdict {
-        TestVerdict::Fail | TestVerdict::Flaky => true,
+        TestVerdict::Fail | TestVerdict::Flaky => !test.is_unbuilt(),
         TestVerdict::Undetermined => !test.is_not_run(),
         TestVerdict::Pass | TestVerdict::NotImplemented => false,
     }
@@ -318,7 +348,7 @@ fn test<'a>(
     timelines: &'a Timelines,
 ) -> Test<'a> {
     let strip = Strip::of(test);
-    let failures = test.failures.iter().enumerate();
+    let failures = test.failures.iter().filter(|_| !test.is_unbuilt()).enumerate();
     let is_first = is_first(test);
     Test {
         id: words(&test.id),
@@ -358,6 +388,7 @@ fn outcome(test: &TestReport, evidence: Evidence) -> String {
     let runs = plural(test.runs, "run");
     let reads = evidence == Evidence::Sources;
     let words = match test.verdict {
+        _ if test.is_unbuilt() => "its lab does not build".to_owned(),
         TestVerdict::Pass if reads => "passed".to_owned(),
         TestVerdict::Undetermined if reads => "not checked".to_owned(),
         TestVerdict::Fail if reads => "failed".to_owned(),
@@ -379,8 +410,9 @@ fn outcome(test: &TestReport, evidence: Evidence) -> String {
         0 => String::new(),
         warnings => format!(", {}", plural(warnings as u64, "warning")),
     };
+    let clock = test.real_clock_mark().map(|mark| format!(", {mark}")).unwrap_or_default();
     let real = test.second_opinion_words().map(|it| format!(". {it}")).unwrap_or_default();
-    format!("{words}{missing}{errors}{warnings}{real}")
+    format!("{words}{clock}{missing}{errors}{warnings}{real}")
 }
 
 fn costs(test: &TestReport, virtual_time: bool) -> Vec<Cost> {

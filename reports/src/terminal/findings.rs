@@ -29,7 +29,14 @@ pub(super) const LABEL: usize = 8;
 /// of any later test only the most common failure, in short. A property that was violated before is
 /// not told again.
 pub(super) fn failures(page: &mut Page, report: &Report, mut in_full: usize) {
-    let failed = |test: &&TestReport| !test.failures.is_empty() && !is_unwritten(test);
+    for lab in report.unbuilt() {
+        page.blank();
+        page.styled(TextStyle::Bad, &lab.failure.message);
+        details(page, 2, lab.failure);
+        page.wrapped(2, &lab.consequence());
+    }
+    let failed =
+        |test: &&TestReport| !test.failures.is_empty() && !is_unwritten(test) && !test.is_unbuilt();
     let (mut told, mut alike) = (BTreeSet::new(), Vec::new());
     for test in report.tests().filter(failed) {
         let property = test.failures[0].property.as_deref();

@@ -45,7 +45,9 @@ const FEW: u64 = 10;
 
 /// Whether a test has a row. The last lines name those that were not run.
 fn is_news(test: &TestReport) -> bool {
-    test.runs > 0 && !matches!(test.verdict, TestVerdict::Pass | TestVerdict::NotImplemented)
+    test.runs > 0
+        && !test.is_unbuilt()
+        && !matches!(test.verdict, TestVerdict::Pass | TestVerdict::NotImplemented)
 }
 
 /// `passed: part1 (2 tests), part2 (6 of 7 tests); …`, and how sure that is.

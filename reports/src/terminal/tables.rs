@@ -146,11 +146,12 @@ fn verdict_cells(test: &TestReport) -> Vec<Cell> {
         count(test.runs)
     };
     let failed_style = if test.failed > 0 { TextStyle::Bad } else { TextStyle::Plain };
+    let mark = test.real_clock_mark().map(|mark| format!(" ({mark})")).unwrap_or_default();
     vec![
         runs.into(),
         count(test.passed()).into(),
         Cell::new(count(test.failed), failed_style),
-        Cell::new(test.words(), style(test.verdict)),
+        Cell::new(format!("{}{mark}", test.words()), style(test.verdict)),
         test.failure_rate.map_or_else(|| NOTHING.to_owned(), Rate::brief).into(),
     ]
 }

@@ -37,6 +37,7 @@ pub(crate) fn row(id: &str, points: f64, status: Status, reason: Option<&str>) -
         failed_runs: 0,
         flaky: Vec::new(),
         confinement: None,
+        notes: Vec::new(),
         wall_s: 12.345,
         reports: id.into(),
     }

@@ -52,7 +52,9 @@ struct Target<'a> {
 
 /// The file in `stage` that the `package` of `lab` is compiled to.
 pub(super) fn made(stage: &Path, lab: &Lab, package: &str) -> PathBuf {
-    let file = if package == lab.package { PROGRAM.into() } else { name(package.as_ref()) };
+    // Some code knows by this ending that it is being tested.
+    let test = || Path::new(PROGRAM).with_extension("test");
+    let file = if package == lab.package { test() } else { name(package.as_ref()) };
     stage.join(MADE).join(file)
 }
 

@@ -25,6 +25,8 @@ use crate::terminal::Activity;
 const FILES: &[(&str, &str)] = &[
     ("bubble.go", go_source!("judge/bubble.go")),
     ("clock.go", go_source!("judge/clock.go")),
+    ("environment.go", go_source!("judge/environment.go")),
+    ("example.go", go_source!("judge/example.go")),
     ("failure.go", go_source!("judge/failure.go")),
     ("gobuild.go", go_source!("judge/gobuild.go")),
     ("goroutines.go", go_source!("judge/goroutines.go")),
@@ -35,6 +37,7 @@ const FILES: &[(&str, &str)] = &[
     ("output.go", go_source!("judge/output.go")),
     ("watchdog.go", go_source!("judge/watchdog.go")),
     ("protocol.go", go_source!("judge/protocol.go")),
+    ("std/std.go", go_source!("judge/std/std.go")),
     ("temp.go", go_source!("judge/temp.go")),
     ("trace.go", go_source!("judge/trace.go")),
 ];
@@ -146,6 +149,7 @@ impl GoBuilder<'_> {
 fn write(stage: &Path) -> std::io::Result<()> {
     let sources = stage.join(SOURCES).join(HARNESS);
     std::fs::create_dir_all(sources.join("judge"))?;
+    std::fs::create_dir_all(sources.join("std"))?;
     for (name, text) in FILES {
         std::fs::write(sources.join(name), text)?;
     }

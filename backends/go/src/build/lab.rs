@@ -11,6 +11,7 @@ use super::imports::{PROGRAM_FOLDER, VENDOR, beside};
 use super::module::Module;
 use super::script::Scripted;
 use super::toolchain::Toolchain;
+use crate::plan::constraints::is_built;
 use crate::plan::course::Course;
 use crate::plan::is_test;
 use crate::plan::syntax::GoFile;
@@ -138,10 +139,10 @@ impl Lab {
         let mut written = self.places.iter().filter(|(_, folder)| course.written.contains(folder));
         let (_, folder) =
             written.find(|(package, _)| !is_broken(package) && is_compiled(package))?;
-        let folder = folder.display();
+        let (remedy, folder) = (course.remedy_for_skeleton(folder), folder.display());
         Some(format!(
-            "have the whole package `{folder}`, which `written` in [go] of grader.toml names; take \
-             out the files of it that students write"
+            "have the whole package `{folder}`, which `written` in [go] of grader.toml names; \
+             {remedy}"
         ))
     }
 
@@ -214,17 +215,14 @@ impl Lab {
         }
     }
 
-    /// The tests of the package.
+    /// The tests of the package, and after them its fuzz tests and examples, which thus never take
+    /// the id of a test.
     pub(super) fn tests(&self) -> Vec<String> {
         let tests = self.files.iter().filter(|(path, _)| self.has_test(path));
-        tests.flat_map(|(_, file)| GoFile::read(&file.text).tests).collect()
-    }
-
-    /// The files of the package that are no tests.
-    pub(super) fn sources(&self) -> Vec<String> {
-        let folder = Path::new(&self.graded);
-        let sources = self.files.keys().filter(|file| file.parent() == Some(folder));
-        sources.filter(|file| !is_test(file)).map(|file| name(file).display().to_string()).collect()
+        let tests = tests.filter(|(path, file)| is_built(path, &file.text));
+        let mut tests: Vec<_> = tests.flat_map(|(_, it)| GoFile::read(&it.text).tests).collect();
+        tests.sort_by_key(|name| !name.starts_with("Test"));
+        tests
     }
 
     /// Whether this is a test file of the package.

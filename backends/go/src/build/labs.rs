@@ -16,7 +16,7 @@ use crate::harness::{Harness, Wanted};
 use crate::plan::course::Course;
 use crate::plan::package::GoPackage;
 
-/// Lines of the compiler that each test of a lab shows.
+/// Lines of the compiler that are shown of a lab.
 const MOST_LINES: usize = 20;
 
 /// One lab of a course.
@@ -93,7 +93,6 @@ impl GoBuilder<'_> {
         if broken.iter().any(|stop| !has_built || stop.mistakes.is_empty()) {
             self.trial()?;
         }
-        notes.extend(broken.iter().map(|stop| stop.message.clone()));
         notes.extend(whole.remarks());
         Ok(Harness { catalogue, notes, unbuilt: broken, ..harness })
     }
@@ -196,5 +195,6 @@ fn failure(folder: &Path, stop: &Stop) -> Failure {
     let message = format!("`{}` does not build: {why}", folder.display());
     let lines = stop.details.lines().filter(|line| !line.is_empty()).take(MOST_LINES);
     let details = lines.map(protocol::cut).collect();
-    Failure { details, ..Failure::new(FailureKind::Check, protocol::cut(&message)) }
+    let step = Some(reports::unbuilt::STEP.to_owned());
+    Failure { step, details, ..Failure::new(FailureKind::Check, protocol::cut(&message)) }
 }

@@ -16,7 +16,7 @@ use super::{GoBuilder, suites};
 use crate::cache::PROGRAM;
 use crate::exit::Result;
 use crate::harness::place;
-use crate::plan::syntax::texts;
+use crate::plan::syntax::{texts, tokens};
 
 /// The argument of the judge: `lab` in `harness/lab.go`, which explains the fields.
 #[derive(Serialize)]
@@ -28,6 +28,9 @@ struct About<'a> {
     seeded: bool,
     starts_programs: bool,
     runs_go: bool,
+    reuses_timers: bool,
+    module: &'a str,
+    top: PathBuf,
     folder: PathBuf,
     data: Option<PathBuf>,
     links: BTreeMap<PathBuf, PathBuf>,
@@ -83,6 +86,9 @@ impl GoBuilder<'_> {
             seeded: self.runtime.is_some(),
             starts_programs: lab.starts_programs,
             runs_go: runs_go(lab),
+            reuses_timers: reuses_timers(lab),
+            module: &lab.module,
+            top: lab.in_run(Path::new("")),
             folder: lab.in_run(lab.inside()),
             data,
             links,
@@ -118,6 +124,24 @@ fn runs_go(lab: &Lab) -> bool {
     lab.starts_programs
         && lab.scripted.is_empty()
         && testers.any(|file| texts(&file.text).iter().any(is_command))
+}
+
+/// Whether `lab` may notice that timers changed in Go 1.23. Before, a tick stayed in the timer's
+/// channel after `Stop` and `Reset`, and `len` showed it.
+fn reuses_timers(lab: &Lab) -> bool {
+    let (mut makes, mut reuses) = (false, false);
+    for file in lab.files.values() {
+        let words: Vec<&str> = tokens(&file.text).iter().map(|token| token.text).collect();
+        for statement in words.split(|word| matches!(*word, "\n" | ";" | "{")) {
+            let has = |any: &[&str]| statement.iter().any(|word| any.contains(word));
+            if has(&["len", "cap"]) && statement.windows(3).any(|it| it == [".", "C", ")"]) {
+                return true;
+            }
+            makes |= has(&["NewTimer", "NewTicker"]);
+            reuses |= has(&["Reset", "Stop"]) && !has(&["defer"]);
+        }
+    }
+    makes && reuses
 }
 
 /// Writes a file with the mode that it needs to be placed like a program.

@@ -20,6 +20,7 @@
 //! | `script`, `shell/` | Go tests for a test script, and their interpreter of bash |
 //! | `stage` | the sources as `go` gets them |
 //! | `loops` | makes their loops count on the seeded clock |
+//! | `redirect` | makes them call our `runtime.Caller` and `log.Fatal` |
 //! | `dependencies` | does so in copies of other modules |
 //! | `fetch` | downloads the modules that it needs |
 //! | `compile` | builds its test binary, programs and plugins |
@@ -56,6 +57,7 @@ mod loops;
 mod module;
 pub mod network;
 mod reader;
+mod redirect;
 mod refusals;
 mod runtime;
 mod sample;
@@ -161,7 +163,11 @@ impl<'a> GoBuilder<'a> {
             package.course.is_none() || self.base.allow_unsafe || !lab.scripted.is_empty();
         let refusals = if is_free { Vec::new() } else { refusals::of(&lab) };
         if !refusals.is_empty() {
-            return Err(refused(&name, folder, &refusals));
+            let stop = refused(&name, folder, &refusals);
+            return Err(Stop {
+                message: format!("{}; {}", stop.message, refusals::REMEDY),
+                ..stop
+            });
         }
         let mut activity = self.activity(&name);
         let start = Instant::now();
@@ -248,12 +254,11 @@ impl<'a> GoBuilder<'a> {
             return Err(Stop::usage(format!("the course's tests in {folder} {why}")));
         }
         if answer.is_ok || errors::are_of_a_skeleton(&answer.errors) {
-            let names = lab.sources().join(", ");
             return Err(Stop::usage(format!(
                 "the folder with the course's tests, {}, also has what students write, and that \
-                 would replace their work; of its files {names}, take out those that students \
-                 write, and leave the others",
-                course.folder.display()
+                 would replace their work; {}",
+                course.folder.display(),
+                course.remedy_for_skeleton(&course.package)
             )));
         }
         checked().push(course.package.clone());

@@ -19,6 +19,7 @@ use super::script;
 use crate::cache::short_name;
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::folders;
+use crate::plan::constraints::is_built;
 use crate::plan::course::Course;
 use crate::plan::package::GoPackage;
 use crate::plan::syntax::{GoFile, line_with};
@@ -383,15 +384,16 @@ impl<'a> Reader<'a> {
 
     /// Remarks for the report.
     fn notes(&self) -> Vec<String> {
-        let changed = remark(
-            &Vec::from_iter(self.changed.clone()),
-            "the course's files are used in place of changed ones",
-        );
-        let left_out = remark(
-            &Vec::from_iter(self.left_out.clone()),
-            "files that are not the course's are left out",
-        );
-        changed.into_iter().chain(left_out).collect()
+        let changed = remark(&Vec::from_iter(self.changed.clone()), reports::remarks::REPLACED);
+        let left_out = remark(&Vec::from_iter(self.left_out.clone()), reports::remarks::LEFT_OUT);
+        let is_excluded =
+            |(path, file): &(&PathBuf, &File)| is_test(path) && !is_built(path, &file.text);
+        let excluded = self.files.iter().filter(is_excluded);
+        let excluded: Vec<_> =
+            excluded.map(|(path, _)| self.inside.join(name(path)).display().to_string()).collect();
+        let excluded =
+            remark(&excluded, "build constraints exclude these tests, as with `go test`");
+        changed.into_iter().chain(left_out).chain(excluded).collect()
     }
 }
 

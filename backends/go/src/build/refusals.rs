@@ -10,6 +10,10 @@ use super::stage::HARNESS;
 use crate::plan::syntax::{GoFile, Name, line_with};
 use crate::refusal::Refusal;
 
+/// The advice after a refusal. A starter may have come with what is refused.
+pub(super) const REMEDY: &str =
+    "a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml";
+
 /// Packages that lead around the language, or to the grader.
 const PACKAGES: [&str; 5] = ["C", "plugin", "syscall", "unsafe", HARNESS];
 

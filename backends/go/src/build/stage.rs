@@ -9,8 +9,9 @@ use std::path::{Path, PathBuf};
 use super::GoBuilder;
 use super::data::is_compiled;
 use super::lab::Lab;
-use super::loops;
 use super::module::{MODULE, SUMS};
+use super::{loops, redirect};
+use crate::plan::constraints::is_built;
 use crate::plan::syntax::GoFile;
 
 /// The Go package of ours that all packages of a submission import.
@@ -54,11 +55,11 @@ pub(super) fn write(
             let read = GoFile::read(&text);
             if let Some(own) = read.functions.iter().find(|function| function.text == MAIN) {
                 text.replace_range(own.at.clone(), OWN_MAIN);
-                entry = Some(own_entry(&read.package));
+                entry = is_built(path, &file.text).then(|| own_entry(&read.package)).or(entry);
             }
         }
         let text = if builder.runtime.is_some() { loops::counted(path, &text) } else { text };
-        write(path, text.as_bytes())?;
+        write(path, redirect::redirected(&text).as_bytes())?;
     }
     let entry = entry.unwrap_or_else(|| plain_entry(&name_of(lab)));
     write(&Path::new(&lab.package).join(ENTRY), entry.as_bytes())?;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use super::survey::Survey;
-use super::{TEST, is_source, is_test, missing, tested_folders};
+use super::{TEST, is_source, is_test, missing, skeleton, tested_folders};
 use crate::exit::{Result, Stop};
 use crate::files::Links;
 use crate::settings::GoSettings;
@@ -98,8 +98,8 @@ impl Course {
                 let (mut labs, complete): (Vec<_>, Vec<_>) =
                     tested.iter().cloned().partition(is_lab);
                 let package = labs.first().cloned().ok_or_else(|| {
-                    let remedy = "take out the files that students write";
-                    wrong(&format!("have all of each package ({}); {remedy}", listed()))
+                    let remedy = skeleton::remedy(&sources, &packages);
+                    wrong(&format!("have all of each package, as a hand-out does; {remedy}"))
                 })?;
                 tested.iter().for_each(|it| survey.grade(&course.folder, it));
                 let names: Vec<_> = complete.iter().map(|it| it.display().to_string()).collect();
@@ -133,6 +133,13 @@ impl Course {
     /// When one cannot be read.
     pub fn sources(&self) -> Result<BTreeMap<PathBuf, String>, String> {
         sources(&self.folder)
+    }
+
+    /// Says which files to take out, where the folder has all of the `package` that students write.
+    pub(crate) fn remedy_for_skeleton(&self, package: &Path) -> String {
+        let mut sources = self.sources().unwrap_or_default();
+        sources.retain(|file, _| file.parent() == Some(package));
+        skeleton::remedy(&sources, &BTreeSet::from([package]))
     }
 
     /// All files, relative to the folder.
@@ -231,7 +238,7 @@ mod tests {
         assert!(why(&["a.go"], None).ends_with("have no *_test.go"));
         let two = ["raft/a_test.go", "kv/b_test.go"];
         let whole = [&two[..], &["raft/a.go", "kv/b.go"]].concat();
-        assert!(why(&whole, None).contains("have all of each package (kv, raft); take out"));
+        assert!(why(&whole, None).ends_with("which are among kv/b.go, raft/a.go"));
         assert!(why(&two, Some("x")).ends_with("have no x/*_test.go, but those of kv, raft"));
     }
 

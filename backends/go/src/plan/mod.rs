@@ -2,19 +2,23 @@
 //!
 //! | module | what |
 //! | --- | --- |
+//! | `constraints` | says which files `go test` compiles |
 //! | `course` | the course's own files |
 //! | `handed_in` | finds the package in what somebody handed in |
 //! | `missing` | finds the packages that students complete |
 //! | `package` | a submission: one package, or all labs of a course |
 //! | `script` | finds test scripts, and splits them into tests |
+//! | `skeleton` | finds the files of a hand-out that students write |
 //! | `survey` | finds all tests below a folder, and names those that are left out |
 //! | `syntax` | reads the names in a Go file |
 
+pub(crate) mod constraints;
 pub mod course;
 pub mod handed_in;
 mod missing;
 pub mod package;
 pub(crate) mod script;
+mod skeleton;
 mod survey;
 pub mod syntax;
 

@@ -23,7 +23,7 @@ pub struct GoFile {
     pub imports: Vec<Name>,
     /// Functions that are no methods.
     pub(crate) functions: Vec<Name>,
-    /// Functions that `go test` would run.
+    /// Functions that `go test` would run: tests, fuzz tests, and examples with an output.
     pub(crate) tests: Vec<String>,
     /// Constants, variables and types.
     pub(crate) others: Vec<Name>,
@@ -38,7 +38,7 @@ impl GoFile {
     /// Reads `text`. What is not Go is read as far as it looks like it.
     pub fn read(text: &str) -> Self {
         let tokens = tokens(text);
-        let mut reader = Reader { rest: &tokens, file: Self::default() };
+        let mut reader = Reader { text, rest: &tokens, file: Self::default() };
         while !reader.rest.is_empty() {
             reader.declaration();
         }
@@ -188,7 +188,21 @@ fn quoted(text: &str, mark: char) -> usize {
     text.len()
 }
 
+/// The first words of the last comment in `gap`, which lies between two tokens. Adjacent lines are
+/// one comment, except for one that follows code on its line.
+fn last_comment(gap: &str) -> &str {
+    if let Some((_, block)) = gap.trim_end().strip_suffix("*/").and_then(|it| it.rsplit_once("/*"))
+    {
+        return block.trim_start();
+    }
+    let own_lines = gap.split_once('\n').map(|(_, rest)| rest).filter(|rest| rest.contains('/'));
+    let lines = own_lines.unwrap_or(gap).trim_end().lines().rev();
+    let lines = lines.map_while(|line| line.trim_start().strip_prefix("//")).map(str::trim);
+    lines.filter(|line| !line.is_empty()).last().unwrap_or_default()
+}
+
 struct Reader<'a> {
+    text: &'a str,
     rest: &'a [Token<'a>],
     file: GoFile,
 }
@@ -220,12 +234,33 @@ impl<'a> Reader<'a> {
     fn function(&mut self) {
         let Some(name) = self.rest.first().filter(|token| token.kind == Kind::Word) else { return };
         let signature: String = self.rest.iter().skip(1).take(7).map(|token| token.text).collect();
-        let is_test = name
-            .text
-            .strip_prefix("Test")
-            .is_some_and(|rest| !rest.starts_with(char::is_lowercase) && signature.contains(".T)"));
+        let begins = |prefix: &str| {
+            name.text.strip_prefix(prefix).is_some_and(|rest| !rest.starts_with(char::is_lowercase))
+        };
+        let takes =
+            |kind: &str| ['.', '*'].iter().any(|it| signature.contains(&format!("{it}{kind})")));
+        let is_test = (begins("Test") && takes("T"))
+            || (begins("Fuzz") && takes("F"))
+            || (begins("Example") && signature.starts_with("(){") && self.expects_output());
         self.file.tests.extend(is_test.then(|| name.text.to_owned()));
         self.file.functions.push(name.name());
+    }
+
+    /// Whether the last comment in the function that begins here says what it prints.
+    fn expects_output(&self) -> bool {
+        let (mut depth, mut end, mut last) = (0, 0, "");
+        for token in self.rest.iter().filter(|token| token.kind != Kind::End) {
+            if depth > 0 && self.text[end..token.start].contains('/') {
+                last = &self.text[end..token.start];
+            }
+            end = token.start + token.text.len();
+            depth += i32::from(token.is("{")) - i32::from(token.is("}"));
+            if depth == 0 && token.is("}") {
+                break;
+            }
+        }
+        let comment = last_comment(last).to_lowercase();
+        comment.strip_prefix("unordered ").unwrap_or(&comment).starts_with("output:")
     }
 
     /// Reads what stands after `import`, `const`, `type` or `var`: one thing, or some in brackets.
@@ -336,6 +371,24 @@ func TestHelper(n int) {}
         assert_eq!(file.tests, ["TestVote2A"]);
         let import = &file.imports[3];
         assert_eq!((&TEXT[import.at.clone()], import.line), ("../net", 7));
+    }
+
+    #[test]
+    fn an_example_is_a_test_if_its_last_comment_names_an_output() {
+        for (body, is_test) in [
+            ("a()\n// Output: 1\n", true),
+            ("a() // output:\n", true),
+            ("a() // adds\n// Unordered output:\n// 1\n// 2\n", true),
+            ("// adds\n\n//\n// Output: 1\nif b { a() }\n", true),
+            ("a()\n/*\nOutput:\n\n1 */\n", true),
+            ("a(\"// Output: 1\")\n", false),
+            ("a()\n// adds\n// Output: 1\n", false),
+            ("// Output: 1\na()\n// adds\n", false),
+        ] {
+            let text =
+                format!("package a\nfunc Example_a() {{\n{body}}}\n// Output: 2\nvar b bool");
+            assert_eq!(GoFile::read(&text).tests.len(), usize::from(is_test), "{body}");
+        }
     }
 
     #[test]

@@ -82,7 +82,8 @@ fn latest_with_failures(base: &Base) -> Result<(Report, String)> {
 /// whenever it is done.
 fn failures(report: &Report) -> impl Iterator<Item = (&TestReport, &FailureGroup)> {
     let run = report.suites.iter().filter(|suite| suite.has_runs()).flat_map(|suite| &suite.tests);
-    run.flat_map(|test| test.failures.iter().map(move |failure| (test, failure)))
+    run.filter(|test| !test.is_unbuilt())
+        .flat_map(|test| test.failures.iter().map(move |failure| (test, failure)))
 }
 
 /// The end of a replay whose report names a program to be started: the report may be somebody

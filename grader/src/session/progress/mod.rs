@@ -5,11 +5,14 @@ mod ask;
 mod bars;
 mod status;
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
 use anstyle::{AnsiColor, Style};
-use protocol::{Failure, FailureKind};
+use protocol::{Clock, Failure, FailureKind};
+use reports::unbuilt::STEP;
+use reports::units::on_real_clock;
 use reports::{Noted, Overrun, RunOutcome, TestVerdict};
 
 use self::ask::StatusListener;
@@ -54,6 +57,10 @@ struct View {
     progress: Arc<Progress>,
     bars: Option<Bars>,
     status: Arc<Status>,
+    /// By test: its clock, and how many of its runs were on another.
+    clocks: Vec<(Clock, u64)>,
+    /// The tests whose labs do not build, each with the message that names its lab.
+    unbuilt: BTreeMap<usize, String>,
 }
 
 impl View {
@@ -67,11 +74,12 @@ impl View {
         };
         // Progress is still shown if questions cannot be heard.
         let listener = StatusListener::begin(bars.is_some(), answer).ok();
-        Self { listener, progress, bars, status }
+        let clocks = session.tests.iter().map(|test| (test.clock, 0)).collect();
+        Self { listener, progress, bars, status, clocks, unbuilt: BTreeMap::new() }
     }
 
     fn see(&mut self, event: &Event<'_>) {
-        let Self { listener, progress, bars, status } = self;
+        let Self { listener, progress, bars, status, clocks, unbuilt } = self;
         status.see(event);
         match (event, bars) {
             (Event::RunStarted { job, seed }, Some(bars)) => {
@@ -84,7 +92,18 @@ impl View {
                 if let Some(bars) = bars {
                     bars.count(job.test, noted.passed);
                 }
-                match new_failure(outcome, noted) {
+                let (clock, left) = &mut clocks[job.test];
+                *left += u64::from(outcome.record.as_ref().is_some_and(|it| it.clock != *clock));
+                let line =
+                    match outcome.failure.as_ref().filter(|it| it.step.as_deref() == Some(STEP)) {
+                        Some(Failure { message, .. }) => {
+                            let is_new = unbuilt.values().all(|told| told != message);
+                            unbuilt.insert(job.test, message.clone());
+                            is_new.then(|| format!("{} {message}", styled(FAILED, "FAIL")))
+                        }
+                        None => new_failure(outcome, noted),
+                    };
+                match line {
                     Some(line) if bars.is_some() => progress.line(&bars::cut(&line, 0)),
                     Some(line) => progress.line(&line),
                     None => {}
@@ -94,6 +113,7 @@ impl View {
                 }
                 progress.heartbeat(|| status.counts());
             }
+            (Event::TestDecided { test, .. }, _) if unbuilt.contains_key(test) => {}
             (Event::TestDecided { test, verdict: TestVerdict::NotImplemented, .. }, None) => {
                 let word = styled(UNWRITTEN, "todo ");
                 progress.line(&format!("{word} {} is not implemented", status.tests[*test]));
@@ -108,7 +128,9 @@ impl View {
                 let (id, passed) = (&status.tests[*test], runs - failed);
                 let middle = if *runs > 1 { "median " } else { "" };
                 let figures = figures.map_or_else(String::new, |f| format!(": {middle}{f}"));
-                progress.line(&format!("{word} {id} {passed} of {runs}{figures}"));
+                let mark = on_real_clock(clocks[*test].1, *runs);
+                let mark = mark.map(|mark| format!(" ({mark})")).unwrap_or_default();
+                progress.line(&format!("{word} {id} {passed} of {runs}{mark}{figures}"));
             }
             _ => {}
         }

@@ -85,14 +85,14 @@ fn each_gets_what_the_code_deserves_however_it_was_handed_in() {
     snapbox::assert_data_eq!(
         summary(&dir),
         str![[r#"
-id|name|status|score|of|4a|pass|flaky|fail|not_implemented|undetermined|runs|failed_runs|flaky_tests|wall_s|reports|reason
-ann||graded|1|1|1|1|0|0|0|0|1|0||…|reports/ann|
-bob||graded|1|1|1|1|0|0|0|0|1|0||…|reports/bob|
-cy||graded|1|1|1|1|0|0|0|0|1|0||…|reports/cy|
-dee||graded|1|1|1|1|0|0|0|0|1|0||…|reports/dee|
-eve||graded|0|1|0|0|0|1|0|0|1|1||…|reports/eve|
-fay||does not build|0|1||0|0|0|0|0|0|0||…|reports/fay|the Go package in class/fay/raft does not build: rf.weit undefined (type *Raft has no field or method weit)
-gus||no submission|0|1||0|0|0|0|0|0|0||…|reports/gus|no submission in class/gus: there is no Go package `raft`
+id|name|status|score|of|4a|pass|flaky|fail|not_implemented|undetermined|runs|failed_runs|flaky_tests|wall_s|reports|reason|notes
+ann||graded|1|1|1|1|0|0|0|0|1|0||…|reports/ann||
+bob||graded|1|1|1|1|0|0|0|0|1|0||…|reports/bob||
+cy||graded|1|1|1|1|0|0|0|0|1|0||…|reports/cy||
+dee||graded|1|1|1|1|0|0|0|0|1|0||…|reports/dee||
+eve||graded|0|1|0|0|0|1|0|0|1|1||…|reports/eve||the course's files are used in place of changed ones: network/network.go; files that are not the course's are left out: raft/my_test.go
+fay||does not build|0|1||0|0|0|0|0|0|0||…|reports/fay|the Go package in class/fay/raft does not build: rf.weit undefined (type *Raft has no field or method weit)|
+gus||no submission|0|1||0|0|0|0|0|0|0||…|reports/gus|no submission in class/gus: there is no Go package `raft`|
 
 "#]]
     );

@@ -110,11 +110,11 @@ fn a_class_and_gradescope_grade_all_labs_that_students_write() {
     snapbox::assert_data_eq!(
         summary(&dir),
         str![[r#"
-id|name|status|score|of|lock|vote-1a|vote-1b|pass|flaky|fail|not_implemented|undetermined|runs|failed_runs|flaky_tests|wall_s|reports|reason
-ann||graded|3|3|1|1|1|3|0|0|0|0|3|0||…|reports/ann|
-bob||graded|2|3|0|1|1|2|0|1|0|0|3|1||…|reports/bob|
-cy||graded|2|3|0|1|1|2|0|0|1|0|3|1||…|reports/cy|
-dee||no submission|0|3||||0|0|0|0|0|0|0||…|reports/dee|no submission in class/dee: there is no Go package `lock` or `vote`
+id|name|status|score|of|lock|vote-1a|vote-1b|pass|flaky|fail|not_implemented|undetermined|runs|failed_runs|flaky_tests|wall_s|reports|reason|notes
+ann||graded|3|3|1|1|1|3|0|0|0|0|3|0||…|reports/ann||files that are not the course's are left out: wire/more.go
+bob||graded|2|3|0|1|1|2|0|1|0|0|3|1||…|reports/bob||`store/lock` does not build: undefined: yes
+cy||graded|2|3|0|1|1|2|0|0|1|0|3|1||…|reports/cy||
+dee||no submission|0|3||||0|0|0|0|0|0|0||…|reports/dee|no submission in class/dee: there is no Go package `lock` or `vote`|
 
 "#]]
     );

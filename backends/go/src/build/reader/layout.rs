@@ -15,7 +15,7 @@ use crate::plan::syntax::line_with;
 const SRC: &str = "src";
 
 /// Functions with which a test finds its way to other folders without a `..`.
-const WAYS: [&str; 4] = ["Abs", "Command", "CommandContext", "Getwd"];
+const WAYS: [&str; 5] = ["Abs", "Caller", "Command", "CommandContext", "Getwd"];
 
 impl Reader<'_> {
     /// The name of the lab's folder in a run. With a course, it does not depend on what students or

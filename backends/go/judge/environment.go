@@ -1,0 +1,42 @@
+//go:build go1.25
+
+package graderharness
+
+import (
+	"os"
+	"slices"
+	"strings"
+)
+
+// user is the name of whoever runs a test, on every machine.
+const user = "student"
+
+// environment returns the variables of a test's process. Of two with one name, the later counts.
+func (o order) environment(at site) []string {
+	temp := tempVariables(at)
+	_, home, _ := strings.Cut(temp[0], "=")
+	login := []string{"USER=" + user, "LOGNAME=" + user, "HOME=" + home, "SHELL=/bin/sh"}
+	inherited := os.Environ()
+	if o.Seeded {
+		// Whatever takes memory changes the run. So the environment is always the same.
+		inherited = nil
+		for _, name := range []string{"HOME", "LANG", "PATH"} {
+			if value := os.Getenv(name); value != "" {
+				inherited = append(inherited, name+"="+value)
+			}
+		}
+	}
+	all := slices.Concat(login, inherited, temp, []string{
+		"PWD=" + at.folder,
+		"GRADER_SOURCES=" + tested.Module + "=" + labFolder(),
+		roleMarker + "=test",
+	})
+	if o.needsBubble() && !tested.ReusesTimers {
+		// A bubble refuses the timers of before Go 1.23, and this lab cannot tell the difference.
+		all = append(all, "GODEBUG=asynctimerchan=0")
+	}
+	if tested.RunsGo {
+		all = append(all, offerGo())
+	}
+	return all
+}
