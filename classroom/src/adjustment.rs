@@ -54,6 +54,7 @@ impl Adjustment {
     }
 
     /// No adjustment, for a submission of which all else is still true.
+    #[must_use]
     pub fn without_effect(self) -> Self {
         let why = self.bonus.map(|_| "a bonus counts only with a submission".to_owned());
         Self { is_exception: self.is_exception, why, ..Self::default() }

@@ -284,7 +284,9 @@ impl<F: Finder> Chooser<'_, F> {
             // No commit can be read, so the files stand in for the last one.
             entry.handed_in.time = Some(commits[tip].time);
         }
-        versions.iter_mut().for_each(|it| it.handed_in.notes.extend(notes.iter().cloned()));
+        for version in &mut versions {
+            version.handed_in.notes.extend(notes.iter().cloned());
+        }
         Ok(versions)
     }
 

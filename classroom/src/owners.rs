@@ -62,7 +62,8 @@ impl Owners<'_> {
             let earlier = self.namesake(at, matches).and_then(|line| matches.lines[line]);
             open[at] = self.ask(at, &text, None, matches);
             if let Some(earlier) = earlier.filter(|it| open[it.author()].is_none()) {
-                open[earlier.author()] = open[at].clone();
+                let asked = open[at].clone();
+                open[earlier.author()] = asked;
             }
         }
         open

@@ -14,6 +14,7 @@
 //! | [`autograder`] | the times that Gradescope gives an autograder |
 //! | [`upload`] | the submission that counts in one upload |
 //! | `search` | all candidates for it |
+//! | `choice` | the questions that they raise |
 //! | [`finder`] | the caller's part: what a submission is |
 //! | [`folders`] | bounded walks through folders |
 //! | [`repository`] | the commits of a student's repository |
@@ -23,6 +24,7 @@
 
 pub mod archive;
 pub mod autograder;
+mod choice;
 pub mod download;
 mod extract;
 mod file_names;

@@ -102,7 +102,7 @@ impl<'a, F: Finder> Search<'a, F> {
             let workspace = self.numbered("laid");
             match self.finder.laid_over_starter(&place.folder, &finds, &workspace)? {
                 Some(finds) => {
-                    work.push(Candidate { place: Place { is_loose: true, ..place }, finds })
+                    work.push(Candidate { place: Place { is_loose: true, ..place }, finds });
                 }
                 None => self.rest.push(Candidate { place, finds }),
             }

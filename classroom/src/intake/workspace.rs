@@ -25,6 +25,7 @@ impl Workspace {
     }
 
     /// The part of it for the student or the archive called `name`.
+    #[must_use]
     pub fn part(&self, name: &str) -> Self {
         Self(self.0.join(files::folder_name(name)))
     }

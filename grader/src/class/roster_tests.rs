@@ -7,7 +7,6 @@ use std::os::unix::fs::symlink;
 
 use super::{Entry, Roster};
 use crate::exit::Result;
-use crate::files;
 use crate::intake::finder::{Finder, Lab};
 use crate::intake::starter::Starters;
 use crate::plan::submission::Source;

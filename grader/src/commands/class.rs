@@ -176,7 +176,9 @@ fn builder<'a>(
 /// Returns the rules for late work and exceptions.
 fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Result<Rules> {
     if plan.list.is_none() {
-        entries.iter_mut().for_each(|entry| entry.remember(grades));
+        for entry in entries.iter_mut() {
+            entry.remember(grades);
+        }
     }
     let rules = plan.rules(entries, grades, &BTreeSet::new())?;
     commits::choose(entries, &plan.intake, &rules, grades, &format!("{:?}", plan.marking.scheme))?;

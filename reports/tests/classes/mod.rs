@@ -17,6 +17,10 @@ pub(crate) fn row(id: &str, points: f64, status: Status, reason: Option<&str>) -
     let score = Score { points, of: 33.0 };
     let graded = status == Status::Graded;
     Row {
+        provisional: None,
+        questions: Vec::new(),
+        is_outdated: false,
+        unrounded: None,
         handed_in: reports::class::HandedIn::default(),
         id: id.into(),
         name: None,
@@ -61,6 +65,7 @@ pub(crate) fn sample() -> Class {
         clock: Clock::Sim,
         count: 20,
         flaky: Flaky::AtLeast(18),
+        unmatched: 0,
         waiting: 1,
         submissions: vec![
             ann,

@@ -315,7 +315,7 @@ fn check(shape: Shape) {
             };
             match exported.get(&id) {
                 Some(grade) => {
-                    assert!((grade - student.grade()).abs() < 0.01, "{id}, {what:?}, {context}")
+                    assert!((grade - student.grade()).abs() < 0.01, "{id}, {what:?}, {context}");
                 }
                 None => assert!(may_be_absent && is_held, "{id}, {what:?}, is held; {context}"),
             }

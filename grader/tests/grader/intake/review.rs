@@ -1,5 +1,7 @@
 //! Questions about doubtful rows, and the lines that answer them.
 
+use std::fmt::Write;
+
 use snapbox::{assert_data_eq, str};
 
 use super::gradebooks::{canvas_imports, moodle_imports};
@@ -129,7 +131,7 @@ fn the_worksheet_is_a_second_witness() {
     .into_iter()
     .enumerate()
     {
-        sheet += &format!("Participant {number},{name},{status},,4,2026-12-0{day} 10:00\n");
+        let _ = writeln!(sheet, "Participant {number},{name},{status},,4,2026-12-0{day} 10:00");
         if name != "Dee" {
             put(&dir, &[package(&format!("class/{name}_{number}_assignsubmission_file/"), "good")]);
         }
