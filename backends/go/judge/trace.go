@@ -139,7 +139,8 @@ const aftermath = 50 * time.Millisecond
 // tester complained during a pause or just after, or the pauses made the test late.
 func (left remains) mayBlamePacing(why *failure) bool {
 	t := left.trace
-	if why == nil || t.Paused == 0 {
+	// Testers end the process for wrong results, which a second attempt could hide.
+	if why == nil || t.Paused == 0 || why == left.printed.logFatal {
 		return false
 	}
 	if why.Kind == "time-limit" {

@@ -36,10 +36,13 @@ pub(crate) fn summary(dir: &TestDir) -> String {
     let root = dir.path("");
     let root = root.to_string_lossy();
     let mut reader = csv::ReaderBuilder::new().has_headers(false).from_reader(text.as_bytes());
-    let mut lines = Vec::new();
+    let (mut lines, mut wall) = (Vec::new(), None);
     for record in reader.records() {
         let cells = record.expect("a record");
-        let (runs, wall) = (cells.len() - 6, cells.len() - 3);
+        let wall = *wall.get_or_insert_with(|| {
+            cells.iter().position(|heading| heading == "wall_s").expect("a column")
+        });
+        let runs = wall - 3;
         // How many runs are under way when a test is given up, nobody knows.
         let given_up = cells.iter().any(|cell| cell.starts_with("given up"));
         let varies = |at| at == wall || (given_up && (runs..runs + 2).contains(&at));
