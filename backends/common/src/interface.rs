@@ -31,6 +31,11 @@ pub trait Submission {
         true
     }
 
+    /// Whether the simulated clock of its runs has a date, which a replay must then be told.
+    fn has_date(&self) -> bool {
+        false
+    }
+
     /// Whether its failed build shows a mistake of its own, so that the machine is not suspected.
     fn explains(&self, stop: &Stop) -> bool {
         !stop.mistakes.is_empty()

@@ -30,6 +30,8 @@ func inBubble(body func(*testing.T)) func(*testing.T) {
 		late := make(chan bool)
 		go endWhen(late)
 		synctest.Test(t, func(t *testing.T) {
+			// The clock of a bubble begins in 2000.
+			time.Sleep(time.Until(time.Unix(0, given.Start)))
 			time.AfterFunc(seconds(given.Seconds), func() { close(late) })
 			body(t)
 		})

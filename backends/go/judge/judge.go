@@ -36,6 +36,7 @@ func (asked *request) carryOut(about string) *record {
 		Seconds: tested.Seconds,
 		Seeded:  tested.Seeded && asked.Clock == simulated,
 		Seed:    asked.Seed,
+		Start:   tested.Start * int64(time.Second),
 		core:    asked.Core,
 	}
 	if asked.Limits.Seconds != nil {

@@ -24,6 +24,8 @@ type order struct {
 	// Seeded tells whether the runtime has the simulated clock, and the run follows from Seed.
 	Seeded bool
 	Seed   uint64
+	// Start is when a simulated clock begins, in nanoseconds since 1970.
+	Start int64
 	// Signals tells whether the test wants to be told of signals.
 	Signals bool
 

@@ -17,8 +17,8 @@ import (
 // world in the runtime's world.go.
 type terms struct {
 	Magic, Seed uint64
-	// Limit is on the run's clock.
-	Limit         int64
+	// Start and Limit are on the run's clock.
+	Start, Limit  int64
 	ProcessorTime time.Duration
 	// Core is the one that all processes share, or -1.
 	Core int64
@@ -62,9 +62,8 @@ const (
 )
 
 const (
-	worldBytes   = 32 << 10
-	worldMagic   = 0x646c726f7762616c
-	firstInstant = 1257894000000000000
+	worldBytes = 32 << 10
+	worldMagic = 0x646c726f7762616c
 )
 
 // processorTime is what a run with a seed may really use: more than its test would have on the real
@@ -78,7 +77,8 @@ func (o order) prepare(command *exec.Cmd, at site) *os.File {
 	told := terms{
 		Magic:         worldMagic,
 		Seed:          o.Seed,
-		Limit:         firstInstant + int64(seconds(o.Seconds)),
+		Start:         o.Start,
+		Limit:         o.Start + int64(seconds(o.Seconds)),
 		ProcessorTime: o.processorTime(),
 		Core:          -1,
 	}
@@ -115,7 +115,7 @@ func readTrace(notes *os.File) trace {
 }
 
 func (t trace) elapsed() time.Duration {
-	return time.Duration(max(t.Now-firstInstant, 0))
+	return time.Duration(max(t.Now-tested.Start*int64(time.Second), 0))
 }
 
 // busyLoop returns the place of a loop that has not waited for the second half of the run.

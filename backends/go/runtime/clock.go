@@ -12,8 +12,6 @@ import (
 )
 
 const (
-	// firstInstant is when the clock begins, in nanoseconds since 1970: 2009-11-10 23:00 UTC.
-	firstInstant = 1257894000000000000
 	// askNS passes whenever somebody asks for the time: many take it for a random number, and no
 	// two of them should get the same.
 	askNS = 1000
@@ -151,6 +149,7 @@ func nanotime() int64 {
 func time_now() (sec int64, nsec int32, mono int64) {
 	if hasSeed() {
 		faketime += askNS
+		countTowardsTurn(askNS)
 	}
 	now := faketime
 	if now == 0 {

@@ -92,6 +92,8 @@ type GraderRounds struct {
 	// waits of the goroutine, and jumps of the clock, when the last round began.
 	waits uint32
 	jumps uint64
+	// Spin is used if the loop can have idle rounds.
+	Spin GraderSpin
 }
 
 // Next stands at the top of such a loop. A tester's own loop is paced during all rests.
@@ -120,7 +122,7 @@ func (r *GraderRounds) next(inTester bool) {
 // holdBack makes a client pause if the run has worked more than its time allows.
 func holdBack() {
 	// Pauses must not be why a test is late.
-	if sim.paces == 0 || faketime > (firstInstant+sim.limit)/2 {
+	if sim.paces == 0 || faketime > (sim.start+sim.limit)/2 {
 		return
 	}
 	if faketime >= pace.until {

@@ -45,6 +45,8 @@ type process struct {
 	cpu      int64
 	hasInput bool
 	hasRun   bool
+	// computesUntil is its next timer, if all its goroutines that can run have long turns.
+	computesUntil int64
 }
 
 func (p *process) index() uint32 {
@@ -227,7 +229,7 @@ func bury(one *process) {
 
 func tell(one *process) {
 	one.news++
-	one.wake = min(one.wake, sim.now)
+	one.wake, one.computesUntil = min(one.wake, sim.now), 0
 }
 
 // leave tells the watcher that this process is about to end, which it would find out later anyway.

@@ -8,6 +8,7 @@ func runtime_ownIDs() (id, parent int)
 func runtime_adopt(pid int, file [2]uint64, readsPipe bool) int
 func runtime_reap(id int, mayWait bool) (pid, found int)
 func runtime_sendSignal(id int, signal uint32) bool
+func runtime_noteBlocking()
 
 // roomyPipe is the most bytes that Linux lets anybody's pipe hold.
 const roomyPipe = 1 << 20
@@ -49,6 +50,14 @@ func nameOfPipe(file int) string {
 func isPipe(file uintptr) bool {
 	var about Stat_t
 	return Fstat(int(file), &about) == nil && about.Mode&S_IFMT == S_IFIFO
+}
+
+// noteBlocking takes in that a file is made blocking.
+func noteBlocking(file int) {
+	var about Stat_t
+	if isSimulated() && Fstat(file, &about) == nil && about.Mode&S_IFMT == S_IFSOCK {
+		runtime_noteBlocking()
+	}
 }
 
 func forkExec(program string, arguments []string, attr *ProcAttr) (pid int, err error) {

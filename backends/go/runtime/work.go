@@ -59,6 +59,9 @@ func (s *stretch) isBusy() bool {
 	return s.turns == mostDoublings && faketime-s.since > busyNS
 }
 
+// turnEnd is when the current turn ends at the latest.
+var turnEnd int64
+
 // charge moves the clock by the price of some work.
 //
 //go:nosplit
@@ -75,6 +78,8 @@ func noteSwitch(gp *g) {
 		s.since, s.turns, s.isOver = faketime, 0, false
 	}
 	charge(switchNS)
+	turnEnd = faketime + longestTurn(gp)
+	spins.turns++
 	sim.switches++
 	sim.hash = (sim.hash ^ gp.goid ^ uint64(faketime)) * 1099511628211
 	sim.now = faketime
@@ -97,7 +102,7 @@ func noteWait(gp *g, reason waitReason) {
 // endsTurn draws whether gp's turn ends with this share of a first turn.
 func endsTurn(gp *g, share, of uint64) bool {
 	s := &gp.stretch
-	if seeded()%(of<<s.turns) >= share {
+	if seeded()%(of<<s.turns) >= share && faketime < turnEnd {
 		return false
 	}
 	s.turns = min(s.turns+1, mostDoublings)
@@ -117,16 +122,22 @@ func endTurn(gp *g) {
 	}
 }
 
-// noteAllocation takes in a sample. A turn that ends with it ends at the next call of a function.
-func noteAllocation(mp *m, size uintptr) {
+// countTowardsTurn takes in work of the current goroutine that has moved the clock by ns. A turn
+// that ends with it ends at the next call of a function.
+func countTowardsTurn(ns int64) {
+	if gp := getg().m.curg; gp != nil && !gp.preempt && endsTurn(gp, uint64(ns), turnNS) {
+		gp.preempt = true
+		gp.stackguard0 = stackPreempt
+	}
+}
+
+// noteAllocation takes in a sample.
+func noteAllocation(size uintptr) {
 	// The sample stands for as many objects of its size as it has room for.
 	bytes := uint64(size) + meanSample
 	ns := bytes/uint64(max(size, 16))*objectNS + bytes/bytesPerNS
 	charge(int64(ns))
-	if gp := mp.curg; gp != nil && endsTurn(gp, ns, turnNS) {
-		gp.preempt = true
-		gp.stackguard0 = stackPreempt
-	}
+	countTowardsTurn(int64(ns))
 }
 
 // noteLock takes in that a goroutine is about to take a lock.
@@ -137,19 +148,26 @@ func noteLock() {
 		return
 	}
 	gp := getg()
-	noteSync()
+	charge(syncPrice())
+	// This share of a turn is more than the price's.
 	if endsTurn(gp, 1, locksPerTurn) {
 		endTurn(gp)
 	}
 }
 
-// noteSync charges for a lock or a select.
-func noteSync() {
+// noteSelect takes in that a goroutine is about to select.
+func noteSelect() {
+	ns := syncPrice()
+	charge(ns)
+	countTowardsTurn(ns)
+}
+
+// syncPrice returns what a lock or a select costs the current goroutine.
+func syncPrice() int64 {
 	if getg().stretch.isBusy() {
-		charge(pollingNS)
-	} else {
-		charge(syncNS)
+		return pollingNS
 	}
+	return syncNS
 }
 
 // roundsLeft of the current batch.
@@ -172,18 +190,18 @@ func noteRounds() {
 	gp := getg()
 	roundsLeft = int32(seeded() % (2 * meanRounds))
 	charge(roundsNS)
-	if !endsTurn(gp, roundsNS, turnNS) {
-		return
+	noteBusy(gp, sys.GetCallerPC())
+	if endsTurn(gp, roundsNS, turnNS) {
+		endTurn(gp)
 	}
-	if gp.stretch.isBusy() {
-		noteBusy(gp, sys.GetCallerPC())
-	}
-	endTurn(gp)
 }
 
-// noteBusy leaves the judge the place of the loop at pc, if no other goroutine that still runs has
-// done without a wait for longer than gp.
+// noteBusy leaves the judge the place of the loop at pc, if gp is busy and no other goroutine that
+// still runs has done without a wait for longer. It does so seldom, since that takes a while.
 func noteBusy(gp *g, pc uintptr) {
+	if !gp.stretch.isBusy() || faketime-sim.busyAt < latencyNS {
+		return
+	}
 	if gp.stretch.since > sim.busySince && faketime-sim.busyAt < busyNS {
 		return
 	}

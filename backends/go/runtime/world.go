@@ -32,6 +32,7 @@ const (
 type world struct {
 	magic    uint64
 	random   uint64
+	start    int64 // Of the clock, in nanoseconds since 1970.
 	limit    int64 // Of the clock.
 	cpuLimit int64
 	core     int64 // That all processes share, or -1.
@@ -105,7 +106,7 @@ func joinWorld() bool {
 			call(sysSetAffinity, 0, unsafe.Sizeof(cores), address(&cores), 0)
 		}
 		sim.random = seeded() // Neighbours would draw nearly the same.
-		sim.now, sim.used = firstInstant, 1
+		sim.now, sim.used = sim.start, 1
 		self = &sim.processes[0]
 		*self = process{state: alive, pid: int32(getpid()), id: firstID, parent: 1}
 	default:
@@ -153,12 +154,30 @@ func tend() {
 	if self.news != seenNews {
 		spreadNews()
 	}
-	if faketime-polled > quantumNS && pendingTools == 0 {
-		if sim.used > 1 {
-			giveWay(faketime)
-		}
-		poll()
+	if faketime-polled > quantumNS {
+		lookAround()
 	}
+	wakeSpins()
+}
+
+// lookAround lets other processes run, and polls the sockets.
+func lookAround() {
+	serveGlobalQueue()
+	// Beside a busy loop, the process never becomes idle.
+	if pendingTools > 0 && faketime-polled > busyNS && onlyComputes() {
+		settleTools()
+	}
+	if pendingTools > 0 {
+		return
+	}
+	if sim.used > 1 {
+		if onlyComputes() {
+			self.computesUntil = nextWake()
+		}
+		giveWay(faketime)
+		self.computesUntil = 0
+	}
+	poll()
 }
 
 // idle is called when no goroutine can run. It returns when that may have changed.
@@ -166,7 +185,7 @@ func idle() {
 	if pendingTools > 0 {
 		settleTools()
 	} else if sim.used > 1 || !netpollAnyWaiters() || !poll() {
-		giveWay(timeSleepUntil())
+		giveWay(nextWake())
 		if self.hasInput {
 			poll()
 		}
@@ -228,7 +247,7 @@ func handOn() {
 
 // drawProcess returns one of the processes that have something to do, or else when one will have.
 func drawProcess() (drawn *process, wake int64) {
-	count := uint64(0)
+	total := uint64(0)
 	wake = maxWhen
 	for i := range sim.used {
 		one := &sim.processes[i]
@@ -237,7 +256,8 @@ func drawProcess() (drawn *process, wake int64) {
 		}
 		wake = min(wake, one.wake)
 		if one.hasInput || one.wake <= sim.now {
-			if count++; count == 1 || seeded()%count == 0 {
+			weight := one.weight()
+			if total += weight; total == weight || seeded()%total < weight {
 				drawn = one
 			}
 		}

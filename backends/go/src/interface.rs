@@ -38,6 +38,10 @@ impl Submission for GoPackage {
         false
     }
 
+    fn has_date(&self) -> bool {
+        true
+    }
+
     fn is_the_courses(&self) -> bool {
         if !self.labs.is_empty() {
             return self.labs.iter().all(Self::is_the_courses);

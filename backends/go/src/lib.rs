@@ -3,6 +3,7 @@
 //! | module | what |
 //! | --- | --- |
 //! | [`settings`] | the table `[go]` of the settings file |
+//! | [`date`] | the day on which a run's clock begins |
 //! | [`plan`] | finds the labs in a folder, and reads a course's files |
 //! | [`build`] | from a package to a program with its tests, and to what judges it |
 //! | `interface` | what the command calls |
@@ -17,6 +18,7 @@
 #![allow(clippy::missing_errors_doc, reason = "a `Stop` says itself why the command ends")]
 
 pub mod build;
+pub mod date;
 mod interface;
 pub mod plan;
 pub mod settings;

@@ -7,6 +7,8 @@ use backend::settings::word;
 use confine::Sandbox;
 use serde::{Deserialize, Deserializer, de};
 
+use crate::date::StartDate;
+
 /// The settings that every build needs.
 #[derive(Debug)]
 pub struct Base {
@@ -18,6 +20,8 @@ pub struct Base {
     pub sandbox: Sandbox,
     /// The folder for all that is made.
     pub target: PathBuf,
+    /// The day on which the simulated clock begins.
+    pub date: StartDate,
 }
 
 /// Labs in Go.

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use go_labs::date::StartDate;
 use scenario::Scenario;
 
 use super::values::{Count, Seed};
@@ -29,6 +30,10 @@ pub(crate) struct ReplayArgs {
     /// Seed of the run: decimal, or hexadecimal with 0x
     #[arg(long, value_name = "SEED", requires = "named", allow_hyphen_values = true)]
     pub(crate) seed: Option<Seed>,
+    /// For a lab in Go: the day on which the simulated clock begins [default: the report's, or that
+    /// of new runs]
+    #[arg(long, value_name = "YYYY-MM-DD")]
+    pub(crate) date: Option<StartDate>,
     /// Write every event of the run to this file, as lines of JSON
     #[arg(long, value_name = "FILE")]
     pub(crate) trace: Option<PathBuf>,

@@ -51,7 +51,7 @@ pub(crate) fn carry_out(cli: Cli) -> Result<u8> {
         Command::List(args) => list::list(args, &base),
         Command::Check(args) => check::check(&args, &base),
         Command::Explore(args) => explore::explore(args, &base),
-        Command::Replay(args) => replay::replay(args, &base),
+        Command::Replay(args) => replay::replay(args, base),
         Command::Merge(args) => merge::merge(args, &base),
         Command::Cluster(args) => cluster::cluster(args, &base),
         Command::Compare(args) => compare::compare(args, &base),

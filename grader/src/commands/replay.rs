@@ -27,14 +27,19 @@ use recorded::Recorded;
 use views::Views;
 
 /// Runs one run again and says whether the same happened.
-pub(crate) fn replay(args: ReplayArgs, base: &Base) -> Result<u8> {
-    let (args, recorded) = with_recorded(args, base)?;
+pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
+    let (args, recorded) = with_recorded(args, &base)?;
+    base.date = args.date.unwrap_or_default();
+    let base = &base;
     let views = Views::open(&args)?;
     // What a replay depends on stands in its command line, so of the settings file only what is
     // said of building counts.
     let world = World::new(&args.world, &Settings::default());
     views.check_clock(world.clock)?;
     let source = intake::source(&args.submission, base)?;
+    if args.date.is_some() && !source.has_date() {
+        return Err(Stop::usage("--date is only for labs in Go"));
+    }
 
     let interrupt = Interrupt::listen()?;
     let wanted = |all: &protocol::Catalogue| {

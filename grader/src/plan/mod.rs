@@ -20,6 +20,7 @@ use std::time::Duration;
 
 use confine::Sandbox;
 use go_labs::build::GoBuilder;
+use go_labs::date::StartDate;
 use reports::Shard;
 
 use crate::cli::values::{Count, Extent, Seed};
@@ -50,6 +51,8 @@ pub(crate) struct Base {
     pub(crate) progress: ProgressMode,
     /// How much of a report is shown.
     pub(crate) detail: Detail,
+    /// The day on which the simulated clock of a lab in Go begins.
+    pub(crate) date: StartDate,
     /// The current folder when the command began.
     folder: PathBuf,
     /// The toolkit, if it was named.
@@ -78,7 +81,8 @@ impl Base {
         if progress == ProgressMode::None {
             terminal::be_quiet();
         }
-        Ok(Self { settings, sandbox, progress, detail, folder, named_toolkit, named_history })
+        let date = StartDate::default();
+        Ok(Self { settings, sandbox, progress, detail, date, folder, named_toolkit, named_history })
     }
 
     /// The toolkit's folder, absolute, if it was named.
@@ -108,6 +112,7 @@ impl Base {
             allow_unsafe: self.settings.build.allow_unsafe,
             sandbox: self.sandbox.clone(),
             target: self.toolkit()?.target().join("grader"),
+            date: self.date,
         };
         GoBuilder::new(base, race, interrupt, shows)
     }

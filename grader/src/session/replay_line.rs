@@ -9,6 +9,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use confine::Mode;
+use go_labs::date::StartDate;
 use protocol::{Clock, Isolation, Limits, Policy};
 use reports::replay;
 use scenario::Scenario;
@@ -29,6 +30,8 @@ pub(crate) struct Origin {
     config: Option<PathBuf>,
     /// Whether runs were not to be confined.
     unconfined: bool,
+    /// The day on which the simulated clock begins, where it has a date.
+    date: Option<StartDate>,
     /// How the runs of an exploration are hosted, if there is a choice.
     pub(crate) explored: Option<Isolation>,
 }
@@ -42,6 +45,7 @@ impl Origin {
             toolkit,
             config: config.map(Path::to_owned),
             unconfined: base.sandbox.mode() == Mode::Off,
+            date: source.has_date().then_some(base.date),
             explored: harness.isolation.map(|it| it.of_run(false, Clock::Sim)),
         }
     }
@@ -109,6 +113,9 @@ impl ReplayLine<'_> {
         }
         option("--seed", self.seed.to_string());
         option("--clock", self.clock.to_string());
+        if let Some(date) = self.origin.date.filter(|_| self.clock == Clock::Sim) {
+            option("--date", date.to_string());
+        }
         if let Some(isolation) = self.isolation {
             option("--isolation", isolation.to_string());
         }

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 
 use super::lab::Lab;
 use super::module::MODULE;
+use super::spins::Spins;
 use super::{GoBuilder, loops};
 use crate::exit::Result;
 
@@ -63,7 +64,7 @@ fn replace(packages: &[String], main: &Path, copies: &Path) -> io::Result<()> {
         for file in files.iter().map(Path::new) {
             let mut bytes = fs::read(Path::new(folder).join(file))?;
             if let (true, Ok(source)) = (crate::plan::is_source(file), str::from_utf8(&bytes)) {
-                bytes = loops::counted(file, source).into();
+                bytes = loops::counted(file, source, &Spins::default()).into();
             }
             write(copy.join(inside).join(file), &bytes)?;
         }

@@ -5,6 +5,7 @@
 
 use std::path::Path;
 
+use super::spins::Spins;
 use crate::plan::syntax::{Kind, Token, tokens};
 
 const IMPORT: &str = "; import graderRuntime \"runtime\"";
@@ -13,28 +14,37 @@ const COUNT: &str = " graderRuntime.GraderLoop();";
 /// paces a test's clients; see `runtime/pace.go`.
 const ROUNDS: &str = "graderRounds";
 const NO_ROUNDS: &str = "(graderRuntime.GraderRounds{})";
+/// The part of that variable by which the runtime knows an idle spin; see `runtime/spin.go`.
+const SPIN: &str = "graderRounds.Spin";
 
 /// How the names of a tester's files end: `kv_test.go`, `test.go`, `kvtest.go`.
 const TESTER: &str = "test.go";
 
 /// The `text` of `file`, with the calls.
-pub(super) fn counted(file: &Path, text: &str) -> String {
+pub(super) fn counted(file: &Path, text: &str, spins: &Spins<'_>) -> String {
     let tokens = tokens(text);
     let is_tester = file.to_string_lossy().ends_with(TESTER);
-    let mut added = Vec::new();
+    // A jump can make a loop, too.
+    let jumps = tokens.iter().filter(|token| token.is("goto"));
+    let mut added: Vec<_> = jumps.map(|word| (word.start, COUNT.to_owned())).collect();
     for (at, word) in tokens.iter().enumerate().filter(|(_, token)| token.is("for")) {
         let Some((header, brace)) = header(&tokens[at + 1..]) else { continue };
         added.push((brace.start + 1, COUNT.to_owned()));
         let has = |text| header.iter().any(|token| token.is(text));
         let is_bounded = has("<") || has(">");
-        if !has("range")
-            && (!is_bounded || has("time"))
-            && let Some(declared) = declare_rounds(word.start + word.text.len(), &header, brace)
-        {
-            added.extend(declared);
+        let is_paced = !has("range") && (!is_bounded || has("time"));
+        let changes = spins.changes(file, &tokens[at + 1..]);
+        let declared = declare_rounds(word.start + word.text.len(), &header, brace);
+        let Some(declared) = declared.filter(|_| is_paced || changes.is_some()) else { continue };
+        added.extend(declared);
+        if is_paced {
             // A pause would take from the time that a loop with a deadline has.
             let rests = is_tester && !has("time");
             added.push((brace.start + 1, format!(" {ROUNDS}.Next({rests});")));
+        }
+        if let Some(changes) = changes {
+            added.push((brace.start + 1, format!(" {SPIN}.Next();")));
+            added.extend(changes.into_iter().map(|at| (at, format!(" {SPIN}.Change();"))));
         }
     }
     let name = tokens.get(1).filter(|_| tokens[0].is("package") && !added.is_empty());
@@ -57,7 +67,7 @@ const LONGEST_HEADER: usize = 2000;
 ///
 /// A brace in a header belongs to a type or a literal, and Go allows those only after `struct`,
 /// `interface`, `func` or `[…]` there, not after a type's name alone.
-fn header<'a>(rest: &[Token<'a>]) -> Option<(Vec<Token<'a>>, Token<'a>)> {
+pub(super) fn header<'a>(rest: &[Token<'a>]) -> Option<(Vec<Token<'a>>, Token<'a>)> {
     let (mut header, mut depth) = (Vec::<Token<'a>>::new(), 0_usize);
     // Whether a type has begun whose literal, or a function whose body, is still to come.
     let mut in_type = false;
@@ -116,7 +126,7 @@ mod tests {
     /// `body` as it is compiled in `file`, in short: `#` counts, `R` is the variable and `0R` its
     /// first value.
     fn short(file: &str, body: &str) -> String {
-        let text = counted(Path::new(file), &format!("package a\n{body}"));
+        let text = counted(Path::new(file), &format!("package a\n{body}"), &Spins::default());
         let text = text.replace(COUNT, "#").replace(NO_ROUNDS, "0R").replace(ROUNDS, "R");
         text.replace(IMPORT, "")["package a\n".len()..].to_owned()
     }
@@ -124,7 +134,7 @@ mod tests {
     #[test]
     fn the_body_is_told_from_literals_in_the_header() {
         for expected in [
-            "for i := 0; i < n; i++ {# for all[i] < m[T{1}] {#} }",
+            "for i := 0; i < n; i++ {# for all[i] < m[T{1}] {# f() } }",
             "for _, x := range []int{1, 2} {# f(x) }",
             "for _, x := range [][2]a.T{{1, 2}} {#}",
             "for _, x := range map[string][]*T{`{`: nil} {#}",
@@ -151,6 +161,12 @@ mod tests {
             ("test.go", "for time.F() < d {", "for R := 0R; time.F() < d ;{# R.Next(false);"),
             ("a.go", "for x, ok := next(); ok; {", "for x, ok := next(); ok; {#"),
             ("a.go", "for x = 0; ; {", "for x = 0; ; {#"),
+            ("a.go", "again: goto again", "again: #goto again"),
+            (
+                "a.go",
+                "for a < b { if c { a++ } }",
+                "for R := 0R; a < b ;{# R.Spin.Next(); if c { R.Spin.Change(); a++ } }",
+            ),
         ] {
             assert_eq!(short(file, header), expected);
         }
@@ -158,7 +174,7 @@ mod tests {
 
     #[test]
     fn a_file_gets_the_import_only_with_a_loop() {
-        let counted = |text| counted(Path::new("raft.go"), text);
+        let counted = |text| counted(Path::new("raft.go"), text, &Spins::default());
         assert_eq!(counted("package a // for\n"), "package a // for\n");
         let expected = format!("package a{IMPORT}\nfunc f() {{ for range 2 {{{COUNT}}} }}");
         assert_eq!(counted("package a\nfunc f() { for range 2 {} }"), expected);

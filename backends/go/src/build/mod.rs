@@ -20,8 +20,9 @@
 //! | `script`, `shell/` | Go tests for a test script, and their interpreter of bash |
 //! | `stage` | the sources as `go` gets them |
 //! | `loops` | makes their loops count on the seeded clock |
-//! | `redirect` | makes them call our `runtime.Caller` and `log.Fatal` |
-//! | `dependencies` | does so in copies of other modules |
+//! | `spins` | finds the rounds of loops that change nothing |
+//! | `dependencies` | makes loops count in copies of other modules |
+//! | `redirect` | makes the sources call our `runtime.Caller` and `log.Fatal` |
 //! | `fetch` | downloads the modules that it needs |
 //! | `compile` | builds its test binary, programs and plugins |
 //! | `layout` | puts them where runs reach them |
@@ -62,6 +63,7 @@ mod refusals;
 mod runtime;
 mod sample;
 mod script;
+mod spins;
 mod stage;
 mod suites;
 pub mod toolchain;
@@ -205,7 +207,8 @@ impl<'a> GoBuilder<'a> {
         let stage = self.build(&lab, folder, judge)?;
         let (program, placed) = self.program(&lab, &catalogue, flags, (stage.path(), judge))?;
         adopt_orphans();
-        let notes = lab.notes.into_iter().chain(network.note);
+        let untried = runtime::remark_on_untried(&self.toolchain, self.runtime.is_some());
+        let notes = lab.notes.into_iter().chain(network.note).chain(untried);
         let notes = notes.chain(self.race.then(|| RACES.to_owned())).collect();
         let program = Program { network: network.is_allowed, ..program };
         let files = (placed, Some(stage));
@@ -281,6 +284,7 @@ impl<'a> GoBuilder<'a> {
             ("go.race", self.race.to_string()),
             ("go.flags", settings.flags.join(" ")),
             ("go.suites", format!("{:?}", settings.suites)),
+            ("the simulated date", self.base.date.to_string()),
             ("compiler", self.toolchain.version.clone()),
             ("the judge", self.key()),
             ("the course's tests", short_name(hash)),

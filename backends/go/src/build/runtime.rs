@@ -22,6 +22,8 @@ use crate::settings::GoClock;
 
 /// The versions that the changes were made for, 1.25 to 1.27, and the machines.
 const MINORS: RangeInclusive<u32> = 25..=27;
+/// The versions on which CI runs the tests of the clock.
+const TRIED: RangeInclusive<u32> = 25..=26;
 const FITS_MACHINE: bool =
     cfg!(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")));
 
@@ -33,10 +35,13 @@ const CHANGES: &str = go_source!("runtime/changes.toml");
 const CLOCK: (&str, &str) = ("runtime/time_fake.go", go_source!("runtime/clock.go"));
 
 /// Files that are added.
-const ADDED: [(&str, &str); 8] = [
+const ADDED: [(&str, &str); 11] = [
+    ("runtime/grader_blocking.go", go_source!("runtime/blocking.go")),
+    ("runtime/grader_fairness.go", go_source!("runtime/fairness.go")),
     ("runtime/grader_kernel.go", go_source!("runtime/kernel.go")),
     ("runtime/grader_pace.go", go_source!("runtime/pace.go")),
     ("runtime/grader_process.go", go_source!("runtime/process.go")),
+    ("runtime/grader_spin.go", go_source!("runtime/spin.go")),
     ("runtime/grader_watch.go", go_source!("runtime/watch.go")),
     ("runtime/grader_work.go", go_source!("runtime/work.go")),
     ("runtime/grader_world.go", go_source!("runtime/world.go")),
@@ -109,8 +114,9 @@ impl Runtime {
 
     /// Adds to a hash all that it consists of.
     pub(super) fn hash(&self, hash: &mut Sha256) {
-        // Programs that were kept have the calls into it that this file put there.
+        // Programs that were kept have the calls into it that these files put there.
         hash.update(include_str!("loops.rs"));
+        hash.update(include_str!("spins.rs"));
         for (file, text) in &self.files {
             hash.update(file);
             hash.update(text);
@@ -145,6 +151,19 @@ impl Runtime {
         fs::write(&list, json!({ "Replace": replaced }).to_string())?;
         Ok(["-tags=faketime".into(), "-overlay".into(), list.into()])
     }
+}
+
+/// A remark for reports if `grader` is not tested with `toolchain`. Runs have the changed runtime
+/// if `is_seeded`.
+pub(super) fn remark_on_untried(toolchain: &Toolchain, is_seeded: bool) -> Option<String> {
+    let is_tried = toolchain.minor().is_some_and(|minor| TRIED.contains(&minor));
+    let (version, first, last) = (&toolchain.version, TRIED.start(), TRIED.end());
+    let clock = if is_seeded { "" } else { ", and a seed does not fix a run" };
+    (!is_tried).then(|| {
+        format!(
+            "this grader is not tested with {version}{clock}; it is with Go 1.{first} to 1.{last}"
+        )
+    })
 }
 
 /// The end of a command whose toolchain has another runtime.
@@ -225,6 +244,13 @@ mod tests {
                 assert!(stop.message.contains(words), "{}", stop.message);
             }
         }
+    }
+
+    #[test]
+    fn a_version_that_was_never_tried_is_named() {
+        assert_eq!(remark_on_untried(&toolchain("go1.26.6"), true), None);
+        let remark = remark_on_untried(&toolchain("go1.28.1"), false).expect("a remark");
+        assert!(remark.contains("go1.28.1, and a seed does not fix a run"), "{remark}");
     }
 
     #[test]

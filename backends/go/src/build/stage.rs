@@ -10,6 +10,7 @@ use super::GoBuilder;
 use super::data::is_compiled;
 use super::lab::Lab;
 use super::module::{MODULE, SUMS};
+use super::spins::Spins;
 use super::{loops, redirect};
 use crate::plan::constraints::is_built;
 use crate::plan::syntax::GoFile;
@@ -49,6 +50,8 @@ pub(super) fn write(
         }
     }
     let mut entry = None;
+    let texts = lab.files.iter().map(|(path, file)| (&**path, &*file.text));
+    let spins = builder.runtime.as_ref().map(|_| Spins::of(texts));
     for (path, file) in &lab.files {
         let mut text = file.text.clone();
         if lab.has_test(path) {
@@ -58,7 +61,9 @@ pub(super) fn write(
                 entry = is_built(path, &file.text).then(|| own_entry(&read.package)).or(entry);
             }
         }
-        let text = if builder.runtime.is_some() { loops::counted(path, &text) } else { text };
+        if let Some(spins) = &spins {
+            text = loops::counted(path, &text, spins);
+        }
         write(path, redirect::redirected(&text).as_bytes())?;
     }
     let entry = entry.unwrap_or_else(|| plain_entry(&name_of(lab)));

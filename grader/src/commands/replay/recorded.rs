@@ -51,6 +51,7 @@ pub(super) fn find(args: &ReplayArgs, base: &Base) -> Result<(ReplayArgs, Record
         ));
     }
     recorded.submission.go.race = race;
+    recorded.date = args.date.or(recorded.date);
     recorded.world = on_top(&args.world, recorded.world);
     recorded.trace.clone_from(&args.trace);
     recorded.log.clone_from(&args.log);

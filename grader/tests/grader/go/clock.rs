@@ -29,7 +29,7 @@ fn records(dir: &TestDir, options: &str) -> BTreeMap<String, Value> {
 fn what_passes_under_go_test_passes_with_the_same_hash_twice() {
     let Some(dir) = dir() else { return };
     let (first, second) = (records(&dir, ""), records(&dir, "--jobs 1"));
-    assert_eq!(first.len(), 13, "{first:#?}");
+    assert_eq!(first.len(), 18, "{first:#?}");
     for (test, record) in &first {
         assert_eq!(record["clock"], "sim", "{record:#}");
         assert_ne!(record["trace_hash"], "", "{test}");
@@ -41,6 +41,18 @@ fn what_passes_under_go_test_passes_with_the_same_hash_twice() {
     for test in ["go/busy-client", "go/retries-until-timer-fires"] {
         assert!(first[test]["steps"].as_u64() < Some(500_000), "{:#}", first[test]);
     }
+    // Without jumps, there is a turn in each millisecond of 20 s.
+    let spins = &first["go/idle-spins-let-the-clock-jump"];
+    assert!(spins["steps"].as_u64() < Some(8000), "{spins:#}");
+}
+
+/// The test draws loops and sleeps from its seed.
+#[test]
+fn busy_loops_delay_nobody() {
+    let Some(dir) = dir() else { return };
+    let report = reported(&dir, "-S clock/passes --seed 2 --count 2 fair", 0);
+    assert_eq!(report["totals"]["pass"], 2, "{report:#}");
+    assert!(!report.to_string().contains("on the real clock"), "{report:#}");
 }
 
 /// Without a sandbox nothing is mounted, as on a machine without namespaces.

@@ -10,9 +10,10 @@ use crate::TestDir;
 pub(super) fn seeded_dir() -> Option<TestDir> {
     let dir = dir()?;
     let version = process::Command::new("go").arg("version").output().expect("it is there").stdout;
-    let fits = String::from_utf8_lossy(&version).contains("go1.25.");
+    let version = String::from_utf8_lossy(&version);
+    let fits = (25..=27).any(|minor| version.contains(&format!("go1.{minor}.")));
     if !fits {
-        eprintln!("skipped: the clock with seeds needs Go 1.25");
+        eprintln!("skipped: the clock with seeds needs Go 1.25 to 1.27");
     }
     fits.then_some(dir)
 }
@@ -59,6 +60,7 @@ fn what_synctest_cannot_judge_is_judged_on_the_real_clock() {
     let Some(dir) = dir() else { return };
     dir.write("grader.toml", "[go]\nclock = \"synctest\"\n");
     add_test(&dir, "Lock", "sync time", &BEHIND_A_SLEEPER.replace("Minute", "Millisecond"));
+    add_test(&dir, "Year", "time", "if time.Now().UTC().Year() != 2027 { t.Fatal(time.Now()) }");
     let report = reported(&dir, "go --count 2", 0);
     let test = &report["suites"][0]["tests"][0];
     assert_eq!((&test["verdict"], &test["warnings"][0]["runs"]), (&"pass".into(), &2.into()));
@@ -165,6 +167,21 @@ fn a_failure_can_be_replayed() {
     reported(&dir, "re-election --count 60 --seed 1", super::FLAKY);
     let same = "reproduced: it failed in the same way, with the same trace hash";
     assert_eq!(replayed(&dir), same);
+}
+
+/// The report stands for one of a version whose clock began on another day.
+#[test]
+fn a_replay_has_the_date_of_its_run() {
+    let Some(dir) = seeded_dir() else { return };
+    add_test(&dir, "Date", "time", "t.Fatal(time.Now().UTC().Format(time.DateTime))");
+    let report = reported(&dir, "go", TESTS_FAILED);
+    assert_eq!(failure(&report)["message"], "2027-01-01 00:00:00");
+    let other = report.to_string().replace("--date 2027-01-01", "--date 2031-05-06");
+    dir.write("report.json", &other);
+    let output = grader(&dir, "replay report.json").output().expect("it starts");
+    let said = String::from_utf8_lossy(&output.stdout);
+    assert!(said.contains("2031-05-06 00:00:00"), "{said}");
+    grader(&dir, "replay report.json --date 1970-01-01").assert().code(super::USAGE);
 }
 
 #[test]
