@@ -115,8 +115,10 @@ mod tests {
             })
             .collect();
         assert!(crates.contains("harness"), "{crates:?}");
-        for name in crates {
-            assert!(of_package(Some(&name), Path::new("")).is_err(), "{name}");
+        // Only the command is linked with these, so their names stay free.
+        let free = ["backend", "classroom", "go-labs"];
+        for name in crates.iter().filter(|name| !free.contains(&name.as_str())) {
+            assert!(of_package(Some(name), Path::new("")).is_err(), "{name}");
         }
     }
 }

@@ -191,7 +191,7 @@ mod tests {
         let course =
             Course::read(&root.join("course"), &GoSettings::default(), None).expect("a course");
         let short = |path: &Path| path.strip_prefix(&root).expect("below").display().to_string();
-        let found = all(&root.join("ann"), &root, &course);
+        let found = all(&root.join("ann"), &root, &course, DEPTH);
         found
             .iter()
             .filter_map(|one| one.package.as_ref().ok())
