@@ -165,7 +165,14 @@ mod tests {
     use crate::package::Package;
 
     fn origin(source: Source) -> Origin {
-        Origin { source, toolkit: None, config: None, unconfined: false, explored: None }
+        Origin {
+            source,
+            toolkit: None,
+            config: None,
+            unconfined: false,
+            explored: None,
+            date: None,
+        }
     }
 
     fn line<'a>(origin: &'a Origin, what: ReplayTarget<'a>) -> ReplayLine<'a> {
