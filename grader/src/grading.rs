@@ -124,13 +124,13 @@ impl<'a> Grading<'a> {
     }
 
     /// The runs of all shards of this one's session.
-    pub(crate) fn all_shards(&self) -> Result<part::Plan> {
-        Ok(part::Plan {
+    pub(crate) fn all_shards(&self) -> part::Plan {
+        part::Plan {
             suites: self.suites.clone(),
             count: self.plan.count,
             is_named: self.plan.selection.is_named(),
             made_with: crate::build::made_with(self.harness, self.source),
-        })
+        }
     }
 
     /// The session: the runs to make.

@@ -50,6 +50,7 @@ impl Diagnostic {
     }
 
     /// The same at a line of a file.
+    #[must_use]
     pub fn at(mut self, file: &str, line_start: usize) -> Self {
         self.spans.push(Span { file_name: file.into(), line_start, is_primary: true, label: None });
         self

@@ -145,11 +145,13 @@ impl Stop {
     }
 
     /// The same end, with the full output of a tool.
+    #[must_use]
     pub fn with_details(self, details: String) -> Self {
         Self { details, ..self }
     }
 
     /// The same end, with the places that must be corrected.
+    #[must_use]
     pub fn with_mistakes(self, mistakes: Vec<Mistake>) -> Self {
         Self { mistakes, ..self }
     }

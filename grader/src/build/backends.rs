@@ -26,6 +26,7 @@ use crate::plan::submission::{Executable, GoPackage, Source, dispatch};
 use crate::signals::Interrupt;
 
 /// The builder that all submissions of a class share.
+#[allow(clippy::large_enum_variant, reason = "a command has only one")]
 pub(crate) enum Builder<'a> {
     /// For packages in Rust, and servers in other languages.
     Rust(RustBuilder<'a>),

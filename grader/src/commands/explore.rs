@@ -46,7 +46,7 @@ pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
     let workers = ExploreWorkers::new(&harness, plan.jobs, &holder);
     let origin = Origin::new(&plan.source, &harness, base);
     let explorer = Explorer { plan: &plan, base, harness: &harness, workers, origin, interrupt };
-    let (missing, terms) = (others.missing(&plan), plan.terms(&harness)?);
+    let (missing, terms) = (others.missing(&plan), plan.terms(&harness));
     let mut parts = others.on(&terms)?;
     for shard in missing {
         if explorer.interrupt.signal().is_none() {

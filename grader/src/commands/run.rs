@@ -249,7 +249,7 @@ fn begin_part(
     about: &reports::Session,
 ) -> Result<Option<PartFile>> {
     let shard = grading.plan.shard;
-    let plan = grading.all_shards()?;
+    let plan = grading.all_shards();
     let is_there = path.metadata().is_ok_and(|file| file.len() > 0);
     let opened = Part::open(path);
     if let (true, Err(error)) = (is_there, &opened) {

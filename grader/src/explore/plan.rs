@@ -153,7 +153,7 @@ impl ExplorePlan {
     }
 
     /// All that the runs follow from, each under its name.
-    pub(crate) fn terms(&self, harness: &Harness) -> Result<Terms> {
+    pub(crate) fn terms(&self, harness: &Harness) -> Terms {
         let Search { runs, time, seed, options, policy, keep_going, .. } = &self.search;
         let servers: Vec<String> = options.servers.iter().map(ToString::to_string).collect();
         let time = time.map(|time| humantime::format_duration(time).to_string());
@@ -167,6 +167,6 @@ impl ExplorePlan {
             ("--keep-going", keep_going.to_string()),
         ]);
         terms.extend(crate::build::made_with(harness, &self.source));
-        Ok(terms)
+        terms
     }
 }

@@ -52,6 +52,7 @@ impl Progress {
     }
 
     /// Redraws the bar even while nothing happens, so that its spinner turns.
+    #[must_use]
     pub fn spinning(self) -> Self {
         if let Some(bar) = &self.bar {
             bar.enable_steady_tick(Duration::from_millis(100));

@@ -101,7 +101,9 @@ impl Course {
                     let remedy = skeleton::remedy(&sources, &packages);
                     wrong(&format!("have all of each package, as a hand-out does; {remedy}"))
                 })?;
-                tested.iter().for_each(|it| survey.grade(&course.folder, it));
+                for it in &tested {
+                    survey.grade(&course.folder, it);
+                }
                 let names: Vec<_> = complete.iter().map(|it| it.display().to_string()).collect();
                 let why =
                     "the course's folder has all of these packages, so their tests are not graded";

@@ -59,14 +59,14 @@ impl GoPackage {
         let has_go = files_in(&top).iter().any(|file| file.extension() == Some("go".as_ref()));
         let is_tested = || has_tests(&top) || (has_go && own.has_scripts());
         if labs.iter().any(|lab| lab.folder == top) || (labs.is_empty() && is_tested()) {
-            own.graded_in(&mut survey);
+            Self::grade(std::slice::from_ref(&own), &mut survey);
             let why = "a folder with tests of its own stands for these alone; name another with -S";
             return Some(Self { left_out: survey.remarks(why), ..own });
         }
-        labs.iter().for_each(|lab| lab.graded_in(&mut survey));
+        Self::grade(&labs, &mut survey);
         let further = Self::further(&labs, &top, &mut survey);
         if further.len() <= MAX_FURTHER && !(survey.has_other_kind && labs.is_empty()) {
-            further.iter().for_each(|lab| lab.graded_in(&mut survey));
+            Self::grade(&further, &mut survey);
             labs.extend(further);
         }
         let left_out =
@@ -110,8 +110,11 @@ impl GoPackage {
         self.root.as_ref().is_some_and(|root| !script::of_package(root, &self.inside()).is_empty())
     }
 
-    fn graded_in(&self, survey: &mut Survey) {
-        survey.grade(self.root.as_ref().unwrap_or(&self.folder), &self.inside());
+    /// Tells `survey` that these `labs` are graded.
+    fn grade(labs: &[Self], survey: &mut Survey) {
+        for lab in labs {
+            survey.grade(lab.root.as_ref().unwrap_or(&lab.folder), &lab.inside());
+        }
     }
 
     /// The remarks on all tests that are not graded, the course's and its own.
