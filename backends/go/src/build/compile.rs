@@ -116,7 +116,8 @@ impl GoBuilder<'_> {
     /// The options of `go` for all executables of a lab.
     fn options(&self, judge: &Path, stage: &Path) -> Result<Vec<OsString>> {
         // Without what only debuggers read, it takes a fifth less time.
-        let options = ["-trimpath", "-ldflags=-w", "-mod=readonly"];
+        // With C, `os/user` would look for the run's user in files that the sandbox hides.
+        let options = ["-trimpath", "-ldflags=-w", "-mod=readonly", "-tags=osusergo"];
         let mut options: Vec<OsString> = options.map(OsString::from).into();
         options.extend(self.on_runtime(judge, stage)?);
         options.extend(self.race.then(|| judge::RACE.into()));

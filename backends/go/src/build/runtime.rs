@@ -149,7 +149,7 @@ impl Runtime {
             .collect();
         let list = stage.join(OVERLAY);
         fs::write(&list, json!({ "Replace": replaced }).to_string())?;
-        Ok(["-tags=faketime".into(), "-overlay".into(), list.into()])
+        Ok(["-tags=faketime,osusergo".into(), "-overlay".into(), list.into()])
     }
 }
 
