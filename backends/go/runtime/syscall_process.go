@@ -9,6 +9,7 @@ func runtime_adopt(pid int, file [2]uint64, readsPipe bool) int
 func runtime_reap(id int, mayWait bool) (pid, found int)
 func runtime_sendSignal(id int, signal uint32) bool
 func runtime_noteBlocking()
+func runtime_noteSocket()
 
 // roomyPipe is the most bytes that Linux lets anybody's pipe hold.
 const roomyPipe = 1 << 20

@@ -27,6 +27,8 @@ const (
 	// Rounds of loops are counted in batches, of meanRounds on average.
 	meanRounds = 4096
 	roundsNS   = meanRounds
+	// The price of a socket stands for connecting and closing it, too.
+	socketNS = 15e3
 )
 
 const (
@@ -138,6 +140,16 @@ func noteAllocation(size uintptr) {
 	ns := bytes/uint64(max(size, 16))*objectNS + bytes/bytesPerNS
 	charge(int64(ns))
 	countTowardsTurn(int64(ns))
+}
+
+// noteSocket takes in that a goroutine is about to open a socket.
+//
+//go:linkname noteSocket syscall.runtime_noteSocket
+func noteSocket() {
+	if hasSeed() {
+		charge(socketNS)
+		countTowardsTurn(socketNS)
+	}
 }
 
 // noteLock takes in that a goroutine is about to take a lock.
