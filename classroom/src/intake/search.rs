@@ -188,6 +188,11 @@ impl<'a, F: Finder> Search<'a, F> {
         for nesting in 1.. {
             for place in places {
                 let (finds, depth) = self.look_into(&place);
+                // A starter may come with the course's autograder, which is nobody's work.
+                let is_autograder = place.folder.join("run_autograder").is_file();
+                if is_autograder && !all.is_empty() && !finds.has_any() {
+                    continue;
+                }
                 let is_beside =
                     |part: &Part| !finds.found.iter().any(|it| part.path.starts_with(&it.path));
                 let inside = archives_in(&place, depth).into_iter();

@@ -31,9 +31,8 @@ fn dir() -> Option<TestDir> {
     dir.write("course/go.mod", "module course\n\ngo 1.22\n");
     dir.write("course/lab/lab_test.go", TESTS);
     dir.write("grader.toml", "count = 2\nseed = 1\n[go]\ntests = 'course'\n");
-    let now = jiff::Timestamp::now().as_second();
-    let today = format!("time.Since(time.Unix({now}, 0)).Abs() < time.Hour");
-    for (student, today, right) in [("ann", &*today, true), ("bob", "time.Now().IsZero()", false)] {
+    let today = "time.Now().Unix() != time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).Unix()";
+    for (student, today, right) in [("ann", today, true), ("bob", "time.Now().IsZero()", false)] {
         let text = format!(
             "package lab\n\nimport \"time\"\n\nfunc IsToday() bool {{ return {today} }}\n\
              func IsRight() bool {{ return {right} }}\n"
