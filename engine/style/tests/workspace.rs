@@ -22,10 +22,11 @@ fn collect(folder: &Path, root: &Path, sources: &mut Sources) {
 }
 
 /// Where code is missing on purpose: what `grader new` makes, and what tests how that is judged.
-const UNWRITTEN: [&str; 4] = [
+const UNWRITTEN: [&str; 5] = [
     "/starter/",
     "grader/templates/",
     "testing/fixtures/src/unwritten/",
+    "testing/fixtures/mistakes/",
     "engine/labrt/tests/verdicts.rs:",
 ];
 
