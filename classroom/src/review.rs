@@ -1,4 +1,4 @@
-//! Doubt becomes a question: code that would have to guess asks [`Answers::settle`] instead. It
+//! Doubt becomes a question: code that would have to guess asks [`Answers`] instead. It
 //! gets the instructor's choice, or goes on with its best guess, and the row waits for an answer.
 
 use std::collections::BTreeMap;
