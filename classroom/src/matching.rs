@@ -133,11 +133,20 @@ impl Matches {
         };
         let names: Vec<Vec<String>> = authors.iter().zip(&folders).map(name).collect();
         let groups = groups(table);
+        let mut users = BTreeMap::<&str, usize>::new();
+        for person in authors.iter().filter_map(|author| author.person) {
+            *users.entry(&person.id).or_default() += 1;
+        }
+        let listed = table.rows.iter().filter_map(|row| table.name(row));
+        let listed: BTreeSet<String> = listed.flat_map(|name| name_keys(&name)).collect();
         let of = |platform, key: &dyn Fn(&Person) -> Option<String>| -> Vec<Vec<String>> {
             let keys = |(author, names): (&Author<'_>, &Vec<String>)| {
-                // Moodle numbers its groups apart from its participants.
-                let is_group =
-                    platform == Platform::Moodle && names.iter().any(|it| groups.contains_key(it));
+                // Moodle numbers its groups apart from its participants, so two may share a number.
+                let is_shared = author.person.is_some_and(|person| users[&*person.id] > 1);
+                let is_of_a_group = |name: &String| {
+                    groups.contains_key(name) || (is_shared && !listed.contains(name))
+                };
+                let is_group = platform == Platform::Moodle && names.iter().any(is_of_a_group);
                 let is_meant = author.upload.handed_in.platform == Some(platform) && !is_group;
                 author.person.filter(|_| is_meant).and_then(key).into_iter().collect()
             };

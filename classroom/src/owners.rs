@@ -110,7 +110,8 @@ impl Owners<'_> {
     /// The line whose upload's name begins that of the author `at`, as `ann` begins `ann_v2`.
     fn namesake(&self, at: usize, matches: &Matches) -> Option<usize> {
         let name = |at: usize| self.authors[at].upload.name.to_string_lossy();
-        let own = name(at);
+        // A platform's ids are no names that a student could have varied.
+        let own = self.authors[at].person.is_none().then(|| name(at))?;
         let begins = |found: Match| {
             let rest = own.strip_prefix(&*name(found.author()));
             rest.is_some_and(|rest| rest.starts_with(['-', '_', ' ', '.']))

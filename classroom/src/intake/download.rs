@@ -152,16 +152,22 @@ impl Download {
                 self.loose.extend(item.path.is_file().then(|| item.name()));
                 continue;
             }
-            let (upload, part) = match name {
+            let (mut upload, part) = match name {
                 Some(name) => named_by_platform(&item, name, calendar)?,
                 None => named_by_student(&item),
             };
-            let at = *places
-                .entry((upload.handed_in.platform, upload.name.clone()))
-                .or_insert_with(|| {
-                    self.uploads.push(upload.clone());
-                    self.uploads.len() - 1
-                });
+            // Moodle numbers its groups apart from its participants, so two may have one number.
+            let is_moodle = upload.handed_in.platform == Some(Platform::Moodle);
+            let owner = upload.people.first().and_then(|it| it.name.clone()).filter(|_| is_moodle);
+            let owners: &mut BTreeMap<_, _> =
+                places.entry((upload.handed_in.platform, upload.name.clone())).or_default();
+            if let Some(owner) = owner.as_ref().filter(|_| !owners.is_empty()) {
+                upload.name.as_mut_os_string().push(format!(" {owner}"));
+            }
+            let at = *owners.entry(owner).or_insert_with(|| {
+                self.uploads.push(upload);
+                self.uploads.len() - 1
+            });
             self.uploads[at].add(part, item.extraction);
         }
         Ok(())

@@ -174,3 +174,15 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
     assert!(capped.contains("11 gets 100 points, since Moodle takes no more"), "{capped}");
     assert_eq!(moodle_imports(&dir, 100.0).get(&11), Some(&100.0));
 }
+
+#[test]
+fn a_group_on_moodle_may_have_a_participants_number() {
+    let dir = dir_with_toolkit();
+    let worksheet = "Identifier,Full name,Group,Grade,Maximum grade\n\
+                     Participant 11,Ann Lee,,,4\nParticipant 12,Bob Oh,Team A,,4\n";
+    let ann = package("class/Ann Lee_11_assignsubmission_file/", "good");
+    let team = package("class/Team A_11_assignsubmission_file/", "half");
+    put(&dir, &[ann, team, file("sheet.csv", worksheet)]);
+    said(&dir, "class class --list sheet.csv --export moodle", 0);
+    assert_eq!(moodle_imports(&dir, 4.0), [(11, 4.0), (12, 3.0)].into());
+}
