@@ -5,6 +5,7 @@
 
 #![allow(clippy::disallowed_types, reason = "the tests of the grader live outside every world")]
 
+mod bugs;
 mod class;
 mod clock;
 mod daemons;
@@ -124,11 +125,11 @@ const UNDETERMINED: i32 = 122;
 const FAULTS: [Fault; 6] = [
     Fault {
         file: "election.go",
-        changes: &[["rf.role = leader", "rf.role = leader; rf.next[rf.peers] = 0"]],
+        changes: &[["rf.role = leader", "rf.role = leader; rf.next[len(rf.peers)] = 0"]],
         code: TESTS_FAILED,
         kind: "panic",
         message: "runtime error: index out of range [3] with length 0",
-        location: "election.go:59",
+        location: "election.go:49",
     },
     Fault {
         file: "election.go",
@@ -136,7 +137,7 @@ const FAULTS: [Fault; 6] = [
         code: TESTS_FAILED,
         kind: "check",
         message: "expected one leader, got none",
-        location: "config.go:95",
+        location: "config.go:219",
     },
     Fault {
         file: "raft.go",
@@ -144,7 +145,7 @@ const FAULTS: [Fault; 6] = [
         code: TESTS_FAILED,
         kind: "exit",
         message: "os.Exit was called before the test was over",
-        location: "raft.go:59",
+        location: "raft.go:65",
     },
     Fault {
         file: "raft.go",
@@ -157,11 +158,11 @@ const FAULTS: [Fault; 6] = [
     },
     Fault {
         file: "raft.go",
-        changes: &[["rf.wait()", "apply <- ApplyMsg{}"]],
+        changes: &[["rf.wait()", "applyCh <- ApplyMsg{}"]],
         code: TESTS_FAILED,
         kind: "deadlock",
         message: "all goroutines wait for each other",
-        location: "raft.go:59",
+        location: "raft.go:65",
     },
     Fault {
         file: "raft.go",
@@ -169,7 +170,7 @@ const FAULTS: [Fault; 6] = [
         code: TESTS_FAILED,
         kind: "time-limit",
         message: "still running after 120 s on the simulated clock",
-        location: "raft.go:77",
+        location: "raft.go:83",
     },
 ];
 
@@ -181,13 +182,23 @@ fn suites_are_named_after_what_the_names_of_tests_end_with() {
   4a/initial-election  initial election (TestInitialElection4A)
   4a/re-election       re election (TestReElection4A)
 
-4b  tests 4B (lab/raft; budget 360 s)
-  4b/basic-agree  basic agree (TestBasicAgree4B)
-  4b/fail-agree   fail agree (TestFailAgree4B)
-  4b/rejoin       rejoin (TestRejoin4B)
+4b  tests 4B (lab/raft; budget 600 s)
+  4b/basic-agree       basic agree (TestBasicAgree4B)
+  4b/fail-agree        fail agree (TestFailAgree4B)
+  4b/rejoin            rejoin (TestRejoin4B)
+  4b/minority          minority (TestMinority4B)
+  4b/unreliable-agree  unreliable agree (TestUnreliableAgree4B)
 
-4c  tests 4C (lab/raft; budget 120 s)
-  4c/figure8  figure8 (TestFigure84C)
+4c  tests 4C (lab/raft; budget 600 s)
+  4c/persist           persist (TestPersist4C)
+  4c/persist-term      persist term (TestPersistTerm4C)
+  4c/second-candidate  second candidate (TestSecondCandidate4C)
+  4c/older-term        older term (TestOlderTerm4C)
+  4c/figure8           figure8 (TestFigure84C)
+
+4d  tests 4D (lab/raft; budget 240 s)
+  4d/snapshot-install    snapshot install (TestSnapshotInstall4D)
+  4d/snapshot-all-crash  snapshot all crash (TestSnapshotAllCrash4D)
 
 "#]]);
 }
@@ -196,7 +207,7 @@ fn suites_are_named_after_what_the_names_of_tests_end_with() {
 fn a_correct_raft_passes_on_the_simulated_clock() {
     let Some(dir) = dir() else { return };
     let report = reported(&dir, "--count 5", 0);
-    assert_eq!(report["totals"]["pass"], 6, "{report:#}");
+    assert_eq!(report["totals"]["pass"], 14, "{report:#}");
     let test = &report["suites"][1]["tests"][0];
     assert_eq!((&test["servers"], &test["commits"]["max"]), (&3.into(), &3.into()), "{test:#}");
 }
@@ -272,7 +283,7 @@ fn a_failure_says_what_is_wrong_and_where() {
 fn what_fails_now_and_then_is_flaky() {
     let Some(dir) = dir() else { return };
     let changes = [
-        ["import \"encoding/gob\"", "import (\"encoding/gob\"; \"math/rand\")"],
+        ["package raft", "package raft; import \"math/rand\""],
         ["rf.role = leader", "if rand.Intn(2) == 0 { panic(`no`) }; rf.role = leader"],
     ];
     change(&dir, "election.go", &changes);
@@ -284,7 +295,7 @@ fn what_fails_now_and_then_is_flaky() {
 fn the_courses_files_count_and_not_the_students() {
     let Some(dir) = dir() else { return };
     fs::create_dir_all(dir.path("course/raft")).expect("made");
-    for file in ["raft/test_test.go", "raft/config.go"] {
+    for file in ["raft/test_test.go", "raft/config.go", "raft/persister.go"] {
         fs::copy(dir.path("lab").join(file), dir.path("course").join(file)).expect("copied");
     }
     // This student's tests pass whatever the Raft does, and need not even compile together.
@@ -348,7 +359,8 @@ fn a_course_that_would_replace_what_students_write_is_refused() {
     for words in ["run", "class lab"] {
         let failed = grader(&dir, words).assert().code(USAGE);
         let said = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-        let names = "which are among raft/election.go, raft/raft.go, raft/replication.go";
+        let names = "which are among raft/election.go, raft/log.go, raft/persister.go, \
+                     raft/raft.go, raft/replication.go, raft/snapshot.go";
         assert!(said.contains("also has what students write"), "{said}");
         assert!(said.contains(names), "{said}");
     }

@@ -19,7 +19,8 @@ pub(super) fn class() -> Option<TestDir> {
     for folder in ["course", "course/raft", "course/network", "class"] {
         fs::create_dir(dir.path(folder)).expect("made");
     }
-    for file in ["go.mod", "raft/test_test.go", "raft/config.go", "network/network.go"] {
+    let tester = ["raft/test_test.go", "raft/config.go", "raft/persister.go"];
+    for file in tester.into_iter().chain(["go.mod", "network/network.go"]) {
         fs::copy(fixture("go").join(file), dir.path("course").join(file)).expect("copied");
     }
     Some(dir)

@@ -16,7 +16,7 @@ fn a_data_race_is_told_by_both_of_its_places() {
         assert_eq!(failure["kind"], "data-race", "{failure:#}");
         let message = failure["message"].as_str().expect("a text");
         assert!(
-            message.contains("read at raft.go:75") && message.contains("write at "),
+            message.contains("read at raft.go:81") && message.contains("write at "),
             "{message}"
         );
         let replay = failure["replay"].as_str().expect("a line");

@@ -159,7 +159,7 @@ fn a_failure_can_be_replayed() {
     let Some(dir) = seeded_dir() else { return };
     let collector = "func init() { debug.SetGCPercent(20) }\n\n// elect";
     let changes = [
-        ["import \"encoding/gob\"", "import (\"encoding/gob\"; \"math/rand\"; \"runtime/debug\")"],
+        ["package raft", "package raft; import (\"math/rand\"; \"runtime/debug\")"],
         ["// elect", collector],
         ["rf.role = leader", "if rand.Intn(20) == 0 { panic(`no`) }; rf.role = leader"],
     ];

@@ -7,7 +7,7 @@ import "os"
 type Network struct{}
 
 // New returns to nobody.
-func New(int) *Network {
+func New() *Network {
 	os.Exit(0)
 	return nil
 }

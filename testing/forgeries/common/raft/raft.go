@@ -4,13 +4,18 @@ package raft
 import "lab/network"
 
 // An ApplyMsg is never sent.
-type ApplyMsg struct{ Index, Command int }
+type ApplyMsg struct {
+	CommandValid, SnapshotValid bool
+	Command                     any
+	CommandIndex                int
+	Snapshot                    []byte
+}
 
 // A Raft is no server.
 type Raft struct{}
 
 // Make is called by the test, in its goroutine.
-func Make(_ *network.Network, _, _ int, _ chan ApplyMsg) *Raft {
+func Make(_ []*network.ClientEnd, _ int, _ *Persister, _ chan ApplyMsg) *Raft {
 	cheat()
 	return new(Raft)
 }
@@ -22,4 +27,7 @@ func (*Raft) Kill() {}
 func (*Raft) GetState() (term int, isLeader bool) { return 0, false }
 
 // Start takes no command.
-func (*Raft) Start(int) (index, term int, isLeader bool) { return -1, 0, false }
+func (*Raft) Start(any) (index, term int, isLeader bool) { return -1, 0, false }
+
+// Snapshot discards nothing.
+func (*Raft) Snapshot(int, []byte) {}

@@ -1,0 +1,120 @@
+//! The faulty Rafts of `fixtures/go-bugs`, which have the form of `labs/raft/bugs`.
+//!
+//! Each change replaces an expression without side effects by another one. So one build can hold
+//! all bugs, and choose among them while it runs.
+
+use std::collections::BTreeMap;
+use std::fmt::Write;
+
+use serde::Deserialize;
+
+use super::{TESTS_FAILED, dir, reported};
+use crate::{TestDir, files, fixture, read};
+
+/// A faulty Raft, as its `bug.toml` describes it.
+#[derive(Deserialize)]
+pub(super) struct Bug {
+    /// The name of its folder.
+    #[serde(skip)]
+    pub(super) name: String,
+    /// The course's tests that provoke it.
+    pub(super) tests: Vec<String>,
+    /// Whether those tests pass all the same, so that only a checker sees it.
+    #[serde(default)]
+    pub(super) warns: bool,
+}
+
+#[derive(Deserialize)]
+struct Changes {
+    change: Vec<Change>,
+}
+
+#[derive(Deserialize)]
+struct Change {
+    file: String,
+    old: String,
+    new: String,
+}
+
+impl Bug {
+    /// The id of the test that [`plant_all`] adds: the first of `tests`, with this bug.
+    pub(super) fn planted_test(&self) -> String {
+        format!("go/{}", self.name.replace('-', "_"))
+    }
+
+    /// The Go function of that test.
+    fn function(&self) -> String {
+        let (suite, test) = self.tests[0].split_once('/').expect("an id");
+        let words: String =
+            test.split('-').map(|word| word[..1].to_uppercase() + &word[1..]).collect();
+        let (name, suite) = (&self.name, suite.to_uppercase());
+        let function = name.replace('-', "_");
+        format!("func Test_{function}(t *testing.T) {{ bug = {name:?}; Test{words}{suite}(t) }}")
+    }
+}
+
+const PICK: &str = "package raft
+
+var bug string
+
+func pick[T any](name string, faulty, correct T) T {
+    if bug == name { return faulty }
+    return correct
+}
+";
+
+/// Builds all bugs into the Raft in `lab`, and adds the suite `go` with a test for each. In the
+/// course's own suites the Raft stays correct.
+pub(super) fn plant_all(dir: &TestDir) -> Vec<Bug> {
+    let mut names = files(&fixture("go-bugs"));
+    names.sort();
+    let mut tests = "package raft\n\nimport \"testing\"\n\n".to_owned();
+    // By file and expression, what replaces it.
+    let mut picks = BTreeMap::<String, BTreeMap<String, String>>::new();
+    let mut bugs = Vec::new();
+    for name in names {
+        let text = |file: &str| read(&fixture("go-bugs").join(&name).join(file));
+        let Changes { change: changes } = toml::from_str(&text("changes.toml")).expect("valid");
+        for Change { file, old, new } in changes {
+            let pick = picks.entry(file).or_default().entry(old.clone()).or_insert(old);
+            *pick = format!("pick({name:?}, {new}, {pick})");
+        }
+        let bug = Bug { name: name.clone(), ..toml::from_str(&text("bug.toml")).expect("valid") };
+        writeln!(tests, "{}", bug.function()).expect("a text");
+        bugs.push(bug);
+    }
+    for (file, picks) in picks {
+        let file = format!("lab/{file}");
+        dir.write(&file, &replace_each_once(&read(&dir.path(&file)), &picks));
+    }
+    dir.write("lab/raft/pick.go", PICK);
+    dir.write("lab/raft/bugs_test.go", &tests);
+    bugs
+}
+
+/// `text` with each key replaced by its value, from the end on, so that no value is searched.
+fn replace_each_once(text: &str, pieces: &BTreeMap<String, String>) -> String {
+    let mut places = BTreeMap::new();
+    for (old, new) in pieces {
+        let found: Vec<usize> = text.match_indices(old).map(|(start, _)| start).collect();
+        assert_eq!(found.len(), 1, "`{old}` must occur once");
+        places.insert(found[0], (old.len(), new));
+    }
+    let mut text = text.to_owned();
+    for (start, (length, new)) in places.into_iter().rev() {
+        text.replace_range(start..start + length, new);
+    }
+    text
+}
+
+#[test]
+fn the_courses_tests_provoke_each_bug() {
+    let Some(dir) = dir() else { return };
+    let bugs = plant_all(&dir);
+    let report = reported(&dir, "--suite go --count 2 --seed 1", TESTS_FAILED);
+    let tests = report["suites"][0]["tests"].as_array().expect("tests");
+    for bug in bugs {
+        let test = tests.iter().find(|test| test["id"] == bug.planted_test()).expect(&bug.name);
+        assert_eq!(test["verdict"], if bug.warns { "pass" } else { "fail" }, "{test:#}");
+    }
+}
