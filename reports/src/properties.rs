@@ -159,6 +159,7 @@ mod tests {
     /// The record of a run that tells of two properties, or of none.
     fn record(run: u64) -> Option<Record> {
         let watched = |property: &str, not_observed: Option<String>| Watched {
+            violated: false,
             property: property.to_owned(),
             checks: run,
             avoidable: run.is_multiple_of(2),

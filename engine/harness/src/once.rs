@@ -271,7 +271,7 @@ fn check_determinism(
 
 fn watched(of: &labkit::Watched) -> Watched {
     let labkit::Watched { property, checks, not_observed, avoidable } = of.clone();
-    Watched { property: property.to_owned(), checks, not_observed, avoidable }
+    Watched { property: property.to_owned(), checks, not_observed, avoidable, violated: false }
 }
 
 fn failed(record: Record, failure: Failure) -> Record {

@@ -116,6 +116,7 @@ mod tests {
 
     fn record(message: String, details: Vec<String>, more: Vec<String>) -> Record {
         let watched = |reason: &String| Watched {
+            violated: false,
             property: "log matching".to_owned(),
             checks: u64::MAX,
             not_observed: Some(reason.clone()),

@@ -17,7 +17,7 @@ pub enum Verdict {
 }
 
 /// How closely a run was watched for one property that must hold at every moment.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Watched {
     /// The property's name: `election safety`.
     pub property: String,
@@ -30,6 +30,9 @@ pub struct Watched {
     /// Whether that reason is a choice of the submission; it then ends with the remedy.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub avoidable: bool,
+    /// Whether it was violated in a run that went on, as the run of a course's own test does.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub violated: bool,
 }
 
 /// Result of one run for one property.
@@ -48,7 +51,7 @@ impl Watched {
     pub fn observation(&self, failure: Option<&Failure>) -> Observation<'_> {
         let violated = failure.and_then(Failure::violated);
         match (&self.not_observed, self.checks) {
-            _ if violated == Some(&self.property) => Observation::Violated,
+            _ if self.violated || violated == Some(&self.property) => Observation::Violated,
             (Some(reason), _) => Observation::NotObserved(reason),
             (None, 0) => Observation::NotObserved("nothing was seen that could have violated it"),
             (None, 1..) => Observation::Held,
@@ -194,7 +197,7 @@ mod tests {
 
     fn watched(checks: u64, not_observed: Option<&str>) -> Watched {
         let not_observed = not_observed.map(str::to_owned);
-        Watched { property: "log matching".to_owned(), checks, not_observed, avoidable: false }
+        Watched { property: "log matching".to_owned(), checks, not_observed, ..Watched::default() }
     }
 
     #[test]

@@ -37,14 +37,7 @@ use crate::{Context, Result};
 /// A server's number within its cluster: `0..n`.
 pub type ServerId = usize;
 
-/// One life of a server: from a start to the next crash.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Life {
-    /// The server.
-    pub server: ServerId,
-    /// Which of its lives; the first is 1.
-    pub number: u32,
-}
+pub use protocol::cluster::{Life, name_servers};
 
 /// The inputs that a life begins with.
 #[derive(Debug)]
@@ -401,16 +394,4 @@ impl<S: Servers> fmt::Debug for Cluster<S> {
 /// Records what the driver does to a server.
 fn trace(event: TraceEvent, server: ServerId, verb: &str) {
     trace::emit(event, server as u32, 0, format_args!("{verb} server {server}"));
-}
-
-/// "server 1", "servers 0 and 2", "servers 0, 2 and 3", "no server".
-pub fn name_servers(servers: &[ServerId]) -> String {
-    match servers {
-        [] => "no server".to_string(),
-        [one] => format!("server {one}"),
-        [most @ .., last] => {
-            let most: Vec<String> = most.iter().map(ServerId::to_string).collect();
-            format!("servers {} and {last}", most.join(", "))
-        }
-    }
 }

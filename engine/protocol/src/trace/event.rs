@@ -91,7 +91,8 @@ events! {
     /// A test has reached a step. Object: the number of steps before it, text:
     /// [`Step`](super::Step).
     Step = 200, "step";
-    /// A test starts a server. Object: the server, data: 1 if it is a client, else 0.
+    /// A test starts a server. Object: the server, data: 1 if it is a client, else 0. The text
+    /// may be a [`Lane`](super::Lane).
     Start = 201, "start server";
     /// A test crashes a server. Object: the server.
     Crash = 202, "crash server";
@@ -132,6 +133,9 @@ events! {
     Return = 217, "return";
     /// An operation is one of those that show a violation. Not hashed. Data: its number.
     Blame = 218, "blame";
+
+    /// A server writes to its stable storage. Not hashed. Object: the server, text: how much.
+    Save = 250, "save";
 
     /// A line of the submission's log. Not hashed. Object: its [`Level`](super::log::Level), text:
     /// its [`Target`](super::log::Target), the message and the fields.

@@ -107,6 +107,28 @@ impl<'a> Text<'a> {
     }
 }
 
+/// The name and the group of a server or client, in the event that starts it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Lane<'a> {
+    /// Servers with the same number replicate one log. It is 0 where there is only one group.
+    pub group: usize,
+    /// What people call it: `server 100/2`, `Coordinator`.
+    pub name: &'a str,
+}
+
+impl fmt::Display for Lane<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "group={} name={}", self.group, self.name)
+    }
+}
+
+impl<'a> Lane<'a> {
+    /// Reads the text of an event; none when a field is missing.
+    pub fn read(text: &'a str) -> Option<Self> {
+        Some(Self { group: value(text, "group")?, name: rest(text, "name")? })
+    }
+}
+
 /// The step that a test has reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Step<'a>(pub &'a str);
@@ -160,6 +182,9 @@ mod tests {
             let applied = Applied { index, command };
             let text = applied.to_string();
             prop_assert_eq!(Applied::read(&text), Some(applied));
+            let lane = Lane { group: index as usize, name: command };
+            let text = lane.to_string();
+            prop_assert_eq!(Lane::read(&text), Some(lane));
             let text = Step(command).to_string();
             prop_assert_eq!(Step::read(&text), Step(command));
             let server = ServerName(index as usize);

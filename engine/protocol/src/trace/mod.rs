@@ -21,6 +21,6 @@ pub mod stderr;
 mod verdict;
 
 pub use event::{Kind, NetworkMode, TraceEvent};
-pub use fields::{Accepted, Applied, Request, ServerName, Step, Text};
+pub use fields::{Accepted, Applied, Lane, Request, ServerName, Step, Text};
 pub use line::Line;
 pub use verdict::VerdictKind;

@@ -11,14 +11,15 @@ use labkit::bookkeeping::Lock;
 use labkit::cluster::{Life, Sent};
 use labrt::sync::Slot;
 use raft_api::{Command, INSTALL_SNAPSHOT, LogIndex, ServerId, Started, Term};
+use raft_checkers::{PendingRequest, Position, Unread, Violation, opaque};
 use scenario::Trigger;
 
 use super::demands::Watcher;
-use super::messages::{Unread, opaque};
+use super::hashes::command_hash;
 use super::remarks;
-use super::safety::{Inspector, Safety, Violation};
+use super::safety::{Inspector, Safety};
 use super::situations::Situations;
-use super::traffic::{Reply, Request};
+use super::traffic::{Reply, Request, encoded};
 
 /// The most InstallSnapshot requests that are kept for a test to repeat.
 const KEPT: usize = 32;
@@ -60,9 +61,9 @@ impl Observers {
     /// Reads a request. Where nobody takes snapshots, InstallSnapshot is a submission's own method.
     pub(super) fn read<'a>(&self, method: &'a str, message: &[u8]) -> (Request<'a>, Unread) {
         if method == INSTALL_SNAPSHOT && !self.safety.compacts() {
-            return (Request::Other(method), opaque(message));
+            return (Request::Other(method), opaque(encoded(message)));
         }
-        Request::read(method, message)
+        Request::read(method, encoded(message))
     }
 
     /// Keeps an InstallSnapshot that leaves.
@@ -130,7 +131,7 @@ impl Observers {
 
     /// An instance is about to be made.
     pub(super) fn starts(&self, life: Life) {
-        self.safety.starts(life);
+        self.safety.note(|it| it.starts(life));
         if let Some(demands) = &self.demands {
             demands.starts(life);
         }
@@ -141,7 +142,7 @@ impl Observers {
 
     /// The instance lets us look inside.
     pub(super) fn opens(&self, life: Life) {
-        self.safety.opens(life);
+        self.safety.note(|it| it.set_open(life, true));
     }
 
     /// The instance has applied `index`, which is a violation: ends the test.
@@ -151,14 +152,14 @@ impl Observers {
         index: LogIndex,
         violation: &Violation,
     ) -> ! {
-        self.safety.applied_wrongly(server, index);
+        self.safety.note(|it| it.applied_wrongly(server, index));
         self.safety.fail(violation)
     }
 
     /// A life is over. Comes before its storage is copied: what was seen of it before is in the
     /// copy.
     pub(super) fn crashes(&self, life: Life) {
-        self.safety.crashes(life);
+        self.safety.note(|it| it.crashes(life));
         if let Some(demands) = &self.demands {
             demands.crashes(life);
         }
@@ -168,7 +169,7 @@ impl Observers {
     pub(super) fn sent(&self, from: Life, to: ServerId, call: u32, request: &Request<'_>) {
         remarks::sent(from.server, to, call, request);
         if self.tapped {
-            self.safety.sent(from, to, request);
+            self.safety.with(|it| it.sent(from, to, request));
         }
         if let Some(demands) = &self.demands {
             demands.sent(from, to, request);
@@ -181,7 +182,7 @@ impl Observers {
     /// Notes the part of a leaving request that could not be read.
     pub(super) fn unread_leaves(&self, from: ServerId, call: u32, method: &str, unread: &Unread) {
         if let Unread::Unreadable(why) = unread {
-            self.safety.unreadable(method, "request of", why);
+            self.safety.note(|it| it.unreadable(method, "request of", why));
         }
         if *unread != Unread::Nothing {
             self.senders.lock().insert(call, from);
@@ -199,74 +200,50 @@ impl Observers {
         if *unread != Unread::Nothing
             && let Some(from) = self.senders.lock().remove(&call)
         {
-            self.safety.unread_comes(from, to, method, unread);
+            self.safety.note(|it| it.unread_comes(from, to, method, unread));
         }
     }
 
-    /// Notes the unread part of a reply that its caller is about to get.
-    pub(super) fn unread_reply_comes(
+    /// The `reply` of the server `from` is about to be given to the life that `asked` for it.
+    pub(super) fn returned_to(
         &self,
+        to: Life,
         from: ServerId,
-        to: ServerId,
-        method: &str,
+        asked: &PendingRequest,
+        reply: &Reply,
         unread: &Unread,
     ) {
-        if *unread != Unread::Nothing {
-            self.safety.unread_comes(from, to, method, unread);
-        }
-    }
-
-    /// A vote in `term` comes to the candidate that asked for it, which has not seen it yet.
-    pub(super) fn vote_comes(&self, to: Life, voter: ServerId, term: Term) {
-        if self.tapped {
-            self.safety.vote_comes(to, voter, term);
-        }
-        if let Some(situations) = &self.situations {
-            situations.vote_comes(to.server, term);
-        }
-    }
-
-    /// A leader hears from `follower` of the later term `term`, and has not seen the answer yet.
-    pub(super) fn later_term_comes(&self, to: Life, follower: ServerId, term: Term) {
-        if self.tapped {
-            self.safety.later_term_comes(to, follower, term);
-        }
-    }
-
-    /// The news that a follower holds the log of the leader of `term` up to `index` comes to that
-    /// leader, which has not seen it yet.
-    pub(super) fn acknowledgement_comes(
-        &self,
-        to: Life,
-        follower: ServerId,
-        term: Term,
-        index: LogIndex,
-    ) {
-        if self.tapped {
-            self.safety.acknowledgement_comes(to, follower, term, index);
-        }
-    }
-
-    /// An answer to an AppendEntries comes to the leader of `term`, which has not seen it yet:
-    /// `follower` holds the log that was sent, up to `last`, or refuses.
-    pub(super) fn append_answer_comes(
-        &self,
-        to: Life,
-        follower: ServerId,
-        term: Term,
-        last: Option<LogIndex>,
-    ) {
-        if let Some(demands) = &self.demands {
-            demands.answer_comes(to, follower, term, last);
-        }
-        if let Some(situations) = &self.situations {
-            situations.append_answer_comes(to.server, follower, term, last);
+        self.safety.note(|checkers| {
+            checkers.unread_comes(from, to.server, asked.method(), unread);
+            if self.tapped {
+                checkers.returned(to, from, asked, reply);
+            }
+        });
+        match (asked, reply) {
+            (&PendingRequest::Vote(term), Reply::Vote(reply)) if reply.vote_granted => {
+                if let Some(situations) = &self.situations {
+                    situations.vote_comes(to.server, term);
+                }
+            }
+            (
+                &(PendingRequest::Append(term, last) | PendingRequest::Install(term, last)),
+                Reply::Append(reply),
+            ) => {
+                let held = reply.success.then_some(last.index);
+                if let Some(demands) = &self.demands {
+                    demands.answer_comes(to, from, term, held);
+                }
+                if let Some(situations) = &self.situations {
+                    situations.append_answer_comes(to.server, from, term, held);
+                }
+            }
+            _ => {}
         }
     }
 
     /// A handler is about to run. What is returned comes back when it has ended.
     pub(super) fn begins(&self, at: Life, request: &Request<'_>) -> u64 {
-        if self.tapped { self.safety.begins(at, request) } else { 0 }
+        if self.tapped { self.safety.note(|it| it.begins(at, request)) } else { 0 }
     }
 
     /// A handler has ended, and nobody has seen its answer yet.
@@ -280,7 +257,7 @@ impl Observers {
     ) {
         remarks::answered(at.server, call, reply);
         if self.tapped {
-            self.safety.handled(at, ticket, request, reply);
+            self.safety.with(|it| it.handled(at, ticket, request, reply));
         }
         if let Some(demands) = &self.demands {
             demands.handled(at, request, reply);
@@ -300,12 +277,12 @@ impl Observers {
     /// A call into the instance is about to be made, whose answer will show a term. What is
     /// returned goes into [`state`](Self::state) or [`accepted`](Self::accepted).
     pub(super) fn asks(&self, life: Life) -> Term {
-        self.safety.asks(life)
+        self.safety.note(|it| it.term_of(life.server))
     }
 
     /// The instance has said its term and whether it leads it.
     pub(super) fn state(&self, life: Life, asked: Term, term: Term, leads: bool) {
-        self.safety.state(life, asked, term, leads);
+        self.safety.with(|it| it.state(life, asked, term, leads));
         if let Some(demands) = &self.demands {
             demands.state(life, term, leads);
         }
@@ -313,7 +290,8 @@ impl Observers {
 
     /// The instance has accepted a command as leader.
     pub(super) fn accepted(&self, life: Life, asked: Term, command: &Command, started: Started) {
-        self.safety.accepted(life, asked, command, started);
+        let place = Position { index: started.index, term: started.term };
+        self.safety.with(|it| it.accepted(life, asked, place, command_hash(command)));
         if let Some(demands) = &self.demands {
             demands.accepted(life, started);
         }
@@ -321,7 +299,8 @@ impl Observers {
 
     /// The instance has applied a command.
     pub(super) fn applied(&self, life: Life, index: LogIndex, command: &Command) {
-        self.safety.applied(life, index, command);
+        let command = raft_checkers::Command { hash: command_hash(command), shown: command };
+        self.safety.with(|it| it.applied(life, index, command));
         if let Some(demands) = &self.demands {
             demands.applied();
         }

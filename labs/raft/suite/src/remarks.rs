@@ -9,16 +9,19 @@ use labrt::trace::{is_full, remark};
 use protocol::trace::TraceEvent;
 use raft_api::ServerId;
 
-use super::traffic::{Position, Reply, Request};
+use super::traffic::{Reply, Request, encoded};
 
 /// Raft's messages in the trace of a lab that builds on it.
 pub const WORDS: Words = Words {
-    request: |method, request| match raft_trace::Message::from(&Request::read(method, request).0) {
+    request: |method, request| match raft_trace::Message::from(
+        &Request::read(method, encoded(request)).0,
+    ) {
         raft_trace::Message::Other { .. } => None,
         message => Some(message.to_string()),
     },
     reply: |method, request, reply| {
-        let (reply, _) = Reply::read((&Request::read(method, request).0).into(), Ok(reply));
+        let (request, _) = Request::read(method, encoded(request));
+        let (reply, _) = Reply::read(&(&request).into(), Some(encoded(reply)));
         let reply = raft_trace::Reply::from(&reply);
         (reply != raft_trace::Reply::Other).then(|| reply.to_string())
     },
@@ -37,46 +40,5 @@ pub(super) fn answered(at: ServerId, call: u32, reply: &Reply) {
     if is_full() {
         let reply = raft_trace::Reply::from(reply);
         remark(TraceEvent::Answer, at as u32, call.into(), format_args!("{reply}"));
-    }
-}
-
-impl From<Position> for raft_trace::Position {
-    fn from(Position { index, term }: Position) -> Self {
-        Self { index, term }
-    }
-}
-
-impl From<&Request<'_>> for raft_trace::Message {
-    fn from(request: &Request<'_>) -> Self {
-        match request {
-            Request::Vote(vote) => {
-                let last = Position { index: vote.last_log_index, term: vote.last_log_term };
-                Self::Vote { term: vote.term, last: last.into() }
-            }
-            Request::Append(append) => Self::Append {
-                term: append.term,
-                prev: append.prev.into(),
-                entries: append.entries.len() as u64,
-                last: append.last().into(),
-                commit: append.commit,
-            },
-            Request::Install(it) => Self::Snapshot { term: it.term, last: it.last.into() },
-            Request::PreVote | Request::Other(_) => {
-                Self::Other { method: request.method().to_owned() }
-            }
-        }
-    }
-}
-
-impl From<&Reply> for raft_trace::Reply {
-    fn from(reply: &Reply) -> Self {
-        match reply {
-            Reply::Vote(vote) => Self::Vote { term: vote.term, granted: vote.vote_granted },
-            Reply::Append(append) => {
-                let (success, next) = (append.success, append.next_index);
-                Self::Append { term: append.term, success, next }
-            }
-            Reply::PreVote | Reply::Other | Reply::Error => Self::Other,
-        }
     }
 }

@@ -14,10 +14,10 @@ use labrt::time::Duration;
 use protocol::trace::TraceEvent;
 use raft_api::compacting::{Digest, Event};
 use raft_api::{ApplyMsg, Command, LogIndex, ServerId, Snapshot, Update};
+use raft_checkers::{AppliedLog, Property, Verdict, Violation};
 
 use super::blank;
 use super::observe::Observers;
-use super::safety::{Property, Verdict, Violation};
 use crate::hashes;
 
 /// Which servers have applied an index, and what.
@@ -30,9 +30,6 @@ pub struct Committed {
 }
 
 /// Everything that any server has applied.
-///
-/// As two commands at one index fail the test at once, one list holds what all of them applied, and
-/// a server's part of it is a length.
 #[derive(Debug)]
 pub struct Applied {
     ctx: Context,
@@ -44,25 +41,9 @@ pub struct Applied {
 
 #[derive(Debug)]
 struct State {
-    /// The entry at position `i` has index `i + 1`.
-    entries: Vec<Entry>,
-    servers: Vec<Progress>,
-}
-
-#[derive(Debug)]
-struct Entry {
-    command: Command,
-    /// The server that applied it first.
-    first: ServerId,
-}
-
-/// How far a server is.
-#[derive(Clone, Debug, Default)]
-struct Progress {
-    /// The instance that counts; what an older one still applies is discarded.
-    instance: u64,
-    /// The last index applied since the server's last start; 0 for none.
-    last: LogIndex,
+    log: AppliedLog<Command>,
+    /// The instance of each server that counts; what an older one still applies is discarded.
+    instances: Vec<u64>,
 }
 
 impl Applied {
@@ -71,10 +52,7 @@ impl Applied {
         Self {
             ctx: ctx.clone(),
             observers,
-            state: Lock::new(State {
-                entries: Vec::new(),
-                servers: vec![Progress::default(); servers],
-            }),
+            state: Lock::new(State { log: AppliedLog::new(servers), instances: vec![0; servers] }),
             pace: Lock::new(Duration::ZERO),
         }
     }
@@ -82,7 +60,7 @@ impl Applied {
     /// From now on nothing that the server's instance applies counts. What it applied so far counts
     /// until the server's next start.
     pub fn retire(&self, server: ServerId) {
-        self.state.lock().servers[server].instance += 1;
+        self.state.lock().instances[server] += 1;
     }
 
     /// Starts to read what a new instance of `server` applies; it begins again at index 1. The
@@ -104,7 +82,7 @@ impl Applied {
         let (applied, instance) = (Arc::clone(self), self.begin(life));
         Events::new(move |event| match event {
             Event::Got(Update::Command(message)) => applied.record(life, instance, message),
-            _ if applied.state.lock().servers[life.server].instance != instance => {}
+            _ if applied.state.lock().instances[life.server] != instance => {}
             Event::Got(Update::Snapshot(snapshot)) => applied.restore(life, &snapshot),
             Event::Takes(index) => trace_snapshot(life.server, "taken", index),
         })
@@ -112,10 +90,10 @@ impl Applied {
 
     /// Returns the number of a new instance.
     fn begin(&self, life: Life) -> u64 {
-        let progress = &mut self.state.lock().servers[life.server];
-        progress.instance += 1;
-        progress.last = 0;
-        progress.instance
+        let mut state = self.state.lock();
+        state.log.skip_to(life.server, 0);
+        state.instances[life.server] += 1;
+        state.instances[life.server]
     }
 
     fn restore(&self, life: Life, snapshot: &Snapshot) {
@@ -129,7 +107,7 @@ impl Applied {
                 &violation.servers([server]).index(index),
             );
         }
-        self.observers.safety.restored(life, index);
+        self.observers.safety.with(|it| it.restored(life, index));
     }
 
     /// From now on a state machine takes `pace` for each command before it reads the next.
@@ -147,30 +125,29 @@ impl Applied {
     /// Which servers have applied `index`, and what.
     pub fn at(&self, index: LogIndex) -> Committed {
         let state = self.state.lock();
-        let there = position(index).and_then(|slot| state.entries.get(slot));
-        let has_applied = |(_, progress): &(ServerId, &Progress)| progress.last >= index;
-        let servers = state.servers.iter().enumerate().filter(has_applied).map(|(id, _)| id);
-        let servers: Vec<ServerId> = there.map(|_| servers.collect()).unwrap_or_default();
-        let command = there.filter(|_| !servers.is_empty()).map(|entry| entry.command.clone());
+        let there = state.log.at(index);
+        let has_applied = |(_, last): &(ServerId, &LogIndex)| there.is_some() && **last >= index;
+        let progress = state.log.progress().iter().enumerate();
+        let servers: Vec<ServerId> = progress.filter(has_applied).map(|(id, _)| id).collect();
+        let command = there.filter(|_| !servers.is_empty()).cloned();
         Committed { servers, command }
     }
 
     /// Every command that any server has applied since the test began, in order of its index.
     pub fn commands(&self) -> Vec<Command> {
-        let state = self.state.lock();
-        state.entries.iter().map(|e| e.command.clone()).collect()
+        self.state.lock().log.commands().cloned().collect()
     }
 
     /// The last index that each server has applied since its last start.
     pub fn progress(&self) -> Vec<LogIndex> {
-        self.state.lock().servers.iter().map(|s| s.last).collect()
+        self.state.lock().log.progress().to_vec()
     }
 
     fn record(&self, life: Life, instance: u64, message: ApplyMsg) {
         let server = life.server;
         let recorded = {
             let mut state = self.state.lock();
-            if state.servers[server].instance != instance {
+            if state.instances[server] != instance {
                 return;
             }
             let applied =
@@ -181,11 +158,11 @@ impl Applied {
                 hashes::entry_hash(message.index, &message.command),
                 format_args!("{applied}"),
             );
-            state.record(server, &message)
+            state.log.record(server, message.index, &message.command)
         };
         match recorded {
-            Ok(Some(commits)) => self.ctx.set_commits(commits),
-            Ok(None) => {}
+            Ok(true) => self.ctx.set_commits(message.index),
+            Ok(false) => {}
             Err(mut violation) => {
                 let skipped = violation.applied_before.map(|before| before + 1);
                 let skipped = skipped.filter(|skipped| *skipped < message.index);
@@ -202,29 +179,9 @@ impl Applied {
 }
 
 impl State {
-    /// Takes in one message; returns the number of entries when it is a new one. The error says
-    /// what is wrong with it.
-    fn record(&mut self, server: ServerId, message: &ApplyMsg) -> Verdict<Option<u64>> {
-        let ApplyMsg { index, ref command } = *message;
-        let expected = self.servers[server].last + 1;
-        if index != expected {
-            return Err(gap(server, index, expected, command));
-        }
-        self.servers[server].last = index;
-        // No server is further than the list is long, so the entry is known or the very next.
-        match self.entries.get(expected as usize - 1) {
-            None => {
-                self.entries.push(Entry { command: command.clone(), first: server });
-                Ok(Some(index))
-            }
-            Some(known) if known.command == *command => Ok(None),
-            Some(known) => Err(conflict(index, known, server, command)),
-        }
-    }
-
     /// Takes in a snapshot. The error says what is wrong with it.
     fn restore(&mut self, server: ServerId, snapshot: &Snapshot) -> Verdict {
-        let (index, last) = (snapshot.index, self.servers[server].last);
+        let (index, last) = (snapshot.index, self.log.progress()[server]);
         let wrong = |property, why: String| {
             let message = format!("server {server} restores a snapshot of index {index}{why} (§7)");
             Err(Violation::new(property, message))
@@ -233,10 +190,10 @@ impl State {
             let why = format!(" after it has applied index {last}: the snapshot is stale");
             return wrong(Property::NoGaps, why);
         }
-        let Some(entries) = self.entries.get(..index as usize) else {
+        if index > 0 && self.log.at(index).is_none() {
             return wrong(Property::CommitRule, ", which no state machine has reached".to_owned());
-        };
-        let state = entries.iter().fold(Digest::default(), |state, it| state.after(&it.command));
+        }
+        let state = self.log.commands().take(index as usize).fold(Digest::default(), Digest::after);
         if index > 0 && state.snapshot() != *snapshot {
             let why = match Digest::read(&snapshot.data).map(Digest::index) {
                 Some(other) if other != index => format!(" with the data of index {other}"),
@@ -245,7 +202,7 @@ impl State {
             };
             return wrong(Property::StateMachineSafety, why);
         }
-        self.servers[server].last = index;
+        self.log.skip_to(server, index);
         Ok(())
     }
 }
@@ -253,106 +210,4 @@ impl State {
 fn trace_snapshot(server: ServerId, verb: &str, index: LogIndex) {
     let text = format_args!("{verb} at {index}");
     labrt::trace::emit(TraceEvent::Snapshot, server as u32, index, text);
-}
-
-fn gap(server: ServerId, index: LogIndex, expected: LogIndex, command: &Command) -> Violation {
-    let message = format!(
-        "server {server} applied {command} at index {index}, expected index {expected}: since its \
-         start it has applied {}",
-        match expected {
-            1 => "nothing".to_string(),
-            _ => format!("up to index {}", expected - 1),
-        }
-    );
-    Violation::new(Property::NoGaps, message)
-        .servers([server])
-        .index(index)
-        .applied_before(expected - 1)
-}
-
-fn conflict(index: LogIndex, known: &Entry, server: ServerId, command: &Command) -> Violation {
-    let Entry { command: earlier, first } = known;
-    let message = if *first == server {
-        format!(
-            "server {server} applied {command} at index {index}, where it had applied {earlier} \
-             before its last restart"
-        )
-    } else {
-        format!(
-            "servers {first} and {server} applied different commands at index {index}: server \
-             {first} applied {earlier}, server {server} applied {command}"
-        )
-    };
-    Violation::new(Property::StateMachineSafety, message).servers([*first, server]).index(index)
-}
-
-/// Where an index stands in a list that begins with index 1.
-fn position(index: LogIndex) -> Option<usize> {
-    usize::try_from(index.checked_sub(1)?).ok()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn state(servers: usize) -> State {
-        State { entries: Vec::new(), servers: vec![Progress::default(); servers] }
-    }
-
-    fn apply(index: LogIndex, command: i64) -> ApplyMsg {
-        ApplyMsg { index, command: command.into() }
-    }
-
-    #[test]
-    fn in_order_and_the_same_everywhere_is_fine() {
-        let mut state = state(2);
-        assert_eq!(state.record(0, &apply(1, 7)), Ok(Some(1)));
-        assert_eq!(state.record(1, &apply(1, 7)), Ok(None));
-        assert_eq!(state.record(1, &apply(2, 8)), Ok(Some(2)));
-    }
-
-    #[test]
-    fn a_gap_names_server_index_command_and_what_was_expected() {
-        let mut state = state(2);
-        state.record(0, &apply(1, 7)).unwrap();
-        assert_eq!(
-            state.record(0, &apply(3, 9)).unwrap_err().message,
-            "server 0 applied 9 at index 3, expected index 2: since its start it has applied up to \
-             index 1"
-        );
-        assert_eq!(
-            state.record(1, &apply(0, 9)).unwrap_err().message,
-            "server 1 applied 9 at index 0, expected index 1: since its start it has applied \
-             nothing"
-        );
-    }
-
-    #[test]
-    fn applying_an_index_twice_is_a_gap() {
-        let mut state = state(1);
-        state.record(0, &apply(1, 7)).unwrap();
-        assert!(state.record(0, &apply(1, 7)).is_err());
-    }
-
-    #[test]
-    fn a_conflict_names_both_servers_and_both_commands() {
-        let mut state = state(3);
-        state.record(2, &apply(1, 7)).unwrap();
-        assert_eq!(
-            state.record(0, &apply(1, 8)).unwrap_err().message,
-            "servers 2 and 0 applied different commands at index 1: server 2 applied 7, server 0 \
-             applied 8"
-        );
-    }
-
-    #[test]
-    fn a_server_may_not_change_its_mind_over_a_restart() {
-        let mut state = state(1);
-        state.record(0, &apply(1, 7)).unwrap();
-        state.servers[0].last = 0;
-        assert_eq!(
-            state.record(0, &apply(1, 8)).unwrap_err().message,
-            "server 0 applied 8 at index 1, where it had applied 7 before its last restart"
-        );
-    }
 }

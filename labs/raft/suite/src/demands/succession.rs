@@ -133,7 +133,7 @@ impl Succession {
 
 #[cfg(test)]
 mod tests {
-    use raft_api::{AppendEntriesReply, RequestVoteArgs, RequestVoteReply};
+    use raft_checkers::{AppendEntriesReply, RequestVoteArgs, RequestVoteReply};
 
     use super::*;
     use crate::traffic::{Append, Position};

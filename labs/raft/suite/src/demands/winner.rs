@@ -113,7 +113,7 @@ impl Winner {
 
 #[cfg(test)]
 mod tests {
-    use raft_api::{RequestVoteArgs, RequestVoteReply};
+    use raft_checkers::{RequestVoteArgs, RequestVoteReply};
 
     use super::*;
 

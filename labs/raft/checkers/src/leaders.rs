@@ -2,22 +2,21 @@
 
 use std::collections::BTreeMap;
 
-use protocol::trace::TraceEvent;
-use raft_api::{LogIndex, ServerId, Started, Term};
+use crate::{LogIndex, ServerId, Term};
 use raft_trace::Property::{
     AcknowledgedEntriesStay, ElectionSafety, LeaderAppendOnly, LeaderCompleteness, LogMatching,
 };
 
-use super::State;
+use super::Checkers;
 use super::history::EventKind;
 use super::server::Leader;
 use super::violation::{Verdict, Violation};
-use crate::name_servers;
 use crate::traffic::{Append, Position};
+use protocol::cluster::name_servers;
 
-impl State {
+impl Checkers {
     /// Something shows that `server` leads `term`.
-    pub(super) fn leads(&mut self, server: ServerId, term: Term) -> Verdict {
+    pub(crate) fn leads(&mut self, server: ServerId, term: Term) -> Verdict {
         self.coverage.count(ElectionSafety);
         match self.leaders.get(&term) {
             Some(leader) if leader.server == server => Ok(()),
@@ -35,14 +34,10 @@ impl State {
 
     fn new_leader(&mut self, server: ServerId, term: Term) -> Verdict {
         self.history.add(server, EventKind::Leads { term });
-        labrt::trace::emit(
-            TraceEvent::Leader,
-            server as u32,
-            term,
-            format_args!("server {server} leads term {term}"),
-        );
+        self.elected.push((server, term));
         let elected_with = self.candidates.get(&(term, server)).map(|stood| stood.last);
-        self.leaders.insert(term, Leader::new(server, self.servers.len(), elected_with));
+        let leader = Leader::new(server, self.servers.len(), elected_with, self.history.now);
+        self.leaders.insert(term, leader);
         self.has_a_majority(server, term)?;
         self.is_complete(term)
     }
@@ -94,7 +89,7 @@ impl State {
     }
 
     /// A server says, when it is asked, that it leads `term`.
-    pub(super) fn says_it_leads(&mut self, server: ServerId, term: Term) -> Verdict {
+    pub(crate) fn says_it_leads(&mut self, server: ServerId, term: Term) -> Verdict {
         self.leads(server, term).map_err(|wrong| match self.acts_in_another_term(server, term) {
             Some(acts) => {
                 let message = format!(
@@ -108,7 +103,7 @@ impl State {
     }
 
     /// A leader sends entries or a heartbeat.
-    pub(super) fn leader_sends(&mut self, server: ServerId, append: &Append) -> Verdict {
+    pub(crate) fn leader_sends(&mut self, server: ServerId, append: &Append) -> Verdict {
         let term = append.term;
         let claim = self.acts_in_term(server, term).and_then(|()| self.leads(server, term));
         claim.map_err(|wrong| match self.acts_in_another_term(server, term) {
@@ -140,7 +135,7 @@ impl State {
     }
 
     /// The leader of `term` has a log that ends in, or goes through, `last`.
-    pub(super) fn shows_log(&mut self, term: Term, last: Position) -> Verdict {
+    pub(crate) fn shows_log(&mut self, term: Term, last: Position) -> Verdict {
         let Some(leader) = self.leaders.get_mut(&term) else { return Ok(()) };
         if leader.log.end.index > 0 {
             self.coverage.count(LeaderAppendOnly);
@@ -156,7 +151,7 @@ impl State {
                 .terms([term])
                 .index(last.index.min(log.index)));
         }
-        leader.log.grow(last);
+        leader.log.grow(last, self.history.now);
         Ok(())
     }
 
@@ -169,14 +164,13 @@ impl State {
     }
 
     /// A leader has told a client where its command will stand.
-    pub(super) fn leader_accepts(
+    pub(crate) fn leader_accepts(
         &mut self,
         server: ServerId,
-        started: Started,
+        place: Position,
         command: u64,
     ) -> Verdict {
-        let Started { index, term } = started;
-        let place = Position { index, term };
+        let Position { index, term } = place;
         self.leads(server, term)?;
         self.history.add(server, EventKind::Accepts { term, index });
         self.coverage.count(LeaderAppendOnly);
@@ -230,7 +224,7 @@ impl State {
     }
 
     /// The leader of `term` has everything that was committed in earlier terms.
-    pub(super) fn is_complete(&mut self, term: Term) -> Verdict {
+    pub(crate) fn is_complete(&mut self, term: Term) -> Verdict {
         if !self.sees_entries() {
             return Ok(());
         }
@@ -262,7 +256,7 @@ impl State {
 }
 
 /// Checks that a log has at `place` what the leader of its term told the client.
-pub(super) fn keeps_promise(
+pub(crate) fn keeps_promise(
     promises: &BTreeMap<(LogIndex, Term), (ServerId, u64)>,
     place: Position,
     command: u64,

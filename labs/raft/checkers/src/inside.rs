@@ -7,17 +7,16 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use labkit::cluster::Life;
-use raft_api::{Follower, LogIndex, Role, ServerId, State as Inner, Term};
+use crate::{LogIndex, ServerId, Term};
+use protocol::cluster::Life;
 use raft_trace::Property::{
     AcknowledgedEntriesStay, CommitRule, LeaderAppendOnly, LogMatching, MatchIndex, OneVoteATerm,
 };
 
-use super::State;
+use super::Checkers;
 use super::leaders::keeps_promise;
 use super::server::Held;
 use super::violation::{Verdict, Violation};
-use crate::hashes;
 use crate::traffic::{EntrySeen, Position};
 
 /// Entries that one message pays for.
@@ -25,9 +24,28 @@ const ENTRIES_A_MESSAGE: usize = 4;
 /// The fewest messages between two looks: each is a message to the server's process itself.
 const FEWEST_MESSAGES: usize = 4;
 
+/// What a server shows of its state.
+#[derive(Clone, Debug, Default)]
+pub struct Inner {
+    /// Whether it leads its term.
+    pub leads: bool,
+    /// Its term.
+    pub current_term: Term,
+    /// The candidate that has its vote in that term.
+    pub voted_for: Option<ServerId>,
+    /// The entries after its snapshot.
+    pub log: Vec<EntrySeen>,
+    /// The last index that it knows to be committed.
+    pub commit_index: LogIndex,
+    /// The last index that it has applied.
+    pub last_applied: LogIndex,
+    /// Each other server with its match index.
+    pub followers: Vec<(ServerId, LogIndex)>,
+}
+
 /// The known state of a server when a look began: what is seen inside must be at least as new.
 #[derive(Clone, Debug)]
-pub(super) struct KnownState {
+pub struct KnownState {
     term: Term,
     voted_for: Option<ServerId>,
     held: Held,
@@ -37,9 +55,9 @@ pub(super) struct KnownState {
     matched: BTreeMap<ServerId, LogIndex>,
 }
 
-impl State {
+impl Checkers {
     /// The known state of `server`, if it is time to look into it.
-    pub(super) fn look_is_due(&mut self, server: ServerId) -> Option<KnownState> {
+    pub fn look_is_due(&mut self, server: ServerId) -> Option<KnownState> {
         let seen = &mut self.servers[server];
         let inside = seen.inside.as_mut()?;
         inside.messages += 1;
@@ -51,7 +69,7 @@ impl State {
     }
 
     /// The known state of `server` now.
-    pub(super) fn known(&self, server: ServerId) -> KnownState {
+    pub(crate) fn known(&self, server: ServerId) -> KnownState {
         let seen = &self.servers[server];
         let term = seen.term;
         let led = self.leaders.get(&term).filter(|leader| leader.server == server);
@@ -65,7 +83,7 @@ impl State {
     }
 
     /// The life's state is `inner`, at some moment since `before`. Its log begins after `base`.
-    pub(super) fn inspected(
+    pub fn inspected(
         &mut self,
         life: Life,
         before: KnownState,
@@ -82,7 +100,7 @@ impl State {
         self.vote_inside(server, &before, inner)?;
         self.has_snapshot(server, base)?;
         self.log_inside(server, &before, base..=end, inner)?;
-        if inner.role == Role::Leader {
+        if inner.leads {
             self.leader_inside(server, &before, inner.current_term, end)?;
             self.followers_inside(server, &before, inner)?;
         }
@@ -128,13 +146,8 @@ impl State {
         if !inner.log.is_empty() {
             self.coverage.count(LogMatching);
         }
-        let seen = |entry: &raft_api::Entry| EntrySeen {
-            term: entry.term,
-            command: hashes::command_hash(&entry.command),
-        };
-        let entries: Vec<EntrySeen> = inner.log.iter().map(seen).collect();
         let promises = &self.promises;
-        self.chain.learn(server, base, &entries, |place, command| {
+        self.chain.learn(server, base, &inner.log, |place, command| {
             keeps_promise(promises, place, command)
         })?;
 
@@ -196,7 +209,7 @@ impl State {
         self.coverage.count(MatchIndex);
         let term = inner.current_term;
         let Some(leader) = self.leaders.get_mut(&term) else { return Ok(()) };
-        for Follower { id, match_index, .. } in &inner.followers {
+        for (id, match_index) in &inner.followers {
             let heard = leader.heard.get(*id).copied().unwrap_or_default();
             let earlier = before.matched.get(id).filter(|_| term == before.term);
             let wrong = if *match_index > heard {

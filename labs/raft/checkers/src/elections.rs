@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use labrt::time::Duration;
-use labrt::world;
-use raft_api::{ServerId, Term};
+use crate::{ServerId, Term};
+use std::time::Duration;
 
-use super::State;
+use super::Checkers;
 use super::server::{Candidate, Seen};
 use crate::traffic::Position;
 
@@ -16,14 +15,14 @@ const SILENCE: Duration = Duration::from_millis(300);
 /// A server may go on for so long before the thread that gets an answer has run.
 const NOTICE: Duration = Duration::from_millis(20);
 
-impl State {
+impl Checkers {
     /// The latest term in which anybody has asked for votes; 0 before the first.
-    pub(super) fn latest_election(&self) -> Term {
+    pub fn latest_election(&self) -> Term {
         self.candidates.last_key_value().map_or(0, |((term, _), _)| *term)
     }
 
     /// The server that was elected last, if it has neither crashed nor shown a later term since.
-    pub(super) fn latest_winner(&self) -> Option<(ServerId, Term)> {
+    pub fn latest_winner(&self) -> Option<(ServerId, Term)> {
         let (&term, leader) = self.leaders.last_key_value()?;
         let seen = &self.servers[leader.server];
         let goes_on = seen.alive && seen.term_at_start < term && seen.term == term;
@@ -32,7 +31,7 @@ impl State {
 
     /// The outcome of the elections after that of `term`: "in 30 of 31 elections several servers
     /// stood, and split the votes". None where that cannot be known, and where somebody has won.
-    pub(super) fn elections_after(&self, term: Term) -> Option<String> {
+    pub fn elections_after(&self, term: Term) -> Option<String> {
         if self.tapped && self.servers.len() == 1 {
             return Some("one server is a majority by itself".to_owned());
         }
@@ -95,13 +94,13 @@ impl State {
     }
 
     /// The same for the elections after the last that somebody has won.
-    pub(super) fn elections_since_the_last_leader(&self) -> Option<String> {
+    pub fn elections_since_the_last_leader(&self) -> Option<String> {
         self.elections_after(self.leaders.last_key_value().map_or(0, |(term, _)| *term))
     }
 
     /// Why leaders do not last, if there were several since the election of `term`: "before 9 of 11
     /// elections the leader had sent the candidate nothing for 0.3 s".
-    pub(super) fn why_leaders_change(&self, term: Term) -> Option<String> {
+    pub(crate) fn why_leaders_change(&self, term: Term) -> Option<String> {
         if self.leaders.range(term + 1..).count() < 2 {
             return None;
         }
@@ -121,7 +120,7 @@ impl State {
 
     /// The leader, if it has heard of a later term and leads on: "server 1 still leads term 1,
     /// although server 2 has answered it with term 3 (§5.1)".
-    pub(super) fn ignores_a_later_term(&self) -> Option<String> {
+    pub fn ignores_a_later_term(&self) -> Option<String> {
         let (server, term) = self.latest_winner()?;
         let (later, from, heard_at) = self.servers[server].later_term?;
         let last = self.leaders.get(&term)?.told.iter().map(|told| told.at).max()?;
@@ -135,7 +134,7 @@ impl State {
 
     /// How `server`, which leads now, came to stand for election: "server 1 stood for election 0.62
     /// s after the last message from server 2, the leader then".
-    pub(super) fn why_it_stood(&self, server: ServerId) -> Option<String> {
+    pub fn why_it_stood(&self, server: ServerId) -> Option<String> {
         let (winner, term) = self.latest_winner()?;
         if let Some(why) = self.refused_leader(term.saturating_sub(1)) {
             return Some(why);
@@ -151,14 +150,14 @@ impl State {
     }
 
     /// How long ago the latest leader has last sent `server` anything, and who that was.
-    pub(super) fn time_since_it_heard(&self, server: ServerId) -> Option<(ServerId, Duration)> {
+    pub(crate) fn time_since_it_heard(&self, server: ServerId) -> Option<(ServerId, Duration)> {
         let (_, leader) = self.leaders.last_key_value()?;
-        let since = world::elapsed().saturating_sub(leader.told[server].at);
+        let since = self.history.now.saturating_sub(leader.told[server].at);
         (leader.server != server).then_some((leader.server, since))
     }
 
     /// `candidate` asks `voter` for its vote.
-    pub(super) fn asks(&mut self, candidate: ServerId, voter: ServerId, term: Term) {
+    pub(crate) fn asks(&mut self, candidate: ServerId, voter: ServerId, term: Term) {
         if let Some(stood) = self.candidates.get_mut(&(term, candidate)) {
             stood.asked.insert(voter);
         }
@@ -166,22 +165,22 @@ impl State {
 
     /// How long the leader of `term` has sent nobody anything, if that is long: "it has sent
     /// nothing for 4.1 s".
-    pub(super) fn silence_of_leader(&self, term: Term) -> Option<String> {
+    pub fn silence_of_leader(&self, term: Term) -> Option<String> {
         let last = self.leaders.get(&term)?.told.iter().map(|told| told.at).max()?;
-        let silence = world::elapsed().saturating_sub(last);
+        let silence = self.history.now.saturating_sub(last);
         (silence > SILENCE)
             .then(|| format!("it has sent nothing for {:.1} s", silence.as_secs_f64()))
     }
 
     /// A voter answers `candidate` that it is in an earlier term than `term`.
-    pub(super) fn stays_behind(&mut self, term: Term, candidate: ServerId) {
+    pub(crate) fn stays_behind(&mut self, term: Term, candidate: ServerId) {
         if let Some(stood) = self.candidates.get_mut(&(term, candidate)) {
             stood.left_alone = true;
         }
     }
 
     /// `voter`, which is in `term`, refuses `candidate`, whose log ends in `last`.
-    pub(super) fn refuses_vote(
+    pub(crate) fn refuses_vote(
         &mut self,
         voter: ServerId,
         term: Term,

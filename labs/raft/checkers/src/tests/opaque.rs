@@ -16,7 +16,7 @@ impl Cluster {
 
     fn starts_command(&mut self, leader: ServerId, index: LogIndex, term: Term) {
         let command = int_hash(index.cast_signed());
-        self.0.leader_accepts(leader, Started { index, term }, command).unwrap();
+        self.0.leader_accepts(leader, Position { index, term }, command).unwrap();
     }
 
     fn unobserved(&self) -> Vec<&'static str> {

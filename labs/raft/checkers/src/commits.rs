@@ -5,16 +5,15 @@
 //! the leader itself counts with what it has sent. An entry *is committed* once somebody says so,
 //! who must be able to: the leader by its commit index, or a server by applying.
 
-use raft_api::{Command, LogIndex, ServerId, Term};
+use crate::{Command, LogIndex, ServerId, Term};
 use raft_trace::Property::{CommitRule, NoGaps, StateMachineSafety};
 
-use super::State;
+use super::Checkers;
 use super::history::{EventKind, Moment};
 use super::server::{Leader, Shown};
 use super::violation::{Verdict, Violation};
-use crate::hashes;
-use crate::name_servers;
 use crate::traffic::{Append, Position};
+use protocol::cluster::name_servers;
 
 /// An entry that can be committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,7 +24,7 @@ struct CommittableEntry {
 
 /// The committed part of the log.
 #[derive(Debug, Default)]
-pub(super) struct Commits {
+pub(crate) struct Commits {
     /// Entries that can be committed; the first has index 1.
     possible: Vec<CommittableEntry>,
     /// The majorities that hold these entries, in order of their ends.
@@ -45,12 +44,12 @@ struct Majority {
 
 impl Commits {
     /// The last index that can be committed.
-    pub(super) fn possible_to(&self) -> LogIndex {
+    pub(crate) fn possible_to(&self) -> LogIndex {
         self.possible.len() as LogIndex
     }
 
     /// The last entry that was committed before `term`.
-    pub(super) fn before(&self, term: Term) -> Position {
+    pub(crate) fn before(&self, term: Term) -> Position {
         let index = match self.said_in.last() {
             Some(last) if *last < term => self.said_in.len(),
             _ => self.said_in.partition_point(|said| *said < term),
@@ -63,17 +62,17 @@ impl Commits {
 
     /// The terms of the entries that can be committed.
     #[cfg(test)]
-    pub(super) fn terms(&self) -> Vec<Term> {
+    pub(crate) fn terms(&self) -> Vec<Term> {
         self.possible.iter().map(|entry| entry.term).collect()
     }
 
     /// The hash of the command that can be committed at `index`.
-    pub(super) fn command_at(&self, index: LogIndex) -> Option<u64> {
+    pub(crate) fn command_at(&self, index: LogIndex) -> Option<u64> {
         self.at(index).map(|entry| entry.command)
     }
 
     /// The term of the entry that can be committed at `index`.
-    pub(super) fn term_at(&self, index: LogIndex) -> Option<Term> {
+    pub(crate) fn term_at(&self, index: LogIndex) -> Option<Term> {
         self.at(index).map(|entry| entry.term)
     }
 
@@ -108,7 +107,7 @@ impl Commits {
     }
 
     /// The majority by which `index` can be committed.
-    pub(super) fn majority_of(&self, index: LogIndex) -> &[Moment] {
+    pub(crate) fn majority_of(&self, index: LogIndex) -> &[Moment] {
         let first = self.majorities.partition_point(|majority| majority.to < index);
         self.majorities.get(first).map_or(&[], |majority| &majority.holders)
     }
@@ -145,32 +144,32 @@ impl Leader {
     }
 }
 
-impl State {
+impl Checkers {
     /// Whether the votes that elect leaders travel where they are seen.
-    pub(super) fn sees_votes(&self) -> bool {
+    pub(crate) fn sees_votes(&self) -> bool {
         self.tapped && self.servers.len() > 1 && self.coverage.sees_votes()
     }
 
     /// Whether the entries that servers hold and commit travel where they are seen.
-    pub(super) fn sees_entries(&self) -> bool {
+    pub(crate) fn sees_entries(&self) -> bool {
         self.tapped && self.servers.len() > 1 && self.coverage.sees_entries()
     }
 
     /// Whether both do.
-    pub(super) fn sees_all(&self) -> bool {
+    pub(crate) fn sees_all(&self) -> bool {
         self.sees_votes() && self.sees_entries()
     }
 
     /// Whether anybody has said that `index` is committed, or has applied it.
-    pub(super) fn is_said(&self, index: LogIndex) -> bool {
+    pub(crate) fn is_said(&self, index: LogIndex) -> bool {
         index <= self.commits.said_in.len() as LogIndex
     }
 
     /// `follower` has acknowledged to the leader of `term` a log that ends in `last`.
-    pub(super) fn acknowledged(&mut self, follower: ServerId, term: Term, last: Position) {
+    pub(crate) fn acknowledged(&mut self, follower: ServerId, term: Term, last: Position) {
         let majority = self.majority();
         let Some(leader) = self.leaders.get_mut(&term) else { return };
-        leader.acknowledged[follower].grow(last);
+        leader.acknowledged[follower].grow(last, self.history.now);
         if !self.commits.is_news(Position { index: last.index, term }) {
             return;
         }
@@ -209,12 +208,12 @@ impl State {
     }
 
     /// Whether `index` cannot be committed by the messages that were read, but may be by others.
-    pub(super) fn is_hidden_commit(&mut self, index: LogIndex) -> bool {
+    pub(crate) fn is_hidden_commit(&mut self, index: LogIndex) -> bool {
         index > self.commits.possible_to() && self.excuses_commit(index)
     }
 
     /// A leader says in an AppendEntries up to where the log is committed.
-    pub(super) fn claims(&mut self, server: ServerId, append: &Append) -> Verdict {
+    pub(crate) fn claims(&mut self, server: ServerId, append: &Append) -> Verdict {
         if !self.sees_entries() || append.commit == 0 || self.is_hidden_commit(append.commit) {
             return Ok(());
         }
@@ -240,16 +239,16 @@ impl State {
     }
 
     /// A state machine applies `command`.
-    pub(super) fn applies(
+    pub(crate) fn applies(
         &mut self,
         server: ServerId,
         index: LogIndex,
-        command: &Command,
+        command: Command<'_>,
     ) -> Verdict {
         self.coverage.count(NoGaps);
         self.coverage.count(StateMachineSafety);
         self.history.add(server, EventKind::Applies { index });
-        let hash = hashes::command_hash(command);
+        let hash = command.hash;
         let is_possible = self.commits.command_at(index) == Some(hash);
         if !self.sees_entries() || !is_possible && self.excuses_commit(index) {
             return Ok(());
@@ -279,7 +278,7 @@ impl State {
 
     /// Somebody takes `index` as committed, which it cannot be: says what is wanting, by what the
     /// latest leader could know.
-    pub(super) fn uncommitted(&self, who: String, index: LogIndex) -> Violation {
+    pub(crate) fn uncommitted(&self, who: String, index: LogIndex) -> Violation {
         let why = self.leaders.iter().next_back().map_or_else(
             || "nobody has led yet".to_owned(),
             |(term, leader)| self.is_wanting(*term, leader, index),

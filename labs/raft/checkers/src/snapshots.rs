@@ -4,17 +4,17 @@
 //! an AppendEntries that brings this whole log and says that it is committed, and every other check
 //! stays as it is.
 
-use raft_api::{LogIndex, ServerId};
+use crate::{LogIndex, ServerId};
 use raft_trace::Property::{CommitRule, LogMatching};
 
-use super::State;
+use super::Checkers;
 use super::history::EventKind;
 use super::violation::{Verdict, Violation};
 use crate::traffic::{Append, EntrySeen, Install, Position};
 
-impl State {
+impl Checkers {
     /// The AppendEntries that `install` stands for, as far back as its entries were seen.
-    pub(super) fn as_append(&self, Install { term, leader, last }: Install) -> Append {
+    pub(crate) fn as_append(&self, Install { term, leader, last }: Install) -> Append {
         let (mut entries, mut prev) = (Vec::new(), last);
         while let Some((command, before)) = self.chain.command(prev).zip(self.chain.before(prev)) {
             entries.push(EntrySeen { term: prev.term, command });
@@ -25,7 +25,7 @@ impl State {
     }
 
     /// The leader `server` sends a snapshot to `to`.
-    pub(super) fn sends_snapshot(
+    pub(crate) fn sends_snapshot(
         &mut self,
         server: ServerId,
         to: ServerId,
@@ -39,7 +39,7 @@ impl State {
     }
 
     /// `server` shows a snapshot that ends with `last`, which must be a committed entry.
-    pub(super) fn has_snapshot(&mut self, server: ServerId, last: Position) -> Verdict {
+    pub(crate) fn has_snapshot(&mut self, server: ServerId, last: Position) -> Verdict {
         if last.index == 0 || !self.sees_entries() || self.is_hidden_commit(last.index) {
             return Ok(());
         }
@@ -56,14 +56,14 @@ impl State {
     }
 
     /// A state machine skips to a snapshot at `index`.
-    pub(super) fn restores(&mut self, server: ServerId, index: LogIndex) -> Verdict {
+    pub(crate) fn restores(&mut self, server: ServerId, index: LogIndex) -> Verdict {
         self.history.add(server, EventKind::Applies { index });
         self.coverage.count(CommitRule);
         if self.is_hidden_commit(index) { Ok(()) } else { self.has_heard_of_commit(server, index) }
     }
 
     /// Whether `server` may have discarded the entry at `index`, and so cannot compare its term.
-    pub(super) fn may_have_discarded(&self, server: ServerId, index: LogIndex) -> bool {
+    pub(crate) fn may_have_discarded(&self, server: ServerId, index: LogIndex) -> bool {
         self.compacts && index < self.servers[server].commit_heard
     }
 }

@@ -3,9 +3,9 @@
 use std::collections::VecDeque;
 use std::fmt;
 
-use labrt::time::Duration;
-use raft_api::{LogIndex, ServerId, Term};
+use crate::{LogIndex, ServerId, Term};
 use raft_trace::Property::ElectionRestriction;
+use std::time::Duration;
 
 use super::violation::Violation;
 use crate::traffic::Position;
@@ -17,7 +17,7 @@ const TOLD: usize = 14;
 
 /// An event at a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum EventKind {
+pub(crate) enum EventKind {
     Starts {
         life: u32,
     },
@@ -63,15 +63,17 @@ pub(super) enum EventKind {
 
 /// When a server did something.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Moment {
-    pub(super) at: Duration,
-    pub(super) server: ServerId,
-    pub(super) what: EventKind,
+pub(crate) struct Moment {
+    pub(crate) at: Duration,
+    pub(crate) server: ServerId,
+    pub(crate) what: EventKind,
 }
 
 /// The latest events.
 #[derive(Debug, Default)]
-pub(super) struct History {
+pub(crate) struct History {
+    /// The time of the run at which events happen now.
+    pub(crate) now: Duration,
     /// Lives and elections: rare, and needed for long.
     elections: VecDeque<Moment>,
     /// Events that concern entries: frequent.
@@ -79,8 +81,8 @@ pub(super) struct History {
 }
 
 impl History {
-    pub(super) fn add(&mut self, server: ServerId, what: EventKind) {
-        let moment = Moment { at: labrt::world::elapsed(), server, what };
+    pub(crate) fn add(&mut self, server: ServerId, what: EventKind) {
+        let moment = Moment { at: self.now, server, what };
         let queue = if what.is_of_entries() { &mut self.entries } else { &mut self.elections };
         if queue.len() == KEPT {
             queue.pop_front();
@@ -90,7 +92,7 @@ impl History {
 
     /// The events that led to `violation`, the latest last, one line each. Those of `majority`, by
     /// which an entry could be committed, are always among them.
-    pub(super) fn leading_to(&self, violation: &Violation, majority: &[Moment]) -> Vec<String> {
+    pub(crate) fn leading_to(&self, violation: &Violation, majority: &[Moment]) -> Vec<String> {
         let all = self.elections.iter().chain(&self.entries);
         let told = |moment: &&Moment| {
             moment.concerns(violation) && !majority.iter().any(|known| known.is_same(moment))

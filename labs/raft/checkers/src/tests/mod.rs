@@ -7,24 +7,28 @@ mod explanations;
 mod logs;
 mod opaque;
 
-use labrt::time::Duration;
 use proptest::prelude::*;
-use raft_api::{
-    AppendEntriesReply, Command, Entry, Follower, LogIndex, RequestVoteArgs, RequestVoteReply,
-    ServerId, Started, Term,
-};
+use protocol::cluster::Life;
 use raft_trace::Property::{self, *};
+use std::time::Duration;
 
 use super::server::{Held, Leader, Shown};
 use super::violation::Verdict;
-use super::{Life, State};
-use crate::hashes::{command_hash, int_hash};
+use crate::hashes::{int_hash, text_hash};
 use crate::traffic::{Append, EntrySeen, Position, Request};
+use crate::{
+    AppendEntriesReply, Checkers, Command, Inner, LogIndex, RequestVoteArgs, RequestVoteReply,
+    ServerId, Term,
+};
 
 /// A cluster of three as it is seen. Commands are their entries' indices unless said otherwise.
-struct Cluster(State);
+struct Cluster(Checkers);
 
 const NOTHING: Position = Position { index: 0, term: 0 };
+
+fn text(text: &'static &'static str) -> Command<'static> {
+    Command { hash: text_hash(text), shown: Box::leak(Box::new(format!("{text:?}"))) }
+}
 
 fn at(index: LogIndex, term: Term) -> Position {
     Position { index, term }
@@ -45,7 +49,7 @@ fn append(
 
 impl Cluster {
     fn new() -> Self {
-        let mut cluster = Self(State::new(3, true));
+        let mut cluster = Self(Checkers::new(3, true, false));
         (0..3).for_each(|server| cluster.0.starts(Life { server, number: 1 }));
         cluster
     }
@@ -118,7 +122,11 @@ impl Cluster {
     }
 
     fn applies(&mut self, server: ServerId, index: LogIndex) -> Verdict {
-        self.0.applies(server, index, &Command::Int(index.cast_signed()))
+        self.0.applies(
+            server,
+            index,
+            Command { hash: int_hash(index.cast_signed()), shown: &index },
+        )
     }
 }
 

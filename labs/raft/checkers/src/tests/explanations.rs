@@ -5,7 +5,7 @@ use super::*;
 #[test]
 fn a_violation_names_the_acknowledgements_of_its_majority() {
     let mut cluster = replicated();
-    let violation = cluster.0.applies(1, 2, &Command::from("x")).expect_err("it is wrong");
+    let violation = cluster.0.applies(1, 2, text(&"x")).expect_err("it is wrong");
     let told = cluster.0.leading_to(&violation);
     for words in [
         "server 0 leads term 1 with index 2 of term 1 in its own log, and counts itself",
@@ -80,7 +80,7 @@ fn what_keeps_a_candidate_from_winning_is_told() {
     let left_alone = "in 2 of 3 elections a server that was asked for its vote did not enter the \
                       candidate's term (§5.1)";
     assert_eq!(cluster.0.elections_after(0).as_deref(), Some(left_alone));
-    let alone = State::new(1, true).elections_after(0);
+    let alone = Checkers::new(1, true, false).elections_after(0);
     assert_eq!(alone.as_deref(), Some("one server is a majority by itself"));
 }
 
@@ -93,7 +93,7 @@ fn what_keeps_a_command_from_being_applied_is_told() {
     let mut cluster = Cluster::new();
     assert_eq!(told(&cluster, 1, &[]), "nobody has stood for election");
     cluster.elect(0, 1, 1, NOTHING).unwrap();
-    let started = Started { index: 1, term: 1 };
+    let started = Position { index: 1, term: 1 };
     cluster.0.leader_accepts(0, started, int_hash(1)).unwrap();
     assert_eq!(told(&cluster, 1, &[]), "", "it has only just been elected");
     cluster.answer(1, &append(1, 0, NOTHING, &[], 0), true).unwrap();

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_api::{LogIndex, ServerId, Term};
+use crate::{LogIndex, ServerId, Term};
 use raft_trace::Property::LogMatching;
 
 use super::violation::{Verdict, Violation};
@@ -28,7 +28,7 @@ struct SeenEntry {
 
 /// The tree of all entries.
 #[derive(Debug, Default)]
-pub(super) struct Chain {
+pub(crate) struct Chain {
     /// The entry at position `i` has index `i + 1`: the one of its index that was seen last. Most
     /// indices ever have only one.
     recent: Vec<SeenEntry>,
@@ -39,7 +39,7 @@ pub(super) struct Chain {
 impl Chain {
     /// Takes in that the log of `server` holds `entries` right after `prev`. Calls `on_new` for
     /// each entry that was not known.
-    pub(super) fn learn(
+    pub(crate) fn learn(
         &mut self,
         server: ServerId,
         prev: Position,
@@ -65,7 +65,7 @@ impl Chain {
     }
 
     /// Whether no entry was seen yet.
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.recent.is_empty() && self.others.is_empty()
     }
 
@@ -100,13 +100,13 @@ impl Chain {
     }
 
     /// The command at `place`, if it was seen.
-    pub(super) fn command(&self, place: Position) -> Option<u64> {
+    pub(crate) fn command(&self, place: Position) -> Option<u64> {
         self.find(place).map(|known| known.command)
     }
 
     /// The term that the log which ends in `end` has at `index`; `None` when `index` is beyond it
     /// or when what lies between was not seen.
-    pub(super) fn term_at(&self, end: Position, index: LogIndex) -> Option<Term> {
+    pub(crate) fn term_at(&self, end: Position, index: LogIndex) -> Option<Term> {
         if index > end.index {
             return None;
         }
@@ -122,14 +122,14 @@ impl Chain {
     }
 
     /// The place before `place`.
-    pub(super) fn before(&self, place: Position) -> Option<Position> {
+    pub(crate) fn before(&self, place: Position) -> Option<Position> {
         let known = self.find(place)?;
         Some(Position { index: place.index - 1, term: known.before })
     }
 
     /// Whether the logs that end in `a` and in `b` are the same as far as both go; `None` when that
     /// was not seen.
-    pub(super) fn agree(&self, a: Position, b: Position) -> Option<bool> {
+    pub(crate) fn agree(&self, a: Position, b: Position) -> Option<bool> {
         let (short, long) = if a.index <= b.index { (a, b) } else { (b, a) };
         Some(self.term_at(long, short.index)? == short.term)
     }

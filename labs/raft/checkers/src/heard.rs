@@ -4,24 +4,23 @@
 //! answer, from the moment at which it is about to be given to the caller. Before that, the server
 //! cannot know it.
 
-use labkit::cluster::Life;
-use raft_api::{Command, LogIndex, ServerId, Term};
+use crate::{Command, LogIndex, ServerId, Term};
+use protocol::cluster::Life;
 use raft_trace::Property::{self, CommitRule, ElectionSafety, NothingButMessages};
 
-use super::State;
+use super::Checkers;
 use super::violation::{Verdict, Violation};
-use crate::hashes;
-use crate::name_servers;
 use crate::traffic::{Append, Position};
+use protocol::cluster::name_servers;
 
-impl State {
+impl Checkers {
     /// A vote comes to the candidate that asked for it.
-    pub(super) fn vote_comes(&mut self, to: Life, voter: ServerId, term: Term) {
+    pub(crate) fn vote_comes(&mut self, to: Life, voter: ServerId, term: Term) {
         self.servers[to.server].votes_heard.entry(term).or_default().insert(voter);
     }
 
     /// The leader of `term` hears that `follower` holds its log up to `index`.
-    pub(super) fn acknowledgement_comes(
+    pub(crate) fn acknowledgement_comes(
         &mut self,
         to: Life,
         follower: ServerId,
@@ -43,7 +42,7 @@ impl State {
     }
 
     /// The votes by which `server` leads `term` have come to it; that they were given was seen.
-    pub(super) fn has_heard_of_it(&mut self, server: ServerId, term: Term) -> Verdict {
+    pub(crate) fn has_heard_of_it(&mut self, server: ServerId, term: Term) -> Verdict {
         let heard = self.servers[server].votes_heard.get(&term);
         let voters: Vec<ServerId> = heard.into_iter().flatten().copied().collect();
         if voters.len() + 1 >= self.majority() || self.excuses_votes(server) {
@@ -61,7 +60,7 @@ impl State {
     }
 
     /// Checks that the entries of earlier terms that a leader sends were brought to it.
-    pub(super) fn passes_on(&mut self, server: ServerId, append: &Append) -> Verdict {
+    pub(crate) fn passes_on(&mut self, server: ServerId, append: &Append) -> Verdict {
         if !self.sees_all() {
             return Ok(());
         }
@@ -79,7 +78,7 @@ impl State {
 
     /// `server` has, as what it `does` shows, an entry at `place`: somebody sent it, or it may have
     /// made it itself, as a leader or, before that was seen, a candidate.
-    pub(super) fn came_by(
+    pub(crate) fn came_by(
         &mut self,
         server: ServerId,
         place: Position,
@@ -108,15 +107,15 @@ impl State {
 
     /// A state machine applies `command` of the entry at `place`: it was sent to the server, or
     /// started there.
-    pub(super) fn was_brought(
+    pub(crate) fn was_brought(
         &mut self,
         server: ServerId,
         place: Position,
-        command: &Command,
+        command: Command<'_>,
     ) -> Verdict {
         let index = place.index;
         self.coverage.count(NothingButMessages);
-        let hash = hashes::command_hash(command);
+        let hash = command.hash;
         let is_that = |term| self.chain.command(Position { index, term }) == Some(hash);
         if self.servers[server].delivered.terms_at(index).any(is_that)
             || self.excuses_entry(server, place)
@@ -131,7 +130,7 @@ impl State {
     }
 
     /// A server that applies `index` was told that it is committed, or has found out as leader.
-    pub(super) fn has_heard_of_commit(&mut self, server: ServerId, index: LogIndex) -> Verdict {
+    pub(crate) fn has_heard_of_commit(&mut self, server: ServerId, index: LogIndex) -> Verdict {
         if !self.sees_entries() || index <= self.servers[server].commit_heard {
             return Ok(());
         }
@@ -142,7 +141,7 @@ impl State {
     }
 
     /// Somebody takes as committed what has not come to `server`.
-    pub(super) fn unheard(&self, who: String, server: ServerId, property: Property) -> Violation {
+    pub(crate) fn unheard(&self, who: String, server: ServerId, property: Property) -> Violation {
         let known = match self.servers[server].commit_heard {
             0 => "nothing is committed yet".to_owned(),
             index => format!("entries up to index {index} are committed"),

@@ -2,16 +2,26 @@
 
 use std::collections::BTreeSet;
 
-use labkit::Watched;
-use raft_api::{APPEND_ENTRIES, REQUEST_VOTE};
+use crate::{APPEND_ENTRIES, REQUEST_VOTE};
 use raft_trace::Property;
 
 /// Most methods that are named where traffic was not understood.
 const NAMED_METHODS: usize = 3;
 
+/// How closely a run was watched for one property.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Watched {
+    /// The property.
+    pub property: Property,
+    /// How often something was seen that could have violated it.
+    pub checks: u64,
+    /// Which of the submission's messages hide it, with the remedy; none while it is observed.
+    pub hidden: Option<String>,
+}
+
 /// Counts what was checked, and what could not be.
 #[derive(Debug, Default)]
-pub(super) struct Coverage {
+pub(crate) struct Coverage {
     checks: [u64; Property::ALL.len()],
     /// Methods of the opaque messages that have reached a server.
     opaque: BTreeSet<Box<str>>,
@@ -23,23 +33,23 @@ pub(super) struct Coverage {
 
 impl Coverage {
     /// Something was seen that could have violated `property`.
-    pub(super) fn count(&mut self, property: Property) {
+    pub(crate) fn count(&mut self, property: Property) {
         self.checks[property as usize] += 1;
     }
 
     /// Notes that an opaque message of `method` has reached a server.
-    pub(super) fn opaque(&mut self, method: &str) {
+    pub(crate) fn opaque(&mut self, method: &str) {
         if self.opaque.len() <= NAMED_METHODS && !self.opaque.contains(method) {
             self.opaque.insert(method.into());
         }
     }
 
-    pub(super) fn has_opaque_methods(&self) -> bool {
+    pub(crate) fn has_opaque_methods(&self) -> bool {
         !self.opaque.is_empty()
     }
 
     /// Stops the checks that need `method`, of which a `part` ("reply to") cannot be read.
-    pub(super) fn unreadable(&mut self, method: &str, part: &str, why: &str) {
+    pub(crate) fn unreadable(&mut self, method: &str, part: &str, why: &str) {
         let hidden =
             if method == REQUEST_VOTE { &mut self.hidden_votes } else { &mut self.hidden_entries };
         hidden.get_or_insert_with(|| {
@@ -47,12 +57,12 @@ impl Coverage {
         });
     }
 
-    pub(super) fn votes_may_be_hidden(&mut self) {
+    pub(crate) fn votes_may_be_hidden(&mut self) {
         let reason = self.travel("votes", REQUEST_VOTE);
         self.hidden_votes.get_or_insert(reason);
     }
 
-    pub(super) fn entries_may_be_hidden(&mut self) {
+    pub(crate) fn entries_may_be_hidden(&mut self) {
         let reason = self.travel("entries", APPEND_ENTRIES);
         self.hidden_entries.get_or_insert(reason);
     }
@@ -72,29 +82,26 @@ impl Coverage {
         )
     }
 
-    pub(super) fn sees_votes(&self) -> bool {
+    pub(crate) fn sees_votes(&self) -> bool {
         self.hidden_votes.is_none()
     }
 
-    pub(super) fn sees_entries(&self) -> bool {
+    pub(crate) fn sees_entries(&self) -> bool {
         self.hidden_entries.is_none()
     }
 
     /// Why votes are out of sight, with the remedy.
-    pub(super) fn hidden_votes(&self) -> Option<&str> {
+    pub(crate) fn hidden_votes(&self) -> Option<&str> {
         self.hidden_votes.as_deref()
     }
 
-    /// The account for each property. `tapped` says whether traffic was watched at all.
-    pub(super) fn watched(&self, tapped: bool) -> Vec<Watched> {
+    /// The account for each property.
+    pub(crate) fn watched(&self) -> Vec<Watched> {
         let watched = |property: Property| {
-            let (name, checks) = (property.name(), self.checks[property as usize]);
-            if !tapped && (property.needs_votes() || property.needs_entries()) {
-                return Watched::new(name, checks, Some("the traffic was not watched".to_owned()));
-            }
             let entries = self.hidden_entries.as_ref().filter(|_| property.needs_entries());
             let votes = self.hidden_votes.as_ref().filter(|_| property.needs_votes());
-            Watched::unless_hidden(name, checks, entries.or(votes).cloned())
+            let checks = self.checks[property as usize];
+            Watched { property, checks, hidden: entries.or(votes).cloned() }
         };
         // These are seen too seldom to say of a run that they held.
         let is_told =

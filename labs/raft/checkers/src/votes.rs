@@ -1,21 +1,21 @@
 //! Whom servers vote for (§5.2, §5.4.1).
 
-use labkit::cluster::Life;
-use raft_api::{RequestVoteArgs, RequestVoteReply, ServerId, Term};
+use crate::{RequestVoteArgs, RequestVoteReply, ServerId, Term};
+use protocol::cluster::Life;
 use raft_trace::Property::{
     AcknowledgedEntriesStay, ElectionRestriction, ElectionSafety, OneVoteATerm,
     StaleTermsAreRefused,
 };
 
-use super::State;
+use super::Checkers;
 use super::history::EventKind;
 use super::server::{Candidate, Vote};
 use super::violation::{Verdict, Violation};
 use crate::traffic::Position;
 
-impl State {
+impl Checkers {
     /// A candidate asks for a vote, and so has voted for itself.
-    pub(super) fn asks_for_votes(&mut self, from: Life, args: &RequestVoteArgs) -> Verdict {
+    pub(crate) fn asks_for_votes(&mut self, from: Life, args: &RequestVoteArgs) -> Verdict {
         let (server, term) = (from.server, args.term);
         let last = Position { index: args.last_log_index, term: args.last_log_term };
         self.acts_in_term(server, term)?;
@@ -42,7 +42,7 @@ impl State {
     }
 
     /// A voter has answered. It had shown the term `before` when the ballot came.
-    pub(super) fn ballot(
+    pub(crate) fn ballot(
         &mut self,
         at: Life,
         before: Term,
@@ -79,7 +79,7 @@ impl State {
     }
 
     /// A vote, also one for itself, and also one that a look inside shows.
-    pub(super) fn votes(&mut self, voter: Life, term: Term, candidate: ServerId) -> Verdict {
+    pub(crate) fn votes(&mut self, voter: Life, term: Term, candidate: ServerId) -> Verdict {
         self.coverage.count(OneVoteATerm);
         let Life { server, number } = voter;
         let votes = &mut self.servers[server].votes;
@@ -135,7 +135,7 @@ impl State {
 
     /// A server that becomes candidate or leader of `term` with a log that ends in `last` holds
     /// what it acknowledged in earlier terms.
-    pub(super) fn still_holds(&mut self, server: ServerId, term: Term, last: Position) -> Verdict {
+    pub(crate) fn still_holds(&mut self, server: ServerId, term: Term, last: Position) -> Verdict {
         let Some(held) = self.servers[server].held_before(term).filter(|_| self.sees_all()) else {
             return Ok(());
         };

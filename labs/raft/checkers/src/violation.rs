@@ -1,26 +1,28 @@
 //! A property that did not hold.
 
-use raft_api::{LogIndex, ServerId, Term};
+use crate::{LogIndex, ServerId, Term};
 use raft_trace::Property;
 
 /// A property that did not hold, and what it is about.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Violation {
-    pub(super) property: Property,
+pub struct Violation {
+    /// The property.
+    pub property: Property,
     /// One line: who did what, and what would have been right.
-    pub(crate) message: String,
+    pub message: String,
     /// The servers that took part.
-    pub(super) servers: Vec<ServerId>,
+    pub(crate) servers: Vec<ServerId>,
     /// The terms that it is about.
-    pub(super) terms: Vec<Term>,
+    pub(crate) terms: Vec<Term>,
     /// The log index that it is about; none for elections.
-    pub(super) index: Option<LogIndex>,
+    pub(crate) index: Option<LogIndex>,
     /// The index that was applied before that one, where it should have been another.
-    pub(crate) applied_before: Option<LogIndex>,
+    pub applied_before: Option<LogIndex>,
 }
 
 impl Violation {
-    pub(crate) fn new(property: Property, message: String) -> Self {
+    /// A violation of `property`, which `message` tells.
+    pub fn new(property: Property, message: String) -> Self {
         Self {
             property,
             message,
@@ -31,15 +33,19 @@ impl Violation {
         }
     }
 
-    pub(crate) fn servers(self, servers: impl IntoIterator<Item = ServerId>) -> Self {
+    /// Names the servers that took part.
+    #[must_use]
+    pub fn servers(self, servers: impl IntoIterator<Item = ServerId>) -> Self {
         Self { servers: servers.into_iter().collect(), ..self }
     }
 
-    pub(super) fn terms(self, terms: impl IntoIterator<Item = Term>) -> Self {
+    pub(crate) fn terms(self, terms: impl IntoIterator<Item = Term>) -> Self {
         Self { terms: terms.into_iter().collect(), ..self }
     }
 
-    pub(crate) fn index(self, index: LogIndex) -> Self {
+    /// Names the log index that it is about.
+    #[must_use]
+    pub fn index(self, index: LogIndex) -> Self {
         Self { index: Some(index), ..self }
     }
 
@@ -49,4 +55,4 @@ impl Violation {
 }
 
 /// Whether something is as it must be.
-pub(crate) type Verdict<T = ()> = Result<T, Violation>;
+pub type Verdict<T = ()> = Result<T, Violation>;

@@ -6,28 +6,31 @@
 //!   as another kind. An opaque message may carry votes and entries.
 //! - A message of the contract's methods that lacks one of its fields is *unreadable*.
 //!
-//! Messages in the contract's own types are decoded directly; all others carry a
-//! [description](labrpc::describe) in JSON.
+//! Messages in the contract's own types are decoded directly; all others come as JSON.
 
-use std::sync::Arc;
-
-use labrpc::{RpcError, describe, tap};
-use labrt::trace::payload_hash;
-use raft_api::{
-    APPEND_ENTRIES, AppendEntriesReply, INSTALL_SNAPSHOT, InstallSnapshotArgs,
-    InstallSnapshotReply, LogIndex, PRE_VOTE, REQUEST_VOTE, RequestVoteArgs, RequestVoteReply,
-    ServerId, Term,
-};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
+use xxhash_rust::xxh3::xxh3_64;
 
-use super::traffic::{Append, EntrySeen, Install, Position, Reply, Request};
-use crate::hashes;
+use crate::traffic::{
+    APPEND_ENTRIES, Append, AppendEntriesReply, EntrySeen, INSTALL_SNAPSHOT, Install, PRE_VOTE,
+    PendingRequest, Position, REQUEST_VOTE, Reply, Request, RequestVoteArgs, RequestVoteReply,
+};
+use crate::{LogIndex, ServerId, Term, hashes};
+
+/// A message as it travels.
+#[derive(Clone, Copy, Debug)]
+pub struct Encoded<'a> {
+    /// All its bytes. Without `json`, they are a type of the contract's in postcard's format.
+    pub bytes: &'a [u8],
+    /// The same message with the names of its fields.
+    pub json: Option<&'a [u8]>,
+}
 
 /// The part of a message that the checkers could not read.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Unread {
+pub enum Unread {
     /// They read all of it.
     Nothing,
     /// Extra numbers, flags or texts.
@@ -39,7 +42,8 @@ pub(super) enum Unread {
 }
 
 impl<'a> Request<'a> {
-    pub(super) fn read(method: &'a str, message: &[u8]) -> (Self, Unread) {
+    /// Reads a request of `method`, and returns what is left unread of it, too.
+    pub fn read(method: &'a str, message: Encoded<'_>) -> (Self, Unread) {
         let known = match method {
             REQUEST_VOTE => read(message, Fields::ballot).map(|(args, of)| (Self::Vote(args), of)),
             APPEND_ENTRIES => read(message, Fields::append)
@@ -64,44 +68,28 @@ impl<'a> Request<'a> {
     }
 }
 
-/// The kind of a request, which decides how its reply is read.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Kind {
-    Vote,
-    Append,
-    /// Of the leader of this term.
-    Install(Term),
-    PreVote,
-    Other,
-}
-
-impl From<&Request<'_>> for Kind {
-    fn from(request: &Request<'_>) -> Self {
-        match request {
-            Request::Vote(_) => Self::Vote,
-            Request::Append(_) => Self::Append,
-            Request::Install(install) => Self::Install(install.term),
-            Request::PreVote => Self::PreVote,
-            Request::Other(_) => Self::Other,
-        }
-    }
-}
-
 impl Reply {
-    pub(super) fn read(request: Kind, answer: Result<&[u8], &RpcError>) -> (Self, Unread) {
-        let Ok(message) = answer else { return (Self::Error, Unread::Nothing) };
-        let known = match request {
-            Kind::Vote => read(message, Fields::vote).map(|(vote, of)| (Self::Vote(vote), of)),
-            Kind::Append => read(message, Fields::acknowledgement)
+    /// Reads the `answer` to `request`, which is none where the call has failed.
+    pub fn read(request: &PendingRequest, answer: Option<Encoded<'_>>) -> (Self, Unread) {
+        let Some(message) = answer else { return (Self::Error, Unread::Nothing) };
+        let known = match *request {
+            PendingRequest::Vote(_) => {
+                read(message, Fields::vote).map(|(vote, of)| (Self::Vote(vote), of))
+            }
+            PendingRequest::Append(..) => read(message, Fields::acknowledgement)
                 .map(|(reply, extras)| (Self::Append(reply), extras)),
-            Kind::Install(asked) => read(message, Fields::installed).map(|(reply, extras)| {
-                // Figure 13 has no `success`, but a reply of the submission's own may.
-                let success = reply.term <= asked && !extras.contains(&Value::Bool(false));
-                let reply = AppendEntriesReply { term: reply.term, success, next_index: 0 };
-                (Self::Append(reply), extras)
-            }),
-            Kind::PreVote => return (Self::PreVote, opaque_unless(message, Fields::vote)),
-            Kind::Other => return (Self::Other, opaque(message)),
+            PendingRequest::Install(asked, _) => {
+                read(message, Fields::installed).map(|(reply, extras)| {
+                    // Figure 13 has no `success`, but a reply of the submission's own may.
+                    let success = reply.term <= asked && !extras.contains(&Value::Bool(false));
+                    let reply = AppendEntriesReply { term: reply.term, success, next_index: 0 };
+                    (Self::Append(reply), extras)
+                })
+            }
+            PendingRequest::PreVote => {
+                return (Self::PreVote, opaque_unless(message, Fields::vote));
+            }
+            PendingRequest::Other(_) => return (Self::Other, opaque(message)),
         };
         match known {
             Ok((reply, extras)) => (reply, unread(message, &extras)),
@@ -116,27 +104,31 @@ type Read<T> = Result<(T, Vec<Value>), String>;
 /// Takes the known fields of a message.
 type ByName<T> = fn(&mut Fields) -> Result<T, String>;
 
-fn read<'a, T: Deserialize<'a>>(message: &'a [u8], by_name: ByName<T>) -> Read<T> {
+fn read<'a, T: Deserialize<'a>>(message: Encoded<'a>, by_name: ByName<T>) -> Read<T> {
     let no_fields = || "has no named fields".to_owned();
-    let (payload, description) = describe::split(message);
-    let Some(description) = description else {
-        return Ok((tap::decode(payload).ok_or_else(no_fields)?, Vec::new()));
+    let Some(json) = message.json else {
+        // Bytes that are left over mean that another type was sent.
+        let Ok((known, [])) = postcard::take_from_bytes(message.bytes) else {
+            return Err(no_fields());
+        };
+        return Ok((known, Vec::new()));
     };
-    let value = serde_json::from_slice(description).map_err(|_| no_fields())?;
+    let value = serde_json::from_slice(json).map_err(|_| no_fields())?;
     let mut fields = Fields::of(value);
     let known = by_name(&mut fields)?;
     Ok((known, fields.0.into_iter().map(|(_, value)| value).collect()))
 }
 
-pub(super) fn opaque(message: &[u8]) -> Unread {
-    Unread::Opaque(payload_hash(message))
+/// Leaves all of `message` unread.
+pub fn opaque(message: Encoded<'_>) -> Unread {
+    Unread::Opaque(xxh3_64(message.bytes))
 }
 
-fn opaque_unless<'a, T: Deserialize<'a>>(message: &'a [u8], by_name: ByName<T>) -> Unread {
+fn opaque_unless<'a, T: Deserialize<'a>>(message: Encoded<'a>, by_name: ByName<T>) -> Unread {
     read(message, by_name).map_or_else(|_| opaque(message), |(_, extras)| unread(message, &extras))
 }
 
-fn unread(message: &[u8], extras: &[Value]) -> Unread {
+fn unread(message: Encoded<'_>, extras: &[Value]) -> Unread {
     match extras {
         [] => Unread::Nothing,
         extras if extras.iter().any(has_list) => opaque(message),
@@ -253,7 +245,7 @@ impl Fields {
     }
 
     /// The data is left out. A chunk that is not the last is another kind of message.
-    fn snapshot(&mut self) -> Result<InstallSnapshotArgs, String> {
+    fn snapshot<'a>(&mut self) -> Result<InstallSnapshotArgs<'a>, String> {
         let _ = self.value(&["data", "snapshot"]);
         if self.take(&["done"]) == Ok(false) {
             self.0.push((String::new(), Value::Bool(true)));
@@ -263,7 +255,7 @@ impl Fields {
             leader_id: self.take(&["leader_id", "leader"])?,
             last_included_index: self.take(&["last_included_index", "last_index"])?,
             last_included_term: self.take(&["last_included_term", "last_term"])?,
-            data: Arc::default(),
+            _data: &[],
         })
     }
 
@@ -305,6 +297,21 @@ struct AppendArgs {
     leader_commit: LogIndex,
 }
 
+/// The arguments of InstallSnapshot, with the data left where it lies.
+#[derive(Deserialize)]
+struct InstallSnapshotArgs<'a> {
+    term: Term,
+    leader_id: ServerId,
+    last_included_index: LogIndex,
+    last_included_term: Term,
+    _data: &'a [u8],
+}
+
+#[derive(Deserialize)]
+struct InstallSnapshotReply {
+    term: Term,
+}
+
 impl From<AppendArgs> for Append {
     fn from(args: AppendArgs) -> Self {
         Self {
@@ -317,7 +324,7 @@ impl From<AppendArgs> for Append {
     }
 }
 
-pub(super) fn hash_of_command<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
+pub(crate) fn hash_of_command<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
     /// A command without its own copy of a text.
     #[derive(Deserialize)]
     enum Borrowed<'a> {
@@ -332,16 +339,22 @@ pub(super) fn hash_of_command<'de, D: Deserializer<'de>>(from: D) -> Result<u64,
 
 #[cfg(test)]
 mod tests {
-    use raft_api::{AppendEntriesArgs, Entry};
     use serde_json::json;
 
     use super::*;
 
-    fn described(value: Value) -> Vec<u8> {
-        describe::attach(vec![0], value.to_string().as_bytes())
+    const APPEND: &PendingRequest = &PendingRequest::Append(3, Position { index: 0, term: 0 });
+
+    fn described(value: Value) -> Encoded<'static> {
+        let bytes = value.to_string().leak().as_bytes();
+        Encoded { bytes, json: Some(bytes) }
     }
 
-    fn with(mut value: Value, name: &str, extra: Value) -> Vec<u8> {
+    fn plain(value: impl serde::Serialize) -> Encoded<'static> {
+        Encoded { bytes: postcard::to_stdvec(&value).unwrap().leak(), json: None }
+    }
+
+    fn with(mut value: Value, name: &str, extra: Value) -> Encoded<'static> {
         value[name] = extra;
         described(value)
     }
@@ -356,16 +369,16 @@ mod tests {
             (json!({"a": {"term": 1}, "base": {"term": 3, "success": false}}), Unread::Fields),
             (json!([{"term": 3, "success": false}, 9]), Unread::Fields),
         ] {
-            let read = Reply::read(Kind::Append, Ok(&described(value.clone())));
+            let read = Reply::read(APPEND, Some(described(value.clone())));
             assert_eq!(read, (refusal.clone(), unread), "{value}");
         }
         let with_list = described(json!({"term": 3, "success": false, "log": [1]}));
-        assert_eq!(Reply::read(Kind::Append, Ok(&with_list)), (refusal, opaque(&with_list)));
+        assert_eq!(Reply::read(APPEND, Some(with_list)), (refusal, opaque(with_list)));
     }
 
     #[test]
     fn a_missing_field_is_named_and_never_guessed() {
-        let why = |value| match Reply::read(Kind::Append, Ok(&described(value))) {
+        let why = |value| match Reply::read(APPEND, Some(described(value))) {
             (Reply::Other, Unread::Unreadable(why)) => why,
             other => panic!("{other:?}"),
         };
@@ -376,21 +389,25 @@ mod tests {
 
     #[test]
     fn a_described_request_reads_like_the_contracts_own() {
-        let entries =
-            [Entry { term: 1, command: 7.into() }, Entry { term: 2, command: "x".into() }];
-        let args = AppendEntriesArgs {
-            term: 2,
-            leader_id: 1,
-            prev_log_index: 3,
-            prev_log_term: 1,
-            entries: entries.into(),
-            leader_commit: 3,
-        };
-        let encoded = postcard::to_stdvec(&args).expect("it can be encoded");
-        let (expected, _) = Request::read(APPEND_ENTRIES, &encoded);
-        let plain = json!([{"term": 1, "command": 7, "index": 4}, {"term": 2, "command": "x"}]);
-        for message in [described(json!(args)), with(json!(args), "entries", plain)] {
-            let read = Request::read(APPEND_ENTRIES, &message);
+        // The first number of a command is its variant.
+        let encoded = plain((
+            2_u64,
+            1_u64,
+            3_u64,
+            1_u64,
+            2_u8,
+            (1_u64, 0_u8, 7_i64),
+            (2_u64, 1_u8, "x"),
+            3_u64,
+        ));
+        let (expected, _) = Request::read(APPEND_ENTRIES, encoded);
+        assert!(matches!(&expected, Request::Append(append) if append.entries.len() == 2));
+        let args = json!({"term": 2, "leader_id": 1, "prev_log_index": 3, "prev_log_term": 1, "leader_commit": 3});
+        let tagged =
+            json!([{"term": 1, "command": {"Int": 7}}, {"term": 2, "command": {"Text": "x"}}]);
+        let bare = json!([{"term": 1, "command": 7, "index": 4}, {"term": 2, "command": "x"}]);
+        for entries in [tagged, bare] {
+            let read = Request::read(APPEND_ENTRIES, with(args.clone(), "entries", entries));
             assert_eq!(read, (expected.clone(), Unread::Nothing));
         }
     }
@@ -399,7 +416,8 @@ mod tests {
     fn a_flag_makes_a_ballot_another_kind_of_message() {
         let args =
             RequestVoteArgs { term: 3, candidate_id: 1, last_log_index: 4, last_log_term: 2 };
-        let read = |extra| Request::read(REQUEST_VOTE, &with(json!(args), "extra", extra));
+        let fields = json!({"term": 3, "candidate_id": 1, "last_log_index": 4, "last_log_term": 2});
+        let read = |extra| Request::read(REQUEST_VOTE, with(fields.clone(), "extra", extra));
         for extra in [json!(false), json!(7), json!("Vote")] {
             assert_eq!(read(extra), (Request::Vote(args.clone()), Unread::Fields));
         }
@@ -410,10 +428,8 @@ mod tests {
 
     #[test]
     fn a_pre_vote_of_another_shape_is_opaque() {
-        let args =
-            RequestVoteArgs { term: 3, candidate_id: 1, last_log_index: 4, last_log_term: 2 };
-        let encoded = postcard::to_stdvec(&args).expect("it can be encoded");
-        assert_eq!(Request::read(PRE_VOTE, &encoded), (Request::PreVote, Unread::Nothing));
-        assert!(matches!(Request::read(PRE_VOTE, &described(json!(3))).1, Unread::Opaque(_)));
+        let encoded = plain([3_u64, 1, 4, 2]);
+        assert_eq!(Request::read(PRE_VOTE, encoded), (Request::PreVote, Unread::Nothing));
+        assert!(matches!(Request::read(PRE_VOTE, described(json!(3))).1, Unread::Opaque(_)));
     }
 }

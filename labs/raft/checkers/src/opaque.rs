@@ -5,28 +5,28 @@
 //! messages could have brought the vote or the entry that it misses. If not, the violation stands.
 //! If so, votes or entries may travel out of sight, and the checks that need them stop.
 
-use labkit::cluster::Life;
-use raft_api::{LogIndex, ServerId, Term};
+use crate::{LogIndex, ServerId, Term};
+use protocol::cluster::Life;
 
-use super::State;
+use super::Checkers;
 use super::server::{Leader, Shown};
 use crate::traffic::Position;
 
 /// An entry's term and index, which compare as voters compare logs (§5.4.1).
-pub(super) type Recency = (Term, LogIndex);
+pub(crate) type Recency = (Term, LogIndex);
 
 /// The votes and entries that opaque messages may have brought to one server.
 #[derive(Debug, Default)]
-pub(super) struct Brought {
+pub(crate) struct Brought {
     /// The most recent entry.
     newest: Recency,
     /// Whether one has come since the server last stood for election.
-    pub(super) since_it_stood: bool,
+    pub(crate) since_it_stood: bool,
 }
 
-impl State {
+impl Checkers {
     /// Unread content comes to `to`, which may now know what `from` knows and holds.
-    pub(super) fn learns_from(&mut self, from: ServerId, to: ServerId) {
+    pub(crate) fn learns_from(&mut self, from: ServerId, to: ServerId) {
         let sender = &self.servers[from];
         let committed = sender.commit_heard;
         let held = sender.delivered.len().max(sender.brought.newest.1);
@@ -37,7 +37,7 @@ impl State {
     }
 
     /// An opaque message with this `hash` comes to `to`.
-    pub(super) fn opaque_comes(&mut self, from: ServerId, to: ServerId, hash: u64) {
+    pub(crate) fn opaque_comes(&mut self, from: ServerId, to: ServerId, hash: u64) {
         let (newest, servers) = (self.newest_at(from), self.servers.len());
         // A repeated message carries no entry that did not exist the first time.
         let newest = *self.carried.entry(hash).or_insert(newest);
@@ -75,7 +75,7 @@ impl State {
 
     /// An opaque message may come from a later leader and cut the log of `server`, but not before
     /// the entries that were committed when it acknowledged that log.
-    pub(super) fn may_be_cut(&mut self, server: ServerId) {
+    pub(crate) fn may_be_cut(&mut self, server: ServerId) {
         let held = self.servers[server].held;
         if self.sees_votes() && self.latest_election() <= held.acknowledged_in {
             return;
@@ -86,7 +86,7 @@ impl State {
     }
 
     /// Whether opaque messages may have brought `server` the votes that it lacks.
-    pub(super) fn excuses_votes(&mut self, server: ServerId) -> bool {
+    pub(crate) fn excuses_votes(&mut self, server: ServerId) -> bool {
         let excused = self.servers[server].brought.since_it_stood;
         if excused {
             self.coverage.votes_may_be_hidden();
@@ -95,12 +95,12 @@ impl State {
     }
 
     /// Whether they may have brought `server` the entry at `place`.
-    pub(super) fn excuses_entry(&mut self, server: ServerId, place: Position) -> bool {
+    pub(crate) fn excuses_entry(&mut self, server: ServerId, place: Position) -> bool {
         self.excuses((place.term, place.index) <= self.servers[server].brought.newest)
     }
 
     /// Whether they may have brought the entries up to `index` to a majority, in a leader's term.
-    pub(super) fn excuses_commit(&mut self, index: LogIndex) -> bool {
+    pub(crate) fn excuses_commit(&mut self, index: LogIndex) -> bool {
         let has_majority = |(term, reached): (&Term, &Vec<LogIndex>)| {
             let leader = self.leaders.get(term);
             let is_seen = |server: &ServerId| match leader {
@@ -131,7 +131,7 @@ impl State {
 
     /// Whether the log may live in opaque messages alone. Its indices need not be those that
     /// clients are told then.
-    pub(super) fn excuses_indices(&mut self) -> bool {
+    pub(crate) fn excuses_indices(&mut self) -> bool {
         self.excuses(self.chain.is_empty() && !self.reached.is_empty())
     }
 

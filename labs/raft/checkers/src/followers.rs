@@ -1,21 +1,21 @@
 //! Entries that followers acknowledge and refuse (§5.3).
 
-use raft_api::{AppendEntriesReply, ServerId, Term};
+use crate::{AppendEntriesReply, ServerId, Term};
 use raft_trace::Property::{
     AcknowledgedEntriesStay, LeadersAreFollowed, LogMatching, StaleTermsAreRefused,
 };
 
-use super::State;
+use super::Checkers;
 use super::chain::Chain;
 use super::history::EventKind;
 use super::server::{Handling, Held};
 use super::violation::{Verdict, Violation};
 use crate::traffic::{Append, Position};
 
-impl State {
+impl Checkers {
     /// An AppendEntries has come to `server`, which will now handle it. Returns the handling's
     /// number.
-    pub(super) fn append_comes(&mut self, server: ServerId, append: &Append) -> u64 {
+    pub(crate) fn append_comes(&mut self, server: ServerId, append: &Append) -> u64 {
         let ticket = self.next_ticket;
         self.next_ticket += 1;
         let chain = &self.chain;
@@ -43,7 +43,7 @@ impl State {
     }
 
     /// The server has answered.
-    pub(super) fn append_ends(
+    pub(crate) fn append_ends(
         &mut self,
         server: ServerId,
         ticket: u64,
@@ -190,7 +190,7 @@ impl State {
     }
 
     /// Names a server that has refused a leader of `term` or later where no entry can be missing.
-    pub(super) fn refused_leader(&self, term: Term) -> Option<String> {
+    pub fn refused_leader(&self, term: Term) -> Option<String> {
         self.leaders.range(term..).rev().find_map(|(term, leader)| {
             let refusers = leader.told.iter().enumerate().filter(|(_, to)| to.refused_the_start);
             let mut refusals = refusers.filter_map(|(id, _)| self.never_followed(id, *term));

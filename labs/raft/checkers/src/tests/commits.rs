@@ -66,7 +66,7 @@ fn a_leader_without_what_was_committed_before() {
 #[test]
 fn another_command_than_the_one_committed() {
     let mut cluster = replicated();
-    let verdict = cluster.0.applies(1, 2, &Command::from("x"));
+    let verdict = cluster.0.applies(1, 2, text(&"x"));
     violates(verdict, StateMachineSafety, "a majority holds another command");
 }
 
@@ -75,20 +75,20 @@ fn another_command_than_the_one_committed() {
 fn an_entry_that_its_leader_lost_gives_way_to_one_of_a_later_term() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, NOTHING).unwrap();
-    cluster.0.leader_accepts(0, Started { index: 1, term: 1 }, int_hash(1)).unwrap();
+    cluster.0.leader_accepts(0, Position { index: 1, term: 1 }, int_hash(1)).unwrap();
     // It sends the entry before it has stored it, and crashes: two of three seem to hold it.
     cluster.answer_is_lost(1, &append(1, 0, NOTHING, &[1], 0), true).unwrap();
     cluster.restart(0);
     cluster.elect(2, 0, 2, NOTHING).unwrap();
     cluster.answer(0, &other(), true).unwrap();
-    cluster.0.applies(2, 1, &Command::from("other")).unwrap();
+    cluster.0.applies(2, 1, text(&"other")).unwrap();
     cluster.answer(1, &Append { commit: 1, ..other() }, true).unwrap();
-    cluster.0.applies(1, 1, &Command::from("other")).unwrap();
+    cluster.0.applies(1, 1, text(&"other")).unwrap();
 }
 
 /// The entry of term 2 that the leader of that term, server 2, sends as the first.
 fn other() -> Append {
-    let command = command_hash(&Command::from("other"));
+    let command = text_hash("other");
     Append { entries: vec![EntrySeen { term: 2, command }], ..append(2, 2, NOTHING, &[], 0) }
 }
 
@@ -104,7 +104,7 @@ fn an_older_leaders_entry_does_not_come_back() {
     cluster.answer(0, &other(), true).unwrap();
     // Server 1 has not heard of term 2 yet.
     cluster.end(1, ticket, &late, true).unwrap();
-    cluster.0.applies(2, 1, &Command::from("other")).unwrap();
+    cluster.0.applies(2, 1, text(&"other")).unwrap();
 }
 
 #[test]
@@ -164,11 +164,11 @@ proptest! {
             (Just(logs), Just(order).prop_shuffle())
         })
     ) {
-        let mut state = State::new(3, true);
+        let mut state = Checkers::new(3, true, false);
         for (term, log) in (1..).zip(&logs) {
             let append = append(term, 0, NOTHING, log, 0);
             state.chain.learn(0, NOTHING, &append.entries, |_, _| Ok(())).unwrap();
-            let leader = Leader { log: Shown::now(append.last()), ..Leader::new(0, 3, None) };
+            let leader = Leader { log: Shown { end: append.last(), at: Duration::ZERO }, ..Leader::new(0, 3, None, Duration::ZERO) };
             state.leaders.insert(term, leader);
         }
         let mut latest = 0;

@@ -18,7 +18,7 @@ fn what_was_acknowledged_stays() {
 
     let mut cluster = replicated();
     cluster.elect(2, 1, 2, at(2, 1)).unwrap();
-    let started = Started { index: 2, term: 2 };
+    let started = Position { index: 2, term: 2 };
     let verdict = cluster.0.leader_accepts(2, started, int_hash(9));
     violates(verdict, LeaderAppendOnly, "although its log ended with index 2 of term 1");
 }
@@ -73,7 +73,7 @@ fn a_leader_never_overwrites() {
     let mut cluster = replicated();
     violates(
         cluster.answer(1, &append(1, 0, NOTHING, &[1], 0), true).and_then(|()| {
-            let started = Started { index: 2, term: 1 };
+            let started = Position { index: 2, term: 1 };
             cluster.0.leader_accepts(0, started, int_hash(9))
         }),
         LeaderAppendOnly,
@@ -82,7 +82,7 @@ fn a_leader_never_overwrites() {
 
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, NOTHING).unwrap();
-    cluster.0.leader_accepts(0, Started { index: 1, term: 1 }, int_hash(9)).unwrap();
+    cluster.0.leader_accepts(0, Position { index: 1, term: 1 }, int_hash(9)).unwrap();
     violates(
         cluster.answer(1, &append(1, 0, NOTHING, &[1], 0), true),
         LeaderAppendOnly,
@@ -142,7 +142,7 @@ fn two_logs_that_differ_below_an_entry_they_share() {
         "conflicts",
     );
     let mut cluster = replicated();
-    let other = [EntrySeen { term: 1, command: command_hash(&Command::from("other")) }];
+    let other = [EntrySeen { term: 1, command: text_hash("other") }];
     let append = Append { entries: other.to_vec(), ..append(1, 0, NOTHING, &[], 0) };
     violates(cluster.answer(2, &append, true), LogMatching, "different commands at index 1");
 }
@@ -183,18 +183,13 @@ fn an_entry_may_be_ones_own_before_that_is_seen() {
 #[test]
 fn a_leader_knows_what_its_followers_acknowledged() {
     let mut cluster = replicated();
-    let inner = |matched: [LogIndex; 2]| raft_api::State {
-        me: 0,
-        role: raft_api::Role::Leader,
+    let inner = |matched: [LogIndex; 2]| Inner {
+        leads: true,
         current_term: 1,
         voted_for: Some(0),
-        log: (1..=2).map(|i| Entry { term: 1, command: Command::Int(i) }).collect(),
-        commit_index: 0,
-        last_applied: 0,
-        followers: (1..=2)
-            .zip(matched)
-            .map(|(id, match_index)| Follower { id, next_index: 3, match_index })
-            .collect(),
+        log: (1..=2).map(|i| EntrySeen { term: 1, command: int_hash(i) }).collect(),
+        followers: (1..=2).zip(matched).collect(),
+        ..Inner::default()
     };
     let look = |cluster: &mut Cluster, matched| {
         let before = cluster.0.known(0);
