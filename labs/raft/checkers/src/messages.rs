@@ -402,7 +402,7 @@ mod tests {
         ));
         let (expected, _) = Request::read(APPEND_ENTRIES, encoded);
         assert!(matches!(&expected, Request::Append(append) if append.entries.len() == 2));
-        let args = json!({"term": 2, "leader_id": 1, "prev_log_index": 3, "prev_log_term": 1, "leader_commit": 3});
+        let args = json!({"term": 2, "leader": 1, "prev_index": 3, "prev_term": 1, "commit": 3});
         let tagged =
             json!([{"term": 1, "command": {"Int": 7}}, {"term": 2, "command": {"Text": "x"}}]);
         let bare = json!([{"term": 1, "command": 7, "index": 4}, {"term": 2, "command": "x"}]);

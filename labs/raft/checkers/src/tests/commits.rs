@@ -168,7 +168,8 @@ proptest! {
         for (term, log) in (1..).zip(&logs) {
             let append = append(term, 0, NOTHING, log, 0);
             state.chain.learn(0, NOTHING, &append.entries, |_, _| Ok(())).unwrap();
-            let leader = Leader { log: Shown { end: append.last(), at: Duration::ZERO }, ..Leader::new(0, 3, None, Duration::ZERO) };
+            let leader = Leader::new(0, 3, None, Duration::ZERO);
+            let leader = Leader { log: Shown { end: append.last(), ..leader.log }, ..leader };
             state.leaders.insert(term, leader);
         }
         let mut latest = 0;

@@ -20,8 +20,8 @@ impl Cluster {
     }
 
     fn unobserved(&self) -> Vec<&'static str> {
-        let watched = self.0.coverage.watched(true).into_iter();
-        watched.filter(|watched| watched.avoidable).map(|watched| watched.property).collect()
+        let watched = self.0.coverage.watched().into_iter();
+        watched.filter(|watched| watched.hidden.is_some()).map(|it| it.property.name()).collect()
     }
 }
 
