@@ -47,12 +47,18 @@ impl<M: Model> Recorder<M> {
             let history = self.0.lock();
             (history.check(STEPS.count()), history.len())
         };
-        if verdict == Verdict::Undetermined {
-            let message = format!(
-                "checking {operations} operations takes more than {} steps; raise the limit `{}`",
-                STEPS.count(),
-                STEPS.name
-            );
+        if let Verdict::Undetermined(limit) = verdict {
+            let message = match limit {
+                linearizability::Limit::Steps => format!(
+                    "checking {operations} operations takes more than {} steps; raise the limit \
+                     `{}`",
+                    STEPS.count(),
+                    STEPS.name
+                ),
+                linearizability::Limit::Overlap => {
+                    "more than 128 calls on one key overlap; use fewer clients or more keys".into()
+                }
+            };
             return Err(Failure::new(FailureKind::Undetermined, message));
         }
         ctx.looked(Watched::new(PROPERTY, 1, None));

@@ -102,7 +102,8 @@ impl<M: Model> Trials<'_, M> {
         // One hard trial must leave steps for the others.
         let turn = self.left / 8;
         let end = self.history.operations[self.last].span().returned?;
-        Search::new(spans, end, &mut self.left)?.run(turn, &mut self.left)
+        let search = Search::new(spans, self.history.initial.clone(), end, &mut self.left);
+        search.ok()?.run(turn, &mut self.left)
     }
 
     /// An operation whose repetition explains the answers of the last and of `kept`, if any does.

@@ -18,6 +18,8 @@ pub enum Unit {
     Nanoseconds,
     /// Lines of a file.
     Lines,
+    /// Calls and returns, counted from 1.
+    Events,
 }
 
 impl Unit {
@@ -26,6 +28,7 @@ impl Unit {
         match self {
             Self::Nanoseconds => format!("at {} s", (moment as f64 / 1e5).round() / 1e4),
             Self::Lines => format!("in line {moment}"),
+            Self::Events => format!("in event {moment}"),
         }
     }
 }
@@ -37,8 +40,17 @@ pub enum Verdict {
     Linearizable,
     /// None does.
     Violated(Violation),
-    /// The steps were used up, or more than 128 answered calls on one key overlap.
-    Undetermined,
+    /// The search has reached this limit, and has found no violation.
+    Undetermined(Limit),
+}
+
+/// What ends a search before it has a result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Limit {
+    /// The steps were used up.
+    Steps,
+    /// More than 128 answered calls on one key overlap. More steps do not help.
+    Overlap,
 }
 
 /// A call or a return.
@@ -75,13 +87,20 @@ impl<M: Model> Operation<M> {
 pub struct History<M: Model> {
     pub(crate) unit: Unit,
     pub(crate) operations: Vec<Operation<M>>,
+    /// The state of each key before the first call, where it is not the model's own.
+    pub(crate) initial: Option<M::State>,
     events: usize,
 }
 
 impl<M: Model> History<M> {
     /// An empty history.
     pub fn new(unit: Unit) -> Self {
-        Self { unit, operations: Vec::new(), events: 0 }
+        Self { unit, operations: Vec::new(), initial: None, events: 0 }
+    }
+
+    /// An empty history in which each key starts in `state`, not in [`Model::initial`].
+    pub fn starting_in(state: M::State, unit: Unit) -> Self {
+        Self { initial: Some(state), ..Self::new(unit) }
     }
 
     /// Records a call, and returns the operation's number, counted from 0.
@@ -135,13 +154,20 @@ impl<M: Model> History<M> {
         let (mut left, mut verdict) = (steps, Verdict::Linearizable);
         while let Some((numbers, search)) = queue.pop_front() {
             if left == 0 {
-                return Verdict::Undetermined;
+                // More steps would not help a key with too many calls at once.
+                let is_open = verdict == Verdict::Linearizable;
+                return if is_open { Verdict::Undetermined(Limit::Steps) } else { verdict };
             }
             let spans = || numbers.iter().map(|number| self.operations[*number].span()).collect();
-            let Some(mut search) = search.or_else(|| Search::new(spans(), usize::MAX, &mut left))
-            else {
-                verdict = Verdict::Undetermined;
-                continue;
+            let new = || Search::new(spans(), self.initial.clone(), usize::MAX, &mut left);
+            let mut search = match search.map_or_else(new, Ok) {
+                Ok(search) => search,
+                Err(limit) => {
+                    if verdict != Verdict::Undetermined(Limit::Overlap) {
+                        verdict = Verdict::Undetermined(limit);
+                    }
+                    continue;
+                }
             };
             match search.run(TURN, &mut left) {
                 Some(Outcome::Linearizable) => {}

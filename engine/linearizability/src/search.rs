@@ -12,7 +12,7 @@ use std::rc::Rc;
 
 use hashbrown::HashMap;
 
-use crate::Model;
+use crate::{Limit, Model};
 
 /// Steps that keeping a configuration costs, so that the steps bound the memory, too.
 const KEEPING: u64 = 16;
@@ -92,8 +92,14 @@ pub(crate) struct Search<'a, M: Model> {
 
 impl<'a, M: Model> Search<'a, M> {
     /// Prepares the search of `spans`, in the order of their calls, up to the event `end`.
-    /// None if too many overlap, or if that alone takes all steps that are `left`.
-    pub(crate) fn new(spans: Vec<Span<'a, M>>, end: usize, left: &mut u64) -> Option<Self> {
+    /// It starts in `initial`, or else in the model's own first state. It fails if too many
+    /// overlap, or if preparing alone takes all steps that are `left`.
+    pub(crate) fn new(
+        spans: Vec<Span<'a, M>>,
+        initial: Option<M::State>,
+        end: usize,
+        left: &mut u64,
+    ) -> Result<Self, Limit> {
         let mut events = Vec::with_capacity(2 * spans.len());
         for (index, span) in spans.iter().enumerate() {
             if span.answer.is_some() || !M::is_read(span.call, None) {
@@ -109,14 +115,15 @@ impl<'a, M: Model> Search<'a, M> {
             let span = &spans[index];
             let is_read = M::is_read(span.call, span.answer);
             if is_return {
-                *left = left.checked_sub(pending.len() as u64)?;
-                let own = pending.remove(pending.iter().position(|it| it.span == index as u32)?);
+                *left = left.checked_sub(pending.len() as u64).ok_or(Limit::Steps)?;
+                let place = pending.iter().position(|it| it.span == index as u32);
+                let own = pending.remove(place.expect("a call comes before its return"));
                 taken &= !own.bit();
                 let pending = [own].into_iter().chain(pending.iter().copied()).collect();
                 returns.push(Return { pending, unknown: unknown.len() });
             } else if span.returned.is_some() {
                 let slot = taken.trailing_ones();
-                taken |= 1_u128.checked_shl(slot)?;
+                taken |= 1_u128.checked_shl(slot).ok_or(Limit::Overlap)?;
                 pending.push(Pending { span: index as u32, slot: slot as u8, is_read });
             } else {
                 let twin = twins.insert(span.call, unknown.len() as u32);
@@ -125,11 +132,11 @@ impl<'a, M: Model> Search<'a, M> {
         }
         let answered = spans.iter().filter_map(|span| Some((span.call, span.answer?)));
         let model = M::new(&answered.collect::<Vec<_>>());
-        let first = Point { next: 0, done: 0, state: model.initial() };
+        let first = Point { next: 0, done: 0, state: initial.unwrap_or_else(|| model.initial()) };
         let (stack, seen, steps) = (Vec::new(), HashMap::new(), spans.len() as u64);
         let mut search = Self { model, spans, returns, unknown, stack, seen, furthest: 0, steps };
         search.reach(first, Used::default());
-        Some(search)
+        Ok(search)
     }
 
     /// Goes on for about `turn` of the steps that are `left`; none if it has not ended by then.

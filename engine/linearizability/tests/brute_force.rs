@@ -2,7 +2,7 @@
 
 use linearizability::kv::{self, Kv};
 use linearizability::register::{self, Action, Answer, Register, Value};
-use linearizability::{History, Model, Unit, Verdict, jepsen};
+use linearizability::{History, Limit, Model, Unit, Verdict};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
@@ -130,7 +130,7 @@ fn agrees<M: Model>(
     };
     match history.check(STEPS) {
         Verdict::Linearizable => assert!(fits(&ops, &all)),
-        Verdict::Undetermined => panic!("undetermined"),
+        Verdict::Undetermined(_) => panic!("undetermined"),
         Verdict::Violated(violation) => {
             assert!(!fits(&ops, &all) && !fits(&ops, &violation.operations), "{violation:?}");
             let is_irreducible = |ops: &[Op]| {
@@ -189,15 +189,6 @@ proptest! {
         };
         agrees::<Register>(ops, (register_spec, true), call, answer);
     }
-
-    #[test]
-    fn any_text_is_read_or_refused_with_its_line(
-        text in r#"(\{|\}|\[|\]|#|"|\\|é| |\n|:process 1|:type :ok|:invoke|:f :get|nil|1){0,20}"#,
-    ) {
-        if let Err(malformed) = jepsen::check_kv(&text, STEPS) {
-            prop_assert!((1..=text.lines().count() as u64).contains(&malformed.line));
-        }
-    }
 }
 
 #[test]
@@ -207,6 +198,6 @@ fn too_few_steps_leave_a_history_undetermined() {
     for put in puts {
         history.complete(put, "".into(), 0);
     }
-    assert_eq!(history.check(100), Verdict::Undetermined);
+    assert_eq!(history.check(100), Verdict::Undetermined(Limit::Steps));
     assert_eq!(history.check(STEPS), Verdict::Linearizable);
 }

@@ -9,11 +9,19 @@ use super::values::Count;
 /// `grader linearizable`.
 #[derive(Debug, Args)]
 pub(crate) struct LinearizableArgs {
-    /// The history: Jepsen's EDN lines or text log, or JSON lines with the same field names
+    /// The history: Jepsen's history.edn, history.txt or jepsen.log, or JSON with the same fields
     pub(crate) file: PathBuf,
     /// The object that its clients have called
     #[arg(long)]
     pub(crate) model: Model,
+    /// The value of each register before the first call [default: nil]
+    #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
+    pub(crate) initial: Option<String>,
+    /// Check that a failed cas found another value, if it has no error or one that contains TEXT
+    /// [default: precondition]
+    #[arg(long, value_name = "TEXT", num_args = 0..=1, require_equals = true)]
+    #[arg(default_missing_value = "precondition")]
+    pub(crate) check_failed_cas: Option<String>,
     /// Most steps of the search; past them the history is undetermined [default: 100000000]
     #[arg(long, value_name = "N", allow_hyphen_values = true)]
     pub(crate) steps: Option<Count>,
@@ -27,6 +35,6 @@ pub(crate) struct LinearizableArgs {
 pub(crate) enum Model {
     /// Keys with get, put and append; a missing key reads as ""
     Kv,
-    /// A register with read, write and cas; it starts as nil
+    /// A register with read, write and cas, or one for each key
     Register,
 }

@@ -1,5 +1,9 @@
 //! `grader linearizable`.
 
+use std::io::Write;
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use snapbox::str;
 
 use crate::{TestDir, read};
@@ -29,7 +33,10 @@ not linearizable: client 2 read x = "a" in line 8, after client 1's append of "b
 "#]]);
     }
     assert!(read(&dir.path("h.html")).contains("data-payload"));
-    dir.bare("linearizable h.edn --model kv --steps 1").assert().code(122);
+    dir.bare("linearizable h.edn --model kv --steps 1")
+        .assert()
+        .code(122)
+        .stdout_eq("undetermined: it takes more than 1 steps; raise --steps\n...\n");
 }
 
 #[test]
@@ -52,7 +59,7 @@ not linearizable: client 0 read x = "aa" in line 4, as if client 0's append of "
 }
 
 #[test]
-fn unknown_outcomes_may_take_effect_late_and_failed_comparisons_count() {
+fn unknown_outcomes_may_take_effect_late_and_failed_comparisons_can_be_checked() {
     let dir = TestDir::new();
     let start = [
         "0 :invoke :write 1",
@@ -61,15 +68,103 @@ fn unknown_outcomes_may_take_effect_late_and_failed_comparisons_count() {
         "1 :ok :read nil",
     ];
     let later = ["1 :invoke :read nil", "1 :ok :read 1", "1 :invoke :cas [1 2]"];
-    for (last, code) in
-        [("1 :ok :cas [1 2]", 0), ("1 :fail :cas [1 2]", 100), ("1 :fail :cas [1 2] :refused", 0)]
-    {
+    // The exit codes without the option, with it, and with another text.
+    for (last, codes) in [
+        ("1 :ok :cas [1 2]", [0, 0, 0]),
+        ("1 :fail :cas [1 2]", [0, 100, 100]),
+        ("1 :fail :cas [1 2] :precondition-failed", [0, 100, 0]),
+        ("1 :fail :cas [1 2] :stale", [0, 0, 100]),
+    ] {
         let lines = start.iter().chain(&later).chain([&last]);
         let lines: Vec<_> =
             lines.map(|it| format!("INFO  jepsen.util - {}", it.replace(" :", "\t:"))).collect();
         dir.write("h.log", &lines.join("\n"));
-        dir.bare("linearizable h.log --model register").assert().code(code);
+        let options = ["", "--check-failed-cas", "--check-failed-cas=stale"];
+        for (option, code) in options.into_iter().zip(codes) {
+            dir.bare(&format!("linearizable {option} h.log --model register")).assert().code(code);
+        }
     }
+}
+
+/// Independent keys: 6 is never written, and 5 is read as it was before the cas.
+const KEYS: [(u8, &str, &str, &str); 8] = [
+    (0, "invoke", "write", "[5 7]"),
+    (0, "ok", "write", "[5 7]"),
+    (1, "invoke", "cas", "[5 [7 8]]"),
+    (1, "ok", "cas", "[5 [7 8]]"),
+    (0, "invoke", "read", "[6 nil]"),
+    (0, "ok", "read", "[6 nil]"),
+    (0, "invoke", "read", "[5 nil]"),
+    (0, "ok", "read", "[5 7]"),
+];
+
+/// The first lines of a `jepsen.log`. Its messages quote events, which did not happen again.
+const LOG: &str = "2026-01-02 03:04:05,000{GMT}\tINFO\t[runner] jepsen.core: Running test:
+{:last-op {:process 0, :type :ok, :f :read, :value 1},
+ :checker #object[a$b \"0x1\"]}
+2026-01-02 03:04:05,001{GMT}\tWARN\t[node n1] my.db: 3 :ok :replies so far
+2026-01-02 03:04:05,002{GMT}\tINFO\t[nemesis] jepsen.print: :nemesis\t:info\t:cut\t(n1
+";
+
+#[test]
+fn each_format_of_a_history_gives_the_same_violation() {
+    let each = |template: &str, between: &str| {
+        let event = |(process, kind, f, value): (u8, &str, &str, &str)| {
+            let text = template.replace("%p", &process.to_string()).replace("%t", kind);
+            text.replace("%f", f).replace("%v", value)
+        };
+        KEYS.map(event).join(between)
+    };
+    let edn = "{:process %p, :type :%t, :f :%f, :value %v}";
+    let record = r#"#jepsen.history.Op{:time 7N :rate ##Inf :note "\u00e9\f"
+                     :process %p :type :%t :f :%f :value %v} ; a comment"#;
+    let json = each(r#"{"process":%p,"type":"%t","f":"%f","value":%v}"#, ",");
+    let json = json.replace(' ', ",").replace("nil", "null");
+    let logged = "2026-01-02 03:04:06,000{GMT}\tINFO\t[worker %p] jepsen.print: %p\t:%t\t:%f\t%v";
+    let timeout = "2\t:invoke\t:read\t[5 nil]\n2\t:info\t:read\t[5 nil]\tTimeout\n\tat a.B(B.java)";
+    let dir = TestDir::new();
+    for (text, place) in [
+        (each(edn, "\n"), "line 8"),
+        (format!("({})", each(edn, " ")), "event 8"),
+        (format!("[\n{}\n]", each(record, "\n")), "line 16"),
+        (format!("[{json}]"), "event 8"),
+        (format!("[\n{}\n]", json.replace("},", "\n},\n")), "line 16"),
+        (format!("{timeout}\n{}", each("%p\t:%t\t:%f\t%v", "\n")), "line 11"),
+        (format!("{LOG}{}\n{LOG}", each(logged, "\n")), "line 13"),
+    ] {
+        dir.write("h", &text);
+        let mut packed = GzEncoder::new(Vec::new(), Compression::fast());
+        packed.write_all(text.as_bytes()).expect("memory");
+        std::fs::write(dir.path("h.gz"), packed.finish().expect("memory")).expect("written");
+        for file in ["h", "h.gz"] {
+            let said = dir.bare(&format!("linearizable {file} --model register")).assert();
+            said.code(100).stdout_eq(format!(
+                "not linearizable: client 0 read 7 in \"5\" in {place}, after client 1's change \
+                 of 7 to 8 [..]\n...\n"
+            ));
+        }
+    }
+}
+
+#[test]
+fn a_register_starts_as_the_option_says() {
+    let dir = TestDir::new();
+    dir.write("h", "0 :invoke :read nil\n0 :ok :read -1\n");
+    let said = dir.bare("linearizable h --model register").assert().code(100);
+    said.stdout_eq("...\n  registers were taken to start as nil; --initial names [..]\n...\n");
+    dir.bare("linearizable h --model register --initial 0").assert().code(100);
+    dir.bare("linearizable h --model register --initial -1 --html h.html").assert().success();
+    assert!(read(&dir.path("h.html")).contains("--initial=-1"));
+    dir.bare("linearizable h --model kv --initial 0").assert().code(2);
+}
+
+#[test]
+fn too_many_calls_at_once_are_named_as_the_limit() {
+    let dir = TestDir::new();
+    let all = |kind: &'static str| (0..129).map(move |it| format!("{it} :{kind} :write 1"));
+    dir.write("h", &all("invoke").chain(all("ok")).collect::<Vec<_>>().join("\n"));
+    let said = dir.bare("linearizable h --model register").assert().code(122);
+    said.stdout_eq("undetermined: more than 128 answered calls on one key overlap; [..]\n...\n");
 }
 
 #[test]
@@ -77,13 +172,16 @@ fn a_malformed_line_is_refused_with_its_number() {
     let dir = TestDir::new();
     let first = STALE.lines().next().expect("a line");
     for (second, why) in [
-        ("{:process 1, :type :ok", "the line ends before `}`"),
+        ("{:process 1, :type :ok", "a bracket or a text is not closed, or a value is missing"),
         ("{:process 2, :type :ok, :f :get}", "process 2 has invoked nothing"),
         (first, "process 1 has not completed its call in line 1"),
         (
             "{:process 2, :type :invoke, :f :cas, :key 1}",
             "the model `kv` has only get, put and append",
         ),
+        (&"[".repeat(30_000), "values are nested too deeply"),
+        ("{\"process\": 1,}", "it is no JSON object: trailing comma"),
+        ("INFO jepsen.util - 2 :invoek :get x", "expected an EDN map, [..]"),
         ("hello", "expected an EDN map, a JSON object, or process, :type, :f and value"),
     ] {
         dir.write("h", &format!("{first}\n{second}\n"));
