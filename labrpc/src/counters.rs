@@ -1,12 +1,13 @@
 //! Calls and bytes in total. Incoming calls are counted per server by the routing table.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
 /// Numbers of calls and bytes that the network has carried. Readable at any time from any thread.
 #[derive(Debug, Default)]
 pub(crate) struct Counters {
     calls: AtomicU64,
     bytes: AtomicU64,
+    copies: AtomicU32,
 }
 
 impl Counters {
@@ -14,6 +15,12 @@ impl Counters {
     pub(crate) fn sent(&self, bytes: usize) -> u32 {
         self.bytes.fetch_add(bytes as u64, Ordering::Relaxed);
         self.calls.fetch_add(1, Ordering::Relaxed) as u32
+    }
+
+    /// Returns a call's number for a request that was held or duplicated. These count down from the
+    /// highest number: their sender has not made another call.
+    pub(crate) fn copied(&self) -> u32 {
+        u32::MAX - self.copies.fetch_add(1, Ordering::Relaxed)
     }
 
     /// Counts the body of a reply that reached its caller.

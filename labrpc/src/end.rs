@@ -10,6 +10,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use crate::carrier::Carrier;
 use crate::describe::{self, Filter};
 use crate::error::{Message, RpcError};
+use crate::intercept::Interceptor;
 use crate::network::Shared;
 use crate::routing::EndId;
 use crate::tap::SendTap;
@@ -67,6 +68,7 @@ pub(crate) struct NetworkEnd {
     pub(crate) id: EndId,
     pub(crate) name: Name,
     pub(crate) tap: Option<Arc<dyn SendTap>>,
+    pub(crate) interceptor: Option<Arc<dyn Interceptor>>,
 }
 
 impl ClientEnd {
@@ -150,6 +152,16 @@ impl ClientEnd {
             elsewhere @ Transport::Elsewhere(_) => elsewhere,
         };
         Self { way, ..self }
+    }
+
+    /// Lets `interceptor` decide about the messages of this handle and its clones. An end that
+    /// leads out of this process has none.
+    #[must_use]
+    pub fn intercepted(mut self, interceptor: Arc<dyn Interceptor>) -> Self {
+        if let Transport::Here(end) = &mut self.way {
+            end.interceptor = Some(interceptor);
+        }
+        self
     }
 
     /// The same end, which attaches a [description](describe) to the requests that `filter` picks.

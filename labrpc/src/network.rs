@@ -49,7 +49,7 @@ pub struct Network(Arc<Shared>);
 
 /// State that all handles on a network share.
 pub(crate) struct Shared {
-    knobs: Knobs,
+    pub(crate) knobs: Knobs,
     reliable: AtomicBool,
     long_delays: AtomicBool,
     long_reordering: AtomicBool,
@@ -91,7 +91,8 @@ impl Network {
             panic!("the network has an end named {name:?} already");
         };
         record(TraceEvent::MakeEnd, id.0, 0, format_args!("{name}"));
-        ClientEnd::here(NetworkEnd { network: self.0.clone(), id, name, tap: None })
+        let network = self.0.clone();
+        ClientEnd::here(NetworkEnd { network, id, name, tap: None, interceptor: None })
     }
 
     /// Leads `end` to `server`, which need not be there yet. It does not enable the end.

@@ -156,8 +156,12 @@ impl RoutingTable {
 
     /// Where a request sent by `end` goes; `None` when it reaches nobody.
     pub(crate) fn route(&self, end: EndId) -> Option<Route> {
-        let end = &self.ends[end.0 as usize];
-        let server = end.leads_to.filter(|_| end.enabled)?;
+        if self.ends[end.0 as usize].enabled { self.destination(end) } else { None }
+    }
+
+    /// Where `end` leads, whether or not it is enabled; `None` when no server runs there.
+    pub(crate) fn destination(&self, end: EndId) -> Option<Route> {
+        let server = self.ends[end.0 as usize].leads_to?;
         let instance = self.hosts[server.0 as usize].running.clone()?;
         Some(Route { server, instance })
     }

@@ -41,6 +41,12 @@ pub trait SendTap: Send + Sync {
     fn returned(&self, call: u32, answer: Result<&[u8], &RpcError>) {
         let _ = (call, answer);
     }
+
+    /// A `request` that was sent earlier is about to arrive as the new call `call`, since it was
+    /// [held or duplicated](crate::intercept). That call never returns. Nothing by default.
+    fn copied(&self, call: u32, method: &str, request: &[u8]) {
+        let _ = (call, method, request);
+    }
 }
 
 /// Listens at a server.

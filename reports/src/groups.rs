@@ -1,10 +1,10 @@
 //! Failures that are the same failure.
 //!
-//! A failed run belongs to the group of those with its kind (and the property that was violated),
-//! its source location and its message, where messages that differ only in numbers are the same:
-//! "server 2 committed 105 at index 7" and "server 0 committed 101 at index 3" are one finding. The
-//! run of the least iteration tells the group, so that the report does not depend on which process
-//! happened to end first.
+//! A failed run belongs to the group of those with its kind, its source location and its message,
+//! where messages that differ only in numbers are the same: "server 2 committed 105 at index 7" and
+//! "server 0 committed 101 at index 3" are one finding. One bug violates a property, or stops
+//! progress, in many words, so there the message does not count at all. The run of the least
+//! iteration tells the group, so that the report does not depend on which process ended first.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -40,11 +40,12 @@ pub struct Key {
 impl Key {
     /// The key of `failure`.
     pub fn of(failure: &Failure) -> Self {
+        let words_count = failure.property.is_none() && failure.kind != FailureKind::Liveness;
         Self {
             kind: failure.kind,
             property: failure.property.as_deref().map(cut),
-            location: failure.location.as_deref().map(cut),
-            shape: shape(&cut(&failure.message)),
+            location: failure.location.as_deref().filter(|_| words_count).map(cut),
+            shape: if words_count { shape(&cut(&failure.message)) } else { String::new() },
         }
     }
 }
@@ -189,6 +190,9 @@ fn tail(lines: &[String]) -> Vec<String> {
     lines[lines.len().saturating_sub(OUTPUT_LINES)..].iter().map(short).collect()
 }
 
+/// What stands between the numbers of a list.
+const BETWEEN_NUMBERS: [&str; 6] = [", ", ",", ";", " and ", " ", "-"];
+
 /// `message` with each number replaced by `#`, and each list of numbers, too: what is left when
 /// indices, terms, servers and times differ from run to run.
 pub(crate) fn shape(message: &str) -> String {
@@ -200,9 +204,12 @@ pub(crate) fn shape(message: &str) -> String {
             continue;
         }
         while rest.next_if(|c| c.is_ascii_alphanumeric() || *c == '.').is_some() {}
-        // "#, #" is a list of numbers, and lists differ in length.
-        if shape.ends_with("#, ") {
-            shape.truncate(shape.len() - 2);
+        // Lists differ in length, and "servers 1 and 2" is a longer list than "server 1".
+        let in_list = |between| shape.strip_suffix(between).filter(|it| it.ends_with('#'));
+        if let Some(list) = BETWEEN_NUMBERS.into_iter().find_map(in_list) {
+            shape.truncate(list.len());
+        } else if let Some(singular) = shape.strip_suffix("servers ") {
+            shape = format!("{singular}server #");
         } else {
             shape.push('#');
         }
@@ -220,6 +227,23 @@ mod tests {
         assert_eq!(shape("servers [0, 1, 2] agree"), shape("servers [3, 4] agree"));
         assert_eq!(shape("after 1.25s"), shape("after 350ms"));
         assert_eq!(shape("hash 0x1f2e"), shape("hash 0x9"));
+        assert_eq!(shape("it reads \"2;3;7;\""), shape("it reads \"9;\""));
+        assert_eq!(shape("not at servers 0, 2 and 3"), shape("not at server 1"));
+    }
+
+    #[test]
+    fn a_violated_property_is_the_same_whatever_the_words_say() {
+        use FailureKind::{Check, Liveness, Safety};
+        let of = |kind, property: Option<&str>, message: &str| {
+            let property = property.map(Into::into);
+            Key::of(&Failure { property, ..Failure::new(kind, message) })
+        };
+        let election = of(Safety, Some("election safety"), "servers 1 and 2 lead term 3");
+        assert_eq!(election, of(Safety, Some("election safety"), "two leaders in term 4"));
+        assert_ne!(election, of(Safety, Some("log matching"), "servers 1 and 2 lead term 3"));
+        assert_eq!(of(Liveness, None, "a"), of(Liveness, None, "b"));
+        assert_eq!(of(Check, None, "index 1"), of(Check, None, "index 2"));
+        assert_ne!(of(Check, None, "a"), of(Check, None, "b"));
     }
 
     #[test]

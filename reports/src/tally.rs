@@ -149,7 +149,7 @@ impl Aggregate {
             servers: *servers,
             rpcs: count(Column::Rpcs),
             bytes: count(Column::Bytes),
-            commits: count(Column::Commits),
+            commits: sample.counts(Column::Commits).map(|spread| spread.median),
         })
     }
 

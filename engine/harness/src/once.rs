@@ -130,6 +130,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
         rpcs: network.map_or(0, Network::total_count),
         bytes: network.map_or(0, Network::total_bytes),
         commits: tally.commits,
+        lacks_log: !tally.has_log,
         steps: stats.steps,
         // A world that had to be interrupted cannot say what it hashed.
         trace_hash: match (request.clock, stats.hash) {

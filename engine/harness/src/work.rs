@@ -28,11 +28,15 @@ impl Work {
     /// When this harness does not know it.
     pub(crate) fn find(harness: Harness, request: &Request) -> Result<Self, NoRun> {
         if let Some(scenario) = &request.scenario {
-            let explorer = harness
-                .explorer(&request.test)
-                .ok_or(NoRun("its `LAB` has no `explorer`".into()))?;
-            let scenario = scenario.parse().map(|scenario| Self::Scenario(explorer, scenario));
-            return scenario.map_err(|why| NoRun(format!("no scenario: {why}")));
+            let scenario: Scenario =
+                scenario.parse().map_err(|why| NoRun(format!("no scenario: {why}")))?;
+            let explorer = harness.explorer(&request.test, &scenario).ok_or_else(|| {
+                NoRun(scenario.contract.as_ref().map_or_else(
+                    || "its `LAB` has no `explorer`".into(),
+                    |kind| format!("no `LAB` has an `explorer` for the contract `{kind}`"),
+                ))
+            })?;
+            return Ok(Self::Scenario(explorer, scenario));
         }
         let none = || NoRun(format!("this harness has no test `{}`", request.test));
         let (suite, test) = harness.find(&request.test).ok_or_else(none)?;

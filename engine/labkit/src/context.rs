@@ -22,6 +22,8 @@ pub struct Tally {
     pub servers: u32,
     /// Log entries committed so far.
     pub commits: u64,
+    /// Whether the test counts commits at all.
+    pub has_log: bool,
     /// Things that a person should know although they are no failure; each text once.
     pub warnings: Vec<String>,
     /// The step the test is at, with its round where the test goes round.
@@ -306,7 +308,7 @@ impl Context {
 
     /// Says how many log entries are committed by now.
     pub fn set_commits(&self, commits: u64) {
-        self.with(|state| state.tally.commits = commits);
+        self.with(|state| (state.tally.commits, state.tally.has_log) = (commits, true));
     }
 
     /// Says who knows how closely the run is watched.

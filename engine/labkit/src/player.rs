@@ -3,14 +3,16 @@
 use std::collections::VecDeque;
 
 use labrt::thread;
-use labrt::time::{Duration, Instant};
-pub use scenario::Trigger;
+use labrt::time::{Duration, Instant, MAX_DRIFT_PERCENT};
+pub use scenario::{Access, Trigger};
 use scenario::{
-    Action, Back, Event, Millis, Scenario, TRIGGER_TIMEOUT, TRIGGER_TIMEOUT_IN_ALL, Victim,
+    Action, Back, Event, Holds, Millis, Scenario, TRIGGER_TIMEOUT, TRIGGER_TIMEOUT_IN_ALL, Victim,
 };
 
-use crate::cluster::{ServerId, Servers, name_servers};
+use crate::cluster::{Hold, Messages, ServerId, Servers, name_servers};
 use crate::{Cluster, Result};
+
+const _: () = assert!(scenario::event::MAX_DRIFT_PERCENT.cast_unsigned() == MAX_DRIFT_PERCENT);
 
 const NONE_IN_TIME: &str = ": there was none in time";
 
@@ -20,7 +22,14 @@ pub trait Workload {
     /// history: `: server 2 accepts 7`.
     fn submit(&mut self, servers: &[ServerId], count: u32) -> String;
 
-    /// The running server that `leader` stands for.
+    /// Lets `client` begin so many calls, without waiting for them. Returns whether it did: a
+    /// client that is still in a call need not.
+    fn call(&mut self, client: ServerId, access: Access, count: u32) -> bool {
+        let _ = (client, access, count);
+        false
+    }
+
+    /// The running server that `leader` stands for. It must not wait for a paused server.
     fn leader(&self) -> Option<ServerId> {
         None
     }
@@ -36,7 +45,7 @@ pub trait Workload {
         let _ = server;
     }
 
-    /// It is connected.
+    /// A server is back: it was started and connected, or it was resumed.
     fn rejoined(&self) {}
 }
 
@@ -52,14 +61,18 @@ pub struct Player<'a, S: Servers, W> {
     crashed: VecDeque<ServerId>,
     /// Servers that run and are disconnected, likewise.
     disconnected: VecDeque<ServerId>,
+    /// Servers that are paused, likewise.
+    paused: VecDeque<ServerId>,
+    /// The holds that have not ended, the oldest first.
+    holds: VecDeque<Hold>,
 }
 
 impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
     /// A player of a cluster that has just been started.
     pub fn new(cluster: &'a Cluster<S>, workload: W) -> Self {
-        let (crashed, disconnected) = (VecDeque::new(), VecDeque::new());
+        let (crashed, disconnected, paused, holds) = Default::default();
         let (began, waited) = (Instant::now(), Duration::ZERO);
-        Self { cluster, workload, began, waited, crashed, disconnected }
+        Self { cluster, workload, began, waited, crashed, disconnected, paused, holds }
     }
 
     /// Gives the cluster the scenario's network, plays the scenario, and then heals everything.
@@ -74,6 +87,7 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
 
     /// Carries out the events, each at its time, and waits for the end of the scenario.
     pub fn play(&mut self, scenario: &Scenario) -> Result {
+        self.cluster.duplicate(scenario.network.duplicate);
         for Event { at, action } in &scenario.events {
             self.sleep_until(*at);
             let done = self.carry_out(action)?;
@@ -83,11 +97,11 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         Ok(())
     }
 
-    /// Makes the network reliable, and ends all partitions.
+    /// Makes the network reliable, and [heals](Cluster::heal) the cluster.
     pub fn heal_network(&self) {
         self.cluster.reliable(true);
         self.cluster.long_reordering(false);
-        self.cluster.mend();
+        self.cluster.heal();
     }
 
     /// Brings back every server that is away.
@@ -117,8 +131,18 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
     fn carry_out(&mut self, action: &Action) -> Result<String> {
         Ok(match action {
             Action::Submit { to, count } => {
-                let servers = self.find(*to);
+                let mut servers = self.find(*to);
+                servers.retain(|server| !self.cluster.is_paused(*server));
                 self.workload.submit(&servers, *count)
+            }
+            Action::Call { client, access, count } => {
+                let mut clients = self.find(*client);
+                clients.retain(|client| self.workload.call(*client, *access, *count));
+                match clients[..] {
+                    [] => ": still in a call".to_owned(),
+                    [client] => format!(": client {client}"),
+                    _ => format!(": {} clients", clients.len()),
+                }
             }
             Action::Crash(victim) => {
                 let servers = self.find(*victim);
@@ -166,7 +190,22 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
                 brought_back(*back, &servers)
             }
             Action::Partition(groups) => self.partition(groups),
-            Action::Cut { from, to } => self.cut(*from, *to),
+            Action::Cut { from, to } => self.cut(*from, *to, Cluster::cut),
+            Action::CutWithReplies { from, to } => self.cut(*from, *to, |cluster, from, to| {
+                cluster.cut(from, to);
+                cluster.cut_replies(from, to);
+            }),
+            Action::CutBothWays(one, other) => self.cut(*one, *other, Cluster::cut_both_ways),
+            Action::Hold(messages) => self.hold(messages),
+            Action::Release(holds) => self.end_holds(*holds, Hold::release),
+            Action::Discard(holds) => self.end_holds(*holds, Hold::discard),
+            Action::Pause(victim) => self.pause(*victim),
+            Action::Resume(back) => self.resume(*back),
+            Action::Drift(victim, percent) => {
+                let servers = self.find(*victim);
+                servers.iter().for_each(|server| self.cluster.drift(*server, *percent));
+                named(*victim, &servers)
+            }
             Action::Heal => {
                 self.cluster.mend();
                 self.connect(Back::All);
@@ -182,6 +221,8 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
             Victim::Server(server) => {
                 Some(server).filter(|server| self.cluster.is_running(*server)).into_iter().collect()
             }
+            Victim::Client(_) => self.one(victim).into_iter().collect(),
+            Victim::Clients => self.cluster.clients().collect(),
             Victim::Others => {
                 let leader = self.workload.leader();
                 let running = self.cluster.running().into_iter();
@@ -189,6 +230,15 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
             }
             Victim::All => self.cluster.running(),
             Victim::Next(trigger) => self.next_running(trigger).into_iter().collect(),
+        }
+    }
+
+    /// The single server or client that is meant, whether or not it runs.
+    fn one(&self, victim: Victim) -> Option<ServerId> {
+        match victim {
+            Victim::Server(server) => Some(server),
+            Victim::Client(client) => self.cluster.clients().nth(client),
+            _ => self.workload.leader(),
         }
     }
 
@@ -215,6 +265,7 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
     fn crash(&mut self, server: ServerId) {
         self.cluster.crash(server);
         self.disconnected.retain(|other| *other != server);
+        self.paused.retain(|other| *other != server);
         self.crashed.push_back(server);
     }
 
@@ -253,30 +304,74 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
     fn partition(&self, groups: &[Vec<Victim>]) -> String {
         let leader = groups.iter().flatten().any(|victim| *victim == Victim::Leader);
         let leader = leader.then(|| self.workload.leader()).flatten();
-        let one = |victim: &Victim| match victim {
-            Victim::Server(server) => Some(*server),
-            _ => leader,
-        };
+        let one = |it: &Victim| if *it == Victim::Leader { leader } else { self.one(*it) };
         let groups: Vec<Vec<ServerId>> =
             groups.iter().map(|group| group.iter().filter_map(one).collect()).collect();
         self.cluster.partition(&groups);
         leader.map_or_else(String::new, |leader| named(Victim::Leader, &[leader]))
     }
 
-    fn cut(&self, from: Victim, to: Victim) -> String {
-        let one = |victim| match victim {
-            Victim::Server(server) => Some(server),
-            _ => self.workload.leader(),
-        };
-        let (Some(from_server), Some(to_server)) = (one(from), one(to)) else {
+    fn cut(&self, from: Victim, to: Victim, cut: fn(&Cluster<S>, ServerId, ServerId)) -> String {
+        let (Some(sender), Some(receiver)) = (self.one(from), self.one(to)) else {
             return named(Victim::Leader, &[]);
         };
-        self.cluster.cut(from_server, to_server);
+        cut(self.cluster, sender, receiver);
         match (from, to) {
-            (Victim::Server(_), Victim::Server(_)) => String::new(),
-            (Victim::Server(_), _) => named(to, &[to_server]),
-            _ => named(from, &[from_server]),
+            (Victim::Leader, _) => named(from, &[sender]),
+            (_, Victim::Leader) => named(to, &[receiver]),
+            _ => String::new(),
         }
+    }
+
+    fn hold(&mut self, chosen: &scenario::Messages) -> String {
+        let mut messages =
+            if chosen.are_replies { Messages::replies() } else { Messages::requests() };
+        let mut whom = String::new();
+        for (victim, narrow) in
+            [chosen.from, chosen.to].into_iter().zip([Messages::from, Messages::to])
+        {
+            let Some(victim) = victim else { continue };
+            let Some(party) = self.one(victim) else { return named(Victim::Leader, &[]) };
+            messages = narrow(messages, party);
+            if victim == Victim::Leader {
+                whom = named(victim, &[party]);
+            }
+        }
+        let messages = chosen.method.as_deref().into_iter().fold(messages, Messages::method);
+        let messages = chosen.during.map(millis).into_iter().fold(messages, Messages::during);
+        self.holds.push_back(self.cluster.hold(messages));
+        whom
+    }
+
+    fn end_holds(&mut self, holds: Holds, end: fn(&Hold)) -> String {
+        let ending = if holds == Holds::All { self.holds.len() } else { self.holds.len().min(1) };
+        let ending: Vec<Hold> = self.holds.drain(..ending).collect();
+        let messages: usize = ending.iter().map(Hold::count).sum();
+        ending.iter().for_each(end);
+        match messages {
+            0 => ": nothing was held".to_owned(),
+            1 => ": 1 message".to_owned(),
+            many => format!(": {many} messages"),
+        }
+    }
+
+    fn pause(&mut self, victim: Victim) -> String {
+        let servers = self.find(victim);
+        for &server in servers.iter().filter(|server| !self.cluster.is_paused(**server)) {
+            self.cluster.pause(server);
+            self.paused.push_back(server);
+        }
+        named(victim, &servers)
+    }
+
+    fn resume(&mut self, back: Back) -> String {
+        let servers = of(&self.paused, back);
+        for server in &servers {
+            self.paused.retain(|other| other != server);
+            self.cluster.resume(*server);
+            self.workload.rejoined();
+        }
+        brought_back(back, &servers)
     }
 }
 

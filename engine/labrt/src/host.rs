@@ -2,7 +2,8 @@
 //!
 //! One of its threads stands for a guest. It [waits](Notify) until there is something for the guest
 //! or the guest wants to run, [stands still](stand_still) while the guest does, and lets the time
-//! [pass] that this took.
+//! [pass] that this took. All times here are on the clock of that thread's
+//! [machine](crate::machine), which so becomes the guest's.
 //!
 //! ```
 //! use labrt::host::{self, Notify};
@@ -63,8 +64,8 @@ pub fn pass(time: Duration, worked: Duration) {
     }
 }
 
-/// The moment at which another thread of the world wants to run, on the world's clock: now, if one
-/// can; none when all wait for each other or for the running one.
+/// The moment at which another thread of the world wants to run: now, if one can;
+/// none when all wait for each other or for the running one.
 pub fn next_event() -> Option<Duration> {
     let sim = context::sim_in_task()?;
     let next = sim.next_event();
@@ -126,8 +127,7 @@ impl Notify {
         }
     }
 
-    /// Waits for a notification, or until that moment on the world's clock. One thread does so at a
-    /// time.
+    /// Waits for a notification, or until that moment. One thread does so at a time.
     #[track_caller]
     pub fn wait(&self, until: Option<Duration>) {
         let is_notified = matches!(std::mem::take(&mut *self.state()), State::Notified);

@@ -3,6 +3,10 @@
 //! In a simulated world a moment is a number of virtual nanoseconds since the world began; each
 //! step of a thread costs one virtual microsecond, and otherwise time passes only while all threads
 //! wait. In the real world it is the wall clock.
+//!
+//! In a test with clock faults each server has a clock of its own, which runs fast or slow by up to
+//! [`MAX_DRIFT_PERCENT`]. A server may also be paused at any point, for any time; its clock then
+//! goes on.
 
 use std::fmt;
 use std::ops::{Add, AddAssign, Sub, SubAssign};
@@ -12,6 +16,13 @@ pub use std::time::Duration;
 
 use crate::context::{self, Current};
 use crate::{real, trace};
+
+/// The most by which a server's clock runs fast or slow, in percent: while 100 ms pass, it shows
+/// between 90 and 110. A clock never jumps and never goes back.
+///
+/// Sleeps and time-outs follow the server's clock. So a lease that others honour for 300 ms is safe
+/// for 300 ms × 90 / 110 = 245 ms, counted from when its holder asked for it.
+pub const MAX_DRIFT_PERCENT: u32 = 10;
 
 /// A moment on the world's clock, as [`std::time::Instant`].
 ///
@@ -50,7 +61,7 @@ impl Instant {
         let since_start = match context::current() {
             Current::Sim(sim) => {
                 sim.point(trace::CLOCK, 0, 0, Location::caller());
-                Duration::from_nanos(sim.now())
+                Duration::from_nanos(sim.local_now())
             }
             Current::Real => real::process_time(),
         };

@@ -147,6 +147,7 @@ mod tests {
             rpcs: u64::MAX,
             bytes: u64::MAX,
             commits: u64::MAX,
+            lacks_log: true,
             steps: u64::MAX,
             trace_hash: "0".repeat(16),
         }

@@ -105,6 +105,9 @@ pub struct Record {
     pub bytes: u64,
     /// Log entries committed.
     pub commits: u64,
+    /// Whether the lab has no log, so that there are no commits to count.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_log: bool,
     /// Scheduling steps; 0 on the real clock.
     pub steps: u64,
     /// Hash of all events, 16 hexadecimal digits; empty on the real clock, and where the simulated
@@ -134,6 +137,7 @@ impl Record {
             rpcs: 0,
             bytes: 0,
             commits: 0,
+            lacks_log: false,
             steps: 0,
             trace_hash: String::new(),
         }
@@ -141,8 +145,8 @@ impl Record {
 
     /// Cost of the run, in the five numbers that a course asks for.
     pub fn figures(&self) -> Figures {
-        let Self { virtual_s, servers, rpcs, bytes, commits, .. } = *self;
-        Figures { virtual_s, servers, rpcs, bytes, commits }
+        let Self { virtual_s, servers, rpcs, bytes, commits, lacks_log, .. } = *self;
+        Figures { virtual_s, servers, rpcs, bytes, commits: (!lacks_log).then_some(commits) }
     }
 }
 
@@ -158,20 +162,21 @@ pub struct Figures {
     pub rpcs: u64,
     /// Bytes of requests and delivered replies, encoded.
     pub bytes: u64,
-    /// Log entries committed.
-    pub commits: u64,
+    /// Log entries committed; none where the lab has no log.
+    pub commits: Option<u64>,
 }
 
 impl Figures {
     /// RPCs, bytes and commits, as far as the lab has them: one without calls has none to count,
     /// and without a cluster nothing is committed. Some testers count neither bytes nor commits.
     pub fn traffic(&self) -> [Option<u64>; 3] {
-        let has_calls = self.rpcs > 0 || self.commits > 0;
-        let is_counted = self.bytes > 0 || self.commits > 0;
+        let has_commits = self.commits.is_some_and(|commits| commits > 0);
+        let has_calls = self.rpcs > 0 || has_commits;
+        let is_counted = self.bytes > 0 || has_commits;
         [
             has_calls.then_some(self.rpcs),
             is_counted.then_some(self.bytes),
-            (is_counted && self.servers > 0).then_some(self.commits),
+            self.commits.filter(|_| is_counted && self.servers > 0),
         ]
     }
 }
@@ -223,18 +228,21 @@ mod tests {
 
     #[test]
     fn figures_are_five_numbers() {
-        let figures = Figures { virtual_s: 3.5, servers: 3, rpcs: 120, bytes: 14_312, commits: 1 };
+        let figures =
+            Figures { virtual_s: 3.5, servers: 3, rpcs: 120, bytes: 14_312, commits: Some(1) };
         assert_eq!(figures.to_string(), "3.500 s, 3 servers, 120 RPCs, 14312 bytes, 1 commit");
-        let elections = Figures { commits: 0, ..figures };
+        let elections = Figures { commits: Some(0), ..figures };
         assert_eq!(elections.to_string(), "3.500 s, 3 servers, 120 RPCs, 14312 bytes, 0 commits");
     }
 
     #[test]
     fn figures_leave_out_what_a_lab_does_not_have() {
-        let figures = Figures { virtual_s: 3.5, servers: 4, rpcs: 0, bytes: 0, commits: 0 };
+        let figures = Figures { virtual_s: 3.5, servers: 4, rpcs: 0, bytes: 0, commits: Some(0) };
         assert_eq!(figures.to_string(), "3.500 s, 4 servers");
         assert_eq!(Figures { servers: 0, ..figures }.to_string(), "3.500 s");
         let network = Figures { servers: 0, rpcs: 120, bytes: 14_312, ..figures };
         assert_eq!(network.to_string(), "3.500 s, 120 RPCs, 14312 bytes");
+        let without_log = Figures { servers: 4, commits: None, ..network };
+        assert_eq!(without_log.to_string(), "3.500 s, 4 servers, 120 RPCs, 14312 bytes");
     }
 }

@@ -52,10 +52,8 @@ impl Scenario {
         for _ in 0..draw.within(1..=MOST) {
             scenario.change(&mut draw, other);
         }
-        let Self { servers, until, .. } = scenario;
-        let is_possible = |event: &Event| {
-            event.at <= until && event.action.servers().iter().all(|server| *server < servers)
-        };
+        let Self { servers, clients, until, .. } = scenario;
+        let is_possible = |event: &Event| event.at <= until && event.action.fits(servers, clients);
         scenario.events.retain(is_possible);
         scenario.events.sort_by_key(|event| event.at);
         scenario.events.truncate(MAX_EVENTS / 2);
@@ -111,9 +109,9 @@ mod tests {
 
     #[test]
     fn what_is_changed_can_be_read_and_is_seldom_the_same() {
-        let options = Options::default();
         let mut same = 0;
         for seed in 0..500 {
+            let options = Options::in_turn(seed);
             let [one, other] = [seed, seed + 1].map(|seed| Scenario::draw(seed, &options));
             let changed = one.changed(seed, &other);
             assert_eq!(changed.to_string().parse().as_ref(), Ok(&changed));

@@ -26,6 +26,15 @@ pub enum Action {
         /// How often, one right after the other; at least 1.
         count: u32,
     },
+    /// Clients make calls, one after the other. A client that is still in a call makes none.
+    Call {
+        /// A [`Victim::Client`], or [`Victim::Clients`].
+        client: Victim,
+        /// Whether the calls read or write.
+        access: Access,
+        /// How many; at least 1.
+        count: u32,
+    },
     /// Servers lose power. What they had saved stays.
     Crash(Victim),
     /// Servers lose power, and start again at once.
@@ -55,11 +64,69 @@ pub enum Action {
         /// The one whom they do not reach.
         to: Victim,
     },
+    /// Nothing travels from one server or client to another: no request and no reply.
+    CutWithReplies {
+        /// The one whose messages get lost.
+        from: Victim,
+        /// The one whom they do not reach.
+        to: Victim,
+    },
+    /// Nothing travels between two servers or clients.
+    CutBothWays(Victim, Victim),
     /// Ends all partitions and cuts, and connects every server that runs.
     Heal,
+    /// The network holds these messages until they are released or discarded.
+    Hold(Messages),
+    /// Held messages arrive.
+    Release(Holds),
+    /// Held messages are lost.
+    Discard(Holds),
+    /// No thread of these servers runs any more, while their clocks go on.
+    Pause(Victim),
+    /// Paused servers go on.
+    Resume(Back),
+    /// From now on the clocks of these servers run fast by so many percent, or slow if that is
+    /// negative; at most by [`MAX_DRIFT_PERCENT`].
+    Drift(Victim, i32),
 }
 
-/// Servers to which something is done.
+/// The bound on a clock's drift that labs are promised; `labrt` has the same.
+pub const MAX_DRIFT_PERCENT: i32 = 10;
+
+/// What a client's call does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Access {
+    /// It reads.
+    Read,
+    /// It writes a fresh value.
+    Write,
+}
+
+/// The messages that a hold takes. A `None` does not narrow the choice.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Messages {
+    /// Whether they are replies, and not requests.
+    pub are_replies: bool,
+    /// Their method, with or without its service.
+    pub method: Option<String>,
+    /// Their sender. A reply is sent by the server that was called.
+    pub from: Option<Victim>,
+    /// Their receiver.
+    pub to: Option<Victim>,
+    /// For how long messages are taken. Later ones pass.
+    pub during: Option<Millis>,
+}
+
+/// The holds that end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Holds {
+    /// The one that began first.
+    Oldest,
+    /// All of them.
+    All,
+}
+
+/// Servers or clients to which something is done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Victim {
     /// The leader at that moment: of the servers that run and claim to lead, the one of the highest
@@ -67,6 +134,10 @@ pub enum Victim {
     Leader,
     /// This server.
     Server(usize),
+    /// This client, counted from 0.
+    Client(usize),
+    /// Every client.
+    Clients,
     /// Every server that runs but the leader; every one when nobody leads.
     Others,
     /// Every server that runs.
@@ -131,23 +202,54 @@ pub enum Back {
 impl Action {
     /// The servers that it names by their numbers.
     pub fn servers(&self) -> Vec<usize> {
-        let named = |victim: &Victim| match victim {
-            Victim::Server(server) => Some(*server),
-            _ => None,
-        };
-        match self {
-            Self::Submit { to, .. } => named(to).into_iter().collect(),
-            Self::Crash(victim) | Self::Restart(victim) | Self::Disconnect(victim) => {
-                named(victim).into_iter().collect()
-            }
-            Self::Start(Back::Server(server)) | Self::Connect(Back::Server(server)) => {
-                vec![*server]
-            }
-            Self::Partition(groups) => groups.iter().flatten().filter_map(named).collect(),
-            Self::Cut { from, to } => [from, to].into_iter().filter_map(named).collect(),
-            Self::Start(_) | Self::Connect(_) | Self::Heal | Self::CrashAfterSave { .. } => {
+        let named = |victim| if let Victim::Server(server) = victim { Some(server) } else { None };
+        self.victims().into_iter().filter_map(named).collect()
+    }
+
+    /// The clients that it names by their numbers.
+    pub fn clients(&self) -> Vec<usize> {
+        let named = |victim| if let Victim::Client(client) = victim { Some(client) } else { None };
+        self.victims().into_iter().filter_map(named).collect()
+    }
+
+    /// Whether a cluster of so many servers and clients has all that it names.
+    pub fn fits(&self, servers: usize, clients: usize) -> bool {
+        self.victims().into_iter().all(|victim| victim.fits(servers, clients))
+    }
+
+    fn victims(&self) -> Vec<Victim> {
+        match *self {
+            Self::Submit { to: one, .. }
+            | Self::Call { client: one, .. }
+            | Self::Crash(one)
+            | Self::Restart(one)
+            | Self::Disconnect(one)
+            | Self::Pause(one)
+            | Self::Drift(one, _) => vec![one],
+            Self::Start(back) | Self::Connect(back) | Self::Resume(back) => match back {
+                Back::Server(server) => vec![Victim::Server(server)],
+                Back::Longest | Back::All => Vec::new(),
+            },
+            Self::Partition(ref groups) => groups.concat(),
+            Self::Cut { from, to }
+            | Self::CutWithReplies { from, to }
+            | Self::CutBothWays(from, to) => vec![from, to],
+            Self::Hold(Messages { from, to, .. }) => from.into_iter().chain(to).collect(),
+            Self::Heal | Self::CrashAfterSave { .. } | Self::Release(_) | Self::Discard(_) => {
                 Vec::new()
             }
+        }
+    }
+}
+
+impl Victim {
+    /// Whether a cluster of so many servers and clients has it.
+    pub(crate) fn fits(self, servers: usize, clients: usize) -> bool {
+        match self {
+            Self::Server(server) => server < servers,
+            Self::Client(client) => client < clients,
+            Self::Clients => clients > 0,
+            Self::Leader | Self::Others | Self::All | Self::Next(_) => true,
         }
     }
 }

@@ -18,6 +18,8 @@ pub struct Network {
     pub reply_loss: u32,
     /// Replies that come 0.2 to 2.2 s late, in percent.
     pub late: u32,
+    /// Requests between servers that arrive a second time, up to 2 s later, in percent.
+    pub duplicate: u32,
     /// Whether a call to a server that cannot be reached may hang for up to 7 s before it fails,
     /// instead of up to 0.1 s.
     pub hangs: bool,
@@ -34,8 +36,8 @@ impl Network {
 
     /// How many kinds of conditions are not at zero.
     pub fn conditions(&self) -> usize {
-        let Self { latency_ms, delay_ms, loss, reply_loss, late, hangs } = *self;
-        let figures = [latency_ms, delay_ms, loss, reply_loss, late];
+        let Self { latency_ms, delay_ms, loss, reply_loss, late, duplicate, hangs } = *self;
+        let figures = [latency_ms, delay_ms, loss, reply_loss, late, duplicate];
         figures.iter().filter(|figure| **figure > 0).count() + usize::from(hangs)
     }
 }

@@ -6,27 +6,31 @@
 //! events and shorter pauses. Each candidate is smaller by [`size`], so asking again comes to an
 //! end.
 
+use std::collections::BTreeSet;
+
 use crate::event::{Action, Event, Millis, Victim};
 use crate::{Network, Scenario};
 
-/// A measure that every candidate lowers: events, servers, commands, conditions, named members of
-/// groups, time in milliseconds; the first that differs decides.
+/// A measure that every candidate lowers: events, servers and clients, commands, conditions, named
+/// members of groups, time in milliseconds; the first that differs decides.
 pub fn size(scenario: &Scenario) -> (usize, usize, u64, usize, usize, u32, u64) {
     let members = |event: &Event| match &event.action {
         Action::Partition(groups) => groups.iter().map(Vec::len).sum(),
         Action::Submit { to: Victim::All | Victim::Others, .. }
         | Action::Crash(Victim::All | Victim::Others)
         | Action::Restart(Victim::All | Victim::Others)
-        | Action::Disconnect(Victim::All | Victim::Others) => 1,
+        | Action::Disconnect(Victim::All | Victim::Others)
+        | Action::Call { client: Victim::Clients, .. } => 1,
         _ => 0,
     };
     (
         scenario.events.len(),
-        scenario.servers,
+        scenario.servers + scenario.clients,
         scenario.commands(),
         scenario.network.conditions()
             + usize::from(scenario.apply_ms > 0)
-            + usize::from(scenario.snapshots > 0),
+            + usize::from(scenario.snapshots > 0)
+            + usize::from(scenario.value_bytes > 0),
         scenario.events.iter().map(members).sum(),
         scenario.until.0,
         scenario.events.iter().map(|event| u64::from(event.at.0)).sum(),
@@ -70,30 +74,33 @@ fn without_events(scenario: &Scenario, boldness: usize) -> impl Iterator<Item = 
     })
 }
 
-/// With fewer servers, without the events of those that are gone.
+/// With fewer servers or fewer clients, without the events of those that are gone.
 fn with_fewer_servers(scenario: &Scenario) -> impl Iterator<Item = Scenario> + '_ {
-    (1..scenario.servers).filter(|servers| servers % 2 == 1 && *servers > 1).map(move |servers| {
+    let Scenario { servers, clients, .. } = *scenario;
+    let fewer_servers = (3..servers).step_by(2).map(move |servers| (servers, clients));
+    let fewer_clients: BTreeSet<usize> = [1, 2, clients / 2, clients.saturating_sub(1)].into();
+    let fewer_clients = fewer_clients.into_iter().filter(move |it| (1..clients).contains(it));
+    let sizes = fewer_servers.chain(fewer_clients.map(move |clients| (servers, clients)));
+    sizes.map(move |(servers, clients)| {
         let events = scenario.events.iter().filter_map(|event| {
-            let action = among(&event.action, servers)?;
+            let action = among(&event.action, servers, clients)?;
             Some(Event { action, ..event.clone() })
         });
-        Scenario { servers, events: events.collect(), ..scenario.clone() }
+        Scenario { servers, clients, events: events.collect(), ..scenario.clone() }
     })
 }
 
-/// The action as far as it is about servers below `servers`.
-fn among(action: &Action, servers: usize) -> Option<Action> {
+/// The action as far as a cluster of so many servers and clients has what it names.
+fn among(action: &Action, servers: usize, clients: usize) -> Option<Action> {
     if let Action::Partition(groups) = action {
-        let there =
-            |victim: &Victim| !matches!(victim, Victim::Server(server) if *server >= servers);
         let groups: Vec<Vec<Victim>> = groups
             .iter()
-            .map(|group| group.iter().copied().filter(there).collect())
+            .map(|group| group.iter().copied().filter(|it| it.fits(servers, clients)).collect())
             .filter(|group: &Vec<Victim>| !group.is_empty())
             .collect();
         return (!groups.is_empty()).then_some(Action::Partition(groups));
     }
-    action.servers().iter().all(|server| *server < servers).then(|| action.clone())
+    action.fits(servers, clients).then(|| action.clone())
 }
 
 /// With a network that does less, or state machines that take no time.
@@ -107,6 +114,7 @@ fn with_fewer_conditions(scenario: &Scenario) -> impl Iterator<Item = Scenario> 
         Network { loss: 0, ..network },
         Network { reply_loss: 0, ..network },
         Network { late: 0, ..network },
+        Network { duplicate: 0, ..network },
         Network { hangs: false, ..network },
     ];
     let prompt = Scenario { apply_ms: 0, ..scenario.clone() };
@@ -116,6 +124,7 @@ fn with_fewer_conditions(scenario: &Scenario) -> impl Iterator<Item = Scenario> 
         .map(move |network| Scenario { network, ..scenario.clone() })
         .chain((scenario.apply_ms > 0).then_some(prompt))
         .chain((scenario.snapshots > 0).then(|| Scenario { snapshots: 0, ..scenario.clone() }))
+        .chain((scenario.value_bytes > 0).then(|| Scenario { value_bytes: 0, ..scenario.clone() }))
 }
 
 /// With one event made simpler.
@@ -141,6 +150,11 @@ fn simpler(action: &Action) -> Vec<Action> {
                 simpler.push(Action::Submit { to: Victim::Leader, count: *count });
             }
             simpler
+        }
+        &Action::Call { client, access, count } => {
+            let one = Action::Call { client: Victim::Client(0), access, count };
+            let fewer = (count > 1).then_some(Action::Call { client, access, count: count / 2 });
+            fewer.into_iter().chain((client == Victim::Clients).then_some(one)).collect()
         }
         Action::Crash(victim) if wide(victim) => vec![Action::Crash(Victim::Leader)],
         Action::Restart(victim) if wide(victim) => vec![Action::Restart(Victim::Leader)],
@@ -204,7 +218,7 @@ mod tests {
     #[test]
     fn every_candidate_is_smaller_and_can_be_read() {
         for seed in 0..40 {
-            let scenario = Scenario::draw(seed, &Options::default());
+            let scenario = Scenario::draw(seed, &Options::in_turn(seed));
             for candidate in candidates(&scenario, seed as usize) {
                 assert!(size(&candidate) < size(&scenario), "{candidate}\nof\n{scenario}");
                 assert_eq!(candidate.to_string().parse(), Ok(candidate));

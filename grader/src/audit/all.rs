@@ -115,7 +115,7 @@ impl EntryAuditor<'_> {
         findings
     }
 
-    /// Explores the faulty Rafts, one after the other, if it is wanted.
+    /// Explores the bugs of each lab that can be, one after the other, if it is wanted.
     pub(crate) fn explore_all(&self, entries: &[AnyEntry], findings: &mut Findings) -> Result<()> {
         let Some(time) = self.plan.explore else { return Ok(()) };
         for bug in &mut findings.bugs {
@@ -124,7 +124,7 @@ impl EntryAuditor<'_> {
                 _ => None,
             });
             if let Some(entry) = entry
-                && entry.lab == crate::lab::Labs::explored()
+                && entry.lab.is_explorable()
                 && bug.status != BugStatus::Broken
                 && let Some(explored) = self.explore(entry, time)?
             {

@@ -136,7 +136,8 @@ impl EntryAuditor<'_> {
         )?;
         // The references give no warnings, so one tells of the bug as well as a failure.
         let (seed, ends_at_warnings) = (self.plan.seed, true);
-        let search = Search { time: Some(time), seed, ends_at_warnings, ..Search::default() };
+        let search =
+            Search { time: Some(time), seed, ends_at_warnings, ..Search::of(packaged.lab) };
         let shares = Shares::new(self.plan.jobs.shares());
         let jobs = self.plan.jobs;
         let holder = shares.join();

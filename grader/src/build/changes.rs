@@ -130,7 +130,7 @@ fn add(catalogue: &mut Catalogue, id: &str, description: String) -> Result<(), S
         place
     });
     let suite = &mut catalogue.suites[place];
-    let mut explored = Labs::all().each().filter(|lab| !lab.explore_servers.is_empty());
+    let mut explored = Labs::explorable();
     if suite.kind != SuiteKind::Runs || !explored.any(|lab| suite.tests_kind(&lab.contracts[0])) {
         return Err(format!("`{name}` cannot play one; name another suite, or a new one"));
     }

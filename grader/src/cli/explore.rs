@@ -7,7 +7,7 @@ use protocol::Policy;
 
 use super::SubmissionArgs;
 use super::batch::{BatchArgs, ShardArgs};
-use super::values::{self, Count, Span};
+use super::values::{self, Count, Faults, Span};
 
 /// `grader explore`.
 #[derive(Debug, Args)]
@@ -16,6 +16,8 @@ use super::values::{self, Count, Span};
 // They are for labs in Go, and refused with a reason.
 #[command(mut_arg("tests", |arg| arg.hide(true)), mut_arg("race", |arg| arg.hide(true)))]
 pub(crate) struct ExploreArgs {
+    /// The lab to explore: raft, kv, or one of the course's [default: the course's last, or raft]
+    pub(crate) lab: Option<String>,
     /// Which submission.
     #[command(flatten)]
     pub(crate) submission: SubmissionArgs,
@@ -33,10 +35,14 @@ pub(crate) struct ExploreArgs {
     /// Whether servers have processes of their own.
     #[command(flatten)]
     pub(crate) isolation: super::batch::IsolationArgs,
-    /// Cluster sizes to choose from for each run [default: 1,2,3,5,7]
+    /// Cluster sizes to choose from for each run [default: the lab's; 1,2,3,5,7 for Raft]
     #[arg(long, env = "GRADER_SERVERS", value_name = "N,N", hide_env_values = true)]
     #[arg(value_delimiter = ',', value_parser = values::servers, allow_hyphen_values = true)]
     pub(crate) servers: Vec<usize>,
+    /// Faults to draw beside crashes, partitions and an unreliable network: all, none, or some of
+    /// hold, duplicate, link, pause, clock [default: the lab's; all for raft and kv]
+    #[arg(long, env = "GRADER_FAULTS", value_name = "KIND,KIND", hide_env_values = true)]
+    pub(crate) faults: Option<Faults>,
     /// How the simulated scheduler picks the next thread: `fifo`, `random`, `random:N`, `pct` or
     /// `pct:D:L` [default: a different one for each run]
     #[arg(long, value_name = "POLICY")]

@@ -154,6 +154,22 @@ pub(crate) fn servers(text: &str) -> Result<usize> {
     number.with_context(|| format!("expected numbers of servers from 1 to {MAX_SERVERS}: `3,5,7`"))
 }
 
+/// The optional faults of an exploration.
+#[derive(Clone, Debug)]
+pub(crate) struct Faults(pub(crate) Vec<scenario::OptionalFault>);
+
+impl FromStr for Faults {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        match text {
+            "all" => Ok(Self(scenario::OptionalFault::ALL.into())),
+            "none" => Ok(Self(Vec::new())),
+            _ => text.split(',').map(|it| it.trim().parse()).collect::<Result<_, _>>().map(Self),
+        }
+    }
+}
+
 /// In a settings file a seed may also be a string, for the sake of hexadecimal and of 2^63.
 impl<'de> Deserialize<'de> for Seed {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {

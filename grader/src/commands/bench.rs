@@ -226,7 +226,7 @@ fn explore_runs_per_s(harness: &Harness, interrupt: &Interrupt) -> Result<f64> {
     let search = Search {
         runs: Some(EXPLORED),
         seed: SEED,
-        options: Options { servers: vec![5], until: Some(Millis(10_000)), snapshots: false },
+        options: Options { servers: vec![5], until: Some(Millis(10_000)), ..Options::default() },
         keep_going: true,
         ..Search::default()
     };

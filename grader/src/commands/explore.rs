@@ -19,6 +19,7 @@ use crate::explore::plan::{ExplorePlan, Search};
 use crate::explore::progress;
 use crate::explore::shards::{self, OtherShards};
 use crate::explore::shrink::shrink;
+use crate::lab::{Lab, Labs};
 use crate::plan::Base;
 use crate::session::about;
 use crate::session::replay_line::Origin;
@@ -62,6 +63,9 @@ pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
         exit::unless_closed(json.write(exploration::json(&found).as_bytes()))?;
     }
     shown?;
+    if found.outcome == Conclusion::NothingFound && !plan.is_part {
+        explorer.left_out().iter().try_for_each(|what| screen.print(&format!("note: {what}\n")))?;
+    }
     // Whoever joins the parts judges them.
     let code = if plan.is_part { PASSED } else { code(&found) };
     Ok(explorer.interrupt.signal().map_or(code, exit::interrupted))
@@ -96,6 +100,20 @@ impl Explorer<'_> {
             interrupted: self.interrupt.signal().is_some(),
         };
         Ok(account(search, about, findings))
+    }
+
+    /// What could be explored and was not, unless the flags have left it out.
+    fn left_out(&self) -> Option<String> {
+        let Search { lab, options, .. } = &self.plan.search;
+        if options.faults.is_empty() && !self.plan.has_faults && lab.folder.is_some() {
+            return Some(
+                "`--faults all` also draws held and duplicate messages, pauses and more".into(),
+            );
+        }
+        let builds_on_it = |other: &&Lab| other.starter.builds_on.as_deref() == Some(lab.name);
+        let mut others = Labs::explorable().filter(builds_on_it).filter(|_| !self.plan.has_lab);
+        let other = others.find(|other| self.workers.implements(&other.contracts[0]))?.name;
+        Some(format!("this explored {}; `grader explore {other}` explores {other}", lab.name))
     }
 
     /// Makes violations smaller. Those of a shard stay as they are: others may have the same.
@@ -140,9 +158,10 @@ fn heading(plan: &ExplorePlan, search: &Search, harness: &Harness) -> String {
         Shard::ALL => String::new(),
         shard => format!(", shard {shard}"),
     };
+    let lab = if plan.has_lab { format!("{} ", search.lab.name) } else { String::new() };
     let much: Vec<String> = [runs, time].into_iter().flatten().collect();
     format!(
-        "{}: exploring for {}, {} at a time, {} server{}, {policy}, seed {}{shard}\n",
+        "{}: exploring {lab}for {}, {} at a time, {} server{}, {policy}, seed {}{shard}\n",
         harness.catalogue.submission,
         much.join(" or "),
         plan.jobs.simulated(),

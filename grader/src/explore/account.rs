@@ -17,7 +17,7 @@ use super::drawn::DrawnRun;
 use super::findings::{self, Ended, Findings};
 use super::plan::Search;
 use super::shrink::Shrunk;
-use crate::lab::Labs;
+use crate::lab::RAFT;
 use crate::session::replay_line::{Origin, ReplayLine, ReplayTarget};
 use crate::session::{EXPLORE, about};
 
@@ -38,7 +38,9 @@ pub(crate) struct About<'a> {
 /// joined with others.
 pub(crate) fn account(search: &Search, about: About<'_>, mut findings: Findings) -> Exploration {
     let About { submission, origin, terms, sandbox, started, interrupted } = about;
-    let (violations, lab) = (findings.violations(), Labs::explored());
+    let (violations, lab) = (findings.violations(), search.lab);
+    let suites = &lab.starter.suites;
+    let suite = suites.iter().find(|suite| *suite == lab.name).or(suites.first());
     let found = Exploration {
         schema: SCHEMA.to_owned(),
         tool: about::tool(),
@@ -48,7 +50,7 @@ pub(crate) fn account(search: &Search, about: About<'_>, mut findings: Findings)
         outcome: Conclusion::Undetermined,
         interrupted,
         servers: search.options.servers.clone(),
-        suite: lab.starter.suites.first().filter(|_| lab.folder.is_some()).cloned(),
+        suite: suite.filter(|_| lab.name != RAFT).cloned(),
         policy: search.policy,
         runs: findings.runs,
         commits: findings.commits,

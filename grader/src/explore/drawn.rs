@@ -1,15 +1,13 @@
-//! One run: drawn, made, and the way in which it fails.
+//! One run: drawn and made.
 
 use std::sync::Arc;
 
 use protocol::{Clock, Failure, FailureKind, Isolation, Policy, Request};
-use reports::groups::Key;
 use runner::shares::{Holder, Load};
 use runner::{Allowance, CancelToken, Program, RunResult};
 use scenario::{Options, Scenario};
 
 use crate::build::Harness;
-use crate::lab::Labs;
 use crate::plan::jobs::Jobs;
 use crate::plan::seeds;
 use crate::session::EXPLORE;
@@ -72,16 +70,6 @@ pub(super) fn policy_of(seed: u64) -> Policy {
     POLICIES[(draw % POLICIES.len() as u64) as usize]
 }
 
-/// The way in which a run fails. A violated property and missing progress are the same whatever the
-/// words say; of other failures the words count, without the numbers in them.
-pub(crate) fn way(failure: &Failure) -> Key {
-    let property = failure.property.clone();
-    if property.is_none() && failure.kind != FailureKind::Liveness {
-        return Key::of(failure);
-    }
-    Key::of(&Failure { property, ..Failure::new(failure.kind, "") })
-}
-
 /// Whether a failure says nothing about the submission.
 pub(crate) fn is_undetermined(failure: &Failure) -> bool {
     failure.kind.says_nothing() || failure.kind == FailureKind::Killed
@@ -99,8 +87,8 @@ pub(crate) struct ExploreWorkers<'a> {
     program: Program,
     /// Resources of a run, which has one process unless all are isolated.
     allowance: Allowance,
-    /// Whether the submission takes snapshots.
-    pub(crate) has_snapshots: bool,
+    /// The kinds of the contracts that the submission implements.
+    kinds: Vec<String>,
     /// Runs at a time.
     pub(crate) jobs: Jobs,
     /// Their part of the machine.
@@ -113,11 +101,14 @@ impl<'a> ExploreWorkers<'a> {
         let isolation = harness.isolation.unwrap_or(Isolation::Full).of_run(false, Clock::Sim);
         let allowance = Allowance { nodes: true, ..Allowance::for_test(Clock::Sim, 0.0) };
         let implemented = harness.catalogue.suites.iter().filter(|suite| suite.implemented);
-        let mut kinds = implemented.filter_map(|suite| suite.needs.as_ref());
-        let has_snapshots =
-            kinds.any(|kind| Labs::explored().explore_snapshots.as_ref() == Some(kind));
+        let kinds = implemented.filter_map(|suite| suite.needs.clone()).collect();
         let (program, allowance) = (harness.program(), allowance.with(isolation));
-        Self { program, allowance, has_snapshots, jobs, holder }
+        Self { program, allowance, kinds, jobs, holder }
+    }
+
+    /// Whether the submission implements the contract of this kind.
+    pub(crate) fn implements(&self, kind: &String) -> bool {
+        self.kinds.contains(kind)
     }
 
     /// Makes the runs that `next` gives, each known by a number, and hands each end to `on_end`,
@@ -196,23 +187,7 @@ where
 
 #[cfg(test)]
 mod tests {
-    use FailureKind::{Check, Liveness, Safety};
-
     use super::*;
-
-    #[test]
-    fn a_violated_property_is_the_same_whatever_the_words_say() {
-        let of = |kind, property: Option<&str>, message: &str| {
-            let property = property.map(Into::into);
-            way(&Failure { property, ..Failure::new(kind, message) })
-        };
-        let election = of(Safety, Some("election safety"), "servers 1 and 2 lead term 3");
-        assert_eq!(election, of(Safety, Some("election safety"), "two leaders in term 4"));
-        assert_ne!(election, of(Safety, Some("log matching"), "servers 1 and 2 lead term 3"));
-        assert_eq!(of(Liveness, None, "a"), of(Liveness, None, "b"));
-        assert_eq!(of(Check, None, "index 1"), of(Check, None, "index 2"));
-        assert_ne!(of(Check, None, "a"), of(Check, None, "b"));
-    }
 
     #[test]
     fn a_run_follows_from_the_base_seed_and_its_number() {

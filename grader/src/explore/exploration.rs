@@ -42,7 +42,8 @@ pub(super) fn each(
     let is_over =
         || search.time.is_some_and(|time| workers.holder.used().saturating_sub(begin) >= time);
     let enough = AtomicBool::new(false);
-    let options = Options { snapshots: workers.has_snapshots, ..search.options.clone() };
+    let snapshots = search.lab.explore_snapshots.iter().any(|kind| workers.implements(kind));
+    let options = Options { snapshots, ..search.options.clone() };
     let search = &Search { options, ..search.clone() };
     let guide = Guide::new(search);
     let ends = || enough.load(Ordering::Relaxed) || cancel.is_cancelled() || is_over();

@@ -10,7 +10,7 @@ use reports::properties::Properties;
 use runner::RunResult;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::drawn::{DrawnRun, is_undetermined, way};
+use super::drawn::{DrawnRun, is_undetermined};
 
 /// The findings of all runs.
 #[derive(Debug, Default)]
@@ -127,7 +127,7 @@ impl Findings {
             }
             return;
         }
-        let way = way(&ended.failure);
+        let way = Key::of(&ended.failure);
         match self.violations.get_mut(&way) {
             None => drop(self.violations.insert(way, Violation { run, runs: 1, ended })),
             Some(known) => {

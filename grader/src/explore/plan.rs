@@ -1,5 +1,6 @@
 //! The flags of `grader explore`, resolved.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use crate::cli::ExploreArgs;
 use crate::cli::values::{Count, Seed};
 use crate::exit::Result;
 use crate::intake;
-use crate::lab::Labs;
+use crate::lab::{Lab, Labs};
 use crate::plan::isolation;
 use crate::plan::jobs::Jobs;
 use crate::plan::submission::Source;
@@ -23,6 +24,9 @@ use crate::plan::{self, Base};
 const TIME: Duration = Duration::from_mins(1);
 /// Time for making a violation smaller, unless the flags say otherwise.
 pub(super) const SHRINK: Duration = Duration::from_secs(20);
+
+/// The name of the optional faults among the terms.
+pub(super) const FAULTS: &str = "--faults";
 
 /// How much is done to make a violation smaller.
 #[derive(Clone, Copy, Debug)]
@@ -36,6 +40,8 @@ pub(crate) struct Effort {
 /// Which runs are made, and how many.
 #[derive(Clone, Debug)]
 pub(crate) struct Search {
+    /// The lab that is explored.
+    pub(crate) lab: &'static Lab,
     /// Most runs; none for as many as there is time for.
     pub(crate) runs: Option<u64>,
     /// Longest time; none for as long as the runs take.
@@ -56,10 +62,23 @@ pub(crate) struct Search {
 
 impl Default for Search {
     fn default() -> Self {
-        let servers = Labs::explored().explore_servers.clone();
-        let options = Options { servers, ..Options::default() };
+        Self::of(Labs::explored())
+    }
+}
+
+impl Search {
+    /// A search without end, as the `lab.toml` of `lab` describes it.
+    pub(crate) fn of(lab: &'static Lab) -> Self {
+        let options = Options {
+            servers: lab.explore_servers.clone(),
+            clients: lab.explore_clients.clone(),
+            faults: lab.explore_faults.clone(),
+            contract: (lab != Labs::explored()).then(|| lab.contracts[0].clone()),
+            ..Options::default()
+        };
         let (runs, time, policy, shard) = (None, None, None, Shard::default());
         Self {
+            lab,
             runs,
             time,
             seed: 0,
@@ -70,9 +89,7 @@ impl Default for Search {
             shard,
         }
     }
-}
 
-impl Search {
     /// Most runs that are made here; none for as many as there is time for.
     pub(crate) fn own_runs(&self) -> Option<u64> {
         self.runs.map(|runs| self.shard.runs(0, runs))
@@ -98,6 +115,10 @@ pub(crate) struct ExplorePlan {
     pub(crate) merge: Vec<PathBuf>,
     /// Whether the base seed was given, and not drawn.
     pub(crate) has_seed: bool,
+    /// Whether the lab was named.
+    pub(crate) has_lab: bool,
+    /// Whether the optional faults were named.
+    pub(crate) has_faults: bool,
     /// Whether everything is built, and nothing run.
     pub(crate) no_run: bool,
     /// Path of the JSON report; `-` for standard output.
@@ -111,13 +132,18 @@ impl ExplorePlan {
         let settings = &base.settings;
         let runs = args.runs.map(Count::get);
         let time = args.time.map(|span| span.0).or(runs.is_none().then_some(TIME));
-        let mut options = Search::default().options;
+        let lab = args.lab.as_deref().map_or(Ok(Labs::explored()), Labs::to_explore)?;
+        let mut options = Search::of(lab).options;
+        if let Some(faults) = &args.faults {
+            options.faults.clone_from(&faults.0);
+        }
         if !args.servers.is_empty() {
             options.servers = args.servers;
         }
         let seed = args.batch.seed.or(settings.seed);
         let shard = args.shard.with_seed(seed)?;
         let search = Search {
+            lab,
             runs,
             time,
             seed: plan::base_seed(seed)?,
@@ -147,6 +173,8 @@ impl ExplorePlan {
             is_part: shard.is_some(),
             merge: args.merge,
             has_seed: seed.is_some(),
+            has_lab: args.lab.is_some(),
+            has_faults: args.faults.is_some(),
             no_run: args.no_run,
             json: args.json.or_else(|| shard.map(part)),
         })
@@ -157,12 +185,15 @@ impl ExplorePlan {
         let Search { runs, time, seed, options, policy, keep_going, .. } = &self.search;
         let servers: Vec<String> = options.servers.iter().map(ToString::to_string).collect();
         let time = time.map(|time| humantime::format_duration(time).to_string());
+        let faults: BTreeSet<String> = options.faults.iter().map(ToString::to_string).collect();
         let mut terms = terms::from([
             ("the grader's version", env!("CARGO_PKG_VERSION").to_owned()),
             ("--seed", Seed(*seed).to_string()),
             ("--runs", runs.map_or_else(String::new, |runs| runs.to_string())),
             ("--for", time.unwrap_or_default()),
             ("--servers", servers.join(",")),
+            (FAULTS, Vec::from_iter(faults).join(",")),
+            ("the lab's contract", options.contract.clone().unwrap_or_default()),
             ("--policy", policy.map_or_else(String::new, |policy| policy.to_string())),
             ("--keep-going", keep_going.to_string()),
         ]);

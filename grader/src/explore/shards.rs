@@ -16,9 +16,8 @@ use reports::terms::{self, Terms};
 use reports::units::rounded;
 
 use super::account::told;
-use super::drawn::way;
 use super::findings::UNJUDGED;
-use super::plan::ExplorePlan;
+use super::plan::{ExplorePlan, FAULTS};
 use crate::exit::{self, Result, SETUP, Stop};
 use crate::files::{self, FOUND_CAP, Links};
 use crate::terminal;
@@ -43,6 +42,10 @@ impl OtherShards {
                 .map_err(|why| Stop::new(SETUP, format!("{} {why:#}", file.display())))?;
             if !plan.has_seed {
                 (plan.search.seed, plan.has_seed) = (found.seed.0, true);
+            }
+            // The releases drew no optional faults.
+            if !plan.has_faults && found.part.iter().any(|part| !part.terms.contains_key(FAULTS)) {
+                plan.search.options.faults.clear();
             }
             if found.interrupted {
                 let file = file.display();
@@ -136,7 +139,7 @@ pub(crate) fn join(mut parts: Vec<Exploration>) -> Exploration {
 
 /// Adds a violation to those that fail in the same way, which are told by the earliest run.
 fn add(violations: &mut BTreeMap<Key, Violation>, violation: Violation) {
-    let way = way(&violation.found.failure);
+    let way = Key::of(&violation.found.failure);
     let Some(known) = violations.get_mut(&way) else {
         violations.insert(way, violation);
         return;

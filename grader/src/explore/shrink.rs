@@ -11,10 +11,11 @@ use std::sync::PoisonError;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use reports::groups::Key;
 use runner::{CancelToken, RunResult};
 use scenario::{Millis, shrink};
 
-use super::drawn::{DrawnRun, ExploreWorkers, way};
+use super::drawn::{DrawnRun, ExploreWorkers};
 use super::findings::Ended;
 use super::plan::Effort;
 use super::progress::show_shrunk;
@@ -186,7 +187,7 @@ impl Shrinking<'_> {
     }
 
     fn is_same(&self, result: &RunResult) -> bool {
-        result.failure().is_some_and(|failure| way(failure) == way(&self.best.failure))
+        result.failure().is_some_and(|failure| Key::of(failure) == Key::of(&self.best.failure))
     }
 }
 

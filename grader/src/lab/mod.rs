@@ -8,6 +8,7 @@ use std::sync::{LazyLock, OnceLock};
 
 use anyhow::{Context, anyhow, ensure};
 use protocol::{SuiteInfo, SuiteKind};
+use scenario::OptionalFault;
 use serde::Deserialize;
 use toml::Table;
 
@@ -42,6 +43,12 @@ pub(crate) struct Lab {
     /// Sizes of the clusters that an exploration draws; none where it is not explored.
     #[serde(default)]
     pub(crate) explore_servers: Vec<usize>,
+    /// Numbers of clients that an exploration draws; none where its scenarios have no clients.
+    #[serde(default)]
+    pub(crate) explore_clients: Vec<usize>,
+    /// The optional faults that its solutions must survive.
+    #[serde(default, deserialize_with = "faults")]
+    pub(crate) explore_faults: Vec<OptionalFault>,
     /// Kind of the contract whose solutions get scenarios with snapshots, too.
     pub(crate) explore_snapshots: Option<String>,
     /// The package that `grader new` writes.
@@ -61,6 +68,11 @@ fn name<'a, D: serde::Deserializer<'a>>(from: D) -> Result<Name, D::Error> {
     let name = String::deserialize(from)?;
     let wrong = || serde::de::Error::custom("a lab's name has only a to z, digits and hyphens");
     is_name(&name).then(|| &*name.leak()).ok_or_else(wrong)
+}
+
+fn faults<'a, D: serde::Deserializer<'a>>(from: D) -> Result<Vec<OptionalFault>, D::Error> {
+    let names = Vec::<String>::deserialize(from)?;
+    names.iter().map(|name| name.parse().map_err(serde::de::Error::custom)).collect()
 }
 
 /// Whether `text` can be the name of a lab, a suite or a test.
@@ -103,6 +115,9 @@ impl Lab {
         let is_size = |servers| (1..=scenario::MAX_SERVERS).contains(servers);
         let most = scenario::MAX_SERVERS;
         ensure!(lab.explore_servers.iter().all(is_size), "a cluster has 1 to {most} servers");
+        let most = scenario::MAX_CLIENTS;
+        let is_size = |clients| (1..=most).contains(clients);
+        ensure!(lab.explore_clients.iter().all(is_size), "a cluster has 1 to {most} clients");
         for (path, text) in files() {
             match path.strip_prefix("starter/") {
                 Some("README.md") => text.clone_into(&mut lab.starter.readme),
@@ -148,6 +163,11 @@ impl Lab {
             let module = if joins_base { String::new() } else { self.module() + "/" };
             (format!("src/{module}{name}"), text.as_str())
         })
+    }
+
+    /// Whether scenarios can be played to it.
+    pub(crate) fn is_explorable(&self) -> bool {
+        !self.explore_servers.is_empty()
     }
 
     /// Whether the suite runs solutions of it.
@@ -233,9 +253,25 @@ impl Labs {
         Some(Self(&Self::all().0[BUILT_IN.len()..])).filter(|labs| !labs.0.is_empty())
     }
 
-    /// The lab that is explored: the last one that can be, so a course's own before Raft.
+    /// The lab that is explored unless another is named: the course's last that can be, or Raft.
     pub(crate) fn explored() -> &'static Lab {
-        Self::all().0.iter().rfind(|lab| !lab.explore_servers.is_empty()).expect("Raft can be")
+        let is_default = |lab: &&Lab| lab.folder.is_some() || lab.name == RAFT;
+        Self::explorable().filter(is_default).last().expect("Raft can be")
+    }
+
+    /// The labs that can be explored.
+    pub(crate) fn explorable() -> impl Iterator<Item = &'static Lab> + Clone {
+        Self::all().each().filter(|lab| lab.is_explorable())
+    }
+
+    /// The lab of this name, if it can be explored.
+    pub(crate) fn to_explore(text: &str) -> Result<&'static Lab> {
+        Self::explorable().find(|lab| lab.name == text).ok_or_else(|| {
+            let names: Vec<&str> = Self::explorable().map(|lab| lab.name).collect();
+            let (meant, names) = (hint(text, names.iter().copied()), names.join(", "));
+            let text = text.escape_debug();
+            Stop::usage(format!("no lab `{text}` can be explored{meant}; name one of {names}"))
+        })
     }
 
     /// The lab of this name, or all of ours.

@@ -132,18 +132,20 @@ fn undetermined(page: &mut Page, undetermined: &Undetermined) {
 
 fn closing(page: &mut Page, exploration: &Exploration) {
     let Exploration { runs, mixes, virtual_s, wall_s, commits, .. } = exploration;
+    // A lab without a log has none.
+    let commits =
+        if *commits > 0 { format!("; {}", plural(*commits, "commit")) } else { String::new() };
     page.blank();
     page.wrapped(
         0,
         &format!(
             "{} in {} ({:.0} a second), {} of simulated time, {} of faults, workloads and \
-             policies; {}",
+             policies{commits}",
             plural(*runs, "run"),
             duration(*wall_s),
             *runs as f64 / wall_s.max(f64::EPSILON),
             duration(*virtual_s),
             plural(*mixes, "distinct combination"),
-            plural(*commits, "commit"),
         ),
     );
     if let Some(sandbox) = &exploration.sandbox {

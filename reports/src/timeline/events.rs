@@ -309,7 +309,7 @@ fn way_there(event: &Event, request: &Request, answered_ns: Option<u64>) -> Tran
         // It was cut off only later: it had been handled by then.
         _ if answered_ns.is_some() => Fate::Arrives,
         model::Fate::Answered | model::Fate::Open => Fate::Open,
-        model::Fate::Lost => Fate::Lost,
+        model::Fate::Lost | model::Fate::Held => Fate::Lost,
         model::Fate::Unreachable => Fate::Unreachable,
         model::Fate::CutOff => Fate::CutOff,
     };
@@ -321,7 +321,7 @@ fn way_back(answer: &Answer) -> Transit {
         Arrival::After(ns) => (micros(ns), Fate::Arrives),
         Arrival::Open => (0, Fate::Open),
         Arrival::Lost => (0, Fate::Lost),
-        Arrival::Discarded => (0, Fate::TooLate),
+        Arrival::Discarded | Arrival::OfHeld(_) | Arrival::OfDuplicate(_) => (0, Fate::TooLate),
     };
     Transit { peer: number(answer.from), takes_us, fate }
 }

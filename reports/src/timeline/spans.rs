@@ -168,7 +168,7 @@ fn state(cluster: &Cluster, servers: usize, modes: &BTreeSet<String>) -> Option<
         None if cluster.has_cuts() => parts.push("some links are cut".to_owned()),
         None => {}
     }
-    parts.extend(modes.iter().cloned());
+    parts.extend(modes.iter().cloned().chain(cluster.faults().map(|fault| words(&fault))));
     (!parts.is_empty()).then(|| (parts.join("; "), groups))
 }
 

@@ -1,6 +1,6 @@
 //! Running servers and their connections, as the test arranges it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::model::{Driven, Server};
 
@@ -11,6 +11,8 @@ pub(crate) struct Cluster {
     connected: BTreeSet<Server>,
     /// Links that are cut: from, to.
     cut: BTreeSet<(Server, Server)>,
+    /// The other faults that last, by their numbers.
+    faults: BTreeMap<u32, String>,
 }
 
 impl Cluster {
@@ -35,8 +37,19 @@ impl Cluster {
                 self.cut.insert((*from, *to));
             }
             Driven::Mend => self.cut.clear(),
+            Driven::Fault { number, begins: true, text } => {
+                self.faults.insert(*number, text.clone());
+            }
+            Driven::Fault { number, .. } => {
+                self.faults.remove(number);
+            }
             Driven::Network { .. } => {}
         }
+    }
+
+    /// The holds, pauses, drifts, duplicates and lost replies that are in force, in words.
+    pub(crate) fn faults(&self) -> impl Iterator<Item = String> {
+        self.faults.values().cloned()
     }
 
     /// Whether `server` runs.

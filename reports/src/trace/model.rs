@@ -158,6 +158,15 @@ pub enum Driven {
     },
     /// Nothing is cut any more.
     Mend,
+    /// A fault begins or ends that lasts: a hold, a pause, a drift, duplicates, lost replies.
+    Fault {
+        /// The number that its beginning and its end share.
+        number: u32,
+        /// Whether it begins.
+        begins: bool,
+        /// What is done, in words.
+        text: String,
+    },
     /// A mode of the network is switched.
     Network {
         /// Which.
@@ -222,6 +231,8 @@ pub enum Fate {
     Answered,
     /// It is lost on its way.
     Lost,
+    /// The network holds it, and its call fails. It may arrive later.
+    Held,
     /// It reaches nobody: one of the two is disconnected or down.
     Unreachable,
     /// One of the two is disconnected or crashed before there is an answer.
@@ -229,9 +240,9 @@ pub enum Fate {
 }
 
 impl Fate {
-    /// Whether the request is known never to be answered.
+    /// Whether the request is known to bring its caller no answer.
     pub fn has_failed(self) -> bool {
-        matches!(self, Self::Lost | Self::Unreachable | Self::CutOff)
+        matches!(self, Self::Lost | Self::Held | Self::Unreachable | Self::CutOff)
     }
 }
 
@@ -263,6 +274,10 @@ pub enum Arrival {
     Lost,
     /// Nobody waits for it any more.
     Discarded,
+    /// It has no caller: it answers a request that was held for so many virtual nanoseconds.
+    OfHeld(u64),
+    /// It has no caller: it answers a duplicate of a request of so many virtual nanoseconds ago.
+    OfDuplicate(u64),
 }
 
 /// How a call ends for its caller.
@@ -283,6 +298,8 @@ pub struct CallEnd {
 pub enum Failed {
     /// The request was lost.
     RequestLost,
+    /// The network holds the request.
+    RequestHeld,
     /// The answer was lost.
     ReplyLost,
     /// The request reached nobody.

@@ -138,6 +138,8 @@ struct Call {
     sent_ns: u64,
     request: usize,
     answer: Option<usize>,
+    /// For a request that arrives late or again: what becomes of its answer.
+    copy: Option<Arrival>,
 }
 
 impl Reader {
@@ -198,9 +200,11 @@ impl Reader {
             | TraceEvent::Disconnect
             | TraceEvent::Cut
             | TraceEvent::Mend
+            | TraceEvent::Fault
             | TraceEvent::Reliable
             | TraceEvent::LongDelays
             | TraceEvent::LongReordering => self.tell_driven(event, line)?,
+            TraceEvent::Released | TraceEvent::Duplicate => self.tell_copy(event, line)?,
             _ if self.trace.servers > 0 => self.tell_network(event, line)?,
             _ => return None,
         }
@@ -237,6 +241,10 @@ impl Reader {
             TraceEvent::Disconnect => Driven::Disconnect(server(line)?),
             TraceEvent::Cut => Driven::Cut { from: server(line)?, to: line.data.try_into().ok()? },
             TraceEvent::Mend => Driven::Mend,
+            TraceEvent::Fault => {
+                let (number, begins, text) = (line.object, line.data != 0, line.text.clone());
+                Driven::Fault { number, begins, text }
+            }
             _ => Driven::Network { mode: NetworkMode::of(event)?, on: line.data != 0 },
         };
         if let Driven::Start(server) = driven {
@@ -273,7 +281,8 @@ impl Reader {
         let fate = if self.cluster.reaches(from, to) { Fate::Open } else { Fate::Unreachable };
         let request = Request { call, to, message, fate, is_idle };
         let place = self.trace.events.len();
-        self.calls.insert(call, Call { sent_ns: line.ns, request: place, answer: None });
+        let places = Call { sent_ns: line.ns, request: place, answer: None, copy: None };
+        self.calls.insert(call, places);
         self.push(line.ns, Some(from), EventKind::Request(request));
         Some(())
     }
@@ -290,8 +299,9 @@ impl Reader {
         // The next events show the good of it; the role shows that there is a new leader.
         let is_idle = asked.as_ref().is_some_and(|(_, message)| accepts_heartbeat(message, &reply));
         let place = self.trace.events.len();
-        let mut arrival = Arrival::Open;
-        if let Some(request) = self.request_mut(call) {
+        let copy = self.calls.get(&call).and_then(|call| call.copy);
+        let mut arrival = copy.unwrap_or(Arrival::Open);
+        if let Some(request) = self.request_mut(call).filter(|_| copy.is_none()) {
             request.is_idle &= is_idle && role.is_none();
             match request.fate {
                 Fate::CutOff => arrival = Arrival::Discarded,
@@ -307,12 +317,29 @@ impl Reader {
         Some(())
     }
 
+    /// Joins a request that arrives late or again to the event at which it was sent.
+    fn tell_copy(&mut self, event: TraceEvent, line: &Line) -> Option<()> {
+        let first = u32::try_from(line.data).ok()?;
+        let Call { sent_ns, request, .. } = *self.calls.get(&first)?;
+        let age_ns = line.ns.saturating_sub(sent_ns);
+        let copy = if event == TraceEvent::Released {
+            let held = self.request_mut(first)?;
+            (held.call, held.fate) = (line.object, Fate::Held);
+            Arrival::OfHeld(age_ns)
+        } else {
+            Arrival::OfDuplicate(age_ns)
+        };
+        self.calls.insert(line.object, Call { sent_ns, request, answer: None, copy: Some(copy) });
+        Some(())
+    }
+
     /// Tells the fate of a call in the network. The network's own account of ends and servers says
     /// nothing new.
     fn tell_network(&mut self, event: TraceEvent, line: &Line) -> Option<()> {
         let failed = match event {
             TraceEvent::Unreachable => Some(Failed::Unreachable),
             TraceEvent::RequestLost => Some(Failed::RequestLost),
+            TraceEvent::RequestHeld => Some(Failed::RequestHeld),
             TraceEvent::ReplyLost => Some(Failed::ReplyLost),
             TraceEvent::CutOff => Some(Failed::CutOff),
             TraceEvent::Receive => None,
@@ -334,6 +361,7 @@ impl Reader {
             Some(Failed::ReplyLost) => self.set_arrival(line.object, Arrival::Lost),
             Some(Failed::Unreachable) => self.set_fate(line.object, Fate::Unreachable),
             Some(Failed::RequestLost) => self.set_fate(line.object, Fate::Lost),
+            Some(Failed::RequestHeld) => self.set_fate(line.object, Fate::Held),
             Some(Failed::CutOff) => self.set_fate(line.object, Fate::CutOff),
         }
         let outcome = CallEnd { call: line.object, to, failed, took_ns };
@@ -364,7 +392,7 @@ impl Reader {
     }
 
     fn set_arrival(&mut self, call: u32, arrival: Arrival) {
-        let answer = self.calls.get(&call).and_then(|call| call.answer);
+        let answer = self.calls.get(&call).and_then(|it| it.answer.filter(|_| it.copy.is_none()));
         if let Some(answer) = answer
             && let EventKind::Answer(answer) = &mut self.trace.events[answer].what
         {

@@ -127,7 +127,7 @@ fn is_vote(message: &Message) -> bool {
 /// Whether the answer does not arrive soon.
 fn is_impaired(arrival: Arrival) -> bool {
     match arrival {
-        Arrival::Lost | Arrival::Discarded => true,
+        Arrival::Lost | Arrival::Discarded | Arrival::OfHeld(_) | Arrival::OfDuplicate(_) => true,
         Arrival::After(ns) => ns >= LATE_NS,
         Arrival::Open => false,
     }

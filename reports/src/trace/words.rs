@@ -113,9 +113,12 @@ fn request(message: &Message, to: &[(Server, Fate)]) -> String {
     for server in with(&[Fate::Answered, Fate::Open]) {
         let _ = write!(text, " {server}");
     }
-    for (fate, word) in
-        [(Fate::Unreachable, "unreachable"), (Fate::Lost, "lost"), (Fate::CutOff, "cut off")]
-    {
+    for (fate, word) in [
+        (Fate::Unreachable, "unreachable"),
+        (Fate::Lost, "lost"),
+        (Fate::Held, "held"),
+        (Fate::CutOff, "cut off"),
+    ] {
         let servers = with(&[fate]);
         if !servers.is_empty() {
             let _ = write!(text, " ({word}: {})", list(&servers));
@@ -208,6 +211,12 @@ fn answer(answer: &Answer) -> (TextStyle, String) {
     match answer.arrival {
         Arrival::Lost => text.push_str(" (answer lost)"),
         Arrival::Discarded => text.push_str(" (too late)"),
+        Arrival::OfHeld(ns) => {
+            let _ = write!(text, " (request held for {})", seconds(ns));
+        }
+        Arrival::OfDuplicate(ns) => {
+            let _ = write!(text, " (duplicate, {} late)", seconds(ns));
+        }
         Arrival::After(ns) if ns >= LATE_NS => {
             let _ = write!(text, " (answer takes {})", seconds(ns));
         }
@@ -222,6 +231,7 @@ fn outcome(outcome: &CallEnd) -> String {
     match failed {
         None => format!("← {to} after {took}"),
         Some(Failed::RequestLost) => format!("✗ {to} after {took}: request lost"),
+        Some(Failed::RequestHeld) => format!("✗ {to} after {took}: request held"),
         Some(Failed::ReplyLost) => format!("✗ {to} after {took}: answer lost"),
         Some(Failed::Unreachable) => format!("✗ {to} after {took}: unreachable"),
         Some(Failed::CutOff) => format!("✗ {to} after {took}: cut off"),
@@ -253,6 +263,7 @@ fn actions(driven: &[&Driven]) -> String {
             Driven::Disconnect(server) if goes_down(*server) => continue,
             Driven::Disconnect(server) => ("disconnect", server.to_string()),
             Driven::Cut { from, to } => (CUT, format!("{from}→{to}")),
+            Driven::Fault { text, .. } => (text.as_str(), String::new()),
             Driven::Mend => ("mend all links", String::new()),
             Driven::Network { mode: NetworkMode::Reliable, on } => {
                 ("make the network", if *on { "reliable" } else { "unreliable" }.to_owned())

@@ -8,6 +8,7 @@ use labrt::trace;
 use protocol::trace::TraceEvent;
 use rand::RngExt;
 
+use super::faults::Link;
 use super::saves::SaveCrash;
 use super::{Change, Cluster, Life, ServerId, Servers};
 
@@ -73,6 +74,16 @@ impl<S: Servers> Cluster<S> {
         }
     }
 
+    /// Cuts the link between `one` and `other`, so that nothing travels on it.
+    pub fn cut_both_ways(&self, one: ServerId, other: ServerId) {
+        for (from, to) in [(one, other), (other, one)] {
+            // Nobody calls a client.
+            if to < self.size() {
+                self.cut(from, to);
+            }
+        }
+    }
+
     /// Lets servers reach only those of their own group; those in no group are one more. A client
     /// in no group reaches all. Ends what was cut before.
     pub fn partition(&self, groups: &[Vec<ServerId>]) {
@@ -98,6 +109,7 @@ impl<S: Servers> Cluster<S> {
     /// Ends everything that was cut, and all partitions.
     pub fn mend(&self) {
         trace::emit(TraceEvent::Mend, 0, 0, format_args!("mend all links"));
+        self.mend_replies();
         let network = self.ctx().network();
         let mut places = self.0.places.lock();
         for from in self.servers().chain(self.clients()) {
@@ -175,6 +187,12 @@ impl<S: Servers> Cluster<S> {
         let name: Arc<str> = format!("{:016x}", labrt::rand::rng().random::<u64>()).into();
         let end = network.make_end(Arc::clone(&name));
         network.connect(&name, Arc::clone(&self.0.names[to]));
-        (self.lab().tap(from, to, end), name)
+        let link = Link {
+            faults: Arc::clone(&self.0.faults),
+            caller: from.server,
+            server: to,
+            is_between_servers: from.server < self.size(),
+        };
+        (self.lab().tap(from, to, end.intercepted(Arc::new(link))), name)
     }
 }

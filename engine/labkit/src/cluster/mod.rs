@@ -10,10 +10,16 @@
 //! | module | what |
 //! | --- | --- |
 //! | `links` | connects and disconnects servers |
+//! | `holds` | holds chosen messages, and releases them later |
+//! | `faults` | duplicates requests, loses replies, and heals everything |
+//! | `machines` | pauses a server, and lets its clock drift |
 //! | `saves` | crashes one right after a save |
 //! | `objects` | servers that are the objects of a contract: what most labs need |
 
+mod faults;
+mod holds;
 mod links;
+mod machines;
 mod objects;
 mod saves;
 
@@ -28,6 +34,8 @@ use labrt::trace;
 use protocol::trace::{ServerName, TraceEvent};
 use rand::RngExt;
 
+use self::faults::Faults;
+pub use self::holds::{Hold, Messages};
 pub use self::links::Sent;
 pub use self::objects::{Objects, Words};
 use self::saves::SaveCrash;
@@ -107,6 +115,7 @@ struct Shared<S: Servers> {
     /// The names of servers and clients on the network and on their threads: "server 2".
     names: Vec<Arc<str>>,
     places: Lock<Vec<Place<S::Instance>>>,
+    faults: Arc<Lock<Faults>>,
     lab: S,
 }
 
@@ -159,6 +168,7 @@ impl<S: Servers> Cluster<S> {
             servers,
             names: nodes.clone().map(|node| name(node).into()).collect(),
             places: Lock::new(nodes.clone().map(|node| place(shared, node)).collect()),
+            faults: Arc::default(),
             lab: lab(),
         }));
         nodes.clone().try_for_each(|node| cluster.start(node))?;
@@ -293,6 +303,8 @@ impl<S: Servers> Cluster<S> {
         self.disconnect(server);
         trace(event, server, verb);
         self.cut_off(life);
+        // Its threads must be able to end.
+        self.resume(server);
         self.lab().changed(Change::Ending(life));
         let (persister, save_crash) = {
             let place = &mut self.0.places.lock()[server];
@@ -395,3 +407,6 @@ impl<S: Servers> fmt::Debug for Cluster<S> {
 fn trace(event: TraceEvent, server: ServerId, verb: &str) {
     trace::emit(event, server as u32, 0, format_args!("{verb} server {server}"));
 }
+
+#[cfg(test)]
+mod tests;

@@ -142,7 +142,7 @@ impl<T> Receiver<T> {
         at: &'static Location<'static>,
     ) -> Result<T, RecvTimeoutError> {
         let Current::Sim(sim) = context::current() else { return wait_in_vain(timeout) };
-        let deadline = timeout.map(|timeout| sim.now().saturating_add(nanos(timeout)));
+        let deadline = timeout.map(|timeout| sim.local_now().saturating_add(nanos(timeout)));
         sim.point(trace::RECEIVE, self.id(), 0, at);
         loop {
             match self.poll(sim) {
@@ -150,7 +150,7 @@ impl<T> Receiver<T> {
                 Err(TryRecvError::Disconnected) => return Err(RecvTimeoutError::Disconnected),
                 Err(TryRecvError::Empty) => {}
             }
-            if deadline.is_some_and(|deadline| deadline <= sim.now()) {
+            if deadline.is_some_and(|deadline| deadline <= sim.local_now()) {
                 return Err(RecvTimeoutError::Timeout);
             }
             let until = [deadline, self.due()].into_iter().flatten().min();

@@ -238,7 +238,7 @@ fn select_sim(
     timeout: Option<Duration>,
     at: &'static Location<'static>,
 ) -> Option<usize> {
-    let deadline = timeout.map(|timeout| sim.now().saturating_add(nanos(timeout)));
+    let deadline = timeout.map(|timeout| sim.local_now().saturating_add(nanos(timeout)));
     sim.point(trace::SELECT, 0, cases.len() as u64, at);
     loop {
         let count = cases.len();
@@ -248,7 +248,7 @@ fn select_sim(
                 return Some(index);
             }
         }
-        if deadline.is_some_and(|deadline| deadline <= sim.now()) {
+        if deadline.is_some_and(|deadline| deadline <= sim.local_now()) {
             return None;
         }
         if let Some(index) = wait(sim, cases, deadline, at) {

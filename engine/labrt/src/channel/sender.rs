@@ -77,7 +77,7 @@ impl<T> Sender<T> {
     pub fn send_timeout(&self, message: T, timeout: Duration) -> Result<(), SendTimeoutError<T>> {
         match &self.target {
             Target::Queue(queue) => {
-                let deadline = queue.sim().now().saturating_add(nanos(timeout));
+                let deadline = queue.sim().local_now().saturating_add(nanos(timeout));
                 send(queue, message, Some(deadline), Location::caller())
             }
             Target::Real(sender) => sender.send_timeout(message, timeout),

@@ -29,7 +29,7 @@ use crate::time::{Duration, Instant, nanos};
 /// ```
 pub fn after(duration: Duration) -> Receiver<Instant> {
     match context::current() {
-        Current::Sim(sim) => simulated(sim.now().saturating_add(nanos(duration)), None),
+        Current::Sim(sim) => simulated(sim.local_now().saturating_add(nanos(duration)), None),
         Current::Real => real_timer(crossbeam_channel::after(duration)),
     }
 }
@@ -48,7 +48,7 @@ pub fn tick(period: Duration) -> Receiver<Instant> {
     assert!(!period.is_zero(), "a tick needs a period");
     match context::current() {
         Current::Sim(sim) => {
-            simulated(sim.now().saturating_add(nanos(period)), Some(nanos(period)))
+            simulated(sim.local_now().saturating_add(nanos(period)), Some(nanos(period)))
         }
         Current::Real => real_timer(crossbeam_channel::tick(period)),
     }
@@ -105,13 +105,13 @@ impl<T> Timer<T> {
     }
 
     pub(super) fn is_due(&self) -> bool {
-        context::sim().is_some_and(|sim| self.due().is_some_and(|due| due <= sim.now()))
+        context::sim().is_some_and(|sim| self.due().is_some_and(|due| due <= sim.local_now()))
     }
 
     /// Takes the message when its time has come.
     pub(super) fn poll(&self, sim: &Sim) -> Option<T> {
         let mut due = self.due.lock().unwrap_or_else(PoisonError::into_inner);
-        let now = sim.now();
+        let now = sim.local_now();
         let moment = due.filter(|moment| *moment <= now)?;
         *due = self.period.map(|period| {
             let missed = (now - moment) / period;

@@ -114,7 +114,7 @@ unsafe extern "C" fn clock_gettime(clock: libc::clockid_t, time: *mut libc::time
     };
     if let (Some(base_s), Some(sim)) = (base_s, context::sim_in_task()) {
         sim.point(trace::CLOCK, 0, 0, here());
-        let now = Duration::from_nanos(sim.now());
+        let now = Duration::from_nanos(sim.local_now());
         // SAFETY: the caller passes a place for the time.
         unsafe {
             (*time).tv_sec = base_s + now.as_secs().cast_signed();
@@ -178,7 +178,7 @@ unsafe extern "C" fn clock_nanosleep(
 /// Virtual nanoseconds from now until `ns` on `clock`.
 fn until(sim: &Sim, clock: libc::clockid_t, ns: u64) -> u64 {
     let base = if clock == libc::CLOCK_REALTIME { EPOCH_S as u64 * 1_000_000_000 } else { 0 };
-    ns.saturating_sub(base).saturating_sub(sim.now())
+    ns.saturating_sub(base).saturating_sub(sim.local_now())
 }
 
 /// Offers the other lab threads to go first.

@@ -19,6 +19,7 @@
 //! | [`findings`] | problems that are found, as verdicts and notes |
 //! | [`futex`] | waits of the standard library's own locks |
 //! | [`busy`] | threads that look again and again instead of waiting |
+//! | [`machines`] | servers that are paused, and clocks that drift |
 //! | [`outside`] | a world beside others: its host, and standing still |
 
 mod busy;
@@ -27,6 +28,7 @@ mod deadlock;
 mod findings;
 pub(crate) mod futex;
 pub(crate) mod locks;
+mod machines;
 mod outside;
 pub(crate) mod policy;
 mod scheduler;
@@ -197,9 +199,12 @@ impl Sim {
 
     /// Changes the server that the running thread belongs to; returns the one before.
     pub(crate) fn set_server(&self, server: Option<Arc<str>>) -> Option<Arc<str>> {
-        let mut core = self.core.borrow_mut();
-        let slot = core.slot;
-        std::mem::replace(&mut core.tasks.get_mut(slot).server, server)
+        let before = {
+            let core = &mut *self.core.borrow_mut();
+            std::mem::replace(&mut core.tasks.get_mut(core.slot).server, server)
+        };
+        self.wait_while_paused();
+        before
     }
 
     /// Changes the call that the running thread is in; returns the one before.

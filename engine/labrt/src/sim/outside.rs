@@ -83,14 +83,16 @@ impl Sim {
     /// Lets the time pass that somebody else took, who has worked for a part of it.
     pub(crate) fn pass(&self, ns: u64, worked: u64) {
         let mut core = self.core.borrow_mut();
-        core.now = core.now.saturating_add(ns);
+        core.now = core.now.max(core.to_world(core.to_local(core.now).saturating_add(ns)));
         core.steps += worked / STEP_NS;
         self.progress.store(core.steps, core.now);
     }
 
     /// When another thread wants to run, in virtual nanoseconds.
     pub(crate) fn next_event(&self) -> u64 {
-        self.core.borrow_mut().next_event()
+        let mut core = self.core.borrow_mut();
+        let next = core.next_event();
+        core.to_local(next)
     }
 
     /// Parks the running thread until no other can run before time passes.

@@ -115,6 +115,10 @@ pub(crate) struct Task {
     pub(crate) woken: Woken,
     /// When the current wait began, in virtual nanoseconds.
     pub(crate) since: u64,
+    /// The deadline of its last wait that had one, in virtual nanoseconds on its own clock.
+    pub(crate) deadline: u64,
+    /// Whether it is [off its machine](crate::machine::outside).
+    pub(crate) is_outside: bool,
     /// Where the thread last called into labrt.
     pub(crate) at: &'static Location<'static>,
     /// The thread's stack, while it sleeps by the standard library.
@@ -199,6 +203,8 @@ impl Tasks {
             wait: reused.map_or(0, |slot| self.slots[slot as usize].wait),
             woken: Woken::By(0),
             since: 0,
+            deadline: 0,
+            is_outside: false,
             at,
             stack: None,
             steps: 0,

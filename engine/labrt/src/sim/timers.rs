@@ -46,6 +46,13 @@ impl Timers {
         self.heap.retain(|Reverse((.., waiter))| keep(*waiter));
     }
 
+    /// Moves each timer for whose waiter `deadline` has a new one.
+    pub(crate) fn reschedule(&mut self, deadline: impl Fn(Waiter) -> Option<u64>) {
+        let moved =
+            |Reverse((at, order, waiter))| Reverse((deadline(waiter).unwrap_or(at), order, waiter));
+        self.heap = self.heap.drain().map(moved).collect();
+    }
+
     /// Drops the timers at the front that `is_stale`, so that time never jumps to one of them.
     pub(crate) fn skip(&mut self, is_stale: impl Fn(Waiter) -> bool) {
         while let Some(Reverse((.., waiter))) = self.heap.peek() {

@@ -100,7 +100,7 @@ impl Condvar {
             return (MutexGuard::from_std(data, mutex, at), timed_out);
         };
         let condvar = self.id.get(sim);
-        let deadline = timeout.map(|timeout| sim.now().saturating_add(nanos(timeout)));
+        let deadline = timeout.map(|timeout| sim.local_now().saturating_add(nanos(timeout)));
         let waiter = sim.enqueue_condvar(condvar);
         guard.let_go();
         let timed_out = sim.block(WaitFor::Condvar, condvar, deadline, at) == Woken::TimedOut;

@@ -105,7 +105,7 @@ impl<T> Slot<T> {
             match context::current() {
                 Current::Sim(sim) => {
                     let ns = u64::try_from(timeout.as_nanos()).unwrap_or(u64::MAX);
-                    let until = sim.now().saturating_add(ns);
+                    let until = sim.local_now().saturating_add(ns);
                     self.wait_sim(sim, WaitFor::Reply, Some(until), Location::caller());
                 }
                 Current::Real => self.wait_real(Some(Instant::now() + timeout)),

@@ -69,6 +69,8 @@ events! {
     /// A call fails because its server was removed or its end disabled before the handler ended.
     /// Data: 0.
     CutOff = 108, "cut off";
+    /// A call fails because the network holds its request. Data: 0.
+    RequestHeld = 109, "request held";
     /// A client end is made. Data: 0.
     MakeEnd = 110, "make end";
     /// An end is led to a server. Data: the server's number.
@@ -87,6 +89,11 @@ events! {
     LongDelays = 117, "long delays";
     /// Long reordering is switched on (1) or off (0). Object: 0.
     LongReordering = 118, "long reordering";
+    /// A held request arrives, as a new call that nobody waits for. Data: its first call's number.
+    Released = 119, "released";
+    /// A request arrives once more, as a new call that nobody waits for. Data: its first call's
+    /// number.
+    Duplicate = 120, "duplicate";
 
     /// A test has reached a step. Object: the number of steps before it, text:
     /// [`Step`](super::Step).
@@ -133,6 +140,9 @@ events! {
     Return = 217, "return";
     /// An operation is one of those that show a violation. Not hashed. Data: its number.
     Blame = 218, "blame";
+    /// A test begins a fault that lasts (data 1), or ends it (0). Object: a number that both events
+    /// share, text: what is done.
+    Fault = 219, "fault";
 
     /// A server writes to its stable storage. Not hashed. Object: the server, text: how much.
     Save = 250, "save";

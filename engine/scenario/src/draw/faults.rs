@@ -2,6 +2,7 @@
 
 use super::Timeline;
 use super::mix::{Fault, Mix};
+use super::service::REGULARS;
 use crate::event::{Action, Back, Trigger, Victim};
 
 /// No fault comes earlier, in milliseconds.
@@ -64,6 +65,7 @@ fn add_one(timeline: &mut Timeline, fault: Fault, at: u32, repair: u32) {
         Fault::RestartAfterSave => after_save(timeline, server, at, repair),
         Fault::Partition => {
             let groups = groups(timeline);
+            let groups = with_clients(timeline, groups);
             timeline.at(at, Action::Partition(groups));
             timeline.at(repair, Action::Heal);
         }
@@ -71,7 +73,8 @@ fn add_one(timeline: &mut Timeline, fault: Fault, at: u32, repair: u32) {
             let with = timeline.draw.within(0..timeline.servers.div_ceil(2));
             let others = (0..with).map(|_| Victim::Server(timeline.server()));
             let group = std::iter::once(Victim::Leader).chain(others).collect();
-            timeline.at(at, Action::Partition(vec![group]));
+            let groups = with_clients(timeline, vec![group]);
+            timeline.at(at, Action::Partition(groups));
             timeline.at(repair, Action::Heal);
         }
         Fault::Cut => {
@@ -145,6 +148,17 @@ fn groups(timeline: &mut Timeline) -> Vec<Vec<Victim>> {
     groups.retain(|group| !group.is_empty());
     if groups.is_empty() {
         groups.push(vec![Victim::Server(timeline.server())]);
+    }
+    groups
+}
+
+/// Puts some of the first clients into `groups`. The others reach all servers.
+fn with_clients(timeline: &mut Timeline, mut groups: Vec<Vec<Victim>>) -> Vec<Vec<Victim>> {
+    for client in 0..timeline.clients.min(REGULARS) {
+        let part = timeline.draw.within(0..=groups.len());
+        if let Some(group) = groups.get_mut(part) {
+            group.push(Victim::Client(client));
+        }
     }
     groups
 }

@@ -34,7 +34,7 @@ pub(super) enum Fault {
     RestartAfterSave,
 }
 
-const FAULTS: [Fault; 13] = [
+pub(super) const FAULTS: [Fault; 13] = [
     Fault::Crash,
     Fault::CrashLeader,
     Fault::Restart,
@@ -128,5 +128,6 @@ pub(super) fn network(draw: &mut Draw) -> Network {
         late: some(20, 5, 66),
         hangs: some(30, 1, 1) > 0,
         latency_ms: draw.one_of(&LATENCIES_MS),
+        duplicate: 0,
     }
 }

@@ -8,10 +8,14 @@
 //! | --- | --- |
 //! | `mix` | which faults, how often; network conditions |
 //! | `workload` | the commands, and what belongs to them |
-//! | `faults` | faults, and their repairs |
+//! | `faults` | the faults that every lab gets, and their repairs |
+//! | `optional` | the faults that a lab asks for |
+//! | `service` | scenarios with clients |
 
 mod faults;
 mod mix;
+mod optional;
+mod service;
 mod workload;
 
 use std::iter;
@@ -20,6 +24,7 @@ use rand::distr::uniform::{SampleRange, SampleUniform};
 use rand::{RngExt, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
 
+pub use self::optional::OptionalFault;
 use crate::event::{Action, Event, Millis};
 use crate::{MAX_EVENTS, Scenario};
 
@@ -32,11 +37,37 @@ pub struct Options {
     pub until: Option<Millis>,
     /// Whether state machines may take snapshots.
     pub snapshots: bool,
+    /// The numbers of clients of which one is drawn; empty for a lab without clients.
+    pub clients: Vec<usize>,
+    /// The optional faults that may be drawn.
+    pub faults: Vec<OptionalFault>,
+    /// See [`Scenario::contract`].
+    pub contract: Option<String>,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { servers: vec![1, 2, 3, 5, 7], until: None, snapshots: false }
+        Self {
+            servers: vec![1, 2, 3, 5, 7],
+            until: None,
+            snapshots: false,
+            clients: Vec::new(),
+            faults: Vec::new(),
+            contract: None,
+        }
+    }
+}
+
+#[cfg(test)]
+impl Options {
+    /// By turns: the default, with all faults, and with clients too.
+    pub(crate) fn in_turn(turn: u64) -> Self {
+        let all = Self { faults: OptionalFault::ALL.into(), snapshots: true, ..Self::default() };
+        match turn % 3 {
+            0 => Self::default(),
+            1 => all,
+            _ => Self { clients: vec![1, 3, 30], contract: Some("kv".into()), ..all },
+        }
     }
 }
 
@@ -58,17 +89,33 @@ impl Scenario {
     pub fn draw(seed: u64, options: &Options) -> Self {
         let mut draw = Draw::new(seed);
         let servers = draw.size(&options.servers);
+        if !options.clients.is_empty() {
+            return service::scenario(draw, servers, options);
+        }
         let until = options.until.unwrap_or_else(|| Millis(draw.log(UNTIL_MS.0, UNTIL_MS.1)));
         let mix = mix::Mix::draw(&mut draw, servers);
-        let network = mix::network(&mut draw);
+        let mut network = mix::network(&mut draw);
         let apply_ms = mix::apply_ms(&mut draw);
-        let mut timeline = Timeline { draw, servers, until, events: Vec::new() };
+        let mut timeline = Timeline { draw, servers, clients: 0, until, events: Vec::new() };
         workload::add(&mut timeline, mix.workload);
         faults::add(&mut timeline, &mix);
         // Drawn last, so that all else is the same with and without them.
         let has_snapshots = options.snapshots && timeline.draw.percent(50);
         let snapshots = if has_snapshots { timeline.draw.log(1, 12) } else { 0 };
-        Self { servers, network, apply_ms, snapshots, until, events: timeline.events() }
+        if timeline.draw.percent(50) {
+            optional::add(&mut timeline, &mut network, &options.faults);
+        }
+        Self {
+            contract: options.contract.clone(),
+            servers,
+            clients: 0,
+            value_bytes: 0,
+            network,
+            apply_ms,
+            snapshots,
+            until,
+            events: timeline.events(),
+        }
     }
 }
 
@@ -110,6 +157,7 @@ impl Draw {
 struct Timeline {
     draw: Draw,
     servers: usize,
+    clients: usize,
     until: Millis,
     events: Vec<Event>,
 }
@@ -166,14 +214,15 @@ mod tests {
 
     #[test]
     fn every_scenario_is_one_that_can_be_read() {
-        for scenario in drawn() {
+        for scenario in (0..600).map(|seed| Scenario::draw(seed, &Options::in_turn(seed))) {
             assert_eq!(scenario.to_string().parse(), Ok(scenario));
         }
     }
 
     #[test]
     fn options_are_kept() {
-        let options = Options { servers: vec![5], until: Some(Millis(10_000)), snapshots: false };
+        let options =
+            Options { servers: vec![5], until: Some(Millis(10_000)), ..Options::default() };
         for seed in 0..100 {
             let scenario = Scenario::draw(seed, &options);
             assert_eq!((scenario.servers, scenario.until), (5, Millis(10_000)));
@@ -204,6 +253,20 @@ mod tests {
             let with = drawn().filter(|s| s.to_string().contains(&format!(" {verb}"))).count();
             let all_have_it = verb == "submit";
             assert!(with > 20 && (all_have_it || with < 280), "{verb}: {with} of 300");
+        }
+    }
+
+    #[test]
+    fn an_optional_fault_is_drawn_only_for_a_lab_that_asks_for_it() {
+        let words = [" hold ", " duplicate ", " with replies", " pause ", " clock "];
+        for clients in [vec![], vec![3]] {
+            for (asked, own) in OptionalFault::ALL.into_iter().zip(words) {
+                let (faults, clients) = (vec![asked], clients.clone());
+                let options = Options { faults, clients, ..Options::default() };
+                let all: String =
+                    (0..100).map(|it| Scenario::draw(it, &options).to_string()).collect();
+                assert_eq!(words.map(|word| all.contains(word)), words.map(|word| word == own));
+            }
         }
     }
 

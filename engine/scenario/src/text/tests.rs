@@ -3,6 +3,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 
 use super::*;
+use crate::{Action, Back, MAX_UNTIL, Trigger, Victim};
 
 const EVERYTHING: &str = "servers 5; latency 2ms; delay 27ms; loss 10%; reply-loss 5%; late 60%; \
                           hangs; apply 300ms; until 8s; 0.5 submit; 0.52 submit all x3; \
@@ -22,6 +23,25 @@ fn every_word_is_read_and_written() {
 }
 
 #[test]
+fn the_words_for_clients_and_optional_faults_are_read_and_written() {
+    let text = "contract kv; servers 3; clients 4; duplicate 20%; values 500B; until 8s; \
+                0 clock 1 -10%; 0 clock leader +5%; 1 write clients; 1.1 read c3 x2; \
+                2 partition leader c0 | 1 c1; 2.1 cut c2 to 0; 2.2 cut 0 to 1 with replies; \
+                2.3 cut leader and 2; 3 hold replies; \
+                3.1 hold requests of Raft.InstallSnapshot from leader to 2 for 0.25s; \
+                4 release; 4.1 discard all; 5 pause voter; 5.5 resume; 6 resume 2";
+    assert_eq!(text.parse::<Scenario>().unwrap().to_string(), text);
+    assert_eq!(
+        wrong("servers 3; clients 2; until 8s; 1 read c2"),
+        "`1 read c2` needs `clients 3` or more; the first client is `c0`"
+    );
+    assert_eq!(
+        wrong("servers 3; until 8s; 1 clock 0 +11%"),
+        "`+11%` in `1 clock 0 +11%`: expected a drift from `-10%` to `+10%`"
+    );
+}
+
+#[test]
 fn order_spaces_and_line_breaks_do_not_matter() {
     let scenario: Scenario = "  2 heal;until 8;\n 1.50   crash 0 ; servers 3 ;".parse().unwrap();
     assert_eq!(scenario.to_string(), "servers 3; until 8s; 1.5 crash 0; 2 heal");
@@ -35,8 +55,9 @@ fn wrong(text: &str) -> String {
 fn an_error_names_the_word_and_what_would_be_right() {
     assert_eq!(
         wrong("servers 5; until 8s; 0.9 crush leader"),
-        "`crush` in `0.9 crush leader`: expected `submit`, `crash`, `restart`, `start`, \
-         `disconnect`, `connect`, `partition`, `cut` or `heal`"
+        "`crush` in `0.9 crush leader`: expected `submit`, `read`, `write`, `crash`, `restart`, \
+         `start`, `disconnect`, `connect`, `partition`, `cut`, `heal`, `hold`, `release`, \
+         `discard`, `pause`, `resume` or `clock`"
     );
     assert_eq!(
         wrong("servers 5; until 8s; 0.9 crash laeder"),
@@ -48,7 +69,10 @@ fn an_error_names_the_word_and_what_would_be_right() {
         "`0.9 crash` ends too early: expected the number of a server, `leader`, `others`, `all`, \
          `candidate`, `voter`, `refuser`, `follower` or `winner`"
     );
-    assert_eq!(wrong("servers 5; until 8s; 1 cut 0 1"), "`1` in `1 cut 0 1`: expected `to`");
+    assert_eq!(
+        wrong("servers 5; until 8s; 1 cut 0 1"),
+        "`1` in `1 cut 0 1`: expected `to` or `and`"
+    );
     assert_eq!(
         wrong("servers 5; until 8s; loss 10"),
         "`10` in `loss 10`: expected a whole number from 0 to 100 with its unit: `5%`"
@@ -116,9 +140,10 @@ prop_compose! {
         loss in 0..=100_u32,
         reply_loss in 0..=100_u32,
         late in 0..=100_u32,
+        duplicate in 0..=100_u32,
         hangs: bool,
     ) -> Network {
-        Network { latency_ms, delay_ms, loss, reply_loss, late, hangs }
+        Network { latency_ms, delay_ms, loss, reply_loss, late, duplicate, hangs }
     }
 }
 
@@ -130,7 +155,10 @@ fn any_scenario() -> impl Strategy<Value = Scenario> {
         (any_network(), 0..=MAX_MS, events).prop_map(move |(network, apply_ms, mut events)| {
             events.sort_by_key(|event| event.at);
             Scenario {
+                contract: None,
                 servers,
+                clients: 0,
+                value_bytes: 0,
                 network,
                 apply_ms,
                 snapshots: apply_ms % 3,

@@ -51,7 +51,11 @@ pub(crate) struct Setup {
 }
 
 /// Runs `test` on a fresh service, reads all keys, and checks the history.
-pub(crate) fn on_service(ctx: &Context, setup: Setup, test: fn(&Service) -> Result) -> Result {
+pub(crate) fn on_service(
+    ctx: &Context,
+    setup: Setup,
+    test: impl FnOnce(&Service) -> Result,
+) -> Result {
     let Setup { servers, clients, snapshot_every } = setup;
     let init = move |node| {
         if node < servers { Init::Server(node, snapshot_every) } else { Init::Client(node as u64) }
@@ -169,8 +173,8 @@ impl Service {
         })
     }
 
-    /// Waits for a leader, and returns the running server that leads the latest term.
-    pub(crate) fn leader(&self) -> Result<ServerId> {
+    /// The server that leads the latest term, of those that run and are not paused.
+    pub(crate) fn current_leader(&self) -> Option<ServerId> {
         let claim = |server| {
             let (instance, _) = self.cluster.instance(server)?;
             match instance.call(&Call::Leads) {
@@ -178,9 +182,14 @@ impl Service {
                 other @ Answer::Value(_) => instance.unexpected(&other),
             }
         };
+        self.cluster.responsive().into_iter().filter_map(claim).max().map(|(_, leader)| leader)
+    }
+
+    /// Waits until there is a [current leader](Self::current_leader).
+    pub(crate) fn leader(&self) -> Result<ServerId> {
         let began = Instant::now();
         while began.elapsed() < PROGRESS.time() {
-            if let Some((_, leader)) = self.cluster.servers().filter_map(claim).max() {
+            if let Some(leader) = self.current_leader() {
                 return Ok(leader);
             }
             thread::sleep(Duration::from_millis(200));

@@ -11,10 +11,10 @@ use crate::hashes;
 use crate::limits::AT_ONCE;
 
 impl Cluster {
-    /// Asks the instance of `server` for agreement on `command`. None when it refuses or does not
-    /// run.
+    /// Asks the instance of `server` for agreement on `command`. None when it refuses, does not
+    /// run or is paused.
     pub fn submit(&self, server: ServerId, command: &Command) -> Option<Started> {
-        let (instance, life) = self.instance(server)?;
+        let (instance, life) = self.instance(server).filter(|_| !self.is_paused(server))?;
         let asked = self.lab().observers.asks(life);
         // The call is under way until it is known what has come of it.
         self.on_behalf(server, "start", || {
@@ -42,9 +42,10 @@ impl Cluster {
         self.lab().observers.accepted(life, asked, command, started);
     }
 
-    /// The term of `server`, and whether it claims to lead it. None when it does not run.
+    /// The term of `server`, and whether it claims to lead it. None when it does not run or is
+    /// paused.
     pub fn state(&self, server: ServerId) -> Option<(Term, bool)> {
-        let (instance, life) = self.instance(server)?;
+        let (instance, life) = self.instance(server).filter(|_| !self.is_paused(server))?;
         let name = self.name(server);
         let asked = self.lab().observers.asks(life);
         self.lab().observers.calls(server, STATE);

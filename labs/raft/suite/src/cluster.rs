@@ -131,6 +131,7 @@ impl Servers for Rafts {
 impl Cluster {
     /// Starts and connects `setup.servers` servers.
     pub fn new(ctx: &Context, setup: Setup) -> Result<Self> {
+        ctx.set_commits(0);
         ctx.network().reliable(!setup.unreliable);
         ctx.network().long_delays(setup.long_delays);
         let observers = observers(ctx, setup);

@@ -50,11 +50,11 @@ impl Cluster {
         Ok(process.map_or(Threads::Here(group), Threads::There))
     }
 
-    /// From now on the state machine of each running server takes `pace` for a command before it
+    /// From now on the state machine of each responsive server takes `pace` for a command before it
     /// reads the next. Where one will not, it is not observed that nobody waits for it.
     pub fn slow_down(&self, pace: Duration) {
         let processes: Vec<_> =
-            self.running().into_iter().map(|server| self.process(server)).collect();
+            self.responsive().into_iter().map(|server| self.process(server)).collect();
         if processes.iter().any(Option::is_none) {
             self.applied().slow_down(pace);
         }

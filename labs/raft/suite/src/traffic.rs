@@ -49,6 +49,11 @@ impl SendTap for Outgoing {
         self.observers.sent(self.from, self.to, call, &request);
     }
 
+    fn copied(&self, call: u32, method: &str, message: &[u8]) {
+        let (_, unread) = self.observers.read(method, message);
+        self.observers.unread_leaves(self.from.server, call, method, &unread);
+    }
+
     fn returned(&self, call: u32, answer: Result<&[u8], &RpcError>) {
         let Some(asked) = self.asked.lock().remove(&call) else { return };
         let (reply, unread) = Reply::read(&asked, answer.ok().map(encoded));

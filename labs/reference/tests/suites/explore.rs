@@ -9,7 +9,7 @@ use labkit::{Failure, FailureKind};
 use labrt::time::Duration;
 use labrt::world::Config;
 use raft_suite::explore;
-use scenario::{Options, Scenario};
+use scenario::{OptionalFault, Options, Scenario};
 
 fn run(scenario: &Scenario, submission: contracts::Submission, seed: u64) -> Run {
     here::run(
@@ -45,7 +45,8 @@ fn the_reference_passes_and_exploration_is_not_idle() {
     let (mut committed, mut changed_leader, mut crashed_leader) = (0, 0, 0);
     let mut slowest = Duration::ZERO;
     for seed in 0..RUNS {
-        let scenario = Scenario::draw(seed, &Options::default());
+        let options = Options { faults: OptionalFault::ALL.into(), ..Options::default() };
+        let scenario = Scenario::draw(seed, &options);
         let (history, ended, recovery) = play(&scenario, seed);
         slowest = slowest.max(recovery);
         assert_eq!(ended, Ok(()), "seed {seed}: {scenario}\n{history:#?}");

@@ -9,6 +9,7 @@ use ::node::output_reader::OutputReader;
 use ::node::spawner::Pipes;
 use labapi::host::Launch;
 use labrt::host;
+use labrt::machine;
 use labrt::thread;
 use labrt::time::Duration;
 use labrt::waits::Thread;
@@ -110,7 +111,8 @@ impl Node {
         }
     }
 
-    /// Gives it its turns until it is over, on the simulated clock.
+    /// Gives it its turns until it is over, on the simulated clock. This thread runs on the
+    /// server's machine, so the node has that machine's clock and pauses.
     pub(super) fn take_turns(self: &Arc<Self>, launch: &Launch) {
         let mut wakes = None;
         loop {
@@ -122,7 +124,7 @@ impl Node {
                 }
                 std::mem::take(&mut inbox.events)
             };
-            let now = nanos(world::elapsed());
+            let now = nanos(machine::elapsed());
             let next = host::next_event().map_or(now + nanos(ALONE), nanos);
             // Others who want to run a moment later wait, as those do who want to run now.
             let quiet = next > now + nanos(TURN);
@@ -157,7 +159,7 @@ impl Node {
             let inbox = self.inbox();
             inbox.is_over || !inbox.events.is_empty()
         };
-        while !has_work() && wakes.is_none_or(|at| at > world::elapsed()) {
+        while !has_work() && wakes.is_none_or(|at| at > machine::elapsed()) {
             self.notify.wait(wakes);
         }
         if comes_last {

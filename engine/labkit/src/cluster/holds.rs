@@ -1,0 +1,236 @@
+//! The fault that holds chosen messages, and releases them later.
+
+use std::collections::VecDeque;
+use std::fmt;
+use std::sync::Arc;
+
+use labrpc::intercept::{Packet, Request, Verdict};
+use labrt::sync::Slot;
+use labrt::time::Duration;
+use labrt::world;
+
+use super::faults::Fault;
+use super::{Cluster, ServerId, Servers};
+use crate::bookkeeping::Lock;
+
+/// Takes an encoded request, and its encoded reply if that is the message.
+type Predicate = Arc<dyn Fn(&[u8], Option<&[u8]>) -> bool + Send + Sync>;
+
+/// A choice of messages, for [`Cluster::hold`]. Each method narrows it.
+#[derive(Clone, Default)]
+#[must_use]
+pub struct Messages {
+    are_replies: bool,
+    from: Option<ServerId>,
+    to: Option<ServerId>,
+    method: Option<String>,
+    predicate: Option<Predicate>,
+    most: Option<usize>,
+    during: Option<Duration>,
+}
+
+impl Messages {
+    /// All requests. The call of a held request fails, as after a time-out. On release the request
+    /// reaches the life that then runs on its receiver, and nobody gets the reply.
+    pub fn requests() -> Self {
+        Self::default()
+    }
+
+    /// All replies. The caller of a held reply waits for it.
+    pub fn replies() -> Self {
+        Self { are_replies: true, ..Self::default() }
+    }
+
+    /// Only those that this server or client sends. A reply is sent by the server that was called.
+    pub fn from(self, sender: ServerId) -> Self {
+        Self { from: Some(sender), ..self }
+    }
+
+    /// Only those that travel to this server or client.
+    pub fn to(self, receiver: ServerId) -> Self {
+        Self { to: Some(receiver), ..self }
+    }
+
+    /// Only those of this method: `Raft.InstallSnapshot`, or `InstallSnapshot`.
+    pub fn method(self, method: &str) -> Self {
+        Self { method: Some(method.to_owned()), ..self }
+    }
+
+    /// Only those that `predicate` accepts. It gets the encoded request and, for a reply, that too.
+    /// It must not wait.
+    pub fn matching(
+        self,
+        predicate: impl Fn(&[u8], Option<&[u8]>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        Self { predicate: Some(Arc::new(predicate)), ..self }
+    }
+
+    /// Only the first `count` of them.
+    pub fn at_most(self, count: usize) -> Self {
+        Self { most: Some(count), ..self }
+    }
+
+    /// Only those that come within `time` after the hold begins.
+    pub fn during(self, time: Duration) -> Self {
+        Self { during: Some(time), ..self }
+    }
+
+    fn has(&self, Message { from, to, request, reply }: &Message<'_>) -> bool {
+        let method = request.method();
+        let is_method = |name: &str| name == method || method.rsplit('.').next() == Some(name);
+        self.are_replies == reply.is_some()
+            && self.from.is_none_or(|it| it == *from)
+            && self.to.is_none_or(|it| it == *to)
+            && self.method.as_deref().is_none_or(is_method)
+            && self.predicate.as_ref().is_none_or(|accepts| accepts(request.message(), *reply))
+    }
+}
+
+/// "replies of InstallSnapshot from 2 to 0".
+impl fmt::Display for Messages {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if self.are_replies { "replies" } else { "requests" })?;
+        self.method.iter().try_for_each(|method| write!(f, " of {method}"))?;
+        self.from.iter().try_for_each(|from| write!(f, " from {from}"))?;
+        self.to.iter().try_for_each(|to| write!(f, " to {to}"))
+    }
+}
+
+impl fmt::Debug for Messages {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Messages({self})")
+    }
+}
+
+/// A request, or the reply to it, that is about to arrive.
+pub(super) struct Message<'a> {
+    pub(super) from: ServerId,
+    pub(super) to: ServerId,
+    pub(super) request: &'a Request<'a>,
+    pub(super) reply: Option<&'a [u8]>,
+}
+
+/// Messages that the network holds. Clones are the same hold, and dropping it releases nothing.
+#[derive(Clone, Debug)]
+pub struct Hold(Arc<Shared>);
+
+#[derive(Debug)]
+struct Shared {
+    fault: Fault,
+    messages: Messages,
+    /// When it takes no more, on the world's clock.
+    until: Duration,
+    state: Lock<State>,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    /// How many more it takes.
+    room: usize,
+    held: VecDeque<Held>,
+    /// Set when it has so many.
+    awaited: Option<(usize, Slot<()>)>,
+    /// Whether it was released or discarded.
+    is_over: bool,
+}
+
+#[derive(Debug)]
+enum Held {
+    Request(Packet),
+    /// The thread that carries the reply waits here.
+    Reply(Slot<Verdict>),
+}
+
+impl Held {
+    fn end(self, verdict: Verdict) {
+        match self {
+            Self::Request(packet) if verdict == Verdict::Deliver => packet.deliver(),
+            Self::Request(_) => {}
+            Self::Reply(carrier) => drop(carrier.set(verdict)),
+        }
+    }
+}
+
+impl<S: Servers> Cluster<S> {
+    /// Holds the chosen messages that would arrive from now on. They stay over crashes and
+    /// partitions, and on release they arrive whatever links are cut.
+    pub fn hold(&self, messages: Messages) -> Hold {
+        let mut faults = self.0.faults.lock();
+        let fault = Fault::Hold(faults.holds_begun);
+        faults.holds_begun += 1;
+        fault.begins(format_args!("hold {messages}"));
+        let until = world::elapsed().saturating_add(messages.during.unwrap_or(Duration::MAX));
+        let room = messages.most.unwrap_or(usize::MAX);
+        let state = Lock::new(State { room, ..State::default() });
+        let hold = Hold(Arc::new(Shared { fault, messages, until, state }));
+        faults.holds.retain(|hold| !hold.0.state.lock().is_over);
+        faults.holds.push(hold.clone());
+        hold
+    }
+}
+
+impl Hold {
+    /// The number of messages that it has now.
+    pub fn count(&self) -> usize {
+        self.0.state.lock().held.len()
+    }
+
+    /// Waits until it has `count` messages, for at most `timeout`, and says whether it has.
+    pub fn wait_for(&self, count: usize, timeout: Duration) -> bool {
+        let reached = Slot::new();
+        self.0.state.lock().awaited = Some((count, reached.clone()));
+        self.count() >= count || reached.wait_timeout(timeout).is_some()
+    }
+
+    /// Lets later messages pass, and keeps those that it has.
+    pub fn stop(&self) {
+        self.0.state.lock().room = 0;
+    }
+
+    /// Ends the hold, and delivers its messages.
+    pub fn release(&self) {
+        self.end("release", Verdict::Deliver);
+    }
+
+    /// Ends the hold, and loses its messages. The calls of held replies fail.
+    pub fn discard(&self) {
+        self.end("discard", Verdict::Withhold);
+    }
+
+    /// Delivers the message that it has had longest, and says whether there was one.
+    pub fn release_oldest(&self) -> bool {
+        let oldest = self.0.state.lock().held.pop_front();
+        oldest.map(|held| held.end(Verdict::Deliver)).is_some()
+    }
+
+    fn end(&self, verb: &str, verdict: Verdict) {
+        let over = State { is_over: true, ..State::default() };
+        let State { held, is_over, .. } = std::mem::replace(&mut *self.0.state.lock(), over);
+        if !is_over {
+            self.0.fault.ends(format_args!("{verb} {} ({} held)", self.0.messages, held.len()));
+        }
+        for message in held {
+            message.end(verdict);
+        }
+    }
+
+    /// Holds `message` if it is a chosen one, and returns its verdict: for a reply, once the hold
+    /// lets it go.
+    pub(super) fn take(&self, message: &Message<'_>) -> Option<Verdict> {
+        if world::elapsed() > self.0.until || !self.0.messages.has(message) {
+            return None;
+        }
+        let carrier = message.reply.map(|_| Slot::new());
+        {
+            let mut state = self.0.state.lock();
+            state.room = state.room.checked_sub(1)?;
+            let request = || Held::Request(message.request.hold());
+            state.held.push_back(carrier.clone().map_or_else(request, Held::Reply));
+            let count = state.held.len();
+            if let Some((_, reached)) = state.awaited.take_if(|(awaited, _)| *awaited <= count) {
+                reached.set(());
+            }
+        }
+        Some(carrier.map_or(Verdict::Withhold, |carrier| carrier.wait()))
+    }
+}

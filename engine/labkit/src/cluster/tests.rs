@@ -1,0 +1,199 @@
+//! Each fault does to a cluster what its method says.
+
+use labapi::{Contract, Env, Object, Submission};
+use labrpc::tap::decode;
+use labrpc::{Network, Service};
+use labrt::channel;
+use labrt::thread::sleep;
+use labrt::time::{Duration, Instant};
+use labrt::world::{self, Config};
+use serde::{Deserialize, Serialize};
+
+use super::*;
+use crate::threads::join;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+struct Echo;
+
+impl Contract for Echo {
+    const KIND: &'static str = "echo";
+    type Init = ();
+    type Call = Call;
+    /// Whether the call succeeded.
+    type Answer = bool;
+    /// The number that a handler got.
+    type Event = u32;
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+enum Call {
+    /// Sends this server a number.
+    Send(ServerId, u32),
+    /// Waits for a second in each way that there is, and checks that by its own clock.
+    Wait,
+}
+
+/// The number of ways of [`Call::Wait`].
+const WAITS: u32 = 5;
+
+struct Node(Env<u32>);
+
+impl Object<Echo> for Node {
+    fn call(&self, call: Call) -> bool {
+        let Call::Send(to, number) = call else {
+            let (began, (_sender, nothing)) = (Instant::now(), channel::unbounded::<()>());
+            sleep(SECOND);
+            let _ = (channel::after(SECOND).recv(), nothing.recv_timeout(SECOND));
+            labrt::sync::Slot::<()>::new().wait_timeout(SECOND);
+            let lock = labrt::sync::Mutex::new(());
+            drop(labrt::sync::Condvar::new().wait_timeout(lock.lock(), SECOND));
+            return (SECOND * WAITS..SECOND * WAITS + SECOND / 10).contains(&began.elapsed());
+        };
+        self.0.peers[to].call("Echo.Say", &number) == Ok(number)
+    }
+
+    fn services(self: Arc<Self>) -> Vec<Service> {
+        let say = move |number: u32| {
+            self.0.events.emit(number);
+            number
+        };
+        vec![Service::new("Echo").method("Say", say)]
+    }
+}
+
+/// Three servers and client 3, and the numbers that their handlers got.
+struct Echoes {
+    cluster: Cluster<Objects<Echo>>,
+    heard: Arc<Lock<Vec<(ServerId, u32)>>>,
+}
+
+impl Echoes {
+    fn send(&self, from: ServerId, to: ServerId, number: u32) -> bool {
+        self.begin(from, Call::Send(to, number)).join().unwrap()
+    }
+
+    fn begin(&self, at: ServerId, call: Call) -> JoinHandle<bool> {
+        let call = move |it: &Cluster<_>| Ok(it.call(at, &call, 100 * SECOND) == Some(true));
+        self.cluster.background("caller".into(), call)
+    }
+
+    /// What handlers get up to three seconds from now, and was not asked for before.
+    fn heard(&self) -> Vec<(ServerId, u32)> {
+        sleep(3 * SECOND);
+        let mut heard = std::mem::take(&mut *self.heard.lock());
+        heard.sort_unstable();
+        heard
+    }
+}
+
+fn on_cluster(test: fn(&Echoes)) {
+    for seed in 0..5 {
+        let outcome = world::run(Config::sim(seed), move || {
+            let submission =
+                Submission::new("echo").implement::<Echo, _>(|(), env| Arc::new(Node(env)));
+            let ctx = Context::new(submission, Network::new());
+            let heard: Arc<Lock<Vec<_>>> = Arc::default();
+            let books = Arc::clone(&heard);
+            let note = move |server, number| {
+                books.lock().push((server, number));
+                Ok(())
+            };
+            let cluster = Cluster::with_clients(&ctx, 3, 1, || Objects::new(|_| (), note)).unwrap();
+            test(&Echoes { cluster, heard });
+        });
+        outcome.returned().unwrap();
+    }
+}
+
+#[test]
+fn a_held_request_reaches_the_next_life_although_its_sender_is_gone() {
+    on_cluster(|it| {
+        let hold = it.cluster.hold(Messages::requests().from(0).to(1).method("Say").at_most(2));
+        let sent = [(1, 1), (2, 2), (1, 3), (1, 4)].map(|(to, number)| it.send(0, to, number));
+        assert_eq!((sent, hold.count()), ([false, true, false, true], 2));
+        assert_eq!(it.heard(), [(1, 4), (2, 2)]);
+        it.cluster.crash(0);
+        it.cluster.restart(1).unwrap();
+        assert!(hold.release_oldest());
+        assert_eq!(it.heard(), [(1, 1)]);
+        it.cluster.heal();
+        assert_eq!(it.heard(), [(1, 3)]);
+    });
+}
+
+#[test]
+fn a_held_reply_keeps_its_caller_waiting_until_it_is_released_or_discarded() {
+    on_cluster(|it| {
+        for is_released in [true, false] {
+            let is_seven = |_: &[u8], reply: Option<&[u8]>| reply.and_then(decode) == Some(7_u32);
+            let hold = it.cluster.hold(Messages::replies().to(3).matching(is_seven));
+            let caller = it.begin(3, Call::Send(1, 7));
+            assert!(hold.wait_for(1, SECOND) && it.send(3, 1, 8) && !hold.wait_for(2, SECOND));
+            it.cluster.restart(1).unwrap();
+            assert_eq!((it.heard(), caller.is_finished()), (vec![(1, 7), (1, 8)], false));
+            if is_released {
+                hold.release()
+            } else {
+                hold.discard()
+            }
+            assert_eq!(join(caller), is_released);
+        }
+    });
+}
+
+#[test]
+fn only_requests_between_servers_are_duplicated() {
+    on_cluster(|it| {
+        it.cluster.duplicate(100);
+        assert!(it.send(0, 1, 1) && it.send(3, 1, 2));
+        assert_eq!(it.heard(), [(1, 1), (1, 1), (1, 2)]);
+        assert_eq!(it.cluster.ctx().network().total_count(), 2, "a copy is nobody's call");
+        it.cluster.duplicate(25);
+        assert!((0..200).all(|number| it.send(0, 1, number)));
+        assert!((225..275).contains(&it.heard().len()));
+    });
+}
+
+#[test]
+fn a_link_is_cut_with_or_without_its_replies() {
+    on_cluster(|it| {
+        it.cluster.cut(0, 1);
+        assert_eq!([it.send(0, 1, 1), it.send(1, 0, 2)], [false, true]);
+        it.cluster.cut_replies(0, 1);
+        assert_eq!([it.send(1, 0, 3), it.send(2, 0, 4)], [false, true]);
+        assert_eq!(it.heard(), [(0, 2), (0, 3), (0, 4)]);
+        it.cluster.mend();
+        assert!(it.send(0, 1, 5) && it.send(1, 0, 6));
+    });
+}
+
+#[test]
+fn a_paused_server_does_nothing_until_it_resumes_or_crashes() {
+    on_cluster(|it| {
+        it.cluster.pause(1);
+        let [to, from] = [it.begin(0, Call::Send(1, 1)), it.begin(1, Call::Send(2, 2))];
+        assert_eq!((it.heard(), it.cluster.responsive()), (vec![], vec![0, 2]));
+        it.cluster.resume(1);
+        assert!(join(to) && join(from));
+        it.cluster.pause(1);
+        it.cluster.restart(1).unwrap();
+        assert!(it.send(0, 1, 3));
+    });
+}
+
+#[test]
+fn every_wait_of_a_server_follows_its_clock() {
+    on_cluster(|it| {
+        for percent in [-10, 10, 0] {
+            let (began, caller) = (world::elapsed(), it.begin(1, Call::Wait));
+            // The first wait has begun by then, under the drift before.
+            sleep(SECOND / 50);
+            it.cluster.drift(1, percent);
+            assert!(join(caller), "its own clock shows the time that it has asked for");
+            let took = world::elapsed().saturating_sub(began).as_secs_f64();
+            let expected = f64::from(WAITS) * 100.0 / f64::from(100 + percent);
+            assert!((took - expected).abs() < 0.05, "{took} s at {percent} %");
+        }
+    });
+}

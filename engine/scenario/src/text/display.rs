@@ -1,0 +1,160 @@
+//! Writes scenarios in words.
+
+use std::fmt;
+
+use super::words::SAVER;
+use crate::Scenario;
+use crate::event::{Access, Action, Back, Event, Holds, Messages, Millis, Victim};
+use crate::network::Network;
+
+impl fmt::Display for Millis {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (seconds, millis) = (self.0 / 1000, self.0 % 1000);
+        if millis == 0 {
+            return write!(f, "{seconds}");
+        }
+        let digits = format!("{millis:03}");
+        write!(f, "{seconds}.{}", digits.trim_end_matches('0'))
+    }
+}
+
+impl fmt::Display for Victim {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Leader => f.write_str("leader"),
+            Self::Server(server) => server.fmt(f),
+            Self::Client(client) => write!(f, "c{client}"),
+            Self::Clients => f.write_str("clients"),
+            Self::Others => f.write_str("others"),
+            Self::All => f.write_str("all"),
+            Self::Next(trigger) => f.write_str(trigger.who()),
+        }
+    }
+}
+
+impl fmt::Display for Back {
+    /// With a space before it; nothing for [`Back::Longest`].
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Longest => Ok(()),
+            Self::Server(server) => write!(f, " {server}"),
+            Self::All => f.write_str(" all"),
+        }
+    }
+}
+
+impl fmt::Display for Action {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Submit { to, count } => {
+                f.write_str("submit")?;
+                if *to != Victim::Leader {
+                    write!(f, " {to}")?;
+                }
+                times(f, *count)
+            }
+            Self::Call { client, access, count } => {
+                write!(f, "{} {client}", if *access == Access::Read { "read" } else { "write" })?;
+                times(f, *count)
+            }
+            Self::Crash(victim) => write!(f, "crash {victim}"),
+            Self::Restart(victim) => write!(f, "restart {victim}"),
+            Self::CrashAfterSave { nth, restarts } => {
+                write!(f, "{} {SAVER} {nth}", if *restarts { "restart" } else { "crash" })
+            }
+            Self::Start(back) => write!(f, "start{back}"),
+            Self::Disconnect(victim) => write!(f, "disconnect {victim}"),
+            Self::Connect(back) => write!(f, "connect{back}"),
+            Self::Partition(groups) => {
+                f.write_str("partition")?;
+                for (number, group) in groups.iter().enumerate() {
+                    if number > 0 {
+                        f.write_str(" |")?;
+                    }
+                    group.iter().try_for_each(|victim| write!(f, " {victim}"))?;
+                }
+                Ok(())
+            }
+            Self::Cut { from, to } => write!(f, "cut {from} to {to}"),
+            Self::CutWithReplies { from, to } => write!(f, "cut {from} to {to} with replies"),
+            Self::CutBothWays(one, other) => write!(f, "cut {one} and {other}"),
+            Self::Heal => f.write_str("heal"),
+            Self::Hold(messages) => write!(f, "hold {messages}"),
+            Self::Release(holds) => write!(f, "release{holds}"),
+            Self::Discard(holds) => write!(f, "discard{holds}"),
+            Self::Pause(victim) => write!(f, "pause {victim}"),
+            Self::Resume(back) => write!(f, "resume{back}"),
+            Self::Drift(victim, percent) => write!(f, "clock {victim} {percent:+}%"),
+        }
+    }
+}
+
+fn times(f: &mut fmt::Formatter<'_>, count: u32) -> fmt::Result {
+    if count == 1 { Ok(()) } else { write!(f, " x{count}") }
+}
+
+impl fmt::Display for Messages {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if self.are_replies { "replies" } else { "requests" })?;
+        self.method.iter().try_for_each(|method| write!(f, " of {method}"))?;
+        self.from.iter().try_for_each(|from| write!(f, " from {from}"))?;
+        self.to.iter().try_for_each(|to| write!(f, " to {to}"))?;
+        self.during.iter().try_for_each(|during| write!(f, " for {during}s"))
+    }
+}
+
+impl fmt::Display for Holds {
+    /// With a space before it; nothing for [`Holds::Oldest`].
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if *self == Self::All { f.write_str(" all") } else { Ok(()) }
+    }
+}
+
+impl fmt::Display for Event {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.at, self.action)
+    }
+}
+
+impl fmt::Display for Network {
+    /// Each condition with `; ` before it.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { latency_ms, delay_ms, loss, reply_loss, late, duplicate, hangs } = *self;
+        let figures = [
+            ("latency", latency_ms, "ms"),
+            ("delay", delay_ms, "ms"),
+            ("loss", loss, "%"),
+            ("reply-loss", reply_loss, "%"),
+            ("late", late, "%"),
+            ("duplicate", duplicate, "%"),
+        ];
+        for (name, figure, unit) in figures {
+            if figure > 0 {
+                write!(f, "; {name} {figure}{unit}")?;
+            }
+        }
+        if hangs { f.write_str("; hangs") } else { Ok(()) }
+    }
+}
+
+impl fmt::Display for Scenario {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.contract.iter().try_for_each(|kind| write!(f, "contract {kind}; "))?;
+        write!(f, "servers {}", self.servers)?;
+        if self.clients > 0 {
+            write!(f, "; clients {}", self.clients)?;
+        }
+        self.network.fmt(f)?;
+        if self.apply_ms > 0 {
+            write!(f, "; apply {}ms", self.apply_ms)?;
+        }
+        if self.snapshots > 0 {
+            write!(f, "; snapshots {}", self.snapshots)?;
+        }
+        if self.value_bytes > 0 {
+            write!(f, "; values {}B", self.value_bytes)?;
+        }
+        write!(f, "; until {}s", self.until)?;
+        self.events.iter().try_for_each(|event| write!(f, "; {event}"))
+    }
+}

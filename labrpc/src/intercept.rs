@@ -1,0 +1,134 @@
+//! Faults that a test driver aims at chosen messages: it holds, loses or duplicates them.
+//!
+//! An [`Interceptor`] sits at one client end. It sees each request and reply of that end that the
+//! network has not lost, at the moment when the message would arrive.
+//!
+//! ```
+//! use std::sync::Arc;
+//!
+//! use labrpc::intercept::{Interceptor, Request, Verdict};
+//! use labrpc::{Network, Server, Service};
+//!
+//! /// Delivers every request twice.
+//! struct Twice;
+//!
+//! impl Interceptor for Twice {
+//!     fn request(&self, request: &Request<'_>) -> Verdict {
+//!         request.duplicate().deliver();
+//!         Verdict::Deliver
+//!     }
+//!
+//!     fn reply(&self, _: &Request<'_>, _: &[u8]) -> Verdict {
+//!         Verdict::Deliver
+//!     }
+//! }
+//!
+//! let network = Network::new();
+//! let end = network.make_end("0 to 1").intercepted(Arc::new(Twice));
+//! let (handled, seen) = labrt::channel::unbounded();
+//! let raft = Service::new("Raft").method("Vote", move |term: u64| handled.send(term).is_ok());
+//! network.add_server("1", Server::new().service(raft));
+//! network.connect("0 to 1", "1");
+//! network.enable("0 to 1", true);
+//! assert_eq!(end.call("Raft.Vote", &7_u64), Ok(true));
+//! assert_eq!([seen.recv(), seen.recv()], [Ok(7), Ok(7)]);
+//! ```
+
+use std::fmt;
+use std::sync::Arc;
+
+use protocol::trace::TraceEvent;
+
+use crate::end::NetworkEnd;
+use crate::event::record;
+
+/// Decides about the messages of one client end. It runs on the thread of the call.
+pub trait Interceptor: Send + Sync {
+    /// Decides about a request whose handler is about to run.
+    fn request(&self, request: &Request<'_>) -> Verdict;
+
+    /// Decides about the encoded `reply` to `request`. To hold the reply, it waits.
+    fn reply(&self, request: &Request<'_>, reply: &[u8]) -> Verdict;
+}
+
+/// An interceptor's decision about a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// The message arrives.
+    Deliver,
+    /// The message does not arrive now. Its call fails after
+    /// [`Knobs::unreachable`](crate::Knobs::unreachable), as after a time-out.
+    Withhold,
+}
+
+/// A request on its way.
+pub struct Request<'a> {
+    pub(crate) end: &'a NetworkEnd,
+    pub(crate) call: u32,
+    pub(crate) method: &'a str,
+    pub(crate) message: &'a Arc<Vec<u8>>,
+}
+
+impl Request<'_> {
+    /// The full name of its method.
+    pub fn method(&self) -> &str {
+        self.method
+    }
+
+    /// Its encoded arguments, as a [tap](crate::tap) sees them.
+    pub fn message(&self) -> &[u8] {
+        self.message
+    }
+
+    /// Keeps a request that is [withheld](Verdict::Withhold), to deliver it later.
+    pub fn hold(&self) -> Packet {
+        self.packet(TraceEvent::Released)
+    }
+
+    /// Copies a request that arrives, to deliver it once more.
+    pub fn duplicate(&self) -> Packet {
+        self.packet(TraceEvent::Duplicate)
+    }
+
+    fn packet(&self, arrival: TraceEvent) -> Packet {
+        let (end, message) = (self.end.clone(), Arc::clone(self.message));
+        Packet { end, call: self.call, method: self.method.into(), message, arrival }
+    }
+}
+
+/// A request that has outlived its call.
+pub struct Packet {
+    end: NetworkEnd,
+    call: u32,
+    method: Box<str>,
+    message: Arc<Vec<u8>>,
+    /// The event that records its arrival.
+    arrival: TraceEvent,
+}
+
+impl Packet {
+    /// Starts its handler on the server that runs now under the receiver's name, even if the end is
+    /// disabled. Without such a server it is lost. Nobody gets the reply.
+    pub fn deliver(self) {
+        let Self { end, call: first, method, message, arrival } = self;
+        let Some(route) = end.network.board().destination(end.id) else { return };
+        let call = end.network.counters.copied();
+        record(arrival, call, first.into(), format_args!("{} to {method}", end.name));
+        if let Some(tap) = &end.tap {
+            tap.copied(call, &method, &message);
+        }
+        end.start_handler(call, &route, &method, message, None);
+    }
+}
+
+impl fmt::Debug for Request<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Request").field(&self.method).finish()
+    }
+}
+
+impl fmt::Debug for Packet {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Packet").field(&self.method).finish()
+    }
+}
