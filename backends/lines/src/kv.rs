@@ -13,7 +13,9 @@ use crate::server::{Launcher, Role, Server};
 /// Starts the process for one life.
 pub(super) fn launch(launcher: &Launcher, init: Init, env: Env<()>) -> Arc<Server> {
     let (me, role) = match init {
-        Init::Server(me, snapshot_every) => (me, Role::KvServer { snapshot_every }),
+        Init::Server(me, snapshot_every) | Init::ReportingServer(me, snapshot_every) => {
+            (me, Role::KvServer { snapshot_every })
+        }
         Init::Client(id) => (id as usize, Role::KvClient),
     };
     // The program has its own state machine.

@@ -260,7 +260,9 @@ impl Reader {
         let (asked, prev, last, commit) = match answer.message {
             Some(Message::Append { term, prev, last, commit, .. }) => (term, prev, last, commit),
             // The picture keeps the entries that a snapshot stands for.
-            Some(Message::Snapshot { term, last }) => (term, Position::default(), last, last.index),
+            Some(Message::Snapshot { term, last, chunk: None }) => {
+                (term, Position::default(), last, last.index)
+            }
             _ => return None,
         };
         let log = self.log(server, prev.index.max(last.index))?;

@@ -140,7 +140,11 @@ fn request(message: &Message, to: &[(Server, Fate)]) -> String {
             };
             write!(text, ": {range} {of}{}, commit {commit}", after(*prev))
         }
-        Message::Snapshot { term, last } => {
+        Message::Snapshot { term, last, chunk: Some(chunk) } => {
+            let (which, offset) = (if chunk.done { "last chunk" } else { "chunk" }, chunk.offset);
+            write!(text, ": snapshot to {} in t{term}, {which} at {offset}", place(*last))
+        }
+        Message::Snapshot { term, last, chunk: None } => {
             write!(text, ": snapshot to {} in t{term}", place(*last))
         }
         Message::Other { method } => write!(text, ": {method}"),
@@ -186,6 +190,9 @@ fn answer(answer: &Answer) -> (TextStyle, String) {
         (Reply::Vote { .. }, _) => (TextStyle::Dim, format!("no vote for {from}")),
         (Reply::Append { success: true, .. }, Some(Message::Append { entries: 0, .. })) => {
             (TextStyle::Plain, format!("heartbeat from {from} ok"))
+        }
+        (Reply::Append { success: true, .. }, Some(Message::Snapshot { chunk: Some(it), .. })) => {
+            (TextStyle::Plain, format!("answers {from}'s chunk at {}", it.offset))
         }
         (
             Reply::Append { success: true, .. },

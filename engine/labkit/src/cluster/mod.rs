@@ -15,12 +15,14 @@
 //! | `machines` | pauses a server, and lets its clock drift |
 //! | `saves` | crashes one right after a save |
 //! | `objects` | servers that are the objects of a contract: what most labs need |
+//! | `observer` | the checkers of another lab, on which those servers build |
 
 mod faults;
 mod holds;
 mod links;
 mod machines;
 mod objects;
+mod observer;
 mod saves;
 
 use std::collections::BTreeSet;
@@ -38,6 +40,7 @@ use self::faults::Faults;
 pub use self::holds::{Hold, Messages};
 pub use self::links::Sent;
 pub use self::objects::{Objects, Words};
+pub use self::observer::Observer;
 use self::saves::SaveCrash;
 use crate::bookkeeping::Lock;
 use crate::{Context, Result};

@@ -6,13 +6,13 @@ use std::sync::{Arc, Weak};
 
 use labapi::{Contract, Env, Events, Instance, encode};
 use labrpc::tap::{HandleTap, SendTap};
-use labrpc::{Answer, Carrier, ClientEnd, Server, describe};
+use labrpc::{Answer, Carrier, ClientEnd, RpcError, Server, describe};
 use labrt::sync::Slot;
 use labrt::time::Duration;
 use labrt::trace;
 use protocol::trace::{Request, Text, TraceEvent};
 
-use super::{Birth, Change, Cluster, Life, Sent, ServerId, Servers, Shared};
+use super::{Birth, Change, Cluster, Life, Observer, Sent, ServerId, Servers, Shared};
 use crate::bookkeeping::Lock;
 use crate::{Context, Result};
 
@@ -23,6 +23,7 @@ pub struct Objects<C: Contract> {
     /// Where the suite has handed over `check`.
     made_at: &'static Location<'static>,
     words: Words,
+    observer: Option<Box<dyn Observer<C::Event>>>,
     /// Requests of clients while somebody records them.
     recorded: Arc<Lock<Option<Recording>>>,
 }
@@ -57,6 +58,7 @@ impl<C: Contract> Objects<C> {
             check: Box::new(check),
             made_at,
             words,
+            observer: None,
             recorded: Arc::default(),
         }
     }
@@ -67,9 +69,15 @@ impl<C: Contract> Objects<C> {
         Self { words, ..self }
     }
 
-    fn remarks(&self, from: Life, to: ServerId) -> Arc<Remarks> {
+    /// Lets `observer` watch the servers, in place of an earlier one.
+    #[must_use]
+    pub fn observed_by(self, observer: impl Observer<C::Event> + 'static) -> Self {
+        Self { observer: Some(Box::new(observer)), ..self }
+    }
+
+    fn remarks<T>(&self, from: Life, to: ServerId, next: Option<T>) -> Arc<Remarks<T>> {
         let (words, recorded) = (self.words, Arc::clone(&self.recorded));
-        Arc::new(Remarks { from, to, describe: C::describe, words, recorded })
+        Arc::new(Remarks { from, to, describe: C::describe, words, recorded, next })
     }
 }
 
@@ -119,12 +127,16 @@ impl<C: Contract> Servers for Objects<C> {
 
     fn start(cluster: &Cluster<Self>, birth: Birth) -> Result<(Instance<C>, Server)> {
         let Birth { life, peers, storage } = birth;
+        let observed = cluster.lab().observer.as_ref().and_then(|it| it.starts(life));
         let shared = Arc::downgrade(&cluster.0);
         let events = Events::new(move |event: C::Event| {
             // Beside the test, the threads of a crashed life go on.
             let Some(cluster) = shared.upgrade().map(Cluster).filter(|it| it.is_alive(life)) else {
                 return;
             };
+            if cluster.lab().observer.as_ref().is_some_and(|it| it.takes(life, &event)) {
+                return;
+            }
             let hash = trace::payload_hash(&encode(&event));
             tell(life.server, hash, format_args!("{event:?}"));
             let Self { check, made_at, .. } = cluster.lab();
@@ -143,7 +155,7 @@ impl<C: Contract> Servers for Objects<C> {
         let instance = ctx.submission().start::<C>(&cluster.name(life.server), &init, env);
         let instance = instance.ok_or_else(|| ctx.failure(format!("no `{}` is there", C::KIND)))?;
         let server = instance.services().into_iter().fold(Server::new(), Server::service);
-        let tap = cluster.lab().remarks(life, life.server);
+        let tap = cluster.lab().remarks(life, life.server, observed);
         Ok((instance, server.describing(C::DESCRIBED).tapped(tap)))
     }
 
@@ -154,7 +166,8 @@ impl<C: Contract> Servers for Objects<C> {
     }
 
     fn tap(&self, from: Life, to: ServerId, end: ClientEnd) -> ClientEnd {
-        end.tapped(self.remarks(from, to))
+        let observed = self.observer.as_ref().and_then(|it| it.link(from, to));
+        end.tapped(self.remarks(from, to, observed))
     }
 
     fn separate_saves(instance: &Instance<C>, count: u32) {
@@ -162,6 +175,9 @@ impl<C: Contract> Servers for Objects<C> {
     }
 
     fn changed(&self, change: Change) {
+        if let Some(observer) = &self.observer {
+            observer.changed(change);
+        }
         if let Change::Saved(life, bytes) = change {
             let server = life.server as u32;
             trace::remark(TraceEvent::Told, server, 0, format_args!("saves {bytes} bytes"));
@@ -193,15 +209,17 @@ impl<S: Servers> Carrier for UntilCrash<S> {
 }
 
 /// Writes messages into the full trace, in their lab's words. Remarks change no hash.
-struct Remarks {
+struct Remarks<T> {
     from: Life,
     to: ServerId,
     describe: fn(&str, &str) -> String,
     words: Words,
     recorded: Arc<Lock<Option<Recording>>>,
+    /// The observer's tap. It sees a message after the remark is written, since it may end the run.
+    next: Option<T>,
 }
 
-impl Remarks {
+impl<T> Remarks<T> {
     fn described(&self, method: &str, message: &[u8]) -> String {
         let json = describe::split(message).1.unwrap_or_default();
         let words = (self.describe)(method, &String::from_utf8_lossy(json));
@@ -209,7 +227,7 @@ impl Remarks {
     }
 }
 
-impl SendTap for Remarks {
+impl SendTap for Remarks<Arc<dyn SendTap>> {
     fn sent(&self, call: u32, method: &str, request: &[u8]) {
         let Self { from, to, .. } = *self;
         if let Some(it) = self.recorded.lock().as_mut().filter(|it| from.server >= it.first_client)
@@ -222,10 +240,19 @@ impl SendTap for Remarks {
             let (from, request) = (from.server as u32, Request { to, message });
             trace::remark(TraceEvent::Request, from, call.into(), format_args!("{request}"));
         }
+        self.next.iter().for_each(|next| next.sent(call, method, request));
+    }
+
+    fn returned(&self, call: u32, answer: std::result::Result<&[u8], &RpcError>) {
+        self.next.iter().for_each(|next| next.returned(call, answer));
+    }
+
+    fn copied(&self, call: u32, method: &str, request: &[u8]) {
+        self.next.iter().for_each(|next| next.copied(call, method, request));
     }
 }
 
-impl HandleTap for Remarks {
+impl HandleTap for Remarks<Arc<dyn HandleTap>> {
     fn around(
         &self,
         call: u32,
@@ -233,7 +260,17 @@ impl HandleTap for Remarks {
         request: &[u8],
         handle: &dyn Fn() -> Answer,
     ) -> Answer {
-        let answer = handle();
+        let handle = || self.answered(call, method, request, handle());
+        match &self.next {
+            Some(next) => next.around(call, method, request, &handle),
+            None => handle(),
+        }
+    }
+}
+
+impl<T> Remarks<T> {
+    /// Writes `answer` down, and returns it.
+    fn answered(&self, call: u32, method: &str, request: &[u8], answer: Answer) -> Answer {
         if trace::is_full() {
             let reply = match &answer {
                 Ok(reply) => (self.words.reply)(method, request, reply)

@@ -7,7 +7,7 @@ use labrpc::Service;
 use labrpc::describe::Filter;
 use labrt::channel;
 use labrt::sync::Mutex;
-use raft_api::{Config, Raft, ServerId, Snapshots, Term};
+use raft_api::{Config, Raft, ServerId, Snapshots, Term, Update, Updates};
 use serde::{Deserialize, Serialize};
 
 use crate::{ClientConfig, ClientId, KvClient, KvServer, ServerConfig};
@@ -31,6 +31,23 @@ impl Contract for Kv {
     }
 }
 
+/// [`Kv`] for a test that runs Raft's checkers: an [`Init::ReportingServer`] has events.
+#[derive(Debug)]
+pub struct ReportingKv;
+
+impl Contract for ReportingKv {
+    const KIND: &'static str = Kv::KIND;
+    const DESCRIBED: Filter = Kv::DESCRIBED;
+    type Init = Init;
+    type Call = Call;
+    type Answer = Answer;
+    type Event = Update;
+
+    fn last_call() -> Option<Call> {
+        Kv::last_call()
+    }
+}
+
 /// A node's role and its arguments.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub enum Init {
@@ -38,6 +55,8 @@ pub enum Init {
     Server(ServerId, Option<u64>),
     /// The client of this number.
     Client(ClientId),
+    /// A [`Server`](Self::Server) that reports each update of its Raft, for [`ReportingKv`].
+    ReportingServer(ServerId, Option<u64>),
 }
 
 /// A test's request to a node.
@@ -66,15 +85,18 @@ pub enum Answer {
 
 /// Adds a service to `submission`.
 pub fn implement<S: KvServer, C: KvClient>(submission: Submission) -> Submission {
-    submission.implement::<Kv, Node<S, C>>(|init, Env { peers, storage, .. }| {
+    submission.implement::<ReportingKv, Node<S, C>>(|init, Env { peers, storage, events }| {
         Arc::new(match init {
             Init::Client(id) => {
                 Node::Client(Mutex::new(C::make(ClientConfig { id, servers: peers })))
             }
-            Init::Server(me, snapshot_every) => {
+            Init::Server(me, snapshot_every) | Init::ReportingServer(me, snapshot_every) => {
                 let (apply, updates) = channel::bounded(0);
-                let config =
-                    Config { peers: peers.clone(), me, persister: storage, apply: apply.into() };
+                let mut apply = Updates::from(apply);
+                if matches!(init, Init::ReportingServer(..)) {
+                    apply = apply.reporting(move |update| events.emit(update));
+                }
+                let config = Config { peers: peers.clone(), me, persister: storage, apply };
                 let raft = S::Raft::make_with_snapshots(config);
                 let config =
                     ServerConfig { raft: Arc::clone(&raft), updates, me, peers, snapshot_every };
@@ -89,7 +111,7 @@ enum Node<S: KvServer, C> {
     Client(Mutex<C>),
 }
 
-impl<S: KvServer, C: KvClient> Object<Kv> for Node<S, C> {
+impl<S: KvServer, C: KvClient> Object<ReportingKv> for Node<S, C> {
     fn call(&self, call: Call) -> Answer {
         match (self, call) {
             (Self::Client(client), Call::Get(key)) => {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use kv_api::object::{Answer, Call, Init, Kv};
+use kv_api::object::{Answer, Call, Init, ReportingKv};
 use labkit::bookkeeping::Lock;
 use labkit::cluster::{Objects, ServerId};
 use labkit::history::Recorder;
@@ -12,6 +12,7 @@ use labrt::sync::Slot;
 use labrt::thread::{self, Builder};
 use labrt::time::{Duration, Instant};
 use linearizability::{Model, kv};
+use raft_suite::RaftCheckers;
 use rand::RngExt;
 
 pub(crate) const PROGRESS: Limit =
@@ -22,7 +23,8 @@ pub(crate) const KEYS: [&str; 3] = ["x", "y", "z"];
 
 /// A cluster with its clients.
 pub(crate) struct Service {
-    pub(crate) cluster: Cluster<Objects<Kv>>,
+    pub(crate) cluster: Cluster<Objects<ReportingKv>>,
+    raft: RaftCheckers,
     history: Arc<Recorder<kv::Kv>>,
     /// The number of values that were made up.
     values: AtomicU64,
@@ -57,12 +59,19 @@ pub(crate) fn on_service(
     test: impl FnOnce(&Service) -> Result,
 ) -> Result {
     let Setup { servers, clients, snapshot_every } = setup;
+    // Each life of a client's node is a new client.
+    let next_client = AtomicU64::new(servers as u64);
     let init = move |node| {
-        if node < servers { Init::Server(node, snapshot_every) } else { Init::Client(node as u64) }
+        if node < servers {
+            Init::ReportingServer(node, snapshot_every)
+        } else {
+            Init::Client(next_client.fetch_add(1, Ordering::Relaxed))
+        }
     };
-    let objects = || Objects::new(init, |_, ()| Ok(())).with_words(raft_suite::WORDS);
+    let raft = RaftCheckers::new(ctx, servers);
+    let objects = || raft.watch(Objects::new(init, |_, _| Ok(())), |update| Some(update));
     let cluster = Cluster::with_clients(ctx, servers, clients, objects)?;
-    let service = Service { cluster, history: Arc::default(), values: AtomicU64::new(0) };
+    let service = Service { cluster, raft, history: Arc::default(), values: AtomicU64::new(0) };
     test(&service)?;
     ctx.rounds_over();
     ctx.at("End: read all keys, and check the history");
@@ -143,6 +152,10 @@ impl Service {
 
     /// The failure of a service that makes no progress; a wrong answer before that says more.
     fn stuck(&self, message: String) -> Failure {
+        let message = match self.raft.stuck_after_snapshot() {
+            Some(cause) => format!("{cause}; {message}"),
+            None => message,
+        };
         let stuck =
             || Failure { kind: FailureKind::Liveness, ..self.cluster.ctx().overdue(message) };
         self.check().err().filter(|it| it.kind == FailureKind::Safety).unwrap_or_else(stuck)

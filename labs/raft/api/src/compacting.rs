@@ -59,26 +59,54 @@ pub enum Event {
 pub struct Digest {
     index: LogIndex,
     hash: u64,
+    /// The least size of its snapshots in bytes; 0 for a few bytes.
+    size: u64,
 }
 
 impl Digest {
+    /// The prefix of the command that [`resize`](Self::resize) makes.
+    const RESIZE: &str = "snapshot size ";
+
+    /// A command after which snapshots have between `bytes` and a quarter more.
+    pub fn resize(bytes: u32) -> Command {
+        Command::from(format!("{}{bytes}", Self::RESIZE).as_str())
+    }
+
     /// The state after one more command.
     #[must_use]
     pub fn after(self, command: &Command) -> Self {
         let hash = labrt::trace::payload_hash(&encode(&(self.hash, command)));
-        Self { index: self.index + 1, hash }
+        let size = match command {
+            Command::Text(text) => text.strip_prefix(Self::RESIZE).and_then(|it| it.parse().ok()),
+            Command::Int(_) => None,
+        };
+        Self { index: self.index + 1, hash, size: size.unwrap_or(self.size) }
     }
 
     /// Encodes the state as a snapshot. The data is text, so that it fits into JSON.
     pub fn snapshot(self) -> Snapshot {
-        let Self { index, hash } = self;
-        Snapshot { index, data: format!("{index}:{hash:x}").into_bytes().into() }
+        let Self { index, hash, size } = self;
+        let mut data = format!("{index}:{hash:x}");
+        if size > 0 {
+            let length = (size + hash % size.div_ceil(4)) as usize;
+            // Each block differs from all others, so a chunk in the wrong place shows.
+            let mut block = 0_u64;
+            while block == 0 || data.len() < length {
+                data += &format!(":{size}:{block}{}", format!(":{hash:x}").repeat(15));
+                block += 1;
+            }
+        }
+        Snapshot { index, data: data.into_bytes().into() }
     }
 
     /// The state in the data of a snapshot; none for data that no state machine has made.
     pub fn read(data: &[u8]) -> Option<Self> {
-        let (index, hash) = str::from_utf8(data).ok()?.split_once(':')?;
-        Some(Self { index: index.parse().ok()?, hash: u64::from_str_radix(hash, 16).ok()? })
+        let mut fields = str::from_utf8(data).ok()?.split(':');
+        Some(Self {
+            index: fields.next()?.parse().ok()?,
+            hash: u64::from_str_radix(fields.next()?, 16).ok()?,
+            size: fields.next().map_or(Some(0), |size| size.parse().ok())?,
+        })
     }
 
     /// The number of its commands.
@@ -157,5 +185,21 @@ impl Object<Compacting> for Running {
 
     fn ready(self: Arc<Self>) {
         Builder::new().name("state machine").spawn(move || self.run_state_machine());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_restored_state_goes_on_like_the_one_that_was_saved() {
+        for bytes in [0, 1, 20_000] {
+            let state = Digest::default().after(&Digest::resize(bytes)).after(&7.into());
+            let data = state.snapshot().data;
+            assert!((bytes as usize..bytes as usize * 5 / 4 + 300).contains(&data.len()));
+            let restored = Digest::read(&data).expect("a state");
+            assert_eq!(restored.after(&8.into()).snapshot(), state.after(&8.into()).snapshot());
+        }
     }
 }

@@ -85,7 +85,8 @@ pub struct AppendEntriesReply {
     pub next_index: LogIndex,
 }
 
-/// Arguments of InstallSnapshot (Figure 13). The snapshot travels in one piece.
+/// Arguments of InstallSnapshot (Figure 13). The snapshot travels in one piece; for chunks, use a
+/// type of your own that also has `offset` and `done`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InstallSnapshotArgs {
     /// The leader's term.

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use labapi::Events;
 use labrt::channel::Sender;
 use serde::{Deserialize, Serialize};
 
@@ -52,7 +53,11 @@ impl From<Snapshot> for Update {
 /// The way to a state machine. A plain [`Config`] converts into one with this, so that a Raft needs
 /// only one constructor.
 #[derive(Clone, Debug)]
-pub struct Updates(Channel);
+pub struct Updates {
+    channel: Channel,
+    /// Where the checkers learn of each update, in a lab that builds on Raft.
+    report: Option<Events<Update>>,
+}
 
 #[derive(Clone, Debug)]
 enum Channel {
@@ -65,6 +70,13 @@ enum Channel {
 pub struct Closed;
 
 impl Updates {
+    /// Also calls `report` with each update, before the state machine gets it. A reported snapshot
+    /// has no data. A lab that builds on Raft passes the updates on to Raft's checkers.
+    #[must_use]
+    pub fn reporting(self, report: impl Fn(Update) + Send + Sync + 'static) -> Self {
+        Self { report: Some(Events::new(report)), ..self }
+    }
+
     /// Hands a command or a snapshot to the state machine. It may block, and meanwhile the state
     /// machine may call [`Snapshots::snapshot`]: do not hold the server's lock.
     ///
@@ -72,7 +84,14 @@ impl Updates {
     /// When the state machine has ended.
     #[track_caller]
     pub fn send(&self, update: impl Into<Update>) -> Result<(), Closed> {
-        match (&self.0, update.into()) {
+        let update = update.into();
+        if let Some(report) = &self.report {
+            report.emit(match &update {
+                Update::Command(_) => update.clone(),
+                Update::Snapshot(it) => Snapshot { index: it.index, data: Arc::default() }.into(),
+            });
+        }
+        match (&self.channel, update) {
             (Channel::All(to), update) => to.send(update).map_err(|_| Closed),
             (Channel::Commands(to), Update::Command(it)) => to.send(it).map_err(|_| Closed),
             (Channel::Commands(_), Update::Snapshot(_)) => {
@@ -84,13 +103,14 @@ impl Updates {
 
 impl From<Sender<Update>> for Updates {
     fn from(sender: Sender<Update>) -> Self {
-        Self(Channel::All(sender))
+        Self { channel: Channel::All(sender), report: None }
     }
 }
 
 impl From<Config> for Config<Updates> {
     fn from(Config { peers, me, persister, apply }: Config) -> Self {
-        Self { peers, me, persister, apply: Updates(Channel::Commands(apply)) }
+        let apply = Updates { channel: Channel::Commands(apply), report: None };
+        Self { peers, me, persister, apply }
     }
 }
 

@@ -52,6 +52,12 @@ pub(crate) enum EventKind {
         leader: ServerId,
         prev: Position,
     },
+    /// An InstallSnapshot, or the first of its chunks, has come.
+    GetsSnapshot {
+        term: Term,
+        leader: ServerId,
+        last: Position,
+    },
     Claims {
         term: Term,
         commit: LogIndex,
@@ -136,6 +142,7 @@ impl Moment {
                 of_servers && violation.index == Some(last.index)
             }
             EventKind::Shows { .. } => false,
+            EventKind::GetsSnapshot { .. } => of_servers && violation.index.is_some(),
             EventKind::Refuses { term, .. } => of_servers && violation.terms.contains(&term),
             EventKind::Claims { term, commit } => {
                 violation.index.is_some_and(|about| about <= commit)
@@ -153,6 +160,7 @@ impl EventKind {
                 | Self::Acknowledges { .. }
                 | Self::Shows { .. }
                 | Self::Refuses { .. }
+                | Self::GetsSnapshot { .. }
                 | Self::Claims { .. }
                 | Self::Applies { .. }
         )
@@ -188,6 +196,12 @@ impl fmt::Display for Moment {
             }
             EventKind::Refuses { term, leader, prev } => {
                 write!(f, "refuses what server {leader}, leader of term {term}, sends after {prev}")
+            }
+            EventKind::GetsSnapshot { term, leader, last } => {
+                write!(
+                    f,
+                    "gets a snapshot up to {last} from server {leader}, leader of term {term}"
+                )
             }
             EventKind::Claims { term, commit } => {
                 write!(f, "says as leader of term {term} that index {commit} is committed")

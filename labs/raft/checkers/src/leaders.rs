@@ -34,6 +34,7 @@ impl Checkers {
 
     fn new_leader(&mut self, server: ServerId, term: Term) -> Verdict {
         self.history.add(server, EventKind::Leads { term });
+        self.servers[server].transfer = None;
         self.elected.push((server, term));
         let elected_with = self.candidates.get(&(term, server)).map(|stood| stood.last);
         let leader = Leader::new(server, self.servers.len(), elected_with, self.history.now);

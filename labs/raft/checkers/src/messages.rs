@@ -8,6 +8,7 @@
 //!
 //! Messages in the contract's own types are decoded directly; all others come as JSON.
 
+use raft_trace::Chunk;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
@@ -49,10 +50,11 @@ impl<'a> Request<'a> {
             APPEND_ENTRIES => read(message, Fields::append)
                 .map(|(append, extras)| (Self::Append(append.into()), extras)),
             INSTALL_SNAPSHOT => read(message, Fields::snapshot).map(|(args, extras)| {
-                let InstallSnapshotArgs { term, leader_id: leader, .. } = args;
+                let InstallSnapshotArgs { term, leader_id: leader, chunk, .. } = args;
+                let is_whole = chunk.is_none() && extras.is_empty();
                 let last =
                     Position { index: args.last_included_index, term: args.last_included_term };
-                (Self::Install(Install { term, leader, last }), extras)
+                (Self::Install(Install { term, leader, last, chunk, is_whole }), extras)
             }),
             // Whatever it holds, it changes nothing that the checkers follow.
             PRE_VOTE => return (Self::PreVote, opaque_unless(message, Fields::ballot)),
@@ -244,18 +246,20 @@ impl Fields {
         })
     }
 
-    /// The data is left out. A chunk that is not the last is another kind of message.
+    /// The data is left out.
     fn snapshot<'a>(&mut self) -> Result<InstallSnapshotArgs<'a>, String> {
         let _ = self.value(&["data", "snapshot"]);
-        if self.take(&["done"]) == Ok(false) {
-            self.0.push((String::new(), Value::Bool(true)));
-        }
+        let chunk = match (self.take(&["offset"]).ok(), self.take(&["done"]).ok()) {
+            (None, None) | (Some(0), Some(true)) => None,
+            (offset, done) => Some(Chunk { offset: offset.unwrap_or(0), done: done == Some(true) }),
+        };
         Ok(InstallSnapshotArgs {
             term: self.term()?,
             leader_id: self.take(&["leader_id", "leader"])?,
             last_included_index: self.take(&["last_included_index", "last_index"])?,
             last_included_term: self.take(&["last_included_term", "last_term"])?,
             _data: &[],
+            chunk,
         })
     }
 
@@ -305,6 +309,9 @@ struct InstallSnapshotArgs<'a> {
     last_included_index: LogIndex,
     last_included_term: Term,
     _data: &'a [u8],
+    /// The contract's type has no such field.
+    #[serde(skip)]
+    chunk: Option<Chunk>,
 }
 
 #[derive(Deserialize)]

@@ -102,7 +102,7 @@ impl Checkers {
                 self.append_comes(at.server, append)
             }
             Request::Install(install) if self.servers[at.server].life == at.number => {
-                self.append_comes(at.server, &self.as_append(*install))
+                self.snapshot_comes(at.server, *install)
             }
             Request::Vote(_) if self.lives(at) => self.servers[at.server].term,
             _ => 0,
@@ -121,10 +121,12 @@ impl Checkers {
             _ if !self.lives(at) => Ok(()),
             (Request::Vote(args), Reply::Vote(reply)) => self.ballot(at, ticket, args, reply),
             (Request::Append(append), Reply::Append(reply)) => {
-                self.append_ends(at.server, ticket, append, reply)
+                self.append_ends(at.server, ticket, append, reply)?;
+                self.append_follows_snapshot(at.server, append, reply);
+                Ok(())
             }
             (Request::Install(install), Reply::Append(reply)) => {
-                self.append_ends(at.server, ticket, &self.as_append(*install), reply)
+                self.snapshot_ends(at.server, ticket, *install, reply)
             }
             (Request::Append(_) | Request::Install(_), _) => {
                 self.servers[at.server].handling.retain(|handling| handling.ticket != ticket);
@@ -175,6 +177,12 @@ impl Checkers {
         }
         self.says_term(life.server, asked, term)?;
         if leads { self.says_it_leads(life.server, term) } else { Ok(()) }
+    }
+
+    /// Says that the commands which servers are given are not seen, as under a service that calls
+    /// Raft itself. A leader may then have any number of entries that it has not sent yet.
+    pub fn submissions_are_unseen(&mut self) {
+        self.sees_submissions = false;
     }
 
     /// A client is about to give `server` the command with this hash.

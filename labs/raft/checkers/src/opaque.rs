@@ -69,7 +69,8 @@ impl Checkers {
         // A leader's blank entry (§8) shows in its first AppendEntries, if it sends entries there.
         let blank = LogIndex::from(self.chain.is_empty());
         let own = if known.0 == term { known.1 } else { 0 };
-        let last = own.max(end.index + blank) + seen.starting;
+        let unsent = if self.sees_submissions { seen.starting } else { u32::MAX.into() };
+        let last = own.max(end.index + blank) + unsent;
         if last > end.index || end.term == term { known.max((term, last)) } else { known }
     }
 

@@ -3,6 +3,9 @@
 //! A snapshot stands for the committed log up to its last entry. So an InstallSnapshot is judged as
 //! an AppendEntries that brings this whole log and says that it is committed, and every other check
 //! stays as it is.
+//!
+//! A chunk (Figure 13) may complete a snapshot, so its receiver may hold that log from then on. But
+//! its reply acknowledges nothing: a server that lacks an earlier chunk answers the last one, too.
 
 use crate::{LogIndex, ServerId};
 use raft_trace::Property::{CommitRule, LogMatching};
@@ -10,11 +13,11 @@ use raft_trace::Property::{CommitRule, LogMatching};
 use super::Checkers;
 use super::history::EventKind;
 use super::violation::{Verdict, Violation};
-use crate::traffic::{Append, EntrySeen, Install, Position};
+use crate::traffic::{Append, AppendEntriesReply, EntrySeen, Install, Position};
 
 impl Checkers {
     /// The AppendEntries that `install` stands for, as far back as its entries were seen.
-    pub(crate) fn as_append(&self, Install { term, leader, last }: Install) -> Append {
+    pub(crate) fn as_append(&self, Install { term, leader, last, .. }: Install) -> Append {
         let (mut entries, mut prev) = (Vec::new(), last);
         while let Some((command, before)) = self.chain.command(prev).zip(self.chain.before(prev)) {
             entries.push(EntrySeen { term: prev.term, command });
@@ -36,6 +39,30 @@ impl Checkers {
         self.leader_sends(server, &append)?;
         self.tells(to, &append);
         Ok(())
+    }
+
+    /// An InstallSnapshot has come to `server`. Returns the number of its handling.
+    pub(crate) fn snapshot_comes(&mut self, server: ServerId, install: Install) -> u64 {
+        self.transfer_goes_on(server, install);
+        self.append_comes(server, &self.as_append(install))
+    }
+
+    /// `server` has answered an InstallSnapshot.
+    pub(crate) fn snapshot_ends(
+        &mut self,
+        server: ServerId,
+        ticket: u64,
+        install: Install,
+        reply: &AppendEntriesReply,
+    ) -> Verdict {
+        if install.is_whole {
+            return self.append_ends(server, ticket, &self.as_append(install), reply);
+        }
+        let handling = &mut self.servers[server].handling;
+        match handling.extract_if(.., |it| it.ticket == ticket).last() {
+            Some(handling) if reply.term != 0 => self.says_term(server, handling.term, reply.term),
+            _ => Ok(()),
+        }
     }
 
     /// `server` shows a snapshot that ends with `last`, which must be a committed entry.

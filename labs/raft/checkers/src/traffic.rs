@@ -89,6 +89,11 @@ pub struct Install {
     pub leader: ServerId,
     /// The last entry that the snapshot includes.
     pub last: Position,
+    /// Figure 13's `offset` and `done`, if they say that this is a part of the snapshot.
+    pub chunk: Option<raft_trace::Chunk>,
+    /// Whether this is certainly the whole snapshot: it is no chunk, and has no unknown field that
+    /// could make it one.
+    pub is_whole: bool,
 }
 
 /// A RequestVote on its way. Its fields are those of the contract, in their order.
@@ -227,7 +232,9 @@ impl From<&Request<'_>> for raft_trace::Message {
                 last: append.last().into(),
                 commit: append.commit,
             },
-            Request::Install(it) => Self::Snapshot { term: it.term, last: it.last.into() },
+            Request::Install(it) => {
+                Self::Snapshot { term: it.term, last: it.last.into(), chunk: it.chunk }
+            }
             Request::PreVote | Request::Other(_) => {
                 Self::Other { method: request.method().to_owned() }
             }

@@ -155,12 +155,15 @@ impl Cluster {
                 break;
             }
         }
-        Err(self.ctx().overdue(format!(
-            "expected {} to agree on command {command}; after {:.1} s {}",
-            servers(n),
-            began.elapsed().as_secs_f64(),
-            attempts.describe(self, election),
-        )))
+        let (servers, waited) = (servers(n), began.elapsed().as_secs_f64());
+        let (safety, connected) = (&self.lab().observers.safety, self.connected());
+        Err(self.ctx().overdue(match safety.note(|it| it.stuck_after_snapshot(&connected)) {
+            Some(cause) => format!("{cause}; so {servers} do not agree within {waited:.1} s"),
+            None => format!(
+                "expected {servers} to agree on command {command}; after {waited:.1} s {}",
+                attempts.describe(self, election),
+            ),
+        }))
     }
 
     /// Goes once round the connected servers, beginning after the one asked last, until one

@@ -187,7 +187,7 @@ impl Cluster {
     }
 
     /// Begins a life whose state machine takes snapshots.
-    fn begin_compacting(
+    pub(super) fn begin_compacting(
         &self,
         Birth { life, peers, storage }: Birth,
         compaction: Compaction,

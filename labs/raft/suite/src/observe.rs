@@ -31,6 +31,8 @@ pub(super) struct Observers {
     pub(super) safety: Arc<Safety>,
     /// Whether they see the traffic, too.
     tapped: bool,
+    /// Whether they write the messages into the trace; under another lab, its cluster does.
+    writes_remarks: bool,
     demands: Option<Watcher>,
     /// Where somebody looks for new ones.
     situations: Option<Situations>,
@@ -51,11 +53,22 @@ impl Observers {
         Self {
             safety,
             tapped,
+            writes_remarks: true,
             demands,
             situations,
             senders: Lock::default(),
             snapshots: Lock::default(),
         }
+    }
+
+    /// Only the checkers, for the Raft under another lab.
+    pub(super) fn under_another_lab(safety: Arc<Safety>, tapped: bool) -> Self {
+        Self { writes_remarks: false, ..Self::new(safety, tapped, None, None) }
+    }
+
+    /// Whether a server has sent the request of `call`, which has an unread part.
+    pub(super) fn is_of_a_server(&self, call: u32) -> bool {
+        self.senders.lock().contains_key(&call)
     }
 
     /// Reads a request. Where nobody takes snapshots, InstallSnapshot is a submission's own method.
@@ -167,7 +180,9 @@ impl Observers {
 
     /// A request leaves; it may reach nobody.
     pub(super) fn sent(&self, from: Life, to: ServerId, call: u32, request: &Request<'_>) {
-        remarks::sent(from.server, to, call, request);
+        if self.writes_remarks {
+            remarks::sent(from.server, to, call, request);
+        }
         if self.tapped {
             self.safety.with(|it| it.sent(from, to, request));
         }
@@ -255,7 +270,9 @@ impl Observers {
         request: &Request<'_>,
         reply: &Reply,
     ) {
-        remarks::answered(at.server, call, reply);
+        if self.writes_remarks {
+            remarks::answered(at.server, call, reply);
+        }
         if self.tapped {
             self.safety.with(|it| it.handled(at, ticket, request, reply));
         }

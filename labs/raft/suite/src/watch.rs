@@ -13,7 +13,7 @@ use labrt::thread;
 use labrt::time::Duration;
 use protocol::trace::TraceEvent;
 use raft_api::compacting::{Digest, Event};
-use raft_api::{ApplyMsg, Command, LogIndex, ServerId, Snapshot, Update};
+use raft_api::{ApplyMsg, Command, LogIndex, ServerId, Update};
 use raft_checkers::{AppliedLog, Property, Verdict, Violation};
 
 use super::blank;
@@ -83,23 +83,35 @@ impl Applied {
         Events::new(move |event| match event {
             Event::Got(Update::Command(message)) => applied.record(life, instance, message),
             _ if applied.state.lock().instances[life.server] != instance => {}
-            Event::Got(Update::Snapshot(snapshot)) => applied.restore(life, &snapshot),
+            Event::Got(Update::Snapshot(snapshot)) => {
+                applied.restore(life, snapshot.index, Some(&snapshot.data));
+            }
             Event::Takes(index) => trace_snapshot(life.server, "taken", index),
         })
     }
 
+    /// Takes in an update that a living server has given to a state machine of another lab, whose
+    /// snapshots cannot be checked.
+    pub(super) fn reported(&self, life: Life, update: &Update) {
+        let instance = self.state.lock().instances[life.server];
+        match update {
+            Update::Command(message) => self.record(life, instance, message.clone()),
+            Update::Snapshot(snapshot) => self.restore(life, snapshot.index, None),
+        }
+    }
+
     /// Returns the number of a new instance.
-    fn begin(&self, life: Life) -> u64 {
+    pub(super) fn begin(&self, life: Life) -> u64 {
         let mut state = self.state.lock();
         state.log.skip_to(life.server, 0);
         state.instances[life.server] += 1;
         state.instances[life.server]
     }
 
-    fn restore(&self, life: Life, snapshot: &Snapshot) {
-        let (server, index) = (life.server, snapshot.index);
+    fn restore(&self, life: Life, index: LogIndex, data: Option<&[u8]>) {
+        let server = life.server;
         trace_snapshot(server, "restored", index);
-        let restored = self.state.lock().restore(server, snapshot);
+        let restored = self.state.lock().restore(server, index, data);
         if let Err(violation) = restored {
             self.observers.applied_wrongly(
                 server,
@@ -179,9 +191,10 @@ impl Applied {
 }
 
 impl State {
-    /// Takes in a snapshot. The error says what is wrong with it.
-    fn restore(&mut self, server: ServerId, snapshot: &Snapshot) -> Verdict {
-        let (index, last) = (snapshot.index, self.log.progress()[server]);
+    /// Takes in a snapshot, with its `data` if that should be a [`Digest`]'s. The error says what
+    /// is wrong with it.
+    fn restore(&mut self, server: ServerId, index: LogIndex, data: Option<&[u8]>) -> Verdict {
+        let last = self.log.progress()[server];
         let wrong = |property, why: String| {
             let message = format!("server {server} restores a snapshot of index {index}{why} (§7)");
             Err(Violation::new(property, message))
@@ -193,11 +206,14 @@ impl State {
         if index > 0 && self.log.at(index).is_none() {
             return wrong(Property::CommitRule, ", which no state machine has reached".to_owned());
         }
-        let state = self.log.commands().take(index as usize).fold(Digest::default(), Digest::after);
-        if index > 0 && state.snapshot() != *snapshot {
-            let why = match Digest::read(&snapshot.data).map(Digest::index) {
+        let commands = || self.log.commands().take(index as usize);
+        if let Some(data) = data.filter(|_| index > 0)
+            && *commands().fold(Digest::default(), |state, it| state.after(it)).snapshot().data
+                != *data
+        {
+            let why = match Digest::read(data).map(Digest::index) {
                 Some(other) if other != index => format!(" with the data of index {other}"),
-                _ if snapshot.data.is_empty() => " without its data".to_owned(),
+                _ if data.is_empty() => " without its data".to_owned(),
                 _ => " with data that no state machine has had there".to_owned(),
             };
             return wrong(Property::StateMachineSafety, why);

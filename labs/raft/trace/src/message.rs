@@ -30,6 +30,15 @@ impl FromStr for Position {
     }
 }
 
+/// A part of a snapshot (Figure 13).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Chunk {
+    /// Where its bytes stand in the snapshot.
+    pub offset: u64,
+    /// Whether it is the last.
+    pub done: bool,
+}
+
 /// A server's request to another one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
@@ -59,6 +68,8 @@ pub enum Message {
         term: u64,
         /// The last entry that it includes.
         last: Position,
+        /// The part of it that travels; none for all of it.
+        chunk: Option<Chunk>,
     },
     /// Something of the submission's own, or of another lab.
     Other {
@@ -75,7 +86,11 @@ impl fmt::Display for Message {
                 f,
                 "rpc=append term={term} prev={prev} entries={entries} last={last} commit={commit}"
             ),
-            Self::Snapshot { term, last } => write!(f, "rpc=snapshot term={term} last={last}"),
+            Self::Snapshot { term, last, chunk } => {
+                write!(f, "rpc=snapshot term={term} last={last}")?;
+                let Some(Chunk { offset, done }) = chunk else { return Ok(()) };
+                write!(f, " offset={offset} done={done}")
+            }
             Self::Other { method } => Text(method).fmt(f),
         }
     }
@@ -95,9 +110,13 @@ impl FromStr for Message {
                     last: value(text, "last")?,
                     commit: value(text, "commit")?,
                 },
-                "snapshot" => {
-                    Self::Snapshot { term: value(text, "term")?, last: value(text, "last")? }
-                }
+                "snapshot" => Self::Snapshot {
+                    term: value(text, "term")?,
+                    last: value(text, "last")?,
+                    chunk: value(text, "offset")
+                        .zip(value(text, "done"))
+                        .map(|(offset, done)| Chunk { offset, done }),
+                },
                 _ => Self::Other { method: Text::read(text)?.0.to_owned() },
             })
         };
@@ -185,8 +204,9 @@ mod tests {
             },
         );
         let other = any::<String>().prop_map(|method| Message::Other { method });
-        let snapshot =
-            (any::<u64>(), positions()).prop_map(|(term, last)| Message::Snapshot { term, last });
+        let chunks = any::<(u64, bool)>().prop_map(|(offset, done)| Chunk { offset, done });
+        let snapshot = (any::<u64>(), positions(), proptest::option::of(chunks))
+            .prop_map(|(term, last, chunk)| Message::Snapshot { term, last, chunk });
         prop_oneof![vote, append, snapshot, other]
     }
 

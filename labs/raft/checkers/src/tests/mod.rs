@@ -6,6 +6,7 @@ mod elections;
 mod explanations;
 mod logs;
 mod opaque;
+mod snapshots;
 
 use proptest::prelude::*;
 use protocol::cluster::Life;

@@ -1,13 +1,22 @@
 //! Log compaction (§7). Each state machine takes a snapshot after every few commands, and each
 //! snapshot that it gets is checked against what was applied.
+//!
+//! | module | what |
+//! | --- | --- |
+//! | `late` | snapshots and their replies arrive late, or meet a log that conflicts |
+//! | `big` | snapshots of tens of kilobytes, whose transfer is disturbed |
+
+mod big;
+mod late;
 
 use labapi::Contract;
-use labkit::{Context, Result, Suite, Test, expect};
+use labkit::cluster::Sent;
+use labkit::{Context, Result, Suite, Test, Watched, expect};
 use labrpc::Knobs;
 use labrt::thread;
-use labrt::time::Duration;
+use labrt::time::{Duration, Instant};
 use raft_api::compacting::{Compacting, Compaction};
-use raft_api::{Command, ServerId};
+use raft_api::{Command, LogIndex, ServerId};
 use rand::RngExt;
 use rand::seq::SliceRandom;
 
@@ -99,9 +108,17 @@ pub const SUITE: Suite = Suite {
             run: |ctx| on_cluster(ctx, setup(3, EVERY), restart_all),
             ..Test::USUAL
         },
+        late::LATE_SNAPSHOTS,
+        late::CONFLICTING_LOGS,
+        late::OLD_TERMS,
+        late::LATE_REPLIES,
+        big::BIG_SNAPSHOTS,
     ],
     ..crate::USUAL
 };
+
+/// A test that is worth no points unless a course gives it some, so that a suite's total stays.
+const UNWEIGHTED: Test = Test { points: 0, ..Test::USUAL };
 
 const fn setup(servers: usize, every: usize) -> Setup {
     Setup {
@@ -128,6 +145,39 @@ impl Cluster {
         self.submit_any(self.one_leader()?, count);
         self.agree_on_any(self.connected().len()).map(drop)
     }
+
+    /// Waits until the state machine of `server` has reached `index`. Returns whether it did within
+    /// `timeout`.
+    fn reaches(&self, server: ServerId, index: LogIndex, timeout: Duration) -> bool {
+        wait_until(timeout, || self.applied().progress()[server] >= index)
+    }
+
+    /// The first InstallSnapshot requests that have left since the last call.
+    fn take_sent_snapshots(&self) -> Vec<Sent> {
+        std::mem::take(&mut *self.lab().observers.snapshots.lock())
+    }
+
+    /// Records whether the cluster got into the situation that `property` is about.
+    fn steered_into(&self, property: &'static str, is_reached: bool) {
+        self.ctx().looked(Watched::new(property, is_reached.into(), None));
+    }
+}
+
+/// Polls `condition`. Returns whether it held within `timeout`.
+fn wait_until(timeout: Duration, mut condition: impl FnMut() -> bool) -> bool {
+    let began = Instant::now();
+    while !condition() {
+        if began.elapsed() >= timeout {
+            return false;
+        }
+        thread::sleep(Duration::from_millis(10));
+    }
+    true
+}
+
+/// The first index after `index` at which state machines take a snapshot.
+fn next_snapshot(index: LogIndex) -> LogIndex {
+    (index + 1).next_multiple_of(EVERY as LogIndex)
 }
 
 fn log_stays_bounded(cluster: &Cluster) -> Result {
@@ -271,7 +321,7 @@ fn old_and_repeated(ctx: &Context) -> Result {
             cluster.agree_on_any(3)?;
 
             cluster.step(2);
-            let snapshots = std::mem::take(&mut *cluster.lab().observers.snapshots.lock());
+            let snapshots = cluster.take_sent_snapshots();
             // First with entries after the snapshot, and then with a later snapshot.
             for count in [1, 2, EVERY] {
                 cluster.advance(count)?;
