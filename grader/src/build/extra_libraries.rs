@@ -2,7 +2,7 @@
 //! target folder that depends on both, so that cargo resolves and builds them together.
 
 use std::fmt::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use toml::{Table, Value};
 use xxhash_rust::xxh3::xxh3_64;
@@ -17,6 +17,20 @@ use crate::settings::BuildSettings;
 
 /// Name of the package.
 pub(super) const NAME: &str = "more";
+
+/// The dependencies in `settings`, if all of them are packages of the toolkit as they are. Cargo
+/// builds those in the toolkit's workspace. From another one, it would compile all of the toolkit's
+/// crates a second time.
+pub(super) fn in_workspace(toolkit: &Toolkit, settings: &BuildSettings) -> Option<Vec<String>> {
+    let member = |(name, dependency): (&String, &Value)| {
+        let mut keys = dependency.as_table()?.clone();
+        keys.retain(|key, value| key != "features" || *value != Value::Array(Vec::new()));
+        let folder = toolkit.package(name);
+        let is_member = keys.remove("path")?.as_str().map(Path::new) == Some(&folder);
+        (is_member && keys.is_empty()).then(|| name.clone())
+    };
+    settings.dependencies.iter().map(member).collect()
+}
 
 /// Writes the package and returns the path of its `Cargo.toml`. Of the toolkit, it also depends on
 /// these `packages`.

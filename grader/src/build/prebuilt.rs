@@ -129,11 +129,12 @@ impl Prebuilt {
             BuildFor::Reference => (REFERENCE, &[]),
         };
         let needs_all = whose != BuildFor::Reference || !settings.labs.is_empty();
-        let more = if !needs_all || settings.dependencies.is_empty() {
-            None
-        } else {
-            Some(extra_libraries::write(toolkit, settings, own)?)
+        let (more, members) = match extra_libraries::in_workspace(toolkit, settings) {
+            _ if !needs_all => (None, Vec::new()),
+            Some(members) => (None, members),
+            None => (Some(extra_libraries::write(toolkit, settings, own)?), Vec::new()),
         };
+        let own = [own, &members].concat();
         let manifest = more.clone().unwrap_or_else(|| toolkit.root().join(Manifest::FILE));
         let mut packages = vec![first, HARNESS];
         packages.extend((needs_all && first != SUBMISSION_DEPS).then_some(SUBMISSION_DEPS));

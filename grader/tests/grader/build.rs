@@ -259,16 +259,21 @@ fn a_course_may_allow_more() {
     append(&dir, "Cargo.toml", "extra = { path = '../toolkit/extra' }\n");
     assert!(refused(&dir).contains("a submission may not depend on `extra`"));
     let extra = dir.path("toolkit/extra");
-    let settings = format!("[build.dependencies]\nextra = {{ path = {extra:?} }}\n");
-    dir.write("grader.toml", &settings);
     append(&dir, "Cargo.toml", "\n[features]\ndefault = []\n");
     let manifest = dir.path("mine/Cargo.toml");
     let text = fs::read_to_string(&manifest).expect("a file");
     fs::write(&manifest, text.replace("{ path = '../toolkit/extra' }", "'0.1'")).expect("written");
-    let done = grader(&dir, "list --json -S mine").assert().success();
-    let listed: serde_json::Value =
-        serde_json::from_slice(&done.get_output().stdout).expect("JSON");
-    assert_eq!(listed["submission"], "extra");
+    // A package of the toolkit as it is needs no workspace of its own; anything else does.
+    for (more, workspaces) in [("", 0), (", version = '0.1'", 1)] {
+        let settings = format!("[build.dependencies]\nextra = {{ path = {extra:?}{more} }}\n");
+        dir.write("grader.toml", &settings);
+        let done = grader(&dir, "list --json -S mine").assert().success();
+        let listed: serde_json::Value =
+            serde_json::from_slice(&done.get_output().stdout).expect("JSON");
+        assert_eq!(listed["submission"], "extra");
+        let made = crate::files(&dir.path("target/grader"));
+        assert_eq!(made.iter().filter(|name| name.starts_with("more-")).count(), workspaces);
+    }
 }
 
 #[test]
