@@ -7,7 +7,7 @@
 //! | [`workers`] | the worker processes of `run` |
 //! | [`lead`] | waits for a job to end, and shows how far it is |
 //! | [`coordinator`], [`worker`], [`sequential`] | each alone |
-//! | [`bench`] | how fast a job is, compared with the sequential runner |
+//! | [`bench`](mod@bench) | how fast a job is, compared with the sequential runner |
 //! | [`signals`] | Ctrl-C and the like |
 //! | [`exit`] | exit codes |
 
