@@ -79,8 +79,9 @@ fn grader(dir: &TestDir, words: &str) -> Command {
     Command::from_std(command).args(words.split_whitespace())
 }
 
+/// The workspace's target folder. The tests of `fixtures` compile Go's library there, too.
 fn target() -> PathBuf {
-    Path::new(env!("CARGO_TARGET_TMPDIR")).join("go")
+    program().ancestors().nth(2).expect("target/PROFILE/grader").to_owned()
 }
 
 /// The report of `grader run WORDS`, which must end with `code`.
