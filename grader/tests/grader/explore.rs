@@ -218,7 +218,7 @@ error: invalid value '0runs' for '--explore <HOW LONG>': expected a time (`10s`)
     refused(
         &["replay", "--seed", "1", "--scenario", "servers 3; until 2s; 1 crush leader"],
         str![[r#"
-error: invalid value 'servers 3; until 2s; 1 crush leader' for '--scenario <SCENARIO>': `crush` in `1 crush leader`: expected `submit`, `crash`, `restart`, `start`, `disconnect`, `connect`, `partition`, `cut` or `heal`
+error: invalid value 'servers 3; until 2s; 1 crush leader' for '--scenario <SCENARIO>': `crush` in `1 crush leader`: expected `submit`, `read`, `write`, `crash`, `restart`, `start`, `disconnect`, `connect`, `partition`, `cut`, `heal`, `hold`, `release`, `discard`, `pause`, `resume` or `clock`
 
 "#]],
     );
