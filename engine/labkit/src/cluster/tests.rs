@@ -1,6 +1,7 @@
 //! Each fault does to a cluster what its method says.
 
 use labapi::{Contract, Env, Object, Submission};
+use labrpc::describe::split;
 use labrpc::tap::decode;
 use labrpc::{Network, Service};
 use labrt::channel;
@@ -126,7 +127,9 @@ fn a_held_request_reaches_the_next_life_although_its_sender_is_gone() {
 fn a_held_reply_keeps_its_caller_waiting_until_it_is_released_or_discarded() {
     on_cluster(|it| {
         for is_released in [true, false] {
-            let is_seven = |_: &[u8], reply: Option<&[u8]>| reply.and_then(decode) == Some(7_u32);
+            let is_seven = |_: &[u8], reply: Option<&[u8]>| {
+                reply.and_then(|it| decode(split(it).0)) == Some(7_u32)
+            };
             let hold = it.cluster.hold(Messages::replies().to(3).matching(is_seven));
             let caller = it.begin(3, Call::Send(1, 7));
             assert!(hold.wait_for(1, SECOND) && it.send(3, 1, 8) && !hold.wait_for(2, SECOND));
