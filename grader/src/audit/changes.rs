@@ -17,6 +17,8 @@ pub(crate) type Files = Vec<(PathBuf, String)>;
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Changes {
+    /// The lab's variant that is changed, in place of the reference.
+    variant: Option<String>,
     change: Vec<Change>,
 }
 
@@ -32,13 +34,21 @@ struct Change {
     new: String,
 }
 
+/// The variant that the list in `text` changes; none if it changes the reference.
+///
+/// # Errors
+/// As [`make`].
+pub(crate) fn variant(text: &str) -> Result<Option<String>> {
+    parse(text).map(|changes: Changes| changes.variant)
+}
+
 /// Makes the changes that `text` lists in `files`. Each looks for its piece in the file as it was.
 ///
 /// # Errors
 /// A message that says what is wrong with the list, or which piece is not found; it goes on after
 /// the list's name.
 pub(crate) fn make(text: &str, files: &mut Files) -> Result<()> {
-    let Changes { change: changes } = parse(text)?;
+    let Changes { change: changes, .. } = parse(text)?;
     let mut found = Vec::new();
     for (at, change) in changes.iter().enumerate() {
         let (number, shown) = (at + 1, change.file.display());

@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
+use reports::audit::AboutVariant;
 
 use super::about::About;
 use super::changes::{self, Files};
@@ -125,14 +126,19 @@ impl<A: About> Entry<A> {
     /// A message that names the entry's file or folder and says what is wrong.
     pub(crate) fn sources(&self, reference: &Reference) -> Result<Files> {
         let mut files = reference.sources.clone();
-        let file = self.folder.join(CHANGES);
-        if file.exists() {
-            let text = read_text(&file)?;
-            changes::make(&text, &mut files).map_err(|why| anyhow!("{}{why:#}", file.display()))?;
+        if let Some(name) = changed_variant(&self.folder)? {
+            let variant = self.folder.join("../..").join(AboutVariant::FOLDER).join(&name);
+            ensure!(
+                is_name(&name)
+                    && variant.is_dir()
+                    && !variant.join(Manifest::FILE).exists()
+                    && changed_variant(&variant)?.is_none(),
+                "{}: `variant` is `{name}`; name a variant of this lab that changes the reference",
+                self.folder.join(CHANGES).display()
+            );
+            change(&variant, &mut files)?;
         }
-        if self.folder.join(SOURCES).is_dir() {
-            lay_over(&self.folder, Path::new(SOURCES), &mut files)?;
-        }
+        change(&self.folder, &mut files)?;
         files.sort();
         ensure!(
             files != reference.sources,
@@ -141,6 +147,28 @@ impl<A: About> Entry<A> {
         );
         Ok(files)
     }
+}
+
+/// The variant that the entry in `folder` is made from; none for the reference.
+fn changed_variant(folder: &Path) -> Result<Option<String>> {
+    let file = folder.join(CHANGES);
+    if !file.exists() {
+        return Ok(None);
+    }
+    changes::variant(&read_text(&file)?).map_err(|why| anyhow!("{}{why:#}", file.display()))
+}
+
+/// Applies the changes of the entry in `folder` to `files`, and then lays its sources over them.
+fn change(folder: &Path, files: &mut Files) -> Result<()> {
+    let file = folder.join(CHANGES);
+    if file.exists() {
+        let text = read_text(&file)?;
+        changes::make(&text, files).map_err(|why| anyhow!("{}{why:#}", file.display()))?;
+    }
+    if folder.join(SOURCES).is_dir() {
+        lay_over(folder, Path::new(SOURCES), files)?;
+    }
+    Ok(())
 }
 
 /// Lays the files below `folder` in `root` over those of the same path.
@@ -182,7 +210,7 @@ fn is_name(name: &str) -> bool {
 mod tests {
     use std::collections::BTreeMap;
 
-    use reports::audit::{AboutBug, AboutVariant};
+    use reports::audit::AboutBug;
     use tempfile::TempDir;
 
     use super::*;
@@ -294,6 +322,20 @@ mod tests {
             "/known: broken-bank has no bug of this name, and there is no changes.toml and no \
              folder src"
         ));
+    }
+
+    #[test]
+    fn an_entry_may_change_a_variant() {
+        let change = "variant = 'v'\n[[change]]\nfile = 'src/a.rs'\nold = 'v'\nnew = 'b'\n";
+        let (root, toolkit) = corpus("x", &[("bug.toml", BUG), ("changes.toml", change)]);
+        let (entries, _) = read::<AboutBug>(&toolkit, Labs::all());
+        let made = || entries[0].sources(&Reference::of(vec![("src/a.rs".into(), "a".into())]));
+        let why = made().expect_err("no such variant").to_string();
+        assert!(why.ends_with("name a variant of this lab that changes the reference"), "{why}");
+        let sources = root.path().join("labs/bank/variants/v/src");
+        fs::create_dir_all(&sources).expect("made");
+        fs::write(sources.join("a.rs"), "a v").expect("written");
+        assert_eq!(made().expect("made"), [("src/a.rs".into(), "a b".to_owned())]);
     }
 
     #[test]
