@@ -30,6 +30,7 @@ pub(crate) fn of_test(suite: &SuiteReport, test: &TestReport, chars: usize) -> S
     for warning in &test.warnings {
         let runs = plural(warning.runs, "run");
         lines.push(format!("warning: {} (in {runs})", warning.message));
+        lines.extend(warning.replay.iter().map(|replay| format!("replay: {replay}")));
     }
     lines.extend(unobserved(test));
     bounded(&lines.join("\n"), chars)

@@ -154,6 +154,9 @@ pub(crate) fn of_test(suite: &SuiteReport, test: &TestReport) -> String {
     for warning in &test.warnings {
         let runs = plural(warning.runs, "run");
         let _ = write!(text, "\nWarning (in {runs}): {}\n", code(&warning.message));
+        if let Some(replay) = &warning.replay {
+            let _ = write!(text, "\nReplay: {}\n", code(replay));
+        }
     }
     if let Some(line) = account::unobserved(test) {
         let _ = write!(text, "\n{}\n", escaped(&line));

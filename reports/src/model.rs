@@ -357,12 +357,15 @@ pub struct Warning {
     pub message: String,
     /// Runs that gave it.
     pub runs: u64,
+    /// The command that repeats the earliest of them, where that violated a property and passed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replay: Option<String>,
 }
 
 impl From<(String, u64)> for Warning {
     /// A text and the runs that gave it.
     fn from((message, runs): (String, u64)) -> Self {
-        Self { message, runs }
+        Self { message, runs, replay: None }
     }
 }
 

@@ -9,11 +9,13 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use jiff::{Timestamp, Unit};
-use protocol::{Clock, FailureKind, Figures, Policy, SuiteInfo, SuiteKind, TestInfo, harmless};
+use protocol::{
+    Clock, FailureKind, Figures, Policy, SuiteInfo, SuiteKind, TestInfo, cut, harmless,
+};
 use serde::{Deserialize, Serialize};
 
-use crate::distinct::Distinct;
-use crate::groups::Groups;
+use crate::distinct::{DISTINCT_CAP, Distinct};
+use crate::groups::{Groups, shape};
 use crate::interval::Rate;
 use crate::iterations::Iterations;
 use crate::model::{
@@ -255,6 +257,9 @@ struct Tally {
     warnings: Distinct,
     /// The earliest iteration with a warning, and its seed.
     warned: Option<(u64, u64)>,
+    /// The earliest run that has passed with a violation, and its replay line, by the warning's
+    /// shape.
+    violating: BTreeMap<String, (u64, String)>,
     servers: u32,
     /// Runs that count and were on the real clock.
     real_clock_runs: u64,
@@ -267,6 +272,16 @@ impl Tally {
         if let Some(record) = &outcome.record {
             self.servers = self.servers.max(record.servers);
             self.warnings.add(outcome.iteration, record.warnings.iter().map(String::as_str));
+            let violates = outcome.failure.is_none() && !outcome.replay.is_empty();
+            if let Some(warning) = record.warnings.last().filter(|_| violates) {
+                let this = (outcome.iteration, outcome.replay.clone());
+                if self.violating.len() < DISTINCT_CAP {
+                    self.violating.entry(shape(&cut(warning))).or_insert_with(|| this.clone());
+                }
+                if let Some(earliest) = self.violating.get_mut(&shape(&cut(warning))) {
+                    *earliest = this.min(earliest.clone());
+                }
+            }
             if !record.warnings.is_empty() {
                 let this = (outcome.iteration, outcome.seed);
                 self.warned = Some(self.warned.map_or(this, |earlier| earlier.min(this)));
@@ -302,6 +317,10 @@ impl Tally {
         let explored = runs + errors + u64::from(self.is_exploring);
         let planned = if self.explores { self.planned.max(explored) } else { self.planned };
         let (failures, places) = self.failures.listed();
+        let warning = |(message, runs): (String, u64)| {
+            let replay = self.violating.get(&shape(&message)).map(|(_, replay)| replay.clone());
+            Warning { message, runs, replay }
+        };
         TestReport {
             verdict: self.verdict(),
             runs,
@@ -317,7 +336,7 @@ impl Tally {
             commits: self.sample.counts(Column::Commits),
             servers: self.servers,
             properties: self.properties.listed(runs),
-            warnings: self.warnings.listed().into_iter().map(Warning::from).collect(),
+            warnings: self.warnings.listed().into_iter().map(warning).collect(),
             warned_seed: self.warned.map(|(_, seed)| Seed(seed)),
             failures,
             unlisted_failures: self.failures.unlisted(),

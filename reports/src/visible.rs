@@ -65,6 +65,10 @@ pub fn elsewhere(mut report: Report) -> Report {
         }
         failure.log = None;
     }
+    let tests = report.suites.iter_mut().flat_map(|suite| &mut suite.tests);
+    for line in tests.flat_map(|test| &mut test.warnings).filter_map(|it| it.replay.as_mut()) {
+        *line = replay::elsewhere(line);
+    }
     report.logs = None;
     report
 }

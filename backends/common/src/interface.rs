@@ -26,7 +26,7 @@ pub trait Submission {
     }
 
     /// Whether our suites test it, through contracts. Otherwise it shares a process with the tests
-    /// of a course: its runs have no traces, cannot be explored, and may need the real clock.
+    /// of a course: its runs cannot be explored, and may need the real clock.
     fn has_contracts(&self) -> bool {
         true
     }

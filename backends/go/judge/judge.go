@@ -28,6 +28,7 @@ func Judge(about string) {
 
 // carryOut makes the run.
 func (asked *request) carryOut(about string) *record {
+	recording := asked.openRecording()
 	at := asked.setUp(about)
 	order := order{
 		Secret:  rand.Text(),
@@ -39,6 +40,7 @@ func (asked *request) carryOut(about string) *record {
 		Start:   tested.Start * int64(time.Second),
 		core:    asked.Core,
 	}
+	order.recording = recording
 	if asked.Limits.Seconds != nil {
 		order.Seconds = *asked.Limits.Seconds
 	}
@@ -92,7 +94,7 @@ func (asked *request) carryOut(about string) *record {
 // failsAgain tells whether the test fails at the same place with another seed. A test that needs
 // fast clients always does. A rare bug does not, and a run without pacing would hide it.
 func (asked *request) failsAgain(other order, about string, first *failure) bool {
-	other.Seed = ^other.Seed
+	other.Seed, other.recording = ^other.Seed, recording{}
 	clearTemp()
 	again := other.carryOut(asked.setUp(about), io.Discard).failure(asked.Limits)
 	return again != nil && again.Kind == first.Kind && again.Location == first.Location
@@ -132,6 +134,7 @@ func (o order) carryOut(at site, shown io.Writer) remains {
 	var notes *os.File
 	if o.Seeded {
 		notes = o.prepare(command, at)
+		o.recording.begin(command, notes)
 	}
 	input := filled(text)
 	defer input.Close()
@@ -156,6 +159,7 @@ func (o order) carryOut(at site, shown io.Writer) remains {
 		fmt.Fprintf(shown, "\nbefore the list of goroutines, it printed:\n%s\n", last)
 	}
 	if o.Seeded {
+		o.recording.end(notes)
 		left.trace = readTrace(notes)
 	}
 	logs.Close()

@@ -35,6 +35,8 @@ type order struct {
 	core *int64
 	// unpaced tells whether clients run at full speed.
 	unpaced bool
+	// recording is where the run is recorded, if it is.
+	recording recording
 }
 
 // needsBubble tells whether the simulated clock is that of a bubble.

@@ -20,6 +20,7 @@ type request struct {
 	Seed   uint64 `json:"seed"`
 	Clock  string `json:"clock"`
 	Level  uint8  `json:"vlevel"`
+	Trace  string `json:"trace"`
 	Limits limits `json:"limits"`
 	Core   *int64 `json:"core"`
 	Node   struct {

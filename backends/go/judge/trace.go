@@ -98,7 +98,6 @@ func (o order) prepare(command *exec.Cmd, at site) *os.File {
 	notes, err := os.CreateTemp("", "trace-")
 	must(err)
 	must(os.Remove(notes.Name()))
-	must(notes.Truncate(worldBytes))
 	must(binary.Write(notes, binary.NativeEndian, &told))
 	command.ExtraFiles = append(command.ExtraFiles, notes)
 	// The testing package takes this from the number of processors, which is 1 here.

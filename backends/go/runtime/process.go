@@ -222,6 +222,7 @@ func awaitTools() {
 // bury takes in that a process has ended, and all its files are closed.
 func bury(one *process) {
 	atomic.Store(&one.state, dead)
+	noteExit(one.id)
 	if parent := findProcess(one.parent); parent != nil {
 		tell(parent)
 	}

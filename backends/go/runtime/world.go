@@ -100,6 +100,9 @@ func joinWorld() bool {
 		poller, _ := call(sysEpollCreate, 0, 0, 0, 0)
 		moveFile(poller, pollFile)
 		moveFile(givenFile, worldFile)
+		if tape.wanted != nothing {
+			moveFile(givenPipe, pipeFile)
+		}
 		if sim.core >= 0 && sim.core < 1024 {
 			var cores [16]uint64
 			cores[sim.core/64] = 1 << (sim.core % 64)
@@ -115,6 +118,7 @@ func joinWorld() bool {
 	faketime, self.hasRun = sim.now, true
 	if !isRoot() {
 		charge(startNS)
+		noteProgram()
 	}
 	polled = faketime
 	return true
@@ -126,11 +130,12 @@ func mapWorld(file int32) bool {
 	if call(sysPread, uintptr(file), address(&magic), 8, 0); magic != worldMagic {
 		return false
 	}
-	memory, err := mmap(nil, worldBytes, _PROT_READ|_PROT_WRITE, 1 /* MAP_SHARED */, file, 0)
+	const bytes = worldBytes + unsafe.Sizeof(tapeMemory{})
+	memory, err := mmap(nil, bytes, _PROT_READ|_PROT_WRITE, 1 /* MAP_SHARED */, file, 0)
 	if err != 0 || unsafe.Sizeof(world{}) > worldBytes {
 		throw("the world cannot be mapped")
 	}
-	sim = (*world)(memory)
+	sim, tape = (*world)(memory), (*tapeMemory)(add(memory, worldBytes))
 	return true
 }
 

@@ -51,6 +51,25 @@ pub struct GoSettings {
     /// `-test.short` are allowed.
     #[serde(deserialize_with = "test_flags")]
     pub flags: Vec<String>,
+    /// What it means if Raft's checkers find a violation in a run that the test passes: `warn`,
+    /// which is the default, or `fail`. With `ignore` they do not run.
+    pub violations: Violations,
+    /// Further functions that send a request, by name: `["call"]`. Their calls are recorded like
+    /// those of a network's `Call`.
+    pub calls: Vec<String>,
+}
+
+/// What a violated property means for a run that the course's test passes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Violations {
+    /// The run passes with a warning.
+    #[default]
+    Warn,
+    /// The run fails.
+    Fail,
+    /// No run is checked.
+    Ignore,
 }
 
 /// Kind of simulated clock for a lab in Go.

@@ -11,6 +11,8 @@ use std::sync::Arc;
 use confine::{Job, Rules, Sandbox, Seal};
 use protocol::{Locks, NodeCommand, NodeProgram};
 
+use crate::Observer;
+
 /// A harness binary without a submission.
 #[derive(Clone, Debug)]
 pub struct Judge {
@@ -55,6 +57,8 @@ pub struct Program {
     /// Folders with further programs that its runs may start; none if they start no others. A run
     /// that does has its folder at `/tmp`, where the machine can mount it there.
     pub starts: Option<Vec<PathBuf>>,
+    /// What checks its runs and writes their traces, where a course's own tests make them.
+    pub observer: Option<Arc<dyn Observer>>,
 }
 
 /// A course's changes to one test.
@@ -81,6 +85,7 @@ impl Program {
             sandbox: None,
             network: false,
             starts: None,
+            observer: None,
         }
     }
 

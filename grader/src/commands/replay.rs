@@ -58,7 +58,20 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     let screen = views.screen();
     screen.print(&heading(&title, planned.clock, recorded.as_ref()))?;
     let request = Request { trace: views.file(), ..request(&planned, &args, &world)? };
-    let result = run(&harness, &planned, &request, &interrupt)?;
+    let program = harness.programs().remove(&planned.id).unwrap_or_else(|| harness.program());
+    let views = match &program.observer {
+        Some(observer) if !observer.wants(&request) => views.without_trace(),
+        _ => views,
+    };
+    // The trace of a lab in Go has all that it prints.
+    let live_log = program.observer.is_none() || !views.tells_the_story();
+    let allowance = runner::Allowance { live_log, ..planned.allowance };
+    let allowance = allowance.with(harness.isolation.unwrap_or(protocol::Isolation::Full));
+    let result = run_once(&program, &request, &allowance, interrupt.cancel());
+    if result.ending == Ending::Cancelled {
+        return Err(interrupt.stop());
+    }
+    let views = if program.observer.is_some() { views.unless_empty(&result)? } else { views };
 
     let is_told = views.tells_the_story();
     let origin = Origin::new(&source, &harness, base);
@@ -84,20 +97,6 @@ fn with_recorded(args: ReplayArgs, base: &Base) -> Result<(ReplayArgs, Option<Re
 fn heading(title: &str, clock: Clock, recorded: Option<&Recorded>) -> String {
     let from = recorded.map_or_else(String::new, |recorded| format!(", from {}", recorded.report));
     format!("{title}, {} clock{from}\n", clock.name())
-}
-
-/// Makes the run, and shows its log as it comes.
-fn run(
-    harness: &Harness,
-    planned: &PlannedTest,
-    request: &Request,
-    interrupt: &Interrupt,
-) -> Result<RunResult> {
-    let allowance = runner::Allowance { live_log: true, ..planned.allowance };
-    let allowance = allowance.with(harness.isolation.unwrap_or(protocol::Isolation::Full));
-    let program = harness.programs().remove(&planned.id).unwrap_or_else(|| harness.program());
-    let result = run_once(&program, request, &allowance, interrupt.cancel());
-    if result.ending == Ending::Cancelled { Err(interrupt.stop()) } else { Ok(result) }
 }
 
 /// Says how to get a verdict on what the simulated clock cannot judge.

@@ -184,14 +184,11 @@ impl Call<'_> {
             });
         }
         let mut report = self.marked(report);
-        if self.plan.source.has_contracts() {
-            let what = "recording some runs for the report";
-            let mut activity = Activity::new(what.to_owned());
-            activity.waits("each is made once more");
-            deadline::keep(deadline, aftermath, || {
-                timelines::keep(&mut report, &session, &folder, aftermath);
-            });
-        }
+        let mut activity = Activity::new("recording some runs for the report".to_owned());
+        activity.waits("each is made once more");
+        deadline::keep(deadline, aftermath, || {
+            timelines::keep(&mut report, &session, &folder, aftermath);
+        });
         report
     }
 

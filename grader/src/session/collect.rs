@@ -80,8 +80,12 @@ impl<'a> Collector<'a> {
         let test = &session.tests[job.test];
         let seed = session.seed_of(job);
         let warned = self.warnings_fail.then(|| warning(result)).flatten();
-        let failure = result.failure().cloned().or(warned);
+        let mut failure = result.failure().cloned().or(warned);
+        if let Some(failure) = failure.as_mut().filter(|_| !result.pages.is_empty()) {
+            failure.details.push("the tester's own page is kept beside the log".to_owned());
+        }
         let failed = result.ending != Ending::Passed || failure.is_some();
+        let violates = result.record.iter().flat_map(|it| &it.watched).any(|it| it.violated);
         let log = failed && !result.log.is_empty();
         let outcome = RunOutcome {
             test: test.id.clone(),
@@ -93,11 +97,15 @@ impl<'a> Collector<'a> {
             cpu_s: None,
             output: if failed { last_words(result) } else { Vec::new() },
             log: log.then(|| self.logs.file(&test.id, seed)),
-            replay: if failed { self.replay(session, job, result.clock) } else { String::new() },
+            replay: if failed || violates {
+                self.replay(session, job, result.clock)
+            } else {
+                String::new()
+            },
         };
         let noted = self.aggregate.record(&outcome);
         if let Some(file) = outcome.log.as_ref().filter(|_| noted.told) {
-            self.logs.keep(file, &result.log);
+            self.logs.keep(file, &result.log, &result.pages);
         }
         self.note(|| Line::Run(Box::new(outcome.clone())));
         (outcome, noted)

@@ -112,6 +112,7 @@ mod tests {
 
     fn result(ending: Ending) -> RunResult {
         RunResult {
+            pages: Vec::new(),
             clock: Clock::Sim,
             ending,
             record: None,

@@ -52,10 +52,12 @@ impl Logs {
         self.folder.join(format!("{}.log", stem(test, seed)))
     }
 
-    /// Writes a log.
-    pub(crate) fn keep(&mut self, file: &Path, log: &Log) {
-        let written: io::Result<()> =
-            std::fs::create_dir_all(&self.folder).and_then(|()| log.write_to(file));
+    /// Writes the log of a run, and beside it the pages of its tester.
+    pub(crate) fn keep(&mut self, file: &Path, log: &Log, pages: &[Vec<u8>]) {
+        let written: io::Result<()> = std::fs::create_dir_all(&self.folder).and_then(|()| {
+            log.write_to(file)?;
+            page_files(file).zip(pages).try_for_each(|(file, page)| std::fs::write(file, page))
+        });
         self.kept |= written.is_ok();
         if let Err(error) = written {
             self.trouble.get_or_insert_with(|| {
@@ -68,6 +70,11 @@ impl Logs {
     pub(crate) fn trouble(&self) -> Option<&str> {
         self.trouble.as_deref()
     }
+}
+
+/// The files for a tester's pages beside `log`.
+pub(crate) fn page_files(log: &Path) -> impl Iterator<Item = PathBuf> {
+    (1..).map(|number: u32| log.with_extension(format!("tester-{number}.html")))
 }
 
 /// The name of a run's files, without their endings.

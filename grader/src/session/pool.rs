@@ -148,6 +148,7 @@ fn run_judged(
             exit: "never started".into(),
             wall_s: 0.0,
             log: Log::default(),
+            pages: Vec::new(),
         },
     }
 }

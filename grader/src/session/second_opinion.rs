@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use protocol::{Clock, Request};
+use protocol::{Clock, FailureKind, Request};
 use reports::model::TestReport;
 use reports::{Report, SecondOpinion, TestVerdict, replay};
 use runner::shares::Holder;
@@ -33,6 +33,12 @@ pub(crate) fn add(
     let mut by_failure = BTreeMap::<String, Vec<(&TestReport, usize)>>::new();
     for test in report.tests().filter(|test| fails_often(test)) {
         if let Some((key, at)) = test.failure_key().zip(place(test)) {
+            // Where a violation costs points by itself, it stands: no checker sees the real clock.
+            let is_strict =
+                session.program_of(at).observer.as_ref().is_some_and(|it| it.is_strict());
+            if is_strict && test.failures.iter().any(|it| it.kind == FailureKind::Safety) {
+                continue;
+            }
             by_failure.entry(key).or_default().push((test, at));
         }
     }

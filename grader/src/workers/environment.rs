@@ -116,7 +116,7 @@ impl Environment<'_> {
             let signal = self.interrupt.cancel_aftermath();
             second_opinion::add(&mut report, &session, holder, signal, reporter);
         }
-        if options.pictures && source.has_contracts() {
+        if options.pictures {
             let _core = holder.take_for(Load::Core);
             timelines::keep(&mut report, &session, &folder, cancel);
         }

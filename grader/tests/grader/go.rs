@@ -22,6 +22,7 @@ mod network;
 mod race;
 mod second_opinion;
 mod seeds;
+mod traces;
 mod verdicts;
 mod world;
 mod written;

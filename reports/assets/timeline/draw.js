@@ -472,6 +472,14 @@ class Painter {
     for (const [i, client] of line.clients.entries())
       ctx.fillText(`C${client}`, 3, place.y(line.servers + i), GUTTER - 6);
     ctx.font = "12px system-ui, sans-serif";
+    for (const [lane, name] of (line.raw.names ?? []).entries()) {
+      if (name === "") continue;
+      const y = place.y(lane) - place.lane / 2;
+      ctx.fillStyle = ink("paper");
+      ctx.fillRect(GUTTER - 2, y + 1, ctx.measureText(name).width + 6, 13);
+      ctx.fillStyle = ink("ink");
+      ctx.fillText(name, GUTTER, y + 8);
+    }
   }
 
   // The event that a point on the canvas means; none when there is none close by.

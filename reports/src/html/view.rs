@@ -473,8 +473,9 @@ fn property(of: &PropertyReport) -> Property {
     }
 }
 
-fn warning(Warning { message, runs }: &Warning) -> String {
-    format!("{} (in {})", words(message), plural(*runs, "run"))
+fn warning(Warning { message, runs, replay }: &Warning) -> String {
+    let replay = replay.as_ref().map(|it| format!("; replay: {it}")).unwrap_or_default();
+    format!("{} (in {}){replay}", words(message), plural(*runs, "run"))
 }
 
 fn failure<'a>(

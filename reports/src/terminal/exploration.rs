@@ -112,7 +112,7 @@ fn warnings(page: &mut Page, warnings: &[Warning]) {
     }
     page.blank();
     page.styled(TextStyle::Doubtful, "Warnings:");
-    for Warning { message, runs } in warnings {
+    for Warning { message, runs, .. } in warnings {
         page.wrapped(2, &format!("{message} (in {})", plural(*runs, "run")));
     }
 }

@@ -9,6 +9,7 @@ use super::tables::style;
 use super::text::{TextStyle, plain, wrap};
 use super::unwritten::is_unwritten;
 use crate::account;
+use crate::groups::shape;
 use crate::model::{FailureGroup, Report, TestReport, Warning};
 use crate::units::{count, plural};
 
@@ -170,8 +171,11 @@ fn details(page: &mut Page, indent: usize, failure: &FailureGroup) {
     };
     let hidden = lines.len().saturating_sub(shown);
     if hidden > 0 && failure.kind == FailureKind::Safety {
-        lines.drain(..hidden);
-        lines.insert(0, format!("… {}", plural(hidden as u64, "earlier line")));
+        // A history's lines begin with their times. What a course's tester has said stays above.
+        let is_said = |line: &&String| line.starts_with(char::is_alphabetic);
+        let said = failure.details.first().filter(is_said).map_or(0, |it| wrapped(it).count());
+        let (said, left_out) = (said.min(shown), plural(hidden as u64, "earlier line"));
+        lines.splice(said..said + hidden, [format!("… {left_out}")]);
     } else if hidden > 0 {
         lines.truncate(shown);
         lines.push(format!("… {}", plural(hidden as u64, "more line")));
@@ -200,15 +204,20 @@ impl Page {
 
 /// The warnings, each once, with the tests in which it was given.
 pub(super) fn warnings(page: &mut Page, report: &Report) {
-    let mut all: Vec<(&str, u64, Vec<&TestReport>)> = Vec::new();
+    let mut all: Vec<(&Warning, u64, Vec<&TestReport>)> = Vec::new();
     for test in report.tests() {
-        for Warning { message, runs } in &test.warnings {
-            match all.iter_mut().find(|(known, ..)| known == message) {
+        for warning @ Warning { message, runs, replay } in &test.warnings {
+            // One mistake violates a property in many tests, with other numbers in each.
+            let is_same = |known: &Warning| match replay {
+                Some(_) => shape(&known.message) == shape(message),
+                None => known.message == *message,
+            };
+            match all.iter_mut().find(|(known, ..)| is_same(known)) {
                 Some((_, sum, tests)) => {
                     *sum += runs;
                     tests.push(test);
                 }
-                None => all.push((message, *runs, vec![test])),
+                None => all.push((warning, *runs, vec![test])),
             }
         }
     }
@@ -217,9 +226,10 @@ pub(super) fn warnings(page: &mut Page, report: &Report) {
     }
     page.blank();
     page.styled(TextStyle::Doubtful, "warnings:");
-    for (message, runs, tests) in all {
+    for (Warning { message, replay, .. }, runs, tests) in all {
         let runs = plural(runs, "run");
         page.wrapped(2, &format!("{message} (in {runs} of {})", names_of(&tests)));
+        page.verbatim(2, "replay", TextStyle::Command, replay.as_deref());
     }
 }
 

@@ -357,7 +357,7 @@ fn kind(what: &EventKind) -> Kind {
             Level::Debug => Kind::LogDebug,
             Level::Trace => Kind::LogTrace,
         },
-        EventKind::Other { .. } => Kind::Other,
+        EventKind::Saved(_) | EventKind::Other { .. } => Kind::Other,
     }
 }
 

@@ -46,7 +46,11 @@ impl Logs {
     /// How they change in a run from `start_us` on, which is when the event `first` happens; none
     /// when there are too many entries.
     pub(super) fn of(trace: &Trace, first: usize, start_us: u64) -> Option<Self> {
-        let mut reader = Reader { room: ROOM, ..Reader::default() };
+        let mut reader = Reader {
+            room: ROOM,
+            groups: (0..trace.servers).map(|it| trace.group(it)).collect(),
+            ..Reader::default()
+        };
         let mut logs = Self::default();
         let mut before_us = start_us;
         for (place, event) in trace.events.iter().enumerate() {
@@ -181,6 +185,8 @@ struct Reader {
     logs: BTreeMap<Server, Log>,
     /// Terms of the entries that are on their way, by the number of the call.
     sent: BTreeMap<u32, Vec<Term>>,
+    /// The group of each server.
+    groups: Vec<usize>,
     /// Entries that may still be looked at.
     room: usize,
 }
@@ -224,7 +230,9 @@ impl Reader {
         let before = (place.index as usize).saturating_sub(1);
         let is_short = self.log(server, place.index)?.terms.len() < before;
         let has_it = |log: &&Log| log.terms.get(before) == Some(&place.term);
-        let other = self.logs.values().find(|log| is_short && has_it(log));
+        let peers =
+            self.logs.iter().filter(|(it, _)| self.groups.get(**it) == self.groups.get(server));
+        let other = peers.map(|(_, log)| log).find(|log| is_short && has_it(log));
         let begin = other.map(|log| log.terms[..before].to_vec());
         let log = self.logs.get_mut(&server)?;
         if let Some(begin) = begin {

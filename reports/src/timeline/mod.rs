@@ -72,6 +72,10 @@ pub struct Timeline {
     /// The numbers of the clients, whose lanes follow those of the servers.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub clients: Vec<u64>,
+    /// What each server and then each client is called besides its number; none where no lane has
+    /// such a name.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub names: Vec<String>,
     /// The operations of the clients.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub operations: Vec<OperationSpan>,
@@ -181,12 +185,15 @@ impl Timeline {
             is_blamed: it.is_blamed,
         };
         let operations: Vec<_> = trace.operations.iter().map(operation).collect();
+        let lanes = 0..trace.servers + trace.clients;
+        let names: Vec<_> = lanes.map(|lane| words(trace.name(lane))).collect();
         // A lab's clients may be threads of its test, with any numbers.
         let nodes = (trace.servers as u64..).take(trace.clients);
         let others = operations.iter().map(|it| it.client).filter(|_| trace.clients == 0);
         Self {
             schema: schema_id(),
             clients: nodes.chain(others.collect::<BTreeSet<_>>()).collect(),
+            names: if names.iter().all(String::is_empty) { Vec::new() } else { names },
             operations,
             is_in_lines: false,
             servers: trace.servers,

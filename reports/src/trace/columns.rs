@@ -165,7 +165,12 @@ impl<'a> Page<'a> {
             "┃ leader, ? candidate, │ follower, ┇ ┊ the same, but cut off, · down; → sends; t3: \
              term 3; 4 (t2): index 4, of term 2; [I] the submission's log, level info"
         };
-        for line in wrap(legend, self.width.max(LEAST_ACROSS)) {
+        let named = trace.lanes.iter().filter(|(_, lane)| !lane.name.is_empty());
+        let named: Vec<_> =
+            named.map(|(server, lane)| format!("{server}: {}", lane.name)).collect();
+        let width = self.width.max(LEAST_ACROSS);
+        let names = (!named.is_empty()).then(|| wrap(&plain(&named.join(", ")), width));
+        for line in wrap(legend, width).into_iter().chain(names.into_iter().flatten()) {
             let line = self.painter.paint(TextStyle::Dim, &line);
             writeln!(self.out, "{line}")?;
         }

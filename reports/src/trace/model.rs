@@ -1,5 +1,7 @@
 //! The events of a run, in order, each with its time and its server.
 
+use std::collections::BTreeMap;
+
 pub use protocol::trace::NetworkMode;
 pub use protocol::trace::log::Level;
 use protocol::trace::log::Target;
@@ -19,6 +21,8 @@ pub struct Trace {
     pub servers: usize,
     /// Clients of the cluster, which are numbered after the servers.
     pub clients: usize,
+    /// The groups and names of servers and clients, where the trace tells them.
+    pub lanes: BTreeMap<Server, Lane>,
     /// The operations of the clients, in the order of their calls.
     pub operations: Vec<Operation>,
     /// The events, in order.
@@ -38,8 +42,28 @@ impl Trace {
         let is_raft = |event: &Event| {
             matches!(&event.what, EventKind::Request(Request { message: Message::Vote { .. }, .. }))
         };
-        self.events.iter().any(is_told) && !self.events.iter().any(is_raft)
+        let is_lab = !self.lanes.is_empty() || self.events.iter().any(is_told);
+        is_lab && !self.events.iter().any(is_raft)
     }
+
+    /// The number of the group of `server`; 0 where there is only one.
+    pub fn group(&self, server: Server) -> usize {
+        self.lanes.get(&server).map_or(0, |lane| lane.group)
+    }
+
+    /// What `server` is called besides its number; empty where that says all.
+    pub fn name(&self, server: Server) -> &str {
+        self.lanes.get(&server).map_or("", |lane| &lane.name)
+    }
+}
+
+/// What a trace tells of a server or a client.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Lane {
+    /// Servers with the same number replicate one log.
+    pub group: usize,
+    /// What it is called besides its number: `shardkv 100 #2`.
+    pub name: String,
 }
 
 /// An operation of a client.
@@ -108,6 +132,8 @@ pub enum EventKind {
         /// The command.
         command: String,
     },
+    /// A server has written so much to its stable storage: `310 bytes`.
+    Saved(String),
     /// The test has seen that enough servers agree.
     Agreed(String),
     /// A line of the submission's log.

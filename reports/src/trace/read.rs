@@ -14,8 +14,8 @@ use protocol::trace::{Accepted, Applied, NetworkMode, ServerName, Step, TraceEve
 
 use super::cluster::Cluster;
 use super::model::{
-    Answer, Arrival, CallEnd, Driven, Event, EventKind, Failed, Fate, Level, Message, Operation,
-    Reply, Request, Role, Server, Trace,
+    Answer, Arrival, CallEnd, Driven, Event, EventKind, Failed, Fate, Lane, Level, Message,
+    Operation, Reply, Request, Role, Server, Trace,
 };
 use super::roles::Roles;
 
@@ -169,6 +169,7 @@ impl Reader {
                 let command = command.to_owned();
                 self.push(line.ns, server(line), EventKind::Accepted { index, term, command });
             }
+            TraceEvent::Save => self.push(line.ns, server(line), EventKind::Saved(text.to_owned())),
             TraceEvent::Agree => self.push(line.ns, None, EventKind::Agreed(text.to_owned())),
             TraceEvent::Leader => {
                 let leader = server(line)?;
@@ -249,10 +250,16 @@ impl Reader {
         };
         if let Driven::Start(server) = driven {
             let Trace { servers, clients, .. } = &mut self.trace;
+            // A client may start before the last server does.
+            let all = (*servers + *clients).max(server + 1);
             if line.data == 0 {
                 *servers = (*servers).max(server + 1);
-            } else {
-                *clients = (*clients).max((server + 1).saturating_sub(*servers));
+            }
+            *clients = all - *servers;
+            if let Some(protocol::trace::Lane { group, name }) =
+                protocol::trace::Lane::read(&line.text)
+            {
+                self.trace.lanes.insert(server, Lane { group, name: name.to_owned() });
             }
             self.roles.forget(server);
         }
@@ -429,6 +436,9 @@ fn with_term(reply: Reply, asked: Option<&Message>) -> Reply {
     match (reply, asked) {
         (Reply::Append { term: 0, success: true, next }, Some(&Message::Append { term, .. })) => {
             Reply::Append { term, success: true, next }
+        }
+        (Reply::Vote { term: 0, granted: true }, Some(&Message::Vote { term, .. })) => {
+            Reply::Vote { term, granted: true }
         }
         (reply, _) => reply,
     }

@@ -21,7 +21,8 @@ pub struct Selection {
     pub to_ns: Option<u64>,
     /// Only events of these topics.
     pub topics: Option<BTreeSet<Topic>>,
-    /// Also requests that change nothing, answers that come at once, and the end of failed calls.
+    /// Also requests that change nothing, answers that come at once, the end of failed calls, and
+    /// saves.
     pub all: bool,
 }
 
@@ -70,6 +71,7 @@ impl Selection {
     fn is_worth_it(&self, event: &Event) -> bool {
         match &event.what {
             EventKind::Log { level, .. } => *level <= self.level && self.has_target(&event.what),
+            EventKind::Saved(_) => self.all,
             EventKind::Answer(answer) => self.all || !answer.is_idle,
             EventKind::CallEnd(outcome) => {
                 self.all || (outcome.failed.is_none() && outcome.took_ns >= LATE_NS)
@@ -107,9 +109,10 @@ impl Selection {
                     || about(Topic::Faults) && is_impaired(answer.arrival)
             }
             EventKind::CallEnd(_) => about(Topic::Rpcs) || about(Topic::Faults),
-            EventKind::Accepted { .. } | EventKind::Applied { .. } | EventKind::Agreed(_) => {
-                about(Topic::Applies)
-            }
+            EventKind::Accepted { .. }
+            | EventKind::Applied { .. }
+            | EventKind::Agreed(_)
+            | EventKind::Saved(_) => about(Topic::Applies),
             EventKind::Log { .. } | EventKind::Other { .. } => about(Topic::Log),
         }
     }

@@ -69,6 +69,7 @@ fn one(event: &Event) -> Label {
             (TextStyle::Command, format!("accepts {index} (t{term}): {command}"))
         }
         EventKind::Applied { index, command } => (TextStyle::Command, applies(*index, &[command])),
+        EventKind::Saved(text) => (TextStyle::Dim, format!("saves {text}")),
         EventKind::Agreed(text) => (TextStyle::Good, text.clone()),
         EventKind::Log { level, text } => log(*level, text),
         EventKind::Other { kind, text } if kind.is_empty() => (TextStyle::Plain, text.clone()),
@@ -206,6 +207,9 @@ fn answer(answer: &Answer) -> (TextStyle, String) {
             Some(Message::Append { term: asked, .. } | Message::Snapshot { term: asked, .. }),
         ) if term > asked => {
             (TextStyle::Doubtful, format!("refuses {from}: t{asked} is over, now t{term}"))
+        }
+        (Reply::Append { next: 0, .. }, Some(Message::Append { prev, .. })) => {
+            (TextStyle::Doubtful, format!("refuses {from}: has no {}", place(*prev)))
         }
         (Reply::Append { next, .. }, Some(Message::Append { prev, .. })) => (
             TextStyle::Doubtful,

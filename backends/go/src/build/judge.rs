@@ -37,6 +37,7 @@ const FILES: &[(&str, &str)] = &[
     ("output.go", go_source!("judge/output.go")),
     ("watchdog.go", go_source!("judge/watchdog.go")),
     ("protocol.go", go_source!("judge/protocol.go")),
+    ("recording.go", go_source!("judge/recording.go")),
     ("std/std.go", go_source!("judge/std/std.go")),
     ("temp.go", go_source!("judge/temp.go")),
     ("trace.go", go_source!("judge/trace.go")),
@@ -139,6 +140,7 @@ impl GoBuilder<'_> {
         }
         if let Some(runtime) = &self.runtime {
             runtime.hash(&mut hash);
+            hash.update(self.base.settings.calls.join(" "));
         }
         hash.update([u8::from(self.race)]);
         short_name(hash)

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use confine::Placed;
 use protocol::{Catalogue, Failure, Locks};
@@ -16,6 +17,7 @@ use super::{GoBuilder, suites};
 use crate::cache::PROGRAM;
 use crate::exit::Result;
 use crate::harness::place;
+use crate::observer::Recorder;
 use crate::plan::syntax::{texts, tokens};
 
 /// The argument of the judge: `lab` in `harness/lab.go`, which explains the fields.
@@ -74,6 +76,10 @@ impl GoBuilder<'_> {
         let path = put(judge.join(PROGRAM))?;
         let program = Program {
             judge: Some(Judge { path, locks: Locks::default(), anew: false, obeys: false }),
+            observer: Some(Arc::new(Recorder {
+                is_seeded: self.runtime.is_some(),
+                violations: self.base.settings.violations,
+            })),
             sources: data.iter().cloned().collect(),
             starts: lab.starts_programs.then(|| links.values().cloned().collect()),
             ..Program::confined(put(made(stage, lab, &lab.package))?, sandbox)

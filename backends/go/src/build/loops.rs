@@ -50,13 +50,18 @@ pub(super) fn counted(file: &Path, text: &str, spins: &Spins<'_>) -> String {
     let name = tokens.get(1).filter(|_| tokens[0].is("package") && !added.is_empty());
     let Some(name) = name else { return text.to_owned() };
     added.push((name.start + name.text.len(), IMPORT.to_owned()));
+    inserted(text, added)
+}
+
+/// `text` with the `added` words, each at its byte.
+pub(super) fn inserted(text: &str, mut added: Vec<(usize, String)>) -> String {
     added.sort_by_key(|(at, _)| *at);
-    let (mut counted, mut done) = (String::new(), 0);
+    let (mut changed, mut done) = (String::new(), 0);
     for (at, words) in added {
-        counted.extend([&text[done..at], &words]);
+        changed.extend([&text[done..at], &words]);
         done = at;
     }
-    counted + &text[done..]
+    changed + &text[done..]
 }
 
 /// Most tokens of a loop's header.

@@ -21,6 +21,7 @@
 //! | `stage` | the sources as `go` gets them |
 //! | `loops` | makes their loops count on the seeded clock |
 //! | `spins` | finds the rounds of loops that change nothing |
+//! | `shapes`, `hooks` | recognises servers, clients and the network, and has them recorded |
 //! | `dependencies` | makes loops count in copies of other modules |
 //! | `redirect` | makes the sources call our `runtime.Caller` and `log.Fatal` |
 //! | `fetch` | downloads the modules that it needs |
@@ -48,6 +49,7 @@ mod data;
 mod dependencies;
 mod errors;
 mod fetch;
+mod hooks;
 mod imports;
 pub mod install;
 mod judge;
@@ -63,6 +65,7 @@ mod refusals;
 mod runtime;
 mod sample;
 mod script;
+mod shapes;
 mod spins;
 mod stage;
 mod suites;
@@ -89,7 +92,7 @@ use crate::plan::course::Course;
 use crate::plan::package::GoPackage;
 use crate::refusal::refused;
 use crate::settings::Base;
-use crate::settings::GoClock;
+use crate::settings::{GoClock, Violations};
 use crate::signals::Interrupt;
 use crate::terminal::Activity;
 use lab::Lab;
@@ -283,6 +286,7 @@ impl<'a> GoBuilder<'a> {
             ("build.allow-unsafe", self.base.allow_unsafe.to_string()),
             ("go.race", self.race.to_string()),
             ("go.flags", settings.flags.join(" ")),
+            ("go.violations", (settings.violations == Violations::Fail).to_string()),
             ("go.suites", format!("{:?}", settings.suites)),
             ("the simulated date", self.base.date.to_string()),
             ("compiler", self.toolchain.version.clone()),

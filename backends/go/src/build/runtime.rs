@@ -35,13 +35,16 @@ const CHANGES: &str = go_source!("runtime/changes.toml");
 const CLOCK: (&str, &str) = ("runtime/time_fake.go", go_source!("runtime/clock.go"));
 
 /// Files that are added.
-const ADDED: [(&str, &str); 11] = [
+const ADDED: [(&str, &str); 14] = [
     ("runtime/grader_blocking.go", go_source!("runtime/blocking.go")),
     ("runtime/grader_fairness.go", go_source!("runtime/fairness.go")),
     ("runtime/grader_kernel.go", go_source!("runtime/kernel.go")),
     ("runtime/grader_pace.go", go_source!("runtime/pace.go")),
     ("runtime/grader_process.go", go_source!("runtime/process.go")),
+    ("runtime/grader_record.go", go_source!("runtime/record.go")),
     ("runtime/grader_spin.go", go_source!("runtime/spin.go")),
+    ("runtime/grader_tape.go", go_source!("runtime/tape.go")),
+    ("runtime/grader_values.go", go_source!("runtime/values.go")),
     ("runtime/grader_watch.go", go_source!("runtime/watch.go")),
     ("runtime/grader_work.go", go_source!("runtime/work.go")),
     ("runtime/grader_world.go", go_source!("runtime/world.go")),
@@ -117,6 +120,8 @@ impl Runtime {
         // Programs that were kept have the calls into it that these files put there.
         hash.update(include_str!("loops.rs"));
         hash.update(include_str!("spins.rs"));
+        hash.update(include_str!("hooks.rs"));
+        hash.update(include_str!("shapes.rs"));
         for (file, text) in &self.files {
             hash.update(file);
             hash.update(text);

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use super::GoBuilder;
 use super::data::is_compiled;
+use super::hooks::Hooks;
 use super::lab::Lab;
 use super::module::{MODULE, SUMS};
 use super::spins::Spins;
@@ -51,7 +52,11 @@ pub(super) fn write(
     }
     let mut entry = None;
     let texts = lab.files.iter().map(|(path, file)| (&**path, &*file.text));
-    let spins = builder.runtime.as_ref().map(|_| Spins::of(texts));
+    let (tested, calls) = (Path::new(&lab.graded), &builder.base.settings.calls);
+    let added = builder
+        .runtime
+        .as_ref()
+        .map(|_| (Spins::of(texts.clone()), Hooks::of(texts, tested, calls)));
     for (path, file) in &lab.files {
         let mut text = file.text.clone();
         if lab.has_test(path) {
@@ -61,8 +66,8 @@ pub(super) fn write(
                 entry = is_built(path, &file.text).then(|| own_entry(&read.package)).or(entry);
             }
         }
-        if let Some(spins) = &spins {
-            text = loops::counted(path, &text, spins);
+        if let Some((spins, hooks)) = &added {
+            text = hooks.hooked(path, &loops::counted(path, &text, spins));
         }
         write(path, redirect::redirected(&text).as_bytes())?;
     }

@@ -5,6 +5,7 @@ use reports::{Writer, terminal::Options};
 
 use crate::cli::LogArgs;
 use crate::exit::{self, Result, Stop};
+use crate::session::logs::page_files;
 use crate::terminal::{self, Screen};
 
 /// The log shows whole microseconds, so an event may be so far from the time that is copied from
@@ -33,6 +34,16 @@ impl<'a> Log<'a> {
 
     pub(super) fn is_on_screen(&self) -> bool {
         self.to.is_stdout()
+    }
+
+    /// Writes the `pages` of a course's tester beside the log, where that goes to a file.
+    pub(super) fn keep_beside(&self, pages: &[Vec<u8>]) -> Result<()> {
+        let Some(log) = self.args.log.as_ref().filter(|_| !self.is_on_screen()) else {
+            return Ok(());
+        };
+        page_files(log).zip(pages).try_for_each(|(file, page)| {
+            exit::unless_closed(Writer::open(&file).map_err(exit::write_failed)?.write(page))
+        })
     }
 
     /// Shows what happened in a run.

@@ -1,5 +1,6 @@
 //! Outputs made from the trace of a run: a log in columns, a page with a picture, the trace itself.
 
+use std::fs;
 use std::path::PathBuf;
 
 use protocol::Clock;
@@ -10,7 +11,7 @@ use super::log::Log;
 use crate::cli::ReplayArgs;
 use crate::exit::{self, Result, SETUP, Stop};
 use crate::files::absolute;
-use crate::terminal::Screen;
+use crate::terminal::{self, Screen};
 use crate::trace::{TraceFile, headline};
 
 /// The outputs that are wanted.
@@ -55,6 +56,35 @@ impl<'a> Views<'a> {
                  --vlevel 2 shows the submission's own log"
             ))),
         }
+    }
+
+    /// Leaves out what is made of a trace, for a lab in Go that writes none, and says so.
+    pub(super) fn without_trace(self) -> Self {
+        self.none("only the simulated clock `seeded` records a lab in Go, and not with --race")
+    }
+
+    /// Leaves out what is made of the trace of a lab in Go, if nobody takes part in it, and says
+    /// so. What the run has printed is then shown as it is.
+    pub(super) fn unless_empty(self, result: &RunResult) -> Result<Self> {
+        if let Some(log) = &self.log {
+            log.keep_beside(&result.pages)?;
+        }
+        let is_empty = |trace: &TraceFile| !fs::metadata(trace.path()).is_ok_and(|it| it.len() > 0);
+        if !self.trace.as_ref().is_some_and(is_empty) {
+            return Ok(self);
+        }
+        if self.tells_the_story() {
+            terminal::tell(&String::from_utf8_lossy(&result.log.to_bytes()));
+        }
+        Ok(self
+            .none("the run made no RPC that grader knows; `calls` in [go] can name its function"))
+    }
+
+    fn none(self, why: &str) -> Self {
+        if self.trace.is_some() {
+            terminal::warn(&format!("there is no trace, and so no log or picture: {why}"));
+        }
+        Self { trace: None, log: None, page: None }
     }
 
     /// The screen for everything else that people read.

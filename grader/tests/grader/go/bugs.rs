@@ -19,6 +19,8 @@ pub(super) struct Bug {
     pub(super) name: String,
     /// The course's tests that provoke it.
     pub(super) tests: Vec<String>,
+    /// The property that it violates first; none if the checkers allow it in Go.
+    property: Option<String>,
     /// Whether those tests pass all the same, so that only a checker sees it.
     #[serde(default)]
     pub(super) warns: bool,
@@ -108,7 +110,7 @@ fn replace_each_once(text: &str, pieces: &BTreeMap<String, String>) -> String {
 }
 
 #[test]
-fn the_courses_tests_provoke_each_bug() {
+fn the_checkers_name_the_property_that_each_bug_violates() {
     let Some(dir) = dir() else { return };
     let bugs = plant_all(&dir);
     let report = reported(&dir, "--suite go --count 2 --seed 1", TESTS_FAILED);
@@ -116,5 +118,10 @@ fn the_courses_tests_provoke_each_bug() {
     for bug in bugs {
         let test = tests.iter().find(|test| test["id"] == bug.planted_test()).expect(&bug.name);
         assert_eq!(test["verdict"], if bug.warns { "pass" } else { "fail" }, "{test:#}");
+        let properties = test["properties"].as_array().expect("properties");
+        let violated = properties.iter().filter(|it| it["violated"] != 0);
+        let violated: Vec<_> = violated.map(|it| it["property"].as_str()).collect();
+        let is_named = violated.contains(&bug.property.as_deref());
+        assert!(is_named || bug.property.is_none(), "{}: {violated:?}", bug.name);
     }
 }

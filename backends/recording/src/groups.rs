@@ -1,0 +1,145 @@
+//! Which Rafts of a run belong together, and which life of its server each one is.
+//!
+//! Rafts are of one group if they serve the same service, with the same group id and as many peers.
+//! A test may make several such clusters in turn, and the storage tells a new one from a restart.
+
+use std::collections::HashMap;
+
+use protocol::cluster::Life;
+use protocol::{Failure, Watched};
+use raft_checkers::Property;
+
+use crate::Findings;
+use crate::group::Group;
+use crate::participants::{NodeId, Participants, parameters};
+use crate::record::{Class, Hook, Kind, MANY, Object, Record};
+use crate::values::{Pointer, read, stops};
+
+/// More peers are no lab's.
+const MOST_PEERS: usize = 64;
+
+/// One life of a Raft.
+#[derive(Debug)]
+pub(crate) struct Raft {
+    /// The place of its group among all.
+    pub(crate) group: usize,
+    pub(crate) life: Life,
+    pub(crate) node: NodeId,
+    /// The ends that lead to its peers, by their numbers.
+    pub(crate) peers: Vec<Object>,
+}
+
+#[derive(Default)]
+pub(crate) struct Groups {
+    pub(crate) all: Vec<Group>,
+    /// The Rafts, by the numbers of their constructors' calls.
+    pub(crate) rafts: HashMap<u64, Raft>,
+    /// The latest group of each service, group id and size.
+    latest: HashMap<(String, Option<String>, usize), usize>,
+    /// The Raft of each node, and of each storage.
+    of_nodes: HashMap<NodeId, u64>,
+    of_storages: HashMap<Object, u64>,
+    violation: Option<Failure>,
+}
+
+impl Groups {
+    /// Takes in a record, and returns the run's first violation if this is it.
+    pub(crate) fn take(&mut self, record: &Record<'_>, who: &Participants) -> Option<&Failure> {
+        let raft_of = |object| who.of(object).and_then(|it| it.raft);
+        let of_node = |node: Option<NodeId>| self.of_nodes.get(&node?).copied();
+        let number = match record.kind {
+            _ if self.violation.is_some() => None,
+            Kind::Begin(Hook::Constructor) if record.class == Class::Raft => {
+                self.starts(record, who);
+                None
+            }
+            Kind::Receive if record.caller.address == MANY => {
+                self.all.iter_mut().for_each(Group::hide_applies);
+                None
+            }
+            Kind::Begin(Hook::Call) | Kind::End(Hook::Call) | Kind::Receive => {
+                raft_of(record.caller)
+            }
+            Kind::Begin(Hook::Save) => of_node(who.node(record.caller)),
+            Kind::Begin(Hook::Copy) => self.of_storages.get(&record.object).copied(),
+            Kind::Exit => of_node(who.process(record.object.address as u32)),
+            // What a Raft asks of itself may find it halfway through a change.
+            Kind::Begin(Hook::Method | Hook::Handler) | Kind::End(Hook::Method | Hook::Handler) => {
+                raft_of(record.object).filter(|raft| raft_of(record.caller) != Some(*raft))
+            }
+            _ => None,
+        };
+        let raft = self.rafts.get(&number?)?;
+        let group = &mut self.all[raft.group];
+        let ends = match record.kind {
+            Kind::Begin(Hook::Method) => stops(record.name()),
+            kind => matches!(kind, Kind::Exit | Kind::Begin(Hook::Copy)),
+        };
+        if ends {
+            group.crashes(raft.life, record.ns);
+            return None;
+        }
+        let mut violation = group.take(record, raft)?;
+        if self.latest.len() > 1 {
+            violation.message = format!("in {}, {}", group.name, violation.message);
+        }
+        Some(self.violation.insert(violation))
+    }
+
+    fn starts(&mut self, record: &Record<'_>, who: &Participants) -> Option<()> {
+        let node = who.node(record.object)?;
+        let values = || parameters(record).map(|(_, value)| value);
+        let peers: Vec<Option<Pointer>> = values().find_map(read)?;
+        let named = parameters(record).filter(|(name, _)| *name == "me").map(|(_, value)| value);
+        let server: usize = named.chain(values()).find_map(read)?;
+        if server >= peers.len() || peers.len() > MOST_PEERS {
+            return None;
+        }
+        let storage = values().find_map(read::<Pointer>);
+        let has_state = storage.is_some_and(|it| it.bytes > 0);
+        let told = &who.nodes[node];
+        let key = (told.service.clone(), told.group.clone(), peers.len());
+        let latest = self.latest.get(&key).copied();
+        let group = latest.filter(|it| has_state || self.all[*it].may_start_empty(server));
+        let group = group.unwrap_or_else(|| {
+            let id = told.group.iter().map(|id| format!(" {id}"));
+            self.all.push(Group::new(id.fold(told.service.clone(), |a, b| a + &b), peers.len()));
+            self.latest.insert(key, self.all.len() - 1);
+            self.all.len() - 1
+        });
+        let life = self.all[group].starts(server, has_state, record.ns);
+        let peers = peers.iter().map(|end| record.at(end.map_or(0, |it| it.at))).collect();
+        self.rafts.insert(record.number, Raft { group, life, node, peers });
+        self.of_nodes.insert(node, record.number);
+        self.of_storages.extend(storage.map(|it| (record.at(it.at), record.number)));
+        Some(())
+    }
+
+    /// What all groups say together, of a recording that `is_whole` or not.
+    pub(crate) fn findings(self, is_whole: bool) -> Findings {
+        let mut watched = Vec::<Watched>::new();
+        for (place, seen) in self.all.iter().flat_map(|it| it.watched().into_iter().enumerate()) {
+            if place == watched.len() {
+                watched
+                    .push(Watched { property: seen.property.name().into(), ..Watched::default() });
+            }
+            let all = &mut watched[place];
+            all.checks += seen.checks;
+            let broken = (!is_whole).then(|| "the run's recording breaks off".to_owned());
+            all.not_observed = all.not_observed.take().or(seen.hidden).or(broken);
+        }
+        let violated =
+            self.violation.as_ref().and_then(Failure::violated).and_then(Property::named);
+        if let Some(property) = violated.map(Property::name) {
+            match watched.iter_mut().find(|it| it.property == property) {
+                Some(known) => known.violated = true,
+                None => watched.push(Watched {
+                    property: property.into(),
+                    violated: true,
+                    ..Watched::default()
+                }),
+            }
+        }
+        Findings { violation: self.violation, watched }
+    }
+}

@@ -1,0 +1,261 @@
+//! The events of a trace, as they come. They wait for the end of the run, when it is known who has
+//! taken part and what became of each call.
+
+use std::collections::HashMap;
+
+use protocol::Failure;
+use serde_json::Value;
+
+use crate::participants::{NodeId, Participants};
+use crate::record::{Class, Hook, Kind, Object, Record};
+use crate::values::{self, Applied, Command, Pointer, bare, read, request_hash, shown, stops};
+
+/// Bytes of memory that the events may take, about. No reader shows as many.
+const ROOM: usize = 256 << 20;
+/// Bytes that an event takes besides its record.
+const EVENT_BYTES: usize = 200;
+
+#[derive(Debug)]
+pub(crate) struct Event {
+    pub(crate) ns: u64,
+    /// None for the test itself.
+    pub(crate) node: Option<NodeId>,
+    pub(crate) what: What,
+}
+
+#[derive(Debug)]
+pub(crate) enum What {
+    Starts,
+    Crashes,
+    /// The call at this place among all is sent, or returns.
+    Sends(usize),
+    Returns(usize),
+    /// A handler begins, with the hash of its request. It ends with its reply, and with the place
+    /// of the event at which it began.
+    Handles(u64),
+    Answers(usize, Box<[u8]>),
+    Accepts {
+        index: u64,
+        term: u64,
+        command: Command,
+    },
+    Applies(u64, Command),
+    /// A client's method begins, or the one that began at this event ends; each in words.
+    Invokes(String),
+    Completes(usize, String),
+    Snapshot(String),
+    Saves(String),
+    Tells(String),
+    Prints(String),
+    /// The end of this name is switched on or off.
+    Enables(String, bool),
+    /// The network's method of this name sets a mode.
+    Sets(String, bool),
+    Violates(String),
+}
+
+#[derive(Debug)]
+pub(crate) struct Call {
+    pub(crate) node: Option<NodeId>,
+    /// The Raft that makes it, by the number of its constructor's call.
+    pub(crate) raft: Option<u64>,
+    /// The end that it goes through.
+    pub(crate) end: Object,
+    pub(crate) method: String,
+    pub(crate) arguments: Box<[u8]>,
+    pub(crate) hash: u64,
+    /// The event at which it returns, and its reply if it has one.
+    pub(crate) returned: Option<(usize, Option<Box<[u8]>>)>,
+}
+
+/// A function that has begun, as far as its end matters.
+#[derive(Debug)]
+enum Pending {
+    Call(usize),
+    Handler(usize),
+    Start(Command),
+    Operation(usize),
+    /// One that makes the end of this name.
+    MakeEnd(String),
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Story {
+    pub(crate) events: Vec<Event>,
+    pub(crate) calls: Vec<Call>,
+    /// The names of the network's ends, and those of the servers that they lead to.
+    pub(crate) ends: HashMap<Object, String>,
+    pub(crate) targets: HashMap<String, String>,
+    pub(crate) is_cut: bool,
+    pending: HashMap<u64, Pending>,
+    /// The nodes of the storages that Rafts were made with.
+    storages: HashMap<Object, NodeId>,
+    /// What each node has printed of a line that has not ended.
+    lines: HashMap<Option<NodeId>, Vec<u8>>,
+    bytes: usize,
+}
+
+impl Story {
+    /// Takes in a record, and the run's first `violation` if that record shows it.
+    pub(crate) fn take(
+        &mut self,
+        record: &Record<'_>,
+        who: &Participants,
+        violation: Option<&Failure>,
+    ) {
+        self.bytes += EVENT_BYTES + record.fields().map(<[u8]>::len).sum::<usize>();
+        self.is_cut |= self.bytes > ROOM;
+        if self.is_cut {
+            return;
+        }
+        if record.kind == Kind::Print {
+            return self.prints(record, who.node(record.caller));
+        }
+        if let Some((node, what)) = self.event(record, who) {
+            self.events.push(Event { ns: record.ns, node, what });
+        }
+        if let Some(violation) = violation {
+            let what = What::Violates(format!("{}: {}", violation.title(), violation.message));
+            self.events.push(Event { ns: record.ns, node: None, what });
+        }
+    }
+
+    fn event(&mut self, record: &Record<'_>, who: &Participants) -> Option<(Option<NodeId>, What)> {
+        let (caller, object) = (who.node(record.caller), who.node(record.object));
+        let raft_of = |object| who.of(object).and_then(|it| it.raft);
+        Some(match record.kind {
+            Kind::Program => (caller, What::Starts),
+            Kind::Exit => (Some(who.process(record.object.address as u32)?), What::Crashes),
+            Kind::Begin(Hook::Constructor) => {
+                let storages = record.fields().filter_map(read::<Pointer>);
+                self.storages.extend(storages.map(|it| record.at(it.at)).zip(object));
+                (object, What::Starts)
+            }
+            Kind::Begin(Hook::Copy) => (Some(self.storages.remove(&record.object)?), What::Crashes),
+            Kind::Begin(Hook::Call) => {
+                let (method, arguments) = record.request();
+                self.pending.insert(record.number, Pending::Call(self.calls.len()));
+                self.calls.push(Call {
+                    node: caller,
+                    raft: raft_of(record.caller),
+                    end: record.object,
+                    method: method.to_owned(),
+                    arguments: arguments.into(),
+                    hash: request_hash(method, arguments),
+                    returned: None,
+                });
+                (caller, What::Sends(self.calls.len() - 1))
+            }
+            Kind::Begin(Hook::Handler) => {
+                let (method, arguments) = record.request();
+                self.pending.insert(record.number, Pending::Handler(self.events.len()));
+                (object, What::Handles(request_hash(method, arguments)))
+            }
+            Kind::Begin(Hook::Method) => (object, self.is_called(record)?),
+            Kind::Begin(Hook::Network) => (None, self.arranges(record)?),
+            Kind::Begin(Hook::Save) => {
+                (Some(who.of(record.caller)?.node), What::Saves(saved(record)))
+            }
+            Kind::Receive => (Some(caller?), received(record, raft_of(record.caller).is_some())),
+            Kind::End(hook) => {
+                (if hook == Hook::Call { caller } else { object }, self.ends(record)?)
+            }
+            Kind::Print | Kind::Attempt => return None,
+        })
+    }
+
+    fn is_called(&mut self, record: &Record<'_>) -> Option<What> {
+        let name = record.name();
+        match (record.class, name) {
+            (_, name) if stops(name) => Some(What::Crashes),
+            (Class::Raft, "Start") => {
+                let command = Command::of(&read(record.field(1))?);
+                self.pending.insert(record.number, Pending::Start(command));
+                None
+            }
+            (Class::Raft, "Snapshot") => {
+                Some(What::Snapshot(format!("taken at {}", shown(record.field(1)))))
+            }
+            (Class::Client, _) => {
+                self.pending.insert(record.number, Pending::Operation(self.events.len()));
+                Some(What::Invokes(format!("{name}({})", listed(record.fields().skip(1)))))
+            }
+            _ => None,
+        }
+    }
+
+    fn arranges(&mut self, record: &Record<'_>) -> Option<What> {
+        let name = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        let values: Vec<Value> = record.fields().skip(1).filter_map(read).collect();
+        match (record.name(), &*values) {
+            (method, [Value::Bool(on)]) => return Some(What::Sets(method.to_owned(), *on)),
+            ("Enable", [end, Value::Bool(on)]) => return Some(What::Enables(name(end), *on)),
+            ("Connect", [end, server]) => _ = self.targets.insert(name(end), name(server)),
+            (_, [end]) => _ = self.pending.insert(record.number, Pending::MakeEnd(name(end))),
+            _ => {}
+        }
+        None
+    }
+
+    fn ends(&mut self, record: &Record<'_>) -> Option<What> {
+        Some(match self.pending.remove(&record.number)? {
+            Pending::Call(call) => {
+                self.calls[call].returned =
+                    Some((self.events.len(), record.reply().map(Box::from)));
+                What::Returns(call)
+            }
+            Pending::Handler(begun) => What::Answers(begun, record.field(0).into()),
+            Pending::Start(command) => {
+                let (index, term) = values::accepted(record.fields())?;
+                What::Accepts { index, term, command }
+            }
+            Pending::Operation(begun) => What::Completes(begun, listed(record.fields())),
+            Pending::MakeEnd(name) => {
+                self.ends.insert(record.at(read::<Pointer>(record.field(0))?.at), name);
+                return None;
+            }
+        })
+    }
+
+    fn prints(&mut self, record: &Record<'_>, node: Option<NodeId>) {
+        let begun = self.lines.entry(node).or_default();
+        for piece in record.field(0).split_inclusive(|byte| *byte == b'\n') {
+            begun.extend_from_slice(piece);
+            if piece.ends_with(b"\n") {
+                let line = String::from_utf8_lossy(begun).trim_end().to_owned();
+                begun.clear();
+                // A line that begins with a zero is for the judge.
+                if !line.is_empty() && !line.starts_with('\0') {
+                    self.bytes += EVENT_BYTES;
+                    self.events.push(Event { ns: record.ns, node, what: What::Prints(line) });
+                }
+            }
+        }
+    }
+}
+
+impl Call {
+    /// The method and the fields of its request: `Put {Key:"a" Value:"b"}`.
+    pub(crate) fn words(&self) -> String {
+        format!("{} {}", bare(&self.method), shown(&self.arguments))
+    }
+}
+
+fn listed<'a>(values: impl Iterator<Item = &'a [u8]>) -> String {
+    values.map(shown).collect::<Vec<_>>().join(", ")
+}
+
+/// How much a call of a storage writes: `310 + 52 bytes`.
+fn saved(record: &Record<'_>) -> String {
+    let sizes = record.fields().skip(1).enumerate().filter(|(at, it)| *at == 0 || *it != b"0");
+    sizes.map(|(_, size)| shown(size)).collect::<Vec<_>>().join(" + ") + " bytes"
+}
+
+/// What has come through a channel of a server, which `is_raft` or not.
+fn received(record: &Record<'_>, is_raft: bool) -> What {
+    match is_raft.then(|| Applied::read(record.field(0))) {
+        Some(Applied::Command(index, command)) => What::Applies(index, command),
+        Some(Applied::Snapshot(Some(index))) => What::Snapshot(format!("restored at {index}")),
+        _ => What::Tells(format!("delivers {}", shown(record.field(0)))),
+    }
+}

@@ -1,0 +1,162 @@
+//! Recordings that are written here, record by record.
+
+use proptest::prelude::*;
+use serde_json::{Value, json};
+
+use crate::record::HEADER_BYTES;
+use crate::{Findings, read};
+
+/// The recording of Rafts in one process. The Raft at the address `raft` has its storage at
+/// `raft + 1`, and its end to the server `peer` at `raft + 2 + peer`.
+#[derive(Default)]
+struct Tape {
+    bytes: Vec<u8>,
+    calls: u64,
+}
+
+impl Tape {
+    fn record(&mut self, kind: u8, (caller, object): (u64, u64), number: u64, fields: &[String]) {
+        let length = HEADER_BYTES + fields.iter().map(|it| 4 + it.len()).sum::<usize>();
+        let first = length as u64 | 5_000_000 << 32;
+        for word in [first, self.calls << 27, caller, object, number, u64::from(kind) | 2 << 8] {
+            self.bytes.extend(word.to_le_bytes());
+        }
+        for field in fields {
+            self.bytes.extend((field.len() as u32).to_le_bytes().iter().chain(field.as_bytes()));
+        }
+    }
+
+    fn begin(&mut self, kind: u8, who: (u64, u64), name: &str, values: &[Value]) -> u64 {
+        self.calls += 1;
+        let fields = [name.to_owned()].into_iter().chain(values.iter().map(Value::to_string));
+        self.record(kind, who, self.calls, &fields.collect::<Vec<_>>());
+        self.calls
+    }
+
+    fn end(&mut self, kind: u8, who: (u64, u64), number: u64, values: &[Value]) {
+        self.record(kind, who, number, &values.iter().map(Value::to_string).collect::<Vec<_>>());
+    }
+
+    /// Makes server `me` of three in the group `gid`, with so many `bytes` in its storage.
+    fn make(&mut self, raft: u64, (gid, me): (u64, u64), bytes: u64) {
+        let at = |at: u64, bytes: u64| json!({"at": at, "bytes": bytes});
+        let peers: Vec<_> = (0..3).map(|peer| at(raft + 2 + peer, 0)).collect();
+        let values = [json!(peers), json!(me), at(raft + 1, bytes), json!(gid)];
+        let number = self.begin(b'M', (0, raft + 9), "raft peers me storage gid", &values);
+        self.end(b'm', (0, raft + 9), number, &[at(raft, 0)]);
+    }
+
+    /// Makes the three servers of a group, at `first`, `first + 10` and `first + 20`.
+    fn cluster(&mut self, first: u64, gid: u64) {
+        (0..3).for_each(|me| self.make(first + 10 * me, (gid, me), 0));
+    }
+
+    fn call(&mut self, (from, to): (u64, u64), method: &str, args: Value, reply: Value) {
+        let end = (from, from + 2 + to % 100 / 10);
+        let call = self.begin(b'C', end, "Call", &[json!(format!("Raft.{method}")), args.clone()]);
+        let handler = self.begin(b'H', (0, to), method, &[args]);
+        self.end(b'h', (0, to), handler, std::slice::from_ref(&reply));
+        self.end(b'c', end, call, &[reply, json!(true)]);
+    }
+
+    /// `to` votes for `from` in term 1, where an empty log ends at the index `nothing`.
+    fn vote(&mut self, servers: (u64, u64), nothing: i64) {
+        let args = json!({"Term": 1, "LastLogIdx": nothing, "LastLogTerm": nothing});
+        self.call(servers, "HandleVote", args, json!({"Term": 1, "IsGranted": true}));
+    }
+
+    fn findings(&self) -> Findings {
+        read(&mut &*self.bytes, None).expect("nothing is written")
+    }
+
+    fn violated(&self) -> Option<String> {
+        self.findings().violation.map(|it| format!("{}: {}", it.title(), it.message))
+    }
+}
+
+#[test]
+fn groups_have_checkers_and_lanes_of_their_own() {
+    let mut tape = Tape::default();
+    for (first, gid, candidate) in [(100, 7, 0), (200, 8, 10)] {
+        tape.cluster(first, gid);
+        tape.vote((first + candidate, first + 20), 0);
+    }
+    assert_eq!(tape.violated(), None);
+    tape.vote((200, 220), 0);
+    let violation = tape.violated().expect("two votes");
+    assert!(violation.contains("(one vote a term): in raft 8, server 2 votes"), "{violation}");
+    let mut trace = Vec::new();
+    read(&mut &*tape.bytes, Some(&mut trace)).expect("a vector takes all");
+    let trace = String::from_utf8(trace).expect("a text");
+    for words in ["group=1 name=raft 8 #2", "to=5 rpc=vote term=1 last=0@0"] {
+        assert!(trace.contains(words), "{trace}");
+    }
+}
+
+#[test]
+fn a_restart_is_told_from_a_new_cluster_by_its_storage() {
+    for is_restart in [true, false] {
+        let mut tape = Tape::default();
+        tape.cluster(100, 1);
+        tape.vote((100, 120), 0);
+        for raft in [100, 110, 120] {
+            tape.begin(b'X', (0, raft), "Kill", &[]);
+        }
+        (0..3).for_each(|me| tape.make(200 + 10 * me, (1, me), is_restart.into()));
+        tape.vote((210, 220), 0);
+        assert_eq!(tape.violated().is_some(), is_restart);
+    }
+}
+
+#[test]
+fn a_raft_may_count_entries_from_zero_and_name_fields_as_it_likes() {
+    for nothing in [0, -1] {
+        let mut tape = Tape::default();
+        tape.cluster(100, 1);
+        tape.vote((100, 110), nothing);
+        let append = |tape: &mut Tape, commit: i64| {
+            let entries = json!([{"Team": 1, "Cmd": "a"}, {"Team": 1, "Cmd": 2}]);
+            let args = json!({
+                "Term": 1, "PreLogIndex": nothing, "PreLogTerm": nothing, "Logs": entries,
+                "LeaderCommitIndex": nothing + commit,
+            });
+            tape.call((100, 110), "AppendEntry", args, json!({"Term": 1, "Success": true}));
+        };
+        append(&mut tape, 0);
+        append(&mut tape, 2);
+        assert_eq!(tape.violated(), None);
+        assert!(tape.findings().watched.iter().all(|it| it.not_observed.is_none()));
+        append(&mut tape, 3);
+        assert!(tape.violated().expect("no such entry").contains("(commit rule)"));
+    }
+}
+
+#[test]
+fn what_cannot_be_read_is_not_observed() {
+    let mut tape = Tape::default();
+    tape.cluster(100, 1);
+    for candidate in [100, 110] {
+        tape.call((candidate, 120), "RequestVote", json!({"Epoch": 1}), json!({"Yes": true}));
+    }
+    let Findings { violation, watched } = tape.findings();
+    assert_eq!(violation, None);
+    let votes = watched.iter().find(|it| it.property == "one vote a term").expect("watched");
+    assert!(votes.not_observed.as_ref().is_some_and(|why| why.contains("no field `term`")));
+    assert!(!votes.avoidable, "it must not cost points");
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        rng_seed: proptest::test_runner::RngSeed::Fixed(1),
+        ..ProptestConfig::default()
+    })]
+
+    #[test]
+    fn a_damaged_recording_is_read_without_a_panic(place: prop::sample::Index, byte: u8) {
+        let mut tape = Tape::default();
+        tape.cluster(100, 1);
+        tape.vote((100, 110), 0);
+        *place.get_mut(&mut tape.bytes) = byte;
+        prop_assert!(read(&mut &*tape.bytes, Some(&mut Vec::new())).is_ok());
+    }
+}

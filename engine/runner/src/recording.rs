@@ -1,0 +1,98 @@
+//! A pipe through which a run tells what happens in it, while it runs.
+//!
+//! A judge in another language cannot link our checkers. They read its recording here instead, on
+//! a thread of their own, so that it takes neither disk nor memory.
+
+use std::fmt::Debug;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, PipeReader, Read};
+use std::path::Path;
+use std::thread;
+
+use confine::Job;
+use protocol::Request;
+use rustix::event::{PollFd, PollFlags, poll};
+use rustix::fs::{CWD, FileType, Mode, OFlags};
+
+use crate::RunResult;
+
+/// The name of the pipe in the run's folder. The judge opens it and takes it away.
+const PIPE: &str = "grader-recording";
+/// Bytes that the pipe holds, and that are read at a time.
+const PIPE_BYTES: usize = 256 << 10;
+
+/// Changes the result of a run by what was read of it.
+pub type Amendment = Box<dyn FnOnce(&mut RunResult) + Send>;
+
+/// Reads the recordings of a program's runs.
+pub trait Observer: Debug + Send + Sync {
+    /// Whether the run of `request` is to be recorded.
+    fn wants(&self, request: &Request) -> bool;
+
+    /// Reads the `recording` of that run as it comes, and writes the trace that it asks for.
+    ///
+    /// # Errors
+    /// When the trace cannot be written.
+    fn read(&self, request: &Request, recording: &mut dyn BufRead) -> io::Result<Amendment>;
+
+    /// Whether it can fail a run that the test has passed.
+    fn is_strict(&self) -> bool;
+}
+
+/// Makes the `run` of `request`, whose folder is `scratch`, while `observer` reads its recording.
+pub(crate) fn observed<T>(
+    observer: &dyn Observer,
+    request: &Request,
+    (scratch, job): (&Path, Option<&Job>),
+    run: impl FnOnce() -> io::Result<T>,
+) -> io::Result<(T, Option<Amendment>)> {
+    let path = scratch.join(PIPE);
+    rustix::fs::mknodat(CWD, &path, FileType::Fifo, Mode::RUSR | Mode::WUSR, 0)?;
+    let flags = OFlags::RDWR | OFlags::NONBLOCK | OFlags::CLOEXEC;
+    let pipe = File::from(rustix::fs::open(&path, flags, Mode::empty())?);
+    job.map_or(Ok(()), |job| job.give(&path))?;
+    // A smaller pipe only takes more turns.
+    let _ = rustix::pipe::fcntl_setpipe_size(&pipe, PIPE_BYTES);
+    let (end, goes_on) = io::pipe()?;
+    let mut recording = BufReader::with_capacity(PIPE_BYTES, Pipe { pipe, end, left: None });
+    thread::scope(|scope| {
+        let reader = thread::Builder::new().spawn_scoped(scope, || {
+            let read = std::panic::AssertUnwindSafe(|| observer.read(request, &mut recording));
+            // A recording that its reader cannot cope with must not hold up the run, or fail it.
+            let amendment = std::panic::catch_unwind(read).ok();
+            let _ = io::copy(&mut recording, &mut io::sink());
+            amendment
+        })?;
+        let result = run();
+        drop(goes_on);
+        let amendment = reader.join().ok().flatten().transpose()?;
+        Ok((result?, amendment))
+    })
+}
+
+/// The pipe, up to the end of the run. A process that outlives the run may still hold it open.
+struct Pipe {
+    pipe: File,
+    /// Its other end is closed when the run is over.
+    end: PipeReader,
+    /// Bytes that may still be read since then.
+    left: Option<usize>,
+}
+
+impl Read for Pipe {
+    fn read(&mut self, to: &mut [u8]) -> io::Result<usize> {
+        if self.left.is_none() {
+            let mut both =
+                [PollFd::new(&self.pipe, PollFlags::IN), PollFd::new(&self.end, PollFlags::IN)];
+            rustix::io::retry_on_intr(|| poll(&mut both, None))?;
+            self.left = (!both[1].revents().is_empty()).then_some(PIPE_BYTES);
+        }
+        let most = self.left.map_or(to.len(), |left| left.min(to.len()));
+        let count = match self.pipe.read(&mut to[..most]) {
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => 0,
+            read => read?,
+        };
+        self.left = self.left.map(|left| left - count);
+        Ok(count)
+    }
+}

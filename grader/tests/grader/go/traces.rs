@@ -1,0 +1,99 @@
+//! What is recorded of a run: its log, its picture, and what Raft's checkers make of it.
+
+use std::fs;
+
+use super::{TESTS_FAILED, change, dir, failure, grader, reported};
+use crate::{TestDir, files, read};
+
+const VOTES_BLINDLY: [&str; 2] = ["rf.isUpToDate(args)", "true"];
+
+/// Standard output and standard error of `grader replay WORDS`, which must end with `code`.
+fn replayed(dir: &TestDir, words: &str, code: i32) -> (String, String) {
+    let ended = grader(dir, &format!("replay --seed 1 --width 200 {words}")).assert().code(code);
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+    (text(&ended.get_output().stdout), text(&ended.get_output().stderr))
+}
+
+#[track_caller]
+fn has(text: &str, all: &[&str]) {
+    for words in all {
+        assert!(text.contains(words), "no {words:?} in\n{text}");
+    }
+}
+
+#[test]
+fn a_failure_has_its_cause_a_log_a_picture_and_the_testers_page() {
+    let Some(dir) = dir() else { return };
+    let print = "println := func() { fmt.Println(\"I lead\", rf.me) }; println(); rf.role = leader";
+    let import = "package raft; import \"fmt\"";
+    change(
+        &dir,
+        "election.go",
+        &[VOTES_BLINDLY, ["rf.role = leader", print], ["package raft", import]],
+    );
+    let page = "package raft\nimport \"os\"\n\
+                func init() { os.WriteFile(os.TempDir() + \"/porcupine-1.html\", []byte(\"<p>\"), 0o600) }";
+    dir.write("lab/raft/page_test.go", page);
+    let report = reported(&dir, "--test 4b/fail-agree --count 1 --seed 1", TESTS_FAILED);
+    let failure = failure(&report);
+    assert_eq!(
+        (&failure["kind"], &failure["property"]),
+        (&"safety".into(), &"election restriction".into())
+    );
+    has(failure["details"][0].as_str().expect("a line"), &["later, check failed: ", "config.go:"]);
+    let file = |key: &str| dir.path(failure[key].as_str().expect(key));
+    assert_eq!(read(&file("log").with_extension("tester-1.html")), "<p>");
+    // A picture is kept only of a run that had the same hash with a whole trace.
+    assert!(file("timeline").is_file());
+
+    let ended = grader(&dir, "replay report.json --log --all --width 200").assert().success();
+    let log = String::from_utf8_lossy(&ended.get_output().stdout).into_owned();
+    let told =
+        ["LEADS term 1", "votes for", "applies 1", "saves ", "disconnect ", "(unreachable: "];
+    has(&log, &told);
+    has(&log, &["── safety violated (election restriction): server", "with the same trace hash"]);
+    let printed = log.lines().find(|line| line.contains("[I] I lead")).expect("a print");
+    let (before, server) = printed.split_once("[I] I lead ").expect("found");
+    let column = before.matches(['│', '┃', '?', '┊', '┇']).count() - 1;
+    assert!(server.starts_with(&column.to_string()), "{printed}");
+
+    dir.write("grader.toml", "[go]\nviolations = 'ignore'");
+    let plain =
+        super::failure(&reported(&dir, "--test 4b/fail-agree --count 1 --seed 1", TESTS_FAILED));
+    assert_eq!((&plain["kind"], &plain["trace_hash"]), (&"check".into(), &failure["trace_hash"]));
+}
+
+#[test]
+fn a_violation_in_a_passing_run_is_a_warning_unless_the_course_says_otherwise() {
+    let Some(dir) = dir() else { return };
+    super::bugs::plant_all(&dir);
+    let words = "--test go/forgets_its_term --count 1 --seed 1";
+    let ended = grader(&dir, &format!("run {words}")).assert().success();
+    let told = String::from_utf8_lossy(&ended.get_output().stdout).into_owned();
+    let (_, warnings) = told.split_once("warnings:").expect(&told);
+    has(warnings, &["safety violated (stale terms are refused)", "replay ", "--seed "]);
+
+    dir.write("grader.toml", "[go]\nviolations = 'fail'");
+    let report = reported(&dir, &format!("{words} --confirm"), TESTS_FAILED);
+    assert_eq!(failure(&report)["details"][0], "the course's test itself passes");
+}
+
+#[test]
+fn calls_between_processes_are_recorded() {
+    let Some(dir) = dir() else { return };
+    let (log, _) = replayed(&dir, "-S lab/gossip --test 6b/persist --log", 0);
+    has(&log, &["server 2", "clients", ": Post ", "answers ", "crash "]);
+}
+
+#[test]
+fn without_a_trace_one_line_says_so_and_a_course_can_name_its_calls() {
+    let Some(dir) = dir() else { return };
+    let words = "-S lab/kv --test 5b/deposed-leader --log --html run.html";
+    let (log, errors) = replayed(&dir, words, 0);
+    has(&errors, &["there is no trace", "`calls` in [go]"]);
+    assert!(log.contains("passed") && !files(&dir.path("")).contains(&"run.html".into()), "{log}");
+
+    dir.write("grader.toml", "[go]\ncalls = ['Call']");
+    has(&replayed(&dir, words, 0).0, &["Call {", "Done:true"]);
+    assert!(fs::metadata(dir.path("run.html")).is_ok());
+}
