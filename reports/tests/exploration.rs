@@ -133,7 +133,11 @@ fn undetermined() -> Exploration {
         outcome: Conclusion::Undetermined,
         interrupted: true,
         policy: Some(Policy::Fifo),
-        warnings: vec![Warning { message: "server 0: kill took longer than 1 s".into(), runs: 3 }],
+        warnings: vec![Warning {
+            replay: None,
+            message: "server 0: kill took longer than 1 s".into(),
+            runs: 3,
+        }],
         undetermined: Undetermined {
             runs: 2,
             messages: vec!["killed: still running after 60 s of wall time".to_owned()],

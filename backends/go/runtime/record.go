@@ -99,8 +99,10 @@ func enter(gp *g, kind, class byte, object uintptr) GraderHook {
 		}
 		hook.own, isChecked = ownerIsNumber|owner(tape.numbers+1), class != aClient
 	case ofHandler, ofMethod:
-		// A helper's methods work for whoever calls them.
-		if gp.owner.is(object) || kind == ofMethod && gp.owner != 0 && class != aRaft {
+		// A helper's methods work for whoever calls them. With net/rpc, a server's own goroutines
+		// call its handlers.
+		isHelper := class != aRaft && kind == ofMethod && gp.owner != 0
+		if isHelper || class == aRaft && gp.owner.is(object) {
 			return GraderHook{}
 		}
 		hook.own = owner(object)

@@ -16,7 +16,7 @@ import (
 // Forms of a value.
 const (
 	asJSON = iota
-	// asText is that of a value in an interface, such as a command: one string, without zero fields.
+	// asText is that of a value in an interface, such as a command: a string without zero fields.
 	asText
 	// asAddress tells objects by their addresses, and bytes by their number.
 	asAddress
@@ -297,7 +297,8 @@ func cut(start, hash uint64) {
 func hashOf(text string) uint64 {
 	hash := uint64(len(text))
 	for ; len(text) >= 8; text = text[8:] {
-		hash = (hash ^ readUnaligned64(unsafe.Pointer(unsafe.StringData(text)))) * 0x9e3779b97f4a7c15
+		word := readUnaligned64(unsafe.Pointer(unsafe.StringData(text)))
+		hash = (hash ^ word) * 0x9e3779b97f4a7c15
 		hash ^= hash >> 29
 	}
 	for i := range len(text) {

@@ -48,7 +48,6 @@ impl Groups {
         let raft_of = |object| who.of(object).and_then(|it| it.raft);
         let of_node = |node: Option<NodeId>| self.of_nodes.get(&node?).copied();
         let number = match record.kind {
-            _ if self.violation.is_some() => None,
             Kind::Begin(Hook::Constructor) if record.class == Class::Raft => {
                 self.starts(record, who);
                 None
@@ -77,6 +76,9 @@ impl Groups {
         };
         if ends {
             group.crashes(raft.life, record.ns);
+            return None;
+        }
+        if self.violation.is_some() {
             return None;
         }
         let mut violation = group.take(record, raft)?;

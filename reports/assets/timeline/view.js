@@ -48,15 +48,18 @@ class View {
       return;
     }
     const [ENOUGH, LONGEST] = [line.raw.is_sequence ? 16 : 30, 2e6];
-    let [i, seen] = [line.count, 0];
-    while (i > 0 && seen < ENOUGH && line.end - line.at[i - 1] < LONGEST) {
+    // A course's own test goes on after a violation.
+    const violation = line.steps.find((step) => line.words(step).startsWith("safety violated"));
+    const end = violation === undefined ? line.end : line.at[violation];
+    let [i, seen] = [violation ?? line.count, 0];
+    while (i > 0 && seen < ENOUGH && end - line.at[i - 1] < LONGEST) {
       i -= 1;
       seen += line.seen[i];
     }
     const from = i < line.count ? line.at[i] : line.start;
-    const width = Math.max(1000, line.end - from);
-    this.set(line.end - width, line.end + width * 0.06);
-    this.point(line.end);
+    const width = Math.max(1000, end - from);
+    this.set(end - width, end + width * 0.06);
+    this.point(end);
   }
 
   pan(us) {

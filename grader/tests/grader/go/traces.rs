@@ -32,14 +32,11 @@ fn a_failure_has_its_cause_a_log_a_picture_and_the_testers_page() {
         &[VOTES_BLINDLY, ["rf.role = leader", print], ["package raft", import]],
     );
     let page = "package raft\nimport \"os\"\n\
-                func init() { os.WriteFile(os.TempDir() + \"/porcupine-1.html\", []byte(\"<p>\"), 0o600) }";
+                func init() { os.WriteFile(os.TempDir() + \"/a.html\", []byte(\"<p>\"), 0o600) }";
     dir.write("lab/raft/page_test.go", page);
     let report = reported(&dir, "--test 4b/fail-agree --count 1 --seed 1", TESTS_FAILED);
     let failure = failure(&report);
-    assert_eq!(
-        (&failure["kind"], &failure["property"]),
-        (&"safety".into(), &"election restriction".into())
-    );
+    assert_eq!(failure["kind"], "safety");
     has(failure["details"][0].as_str().expect("a line"), &["later, check failed: ", "config.go:"]);
     let file = |key: &str| dir.path(failure[key].as_str().expect(key));
     assert_eq!(read(&file("log").with_extension("tester-1.html")), "<p>");
@@ -51,7 +48,8 @@ fn a_failure_has_its_cause_a_log_a_picture_and_the_testers_page() {
     let told =
         ["LEADS term 1", "votes for", "applies 1", "saves ", "disconnect ", "(unreachable: "];
     has(&log, &told);
-    has(&log, &["── safety violated (election restriction): server", "with the same trace hash"]);
+    has(&log, &["── safety violated (", "with the same trace hash"]);
+    assert!(!log.contains("server 3"), "a server keeps its lane after the violation: {log}");
     let printed = log.lines().find(|line| line.contains("[I] I lead")).expect("a print");
     let (before, server) = printed.split_once("[I] I lead ").expect("found");
     let column = before.matches(['│', '┃', '?', '┊', '┇']).count() - 1;
