@@ -272,7 +272,7 @@ impl Tally {
         if let Some(record) = &outcome.record {
             self.servers = self.servers.max(record.servers);
             self.warnings.add(outcome.iteration, record.warnings.iter().map(String::as_str));
-            let violates = outcome.failure.is_none() && !outcome.replay.is_empty();
+            let violates = outcome.failure.is_none() && record.watched.iter().any(|it| it.violated);
             if let Some(warning) = record.warnings.last().filter(|_| violates) {
                 let this = (outcome.iteration, outcome.replay.clone());
                 if self.violating.len() < DISTINCT_CAP {

@@ -56,7 +56,7 @@ impl Violations {
             Ending::Passed => beneath(violation, "the course's test itself passes".to_owned()),
             Ending::Failed(testers) => {
                 let place =
-                    testers.location.iter().map(|it| format!(" (at {it})")).collect::<String>();
+                    testers.location.as_ref().map(|it| format!(" (at {it})")).unwrap_or_default();
                 let line = format!("later, {}: {}{place}", testers.title(), testers.message);
                 // A run that hangs stays one, so that its test is given up in time.
                 let kind = if testers.kind == FailureKind::EndlessLoop {

@@ -209,11 +209,11 @@ impl<'de> Visitor<'de> for Entry {
                 others.push(value);
             }
         }
-        let (term, command) = match (term, command, &*others) {
-            (Some(term), Some(command), _)
-            | (Some(term), None, &[command])
-            | (None, Some(command), &[term]) => (term, command),
-            _ => return Err(A::Error::custom("no term or no command")),
+        let ((Some(term), Some(command), _)
+        | (Some(term), None, &[command])
+        | (None, Some(command), &[term])) = (term, command, &*others)
+        else {
+            return Err(A::Error::custom("no term or no command"));
         };
         let term = term
             .number

@@ -189,7 +189,11 @@ impl Story {
         let values: Vec<Value> = record.fields().skip(1).filter_map(read).collect();
         match (record.name(), &*values) {
             (method, [Value::Bool(on)]) => return Some(What::Sets(method.to_owned(), *on)),
-            ("Enable", [end, Value::Bool(on)]) => return Some(What::Enables(name(end), *on)),
+            ("Enable", [end, Value::Bool(on)]) => {
+                // A network may take the end itself in place of a name.
+                self.ends.extend(end["at"].as_u64().map(|at| (record.at(at), name(end))));
+                return Some(What::Enables(name(end), *on));
+            }
             ("Connect", [end, server]) => _ = self.targets.insert(name(end), name(server)),
             (_, [end]) => _ = self.pending.insert(record.number, Pending::MakeEnd(name(end))),
             _ => {}

@@ -174,7 +174,7 @@ impl<'a> Writer<'a> {
                 *self.fates.get_mut(self.deliveries.calls.get(&place)?)? = TraceEvent::CutOff;
             }
             What::Answers(begun, reply) => {
-                self.answers(lane, *self.deliveries.calls.get(begun)?, reply)
+                self.answers(lane, *self.deliveries.calls.get(begun)?, reply);
             }
             &What::Accepts { index, term, ref command } => {
                 self.line(TraceEvent::Accept, lane, 0, Accepted { index, term, command });

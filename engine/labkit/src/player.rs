@@ -203,7 +203,9 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
             Action::Resume(back) => self.resume(*back),
             Action::Drift(victim, percent) => {
                 let servers = self.find(*victim);
-                servers.iter().for_each(|server| self.cluster.drift(*server, *percent));
+                for server in &servers {
+                    self.cluster.drift(*server, *percent);
+                }
                 named(*victim, &servers)
             }
             Action::Heal => {

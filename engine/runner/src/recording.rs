@@ -54,7 +54,7 @@ pub(crate) fn observed<T>(
     // A smaller pipe only takes more turns.
     let _ = rustix::pipe::fcntl_setpipe_size(&pipe, PIPE_BYTES);
     let (end, goes_on) = io::pipe()?;
-    let mut recording = BufReader::with_capacity(PIPE_BYTES, Pipe { pipe, end, left: None });
+    let mut recording = BufReader::with_capacity(PIPE_BYTES, Pipe { file: pipe, end, left: None });
     thread::scope(|scope| {
         let reader = thread::Builder::new().spawn_scoped(scope, || {
             let read = std::panic::AssertUnwindSafe(|| observer.read(request, &mut recording));
@@ -72,7 +72,7 @@ pub(crate) fn observed<T>(
 
 /// The pipe, up to the end of the run. A process that outlives the run may still hold it open.
 struct Pipe {
-    pipe: File,
+    file: File,
     /// Its other end is closed when the run is over.
     end: PipeReader,
     /// Bytes that may still be read since then.
@@ -83,12 +83,12 @@ impl Read for Pipe {
     fn read(&mut self, to: &mut [u8]) -> io::Result<usize> {
         if self.left.is_none() {
             let mut both =
-                [PollFd::new(&self.pipe, PollFlags::IN), PollFd::new(&self.end, PollFlags::IN)];
+                [PollFd::new(&self.file, PollFlags::IN), PollFd::new(&self.end, PollFlags::IN)];
             rustix::io::retry_on_intr(|| poll(&mut both, None))?;
             self.left = (!both[1].revents().is_empty()).then_some(PIPE_BYTES);
         }
         let most = self.left.map_or(to.len(), |left| left.min(to.len()));
-        let count = match self.pipe.read(&mut to[..most]) {
+        let count = match self.file.read(&mut to[..most]) {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => 0,
             read => read?,
         };

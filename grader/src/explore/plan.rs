@@ -98,6 +98,7 @@ impl Search {
 
 /// The plan of an exploration: what is explored, and how much of it.
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent choices")]
 pub(crate) struct ExplorePlan {
     /// Source of the program that makes the runs.
     pub(crate) source: Source,

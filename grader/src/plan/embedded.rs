@@ -111,7 +111,7 @@ mod tests {
     }
 
     /// All that may be in it, so that what is new in the workspace stays here until it is named.
-    const EMBEDDED: [&str; 23] = [
+    const EMBEDDED: [&str; 24] = [
         "backends",
         "classroom",
         "docs",
@@ -126,6 +126,7 @@ mod tests {
         "labs/mapreduce/inputs",
         "labs/mapreduce/suite",
         "labs/raft/api",
+        "labs/raft/checkers",
         "labs/raft/suite",
         "labs/raft/trace",
         "labs/weather/api",

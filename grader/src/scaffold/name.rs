@@ -14,9 +14,9 @@ const WORDS: &str = "abstract alloc as async await become box break const contin
 /// Crates that a submission is linked with, and the name that it has there.
 const CRATES: &str = "bank_api bank_suite confine contracts grader harness inputs json_lines \
                       kv_api kv_suite labapi labkit labrpc labrt linearizability mapreduce_api \
-                      mapreduce_suite node protocol raft_api raft_suite raft_trace reports runner \
-                      scenario shared_features style submission submission_deps weather_api \
-                      weather_suite";
+                      mapreduce_suite node protocol raft_api raft_checkers raft_suite raft_trace \
+                      reports runner scenario shared_features style submission submission_deps \
+                      weather_api weather_suite";
 
 /// The name of the package in the folder `path`: the one given, or else made of the folder's.
 ///
@@ -116,7 +116,7 @@ mod tests {
             .collect();
         assert!(crates.contains("harness"), "{crates:?}");
         // Only the command is linked with these, so their names stay free.
-        let free = ["backend", "classroom", "go-labs"];
+        let free = ["backend", "classroom", "go-labs", "jepsen", "recording"];
         for name in crates.iter().filter(|name| !free.contains(&name.as_str())) {
             assert!(of_package(Some(name), Path::new("")).is_err(), "{name}");
         }

@@ -136,9 +136,9 @@ fn a_held_reply_keeps_its_caller_waiting_until_it_is_released_or_discarded() {
             it.cluster.restart(1).unwrap();
             assert_eq!((it.heard(), caller.is_finished()), (vec![(1, 7), (1, 8)], false));
             if is_released {
-                hold.release()
+                hold.release();
             } else {
-                hold.discard()
+                hold.discard();
             }
             assert_eq!(join(caller), is_released);
         }

@@ -262,7 +262,7 @@ mod tests {
         for clients in [vec![], vec![3]] {
             for (asked, own) in OptionalFault::ALL.into_iter().zip(words) {
                 let (faults, clients) = (vec![asked], clients.clone());
-                let options = Options { faults, clients, ..Options::default() };
+                let options = Options { clients, faults, ..Options::default() };
                 let all: String =
                     (0..100).map(|it| Scenario::draw(it, &options).to_string()).collect();
                 assert_eq!(words.map(|word| all.contains(word)), words.map(|word| word == own));

@@ -46,7 +46,7 @@ fn a_failure_has_its_cause_a_log_a_picture_and_the_testers_page() {
     let ended = grader(&dir, "replay report.json --log --all --width 200").assert().success();
     let log = String::from_utf8_lossy(&ended.get_output().stdout).into_owned();
     let told =
-        ["LEADS term 1", "votes for", "applies 1", "saves ", "disconnect ", "(unreachable: "];
+        ["LEADS term 1", "votes for", "applies 1", "saves ", "partitioned: ", "(unreachable: "];
     has(&log, &told);
     has(&log, &["── safety violated (", "with the same trace hash"]);
     assert!(!log.contains("server 3"), "a server keeps its lane after the violation: {log}");

@@ -59,7 +59,9 @@ fn after_many_clients(service: &Service) -> Result {
     reply.discard();
     service.finish([append])?;
     let to = service.leader()?;
-    requests.into_iter().for_each(|sent| cluster.repeat(Sent { to, ..sent }));
+    for sent in requests {
+        cluster.repeat(Sent { to, ..sent });
+    }
     thread::sleep(Duration::from_millis(250));
     service.read_all(other)?;
     service.check_with(&format!(

@@ -92,7 +92,7 @@ impl Digest {
             // Each block differs from all others, so a chunk in the wrong place shows.
             let mut block = 0_u64;
             while block == 0 || data.len() < length {
-                data += &format!(":{size}:{block}{}", format!(":{hash:x}").repeat(15));
+                data.extend([format!(":{size}:{block}"), format!(":{hash:x}").repeat(15)]);
                 block += 1;
             }
         }

@@ -18,7 +18,7 @@ use crate::{Checkers, LogIndex, ServerId, Violation};
 /// A follower that has refused or been sent so many messages in vain is stuck.
 const TRIES: u32 = 5;
 
-/// The InstallSnapshots that have come to a server since it last accepted an AppendEntries.
+/// The snapshots that have come to a server since it last accepted an AppendEntries.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Transfer {
     to: ServerId,

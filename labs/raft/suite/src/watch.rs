@@ -208,8 +208,7 @@ impl State {
         }
         let commands = || self.log.commands().take(index as usize);
         if let Some(data) = data.filter(|_| index > 0)
-            && *commands().fold(Digest::default(), |state, it| state.after(it)).snapshot().data
-                != *data
+            && *commands().fold(Digest::default(), Digest::after).snapshot().data != *data
         {
             let why = match Digest::read(data).map(Digest::index) {
                 Some(other) if other != index => format!(" with the data of index {other}"),

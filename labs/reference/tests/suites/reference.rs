@@ -63,10 +63,12 @@ fn every_id_and_course_name_is_unique_and_every_test_is_complete() {
         let same = tests.iter().filter(|other| other.course_name == test.course_name);
         assert_eq!(same.count(), 1, "{}", test.course_name);
         assert!(!test.id.is_empty() && !test.description.is_empty(), "{test:?}");
-        assert!(test.time_limit_s > 0.0 && test.points > 0, "{test:?}");
+        assert!(test.time_limit_s > 0.0, "{test:?}");
     }
     for suite in harness::suites() {
         for test in suite.tests {
+            // The directed tests of these came after a release, and must not change its totals.
+            assert!(test.points > 0 || ["snapshots", "kv"].contains(&suite.id), "{test:?}");
             let same = suite.tests.iter().filter(|other| other.id == test.id);
             assert_eq!(same.count(), 1, "{}/{}", suite.id, test.id);
         }
