@@ -5,14 +5,15 @@
 
 use std::borrow::Cow;
 use std::collections::HashMap;
+use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
 use protocol::Failure;
 use protocol::cluster::Life;
 use raft_checkers::{
-    AppliedLog, Checkers, INSTALL_SNAPSHOT, PendingRequest, Position, Property, REQUEST_VOTE,
-    Reply, Request, ServerId, Term, Unread, Violation, Watched,
+    Append, AppliedLog, Checkers, INSTALL_SNAPSHOT, PendingRequest, Position, Property,
+    REQUEST_VOTE, Reply, Request, ServerId, Term, Unread, Violation, Watched,
 };
 
 use crate::dialect::{self, usual_name};
@@ -65,6 +66,8 @@ pub(crate) struct Group {
     has_appends: bool,
     /// Whether the log has entries that no client has started.
     has_blanks: bool,
+    /// The part of the log of a term's leader that was searched for them.
+    searched: (Term, Range<u64>),
     /// Whether its followers refuse entries for reasons of their own.
     refuses_freely: bool,
 }
@@ -128,6 +131,7 @@ impl Group {
             hides_applies: false,
             has_appends: false,
             has_blanks: false,
+            searched: (0, 0..0),
             refuses_freely: false,
         }
     }
@@ -263,7 +267,7 @@ impl Group {
                 return Err(End::Lost("the Raft counts entries from 0, but commits from 1"));
             }
             self.has_appends = true;
-            self.has_blanks |= append.entries.iter().any(|it| self.checkers.is_blank(it.command));
+            self.look_for_blanks(append);
         }
         // Where a Raft asks itself, it has done so inside.
         if to == from.server {
@@ -273,6 +277,18 @@ impl Group {
             Property::LeaderAppendOnly => self.unless_renumbered(violation),
             _ => violation.into(),
         })
+    }
+
+    fn look_for_blanks(&mut self, append: &Append) {
+        let (from, to) = (append.prev.index, append.last().index);
+        let (term, seen) = &mut self.searched;
+        if *term != append.term || from > seen.end || to < seen.start {
+            (*term, *seen) = (append.term, from..from);
+        }
+        // A leader sends the same entries again and again.
+        let mut new = (from..).zip(&append.entries).filter(|(at, _)| !seen.contains(at));
+        self.has_blanks |= new.any(|(_, entry)| self.checkers.is_blank(entry.command));
+        *seen = seen.start.min(from)..seen.end.max(to);
     }
 
     /// Testers want their first command at index 1. So a Raft that adds entries of its own may tell
