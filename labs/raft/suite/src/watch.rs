@@ -203,7 +203,8 @@ impl State {
             let why = format!(" after it has applied index {last}: the snapshot is stale");
             return wrong(Property::NoGaps, why);
         }
-        if index > 0 && self.log.at(index).is_none() {
+        // Another lab's state machine may apply and save, unseen, while its server is crashed.
+        if data.is_some() && index > 0 && self.log.at(index).is_none() {
             return wrong(Property::CommitRule, ", which no state machine has reached".to_owned());
         }
         let commands = || self.log.commands().take(index as usize);
