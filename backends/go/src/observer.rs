@@ -1,4 +1,4 @@
-//! What the recording of a run adds to the verdict of the course's test.
+//! Adds the checkers' findings in a run's recording to the verdict of the course's test.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufWriter, Write};

@@ -51,7 +51,7 @@ pub struct GoSettings {
     /// `-test.short` are allowed.
     #[serde(deserialize_with = "test_flags")]
     pub flags: Vec<String>,
-    /// What it means if Raft's checkers find a violation in a run that the test passes: `warn`,
+    /// The result of a run that its test passes and in which a checker finds a violation: `warn`,
     /// which is the default, or `fail`. With `ignore` they do not run.
     pub violations: Violations,
     /// Further functions that send a request, by name: `["call"]`. Their calls are recorded like
@@ -59,7 +59,7 @@ pub struct GoSettings {
     pub calls: Vec<String>,
 }
 
-/// What a violated property means for a run that the course's test passes.
+/// The effect of a violated property on a run that the course's test passes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Violations {

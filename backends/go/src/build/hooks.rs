@@ -25,7 +25,7 @@ pub(super) struct Hooks<'a> {
     classes: BTreeMap<(&'a Path, String), Class>,
 }
 
-/// What a hook records of a function.
+/// The name and the values that a hook records of a function.
 struct Recorded {
     hook: Hook,
     class: Class,

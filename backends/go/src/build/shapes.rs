@@ -16,7 +16,7 @@ pub(super) struct Function<'a> {
     pub(super) top: usize,
 }
 
-/// What a function takes and returns.
+/// The parameters and the results of a function.
 #[derive(Debug)]
 pub(super) struct Signature<'a> {
     pub(super) parameters: Vec<Parameter<'a>>,
@@ -29,7 +29,7 @@ pub(super) struct Signature<'a> {
 #[derive(Debug)]
 pub(super) struct Parameter<'a> {
     pub(super) name: Option<&'a str>,
-    /// Its type, without spaces: `[]*labrpc.ClientEnd`.
+    /// The parameter's type, without spaces: `[]*labrpc.ClientEnd`.
     pub(super) of: String,
     /// The byte at which it begins.
     pub(super) start: usize,
