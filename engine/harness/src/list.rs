@@ -54,7 +54,7 @@ pub(crate) fn catalogue(harness: Harness, submission: Option<&Submission>) -> Ca
     }
 }
 
-fn together(of: labkit::Together) -> Together {
+fn together(of: labkit::SharedTimeLimit) -> Together {
     Together { name: of.name.into(), limit_s: of.limit_s }
 }
 

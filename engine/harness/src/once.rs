@@ -270,8 +270,8 @@ fn check_determinism(
     }
 }
 
-fn watched(of: &labkit::Watched) -> Watched {
-    let labkit::Watched { property, checks, not_observed, avoidable } = of.clone();
+fn watched(of: &labkit::PropertyCheck) -> Watched {
+    let labkit::PropertyCheck { property, checks, not_observed, avoidable } = of.clone();
     Watched { property: property.to_owned(), checks, not_observed, avoidable, violated: false }
 }
 

@@ -54,19 +54,6 @@ pub(crate) fn found_by_runtime(
     location: Option<String>,
     details: Vec<String>,
 ) -> Failure {
-    let kind = kind.map_or(FailureKind::Crash, |kind| match kind {
-        VerdictKind::Panic => FailureKind::Panic,
-        VerdictKind::NotImplemented => FailureKind::NotImplemented,
-        VerdictKind::Deadlock => FailureKind::Deadlock,
-        VerdictKind::BusyWait => FailureKind::BusyWait,
-        VerdictKind::EndlessLoop => FailureKind::EndlessLoop,
-        VerdictKind::StackOverflow => FailureKind::StackOverflow,
-        VerdictKind::BlockedOutside => FailureKind::BlockedOutside,
-        VerdictKind::ForeignThread => FailureKind::ForeignThread,
-        VerdictKind::TooManyThreads => FailureKind::TooManyThreads,
-        VerdictKind::Exit => FailureKind::Exit,
-        VerdictKind::Abort => FailureKind::Abort,
-        VerdictKind::TimeLimit => FailureKind::TimeLimit,
-    });
+    let kind = kind.map_or(FailureKind::Crash, FailureKind::from);
     Failure { location, details, ..Failure::new(kind, message) }
 }

@@ -5,10 +5,23 @@ use std::sync::Arc;
 
 use labrt::sync::Mutex;
 
-/// Holds the bytes that a server must not lose in a crash, and nothing else of it.
+/// The stable storage of one server: the only bytes that it keeps over a crash.
 ///
-/// The handle is shared: what one clone saves, the other loads. A crash takes a
-/// [`copy`](Persister::copy), so that a late write of the old instance never reaches the new one.
+/// Clones share the storage: what one saves, the other loads. At a crash the cluster takes a
+/// [`copy`](Persister::copy), so a late write of the crashed server never reaches the restarted
+/// one.
+///
+/// ```
+/// use labapi::{Persister, decode, encode};
+///
+/// let storage = Persister::new();
+/// assert!(storage.load().is_empty());
+/// storage.save(encode(&7_u64));
+///
+/// let after_crash = storage.copy();
+/// storage.save(encode(&8_u64));
+/// assert_eq!(decode(&after_crash.load()), Some(7_u64));
+/// ```
 #[derive(Clone, Default)]
 pub struct Persister {
     state: Arc<Mutex<Arc<[u8]>>>,
@@ -19,13 +32,13 @@ pub struct Persister {
 type Listener = Arc<dyn Fn(&[u8]) + Send + Sync>;
 
 impl Persister {
-    /// An empty storage, as on a server's first start.
+    /// Returns an empty storage, as on a server's first start.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// A storage with this content, of which every later write is also told to `listener`: for who
-    /// keeps the real one elsewhere.
+    /// Returns a storage that holds `state`, and calls `listener` with the bytes of each later
+    /// save, in order. The listener must not use this storage.
     pub fn forwarding(
         state: impl Into<Arc<[u8]>>,
         listener: impl Fn(&[u8]) + Send + Sync + 'static,
@@ -34,7 +47,8 @@ impl Persister {
         Self { state, listener: Some(Arc::new(listener)) }
     }
 
-    /// Replaces what is stored, as one atomic write that is durable when the call returns.
+    /// Replaces all that is stored with `state`. The write is atomic, and durable when the call
+    /// returns.
     pub fn save(&self, state: impl Into<Arc<[u8]>>) {
         let mut stored = self.state.lock();
         *stored = state.into();
@@ -43,7 +57,7 @@ impl Persister {
         }
     }
 
-    /// Returns the state that was saved last; empty when there is none.
+    /// Returns the bytes that were saved last; they are empty before the first save.
     pub fn load(&self) -> Arc<[u8]> {
         self.state.lock().clone()
     }
@@ -53,7 +67,8 @@ impl Persister {
         self.state.lock().len()
     }
 
-    /// A storage of its own with the same content. Later saves to either do not show in the other.
+    /// Returns a separate storage with the same content. Later saves to either do not show in the
+    /// other.
     #[must_use]
     pub fn copy(&self) -> Self {
         Self { state: Arc::new(Mutex::new(self.load())), listener: None }

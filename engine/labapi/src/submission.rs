@@ -12,13 +12,34 @@ use crate::host::{self, Factory, Host, Launch};
 use crate::{Contract, Env, Error, Instance, Object, Process, decode, encode};
 
 /// Makes objects in nodes.
+#[doc(hidden)]
 pub type Launcher = Arc<dyn Fn(Launch) -> Arc<dyn Process> + Send + Sync>;
 
-/// A solution that is a whole process, on the real clock. It gets its instructions as the test has
-/// written them, and a connection to the test.
+/// A solution that is a whole process on the real clock, as in MapReduce. Its arguments are the
+/// instructions that the test has written, and a connection to the test. Hand it in with
+/// [`Submission::provide`].
 pub type Program = Arc<dyn Fn(&str, OwnedFd) -> Result<(), Error> + Send + Sync>;
 
-/// A name, and solutions by the kinds of their contracts.
+/// The solutions of one package, by the [kinds](Contract::KIND) of their contracts. A package's
+/// `submission()` function returns it.
+///
+/// ```
+/// # use std::sync::Arc;
+/// # use labapi::doctest::Counter;
+/// use labapi::{Contract, Object, Submission};
+///
+/// struct Stuck(u64);
+/// impl Object<Counter> for Stuck {
+///     fn call(&self, _: u64) -> u64 {
+///         self.0
+///     }
+/// }
+///
+/// pub fn submission() -> Submission {
+///     Submission::new("ann").implement::<Counter, _>(|first, _env| Arc::new(Stuck(first)))
+/// }
+/// assert!(submission().has(Counter::KIND));
+/// ```
 #[derive(Clone)]
 pub struct Submission {
     name: String,
@@ -28,18 +49,21 @@ pub struct Submission {
 }
 
 impl Submission {
-    /// A submission that implements nothing yet.
+    /// Returns a submission that implements nothing yet. Reports show its `name`.
     pub fn new(name: impl Into<String>) -> Self {
         let (factories, values) = (BTreeMap::new(), BTreeMap::new());
         Self { name: name.into(), factories, values, launcher: None }
     }
 
     /// A submission all of whose objects live in nodes.
+    #[doc(hidden)]
     pub fn remote(launcher: Launcher) -> Self {
         Self { launcher: Some(launcher), ..Self::new("nodes") }
     }
 
-    /// Implements the contract `C` by the objects that `make` makes.
+    /// Adds a solution of the contract `C`, in place of an earlier one. `make` is called at each
+    /// start of a server, with the test's [`Init`](Contract::Init) and the server's [`Env`]. It may
+    /// start threads, and should return without waiting for a peer.
     #[must_use]
     pub fn implement<C: Contract, O: Object<C>>(
         mut self,
@@ -49,44 +73,65 @@ impl Submission {
         self
     }
 
-    /// Keeps `value` for the contract of this kind: a [`Program`], or what a suite calls directly
-    /// where it shares the process.
+    /// Stores `value` as the solution of the contract named `kind`. It is a [`Program`], or
+    /// anything that a suite calls directly where it shares the submission's process.
+    ///
+    /// ```
+    /// let submission = labapi::Submission::new("mine").provide("answer", 42_u8);
+    /// assert_eq!(submission.get::<u8>("answer"), Some(&42));
+    /// assert_eq!(submission.get::<String>("answer"), None);
+    /// ```
     #[must_use]
     pub fn provide(mut self, kind: &'static str, value: impl Any + Send + Sync) -> Self {
         self.values.insert(kind, Arc::new(value));
         self
     }
 
-    /// Returns what was [provided](Self::provide) for `kind`.
+    /// Returns the value that was [provided](Self::provide) for `kind`. It is `None` if there is no
+    /// value, if the value is not a `T`, or if the submission runs in other processes.
     pub fn get<T: Any>(&self, kind: &str) -> Option<&T> {
         self.values.get(kind)?.downcast_ref()
     }
 
-    /// The submission's name, for reports.
+    /// Returns the submission's name, which reports show.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// The kinds of the contracts that it implements in this process.
+    /// Returns the kinds of the contracts that it implements in this process.
     pub fn kinds(&self) -> Vec<String> {
         let only_values = self.values.keys().filter(|kind| !self.factories.contains_key(*kind));
         self.factories.keys().chain(only_values).map(|&kind| kind.to_owned()).collect()
     }
 
-    /// Whether it implements the contract of this kind. Of nodes, only the start of one tells.
+    /// Returns whether it implements the contract named `kind`. For a submission that runs in other
+    /// processes this is always `true`, since only a start can tell.
     pub fn has(&self, kind: &str) -> bool {
         self.launcher.is_some()
             || self.factories.contains_key(kind)
             || self.values.contains_key(kind)
     }
 
-    /// Makes an object with this name for people; none when it has no solution of `C`.
+    /// Makes an object of the contract `C`; `None` if the submission has no solution of `C`.
+    ///
+    /// `name` is the object's name in logs and failures. The object is made from `init` and `env`.
+    /// Only tests of a single object need this: a `labkit::Cluster` starts its own servers.
+    ///
+    /// ```
+    /// # use labapi::doctest::{Counter, run, submission};
+    /// # use labapi::Env;
+    /// # run(|_| {
+    /// let counter = submission().start::<Counter>("counter", &40, Env::default()).unwrap();
+    /// assert_eq!(counter.call(&2), 42);
+    /// # });
+    /// ```
     pub fn start<C: Contract>(
         &self,
         name: &str,
         init: &C::Init,
-        Env { peers, storage, events }: Env<C::Event>,
+        env: Env<C::Event>,
     ) -> Option<Instance<C>> {
+        let Env { peers, storage, events } = env;
         let launch = Launch {
             name: name.into(),
             kind: C::KIND.into(),
@@ -105,6 +150,7 @@ impl Submission {
     }
 
     /// Makes an object in this process, for `caller`; none when it has no solution of that kind.
+    #[doc(hidden)]
     pub fn host(&self, launch: Launch, caller: u32) -> Option<Host> {
         Some(Host::new(Arc::clone(self.factories.get(&*launch.kind)?), launch, caller))
     }

@@ -1,4 +1,4 @@
-//! The lock of the suites' own bookkeeping.
+//! The lock for a test's own state, such as what its checker has seen.
 
 #![expect(
     clippy::disallowed_types,
@@ -17,20 +17,39 @@ use crate::conduct::Wait;
 /// run, so they are that run's.
 pub(crate) static WAITS: Lock<BTreeMap<u64, Wait>> = Lock::new(BTreeMap::new());
 
-/// A lock that the scheduler does not see: keeping books about a run is no point of choice in it,
-/// and costs it nothing. It may be read from outside the world, too.
+/// A mutex for a test's own state. The scheduler does not see it, so taking it does not change the
+/// run.
 ///
-/// It must never be held across a call that could wait or that ends the run.
+/// Never hold it across a call, a sleep, or anything that ends the run. A run in which a thread
+/// waits long for it is undetermined. Solutions use `labrt::sync::Mutex` instead.
+///
+/// ```
+/// # use std::sync::Arc;
+/// # use labkit::doctest::{SECOND, Store, Stored, put};
+/// # use labkit::{Cluster, cluster::Objects};
+/// use labkit::bookkeeping::Lock;
+///
+/// # labkit::doctest::run(|ctx| {
+/// let events = Arc::new(Lock::new(Vec::new()));
+/// let seen = Arc::clone(&events);
+/// let checker = move |server, _: Stored| Ok(seen.lock().push(server));
+/// let cluster = Cluster::<Objects<Store>>::of(ctx, 3, |_| (), checker)?;
+///
+/// cluster.call(0, &put("x", "1"), SECOND);
+/// assert_eq!(*events.lock(), [0, 1, 2]);
+/// # Ok(()) });
+/// ```
+#[doc(alias = "Mutex")]
 #[derive(Debug, Default)]
 pub struct Lock<T>(Mutex<T>);
 
 impl<T> Lock<T> {
-    /// A lock around `value`.
+    /// Returns a lock that guards `value`.
     pub const fn new(value: T) -> Self {
         Self(Mutex::new(value))
     }
 
-    /// Takes the lock.
+    /// Takes the lock, and returns the guard that releases it. A panic does not poison it.
     #[track_caller]
     pub fn lock(&self) -> MutexGuard<'_, T> {
         match self.try_lock() {
@@ -49,8 +68,9 @@ impl<T> Lock<T> {
         Wait::during(&WAITS, COUNT.fetch_add(1, Ordering::Relaxed), at, take)
     }
 
-    /// From outside the world: none if the world was interrupted while somebody held the lock, who
-    /// then holds it for ever.
+    /// Takes the lock if it is free; `None` if it is held. Use it in a
+    /// [monitor](crate::Context::set_monitor): a run may end while one of its threads holds the
+    /// lock.
     pub fn try_lock(&self) -> Option<MutexGuard<'_, T>> {
         self.0.try_lock().ok()
     }

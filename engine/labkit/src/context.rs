@@ -1,4 +1,6 @@
-//! The context that a test is given, and the record that it leaves behind.
+//! The context that a test is given: the submission, the network, and what the test reports.
+
+mod harness;
 
 use std::borrow::Cow;
 use std::fmt;
@@ -14,9 +16,13 @@ use protocol::trace::TraceEvent;
 use crate::Failure;
 use crate::bookkeeping::Lock;
 use crate::conduct::Conduct;
+#[doc(hidden)]
+#[expect(deprecated, reason = "it keeps its earlier path")]
+pub use crate::deprecated::Watched;
 
 /// The record of a test, which the harness reads after (or during) it.
 #[derive(Clone, Debug, Default)]
+#[doc(hidden)]
 pub struct Tally {
     /// Servers in the cluster; 0 where the test has none.
     pub servers: u32,
@@ -33,7 +39,7 @@ pub struct Tally {
     /// All steps reached so far, each once, in order and without a round.
     pub steps: Vec<Cow<'static, str>>,
     /// The properties that were watched all the time, and those that the test has looked at.
-    pub watched: Vec<Watched>,
+    pub watched: Vec<PropertyCheck>,
     /// Actions on the cluster, each line with its time; only where they are not known before the
     /// run.
     pub history: Vec<String>,
@@ -41,26 +47,42 @@ pub struct Tally {
     pub situations: Vec<u32>,
 }
 
-/// How closely a run was watched for one property that must hold at every moment.
+/// How often a run checked one property, or why it could not. Reports list each property as held or
+/// as not observed.
+///
+/// Hand it to [`Context::record_check`]. A violation is not recorded here: return it with
+/// [`expect::violation`](crate::expect::violation).
+///
+/// ```
+/// # use labkit::PropertyCheck;
+/// # labkit::doctest::run(|ctx| {
+/// ctx.record_check(PropertyCheck::new("one leader", 12, None));
+/// ctx.record_check(PropertyCheck::new("log matching", 0, Some("nothing was logged".into())));
+/// # Ok(()) });
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Watched {
-    /// The property's name.
+pub struct PropertyCheck {
+    /// The property's name in reports, such as `election safety`.
     pub property: &'static str,
-    /// How often something was seen that could have violated it.
+    /// How many times the run saw something that could have violated the property.
     pub checks: u64,
-    /// Why the run says nothing about it although nothing was seen that violates it.
+    /// Why the run says nothing about the property; `None` if the property was observed.
     pub not_observed: Option<String>,
-    /// Whether that reason is a choice of the submission; it then ends with the remedy.
+    /// Whether the submission could remove the reason in `not_observed`. Such a reason should end
+    /// with the remedy.
     pub avoidable: bool,
 }
 
-impl Watched {
-    /// An account whose reason, if there is one, is not the submission's fault.
+impl PropertyCheck {
+    /// Returns the record that `property` was checked `checks` times. `not_observed` is `None` if
+    /// the property was observed, or else a reason that is not the submission's fault.
     pub fn new(property: &'static str, checks: u64, not_observed: Option<String>) -> Self {
         Self { property, checks, not_observed, avoidable: false }
     }
 
-    /// An account of a property that was observed unless the submission's messages hid it.
+    /// Returns the record that `property` was checked `checks` times. `hidden` is `None` if the
+    /// property was observed. Otherwise it says how the submission hides the property, for example
+    /// with messages that cannot be read, and what would show it.
     pub fn unless_hidden(property: &'static str, checks: u64, hidden: Option<String>) -> Self {
         Self { property, checks, avoidable: hidden.is_some(), not_observed: hidden }
     }
@@ -83,11 +105,11 @@ impl fmt::Display for Round {
 type Lives = Arc<dyn Fn() -> Vec<Vec<Thread>> + Send + Sync>;
 
 /// Says how closely the run was watched so far; may be called from outside the world.
-type Watchers = Arc<dyn Fn() -> Vec<Watched> + Send + Sync>;
+type Monitor = Arc<dyn Fn() -> Vec<PropertyCheck> + Send + Sync>;
 
 #[derive(Default)]
 struct State {
-    watchers: Option<Watchers>,
+    monitor: Option<Monitor>,
     tally: Tally,
     step: Option<Cow<'static, str>>,
     round: Option<Round>,
@@ -104,7 +126,29 @@ impl State {
     }
 }
 
-/// The context of one run of one test. Clones share the same tally.
+/// The context of one run of one test. A test function gets it as `ctx`, and clones report to the
+/// same run.
+///
+/// | to | call |
+/// | --- | --- |
+/// | say where the test is | [`at`](Self::at), [`step`](Self::step), [`round`](Self::round) |
+/// | fail | [`failure`](Self::failure), [`overdue`](Self::overdue), [`fail`](Self::fail) |
+/// | add to the report | [`warn`](Self::warn), [`record_check`](Self::record_check) |
+/// | reach the rest | [`network`](Self::network), [`submission`](Self::submission) |
+///
+/// ```
+/// # use labkit::doctest::{self, SECOND, put};
+/// use labkit::{Context, Result};
+///
+/// fn stores(ctx: &Context) -> Result {
+///     let cluster = doctest::cluster(ctx, 3)?;
+///     ctx.at("Put a value");
+///     let late = || ctx.overdue("the put has not returned");
+///     cluster.call(0, &put("x", "1"), SECOND).ok_or_else(late)?;
+///     Ok(())
+/// }
+/// # doctest::run(stores);
+/// ```
 #[derive(Clone)]
 pub struct Context {
     submission: Submission,
@@ -132,110 +176,47 @@ impl fmt::Debug for Context {
 }
 
 impl Context {
-    /// A context for one run. `network` is the one network of the run: its counters go into the
-    /// record and the limits watch them.
-    pub fn new(submission: Submission, network: Network) -> Self {
-        Self {
-            submission,
-            network,
-            checkers: true,
-            verbosity: 0,
-            program: PathBuf::new(),
-            schedule: None,
-            locks: None,
-            steps: &[],
-            lives: None,
-            state: Arc::default(),
-            conduct: Arc::default(),
-        }
-    }
-
-    /// The same without the checkers that watch the whole run: to measure what they cost, and to
-    /// see what a test finds by itself.
-    #[must_use]
-    pub fn without_checkers(self) -> Self {
-        Self { checkers: false, ..self }
-    }
-
-    /// Whether the whole run is watched.
+    /// Returns whether checkers that watch every message should run. It is `false` only while
+    /// `grader bench` measures their cost.
     pub fn checkers(&self) -> bool {
         self.checkers
     }
 
-    /// The same with this verbosity of the log, for what the test starts outside this process.
-    #[must_use]
-    pub fn with_verbosity(self, verbosity: u8) -> Self {
-        Self { verbosity, ..self }
-    }
-
-    /// The same, for a submission that lives in processes of its own: `lives` says what the threads
-    /// of each are doing.
-    #[must_use]
-    pub fn with_lives(self, lives: impl Fn() -> Vec<Vec<Thread>> + Send + Sync + 'static) -> Self {
-        Self { lives: Some(Arc::new(lives)), ..self }
-    }
-
-    /// How much of the log is to be seen, as the request says it.
+    /// Returns how much of the log the user has asked for, from 0 for nothing. A suite with
+    /// [`processes`](crate::Suite::processes) passes it on to them.
     pub fn verbosity(&self) -> u8 {
         self.verbosity
     }
 
-    /// The same with the program from which the test starts further processes.
-    #[must_use]
-    pub fn with_program(self, program: PathBuf) -> Self {
-        Self { program, ..self }
-    }
-
-    /// The submission's program, for a test that starts further processes; empty for others.
+    /// Returns the path of the submission's program, from which a suite with
+    /// [`processes`](crate::Suite::processes) starts them. It may be empty for other suites.
     pub fn program(&self) -> &Path {
         &self.program
     }
 
-    /// The same with the file in which the run's [`Schedule`](protocol::Schedule) stands.
-    #[must_use]
-    pub fn with_schedule(self, schedule: Option<PathBuf>) -> Self {
-        Self { schedule, ..self }
-    }
-
-    /// The file in which the schedule of the processes that the test starts stands; none where
-    /// nobody watches them.
-    pub fn schedule(&self) -> Option<&Path> {
-        self.schedule.as_deref()
-    }
-
-    /// Adds the locks that were found when the submission was compiled.
-    #[must_use]
-    pub fn with_locks(self, locks: Option<Locks>) -> Self {
-        Self { locks: locks.map(Arc::new), ..self }
-    }
-
-    /// Those locks, if anybody looked.
-    pub fn locks(&self) -> Option<&Locks> {
-        self.locks.as_deref()
-    }
-
-    /// The submission under test.
+    /// Returns the submission under test. A test without a cluster makes its object with
+    /// [`Submission::start`].
     pub fn submission(&self) -> &Submission {
         &self.submission
     }
 
-    /// The record of the suite's own conduct in this run, which the harness checks.
-    pub fn conduct(&self) -> &Arc<Conduct> {
-        &self.conduct
-    }
-
-    /// The network of this run.
+    /// Returns the run's network, which counts RPCs and bytes and has the switches for faults.
+    ///
+    /// ```
+    /// # use labkit::doctest::{self, SECOND, put};
+    /// # labkit::doctest::run(|ctx| {
+    /// ctx.network().long_delays(false); // an RPC that reaches nobody now fails within 0.1 s
+    /// let cluster = doctest::cluster(ctx, 3)?;
+    /// cluster.call(0, &put("x", "1"), SECOND);
+    /// assert_eq!(ctx.network().total_count(), 3);
+    /// # Ok(()) });
+    /// ```
     pub fn network(&self) -> &Network {
         &self.network
     }
 
-    /// The same for a test with these [steps](crate::Test::steps).
-    #[must_use]
-    pub fn with_steps(self, steps: &'static [&'static str]) -> Self {
-        Self { steps, ..self }
-    }
-
-    /// Says that the test is at step `number`, counted from 1; a failure names it.
+    /// Begins the step `number` of the test's [`steps`](crate::Test::steps), counted from 1. A
+    /// later failure names it. A number past the last step reads `step 7`.
     pub fn step(&self, number: usize) {
         match self.steps.get(number - 1) {
             Some(step) => self.at(*step),
@@ -243,7 +224,16 @@ impl Context {
         }
     }
 
-    /// Says where a test is that has no numbered steps.
+    /// Begins a step with the name `step`. A later failure names it, and logs and timelines show
+    /// it.
+    ///
+    /// ```
+    /// # let failure = labkit::doctest::failure(|ctx| {
+    /// ctx.at("Wait for a leader");
+    /// Err(ctx.failure("there is none"))
+    /// # });
+    /// assert_eq!(failure.step.as_deref(), Some("Wait for a leader"));
+    /// ```
     pub fn at(&self, step: impl Into<Cow<'static, str>>) {
         let step = step.into();
         let position = self.with(|state| {
@@ -262,19 +252,37 @@ impl Context {
         );
     }
 
-    /// Says that the steps from here on are repeated, and that this is repetition `number`, counted
-    /// from 1, of `of`. A failure names it beside the step.
+    /// Begins repetition `number`, counted from 1, of a loop with `of` repetitions. A failure names
+    /// it beside the step, until [`rounds_over`](Self::rounds_over).
+    ///
+    /// ```
+    /// # let failure = labkit::doctest::failure(|ctx| {
+    /// for round in 1..=5 {
+    ///     ctx.round(round, 5);
+    ///     ctx.at("Crash the leader");
+    ///     labkit::expect::check(round < 2, || "no new leader".into())?;
+    /// }
+    /// ctx.rounds_over();
+    /// # Ok(())
+    /// # });
+    /// assert_eq!(failure.step.as_deref(), Some("Crash the leader (round 2 of 5)"));
+    /// ```
     pub fn round(&self, number: u32, of: u32) {
         self.with(|state| state.round = Some(Round { number, of }));
     }
 
-    /// Says that the steps from here on are not repeated.
+    /// Ends the loop that [`round`](Self::round) has begun. Later failures name no round.
     pub fn rounds_over(&self) {
         self.with(|state| state.round = None);
     }
 
-    /// Adds a warning: something a person should know although it is no failure. The same text is
-    /// kept once.
+    /// Adds `warning` to the report without failing the run. The same text is kept once.
+    ///
+    /// ```
+    /// # labkit::doctest::run(|ctx| {
+    /// ctx.warn("the leader sends more than 10 heartbeats a second");
+    /// # Ok(()) });
+    /// ```
     pub fn warn(&self, warning: impl Into<String>) {
         let warning = warning.into();
         self.with(|state| {
@@ -284,73 +292,120 @@ impl Context {
         });
     }
 
-    /// Says what was done to the cluster just now, where it is not known before the run.
-    pub fn did(&self, what: impl Into<String>) {
-        let what = what.into();
-        self.with(|state| state.tally.history.push(what));
+    /// Adds the line `event` to the run's history, which `grader explore` prints with a failure.
+    /// Use it for actions that are chosen during the run, such as which server `crash leader` has
+    /// hit.
+    pub fn record_event(&self, event: impl Into<String>) {
+        let event = event.into();
+        self.with(|state| state.tally.history.push(event));
     }
 
-    /// Says which situations the cluster got into, where new ones are looked for.
-    pub fn got_into(&self, situations: Vec<u32>) {
-        self.with(|state| state.tally.situations = situations);
+    /// Adds `situations` to the run's coverage. Each is a number of your choice for a state that
+    /// the cluster has reached, such as a hash of the servers' roles. `grader explore` prefers
+    /// scenarios that reach new ones.
+    pub fn add_coverage(&self, situations: impl IntoIterator<Item = u32>) {
+        let situations: Vec<_> = situations.into_iter().collect();
+        self.with(|state| state.tally.situations.extend(situations));
     }
 
-    /// Says what a failure from here on tells first, instead of what was said before: what was
-    /// given to the submission and called, say.
-    pub fn tell(&self, account: Vec<String>) {
-        self.with(|state| state.tally.account = account);
+    /// Sets the `lines` that a later failure shows first among its details, in place of earlier
+    /// ones. Use it for the inputs that the submission was given.
+    ///
+    /// ```
+    /// # let failure = labkit::doctest::failure(|ctx| {
+    /// ctx.set_context(vec!["given: term 3, an empty log".to_owned()]);
+    /// Err(ctx.failure("the vote was refused"))
+    /// # });
+    /// assert_eq!(failure.details, ["given: term 3, an empty log"]);
+    /// ```
+    pub fn set_context(&self, lines: Vec<String>) {
+        self.with(|state| state.tally.account = lines);
     }
 
-    /// Says how many servers the test has.
+    /// Sets the number of `servers` that the report shows for this run. A
+    /// [`Cluster`](crate::Cluster) sets it by itself.
     pub fn set_servers(&self, servers: u32) {
         self.with(|state| state.tally.servers = servers);
     }
 
-    /// Says how many log entries are committed by now.
+    /// Sets the number of log entries that are committed by now. The report has a figure for
+    /// `commits` only if the test calls this.
     pub fn set_commits(&self, commits: u64) {
         self.with(|state| (state.tally.commits, state.tally.has_log) = (commits, true));
     }
 
-    /// Says who knows how closely the run is watched.
-    pub fn set_watchers(&self, watchers: impl Fn() -> Vec<Watched> + Send + Sync + 'static) {
-        self.with(|state| state.watchers = Some(Arc::new(watchers)));
+    /// Sets the function that reports on properties which are checked throughout the run, in place
+    /// of an earlier one.
+    ///
+    /// `monitor` is called after the run, also after a failure or a time-out. It must not wait, so
+    /// keep its counts in atomics or a [`Lock`].
+    ///
+    /// ```
+    /// # use std::sync::Arc;
+    /// # use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+    /// # use labkit::PropertyCheck;
+    /// # labkit::doctest::run(|ctx| {
+    /// let events = Arc::new(AtomicU64::new(0)); // the checker counts them
+    /// ctx.set_monitor(move || vec![PropertyCheck::new("agreement", events.load(Relaxed), None)]);
+    /// # Ok(()) });
+    /// ```
+    pub fn set_monitor(&self, monitor: impl Fn() -> Vec<PropertyCheck> + Send + Sync + 'static) {
+        self.with(|state| state.monitor = Some(Arc::new(monitor)));
     }
 
-    /// Says how closely the test itself has looked at a property that nobody watches all the time.
-    /// Looks at the same property add up; one in vain spoils them all.
-    pub fn looked(&self, watched: Watched) {
+    /// Records that the test has checked a property. Checks of the same property add up. If any
+    /// `check` could not observe the property, the run reports it as not observed.
+    ///
+    /// ```
+    /// # labkit::doctest::run(|ctx| {
+    /// ctx.record_check(labkit::PropertyCheck::new("money is conserved", 1, None));
+    /// # Ok(()) });
+    /// ```
+    pub fn record_check(&self, check: PropertyCheck) {
         self.with(|state| {
             let all = &mut state.tally.watched;
-            match all.iter_mut().find(|known| known.property == watched.property) {
+            match all.iter_mut().find(|known| known.property == check.property) {
                 Some(known) => {
-                    known.checks += watched.checks;
+                    known.checks += check.checks;
                     if known.not_observed.is_none() {
-                        *known = Watched { checks: known.checks, ..watched };
+                        *known = PropertyCheck { checks: known.checks, ..check };
                     }
                 }
-                None => all.push(watched),
+                None => all.push(check),
             }
         });
     }
 
-    /// The test's record so far; may be called from outside the world, too.
-    pub fn tally(&self) -> Tally {
-        let watchers = self.with(|state| state.watchers.clone());
-        let mut watched = watchers.map(|watchers| watchers()).unwrap_or_default();
-        self.with(|state| {
-            watched.extend(state.tally.watched.iter().cloned());
-            Tally { step: state.step(), watched, ..state.tally.clone() }
-        })
-    }
-
-    /// A failure at the current step.
+    /// Returns a failure at the current step. `message` is one line that says what was expected and
+    /// what was seen.
+    ///
+    /// ```
+    /// # let failure = labkit::doctest::failure(|ctx| {
+    /// Err(ctx.failure("expected one leader, saw 2"))
+    /// # });
+    /// assert_eq!(failure.to_string(), "check failed: expected one leader, saw 2");
+    /// ```
     #[must_use = "return it, or end the run with `fail`"]
     pub fn failure(&self, message: impl Into<String>) -> Failure {
         Failure { step: self.with(|state| state.step()), ..Failure::check(message) }
     }
 
-    /// A failure at the current step, since something expected has not come: it says where the
-    /// submission waits, and which thread keeps the others waiting.
+    /// Returns a failure at the current step for something that has not happened in time. `message`
+    /// says what that is. The failure adds where the submission's threads wait, and which thread
+    /// holds up the others.
+    ///
+    /// ```
+    /// # use labkit::doctest::{self, SECOND, put};
+    /// # let failure = labkit::doctest::failure(|ctx| {
+    /// let cluster = doctest::cluster(ctx, 3)?;
+    /// cluster.crash(2);
+    /// let late = || ctx.overdue("the put has not returned");
+    /// cluster.call(0, &put("x", "1"), SECOND).ok_or_else(late)?;
+    /// # Ok(())
+    /// # });
+    /// assert!(failure.message.starts_with("the put has not returned"));
+    /// ```
+    #[doc(alias = "timeout")]
     #[must_use = "return it, or end the run with `fail`"]
     pub fn overdue(&self, message: impl Into<String>) -> Failure {
         let worlds = match &self.lives {
@@ -361,13 +416,27 @@ impl Context {
         Failure { details, ..self.failure(message) }
     }
 
-    /// Ends the run at once with `failure`, from whichever thread saw it. A failure that names no
-    /// step gets the current one.
+    /// Ends the run at once with `failure`. Any thread may call it, so it suits code that cannot
+    /// return an error to the test. A failure that names no step gets the current one.
+    ///
+    /// ```
+    /// # let failure = labkit::doctest::failure(|ctx| {
+    /// let ctx = ctx.clone();
+    /// let watcher = labrt::thread::spawn(move || ctx.fail(ctx.failure("two leaders")));
+    /// labkit::threads::join(watcher)
+    /// # });
+    /// assert_eq!(failure.message, "two leaders");
+    /// ```
     pub fn fail(&self, mut failure: Failure) -> ! {
         if failure.step.is_none() {
             failure.step = self.with(|state| state.step());
         }
         labrt::world::end(failure)
+    }
+
+    /// Replaces the run's coverage.
+    pub(crate) fn set_coverage(&self, situations: Vec<u32>) {
+        self.with(|state| state.tally.situations = situations);
     }
 
     fn with<T>(&self, f: impl FnOnce(&mut State) -> T) -> T {
@@ -409,13 +478,16 @@ mod tests {
     #[test]
     fn what_a_test_has_looked_at_follows_what_was_watched() {
         let ctx = context();
-        let of = |property| Watched::new(property, 1, None);
-        ctx.looked(of("looked at"));
-        ctx.looked(Watched { not_observed: Some("dark".to_owned()), ..of("seen twice") });
-        ctx.looked(of("seen twice"));
-        ctx.set_watchers(move || vec![of("watched")]);
+        let of = |property| PropertyCheck::new(property, 1, None);
+        ctx.record_check(of("looked at"));
+        ctx.record_check(PropertyCheck {
+            not_observed: Some("dark".to_owned()),
+            ..of("seen twice")
+        });
+        ctx.record_check(of("seen twice"));
+        ctx.set_monitor(move || vec![of("watched")]);
         let twice =
-            Watched { checks: 2, not_observed: Some("dark".to_owned()), ..of("seen twice") };
+            PropertyCheck { checks: 2, not_observed: Some("dark".to_owned()), ..of("seen twice") };
         assert_eq!(ctx.tally().watched, [of("watched"), of("looked at"), twice]);
     }
 

@@ -4,22 +4,45 @@ use std::fmt::Debug;
 
 use crate::{Failure, FailureKind};
 
-/// Checks that `seen` is as `expected`.
+/// Fails unless `seen` equals `expected`. `what` names the value in the message.
+///
+/// ```
+/// let failure = labkit::expect::equal("the term", 3, 4).unwrap_err();
+/// assert_eq!(failure.message, "the term: expected 4, saw 3");
+/// ```
 pub fn equal<T: PartialEq + Debug>(what: &str, seen: T, expected: T) -> Result<(), Failure> {
     check(seen == expected, || format!("{what}: expected {expected:?}, saw {seen:?}"))
 }
 
-/// Checks a condition on something seen.
+/// Fails unless `holds` is true. The message says that `expected` was expected, and shows `seen`.
+///
+/// ```
+/// let leaders = [0, 2];
+/// let failure = labkit::expect::that(leaders.len() == 1, "one leader", leaders).unwrap_err();
+/// assert_eq!(failure.message, "expected one leader, saw [0, 2]");
+/// ```
 pub fn that(holds: bool, expected: &str, seen: impl Debug) -> Result<(), Failure> {
     check(holds, || format!("expected {expected}, saw {seen:?}"))
 }
 
-/// Fails with `message` unless it is `right`.
-pub fn check(right: bool, message: impl FnOnce() -> String) -> Result<(), Failure> {
-    if right { Ok(()) } else { Err(Failure::check(message())) }
+/// Fails unless `holds` is true. `message` is called only then, and returns the failure's text.
+///
+/// ```
+/// let votes = 1;
+/// let failure = labkit::expect::check(votes >= 2, || format!("won with {votes} vote"));
+/// assert_eq!(failure.unwrap_err().message, "won with 1 vote");
+/// ```
+pub fn check(holds: bool, message: impl FnOnce() -> String) -> Result<(), Failure> {
+    if holds { Ok(()) } else { Err(Failure::check(message())) }
 }
 
-/// The failure for a violation of `property`. Reports count all of one property as one failure.
+/// Returns the failure for a violation of the safety property named `property`. `message` says what
+/// was seen. Reports count all violations of one property as one failure, whatever their messages.
+///
+/// ```
+/// let failure = labkit::expect::violation("agreement", "0 commits, 1 aborts".into());
+/// assert_eq!(failure.to_string(), "safety violated (agreement): 0 commits, 1 aborts");
+/// ```
 pub fn violation(property: &str, message: String) -> Failure {
     Failure { property: Some(property.into()), ..Failure::new(FailureKind::Safety, message) }
 }

@@ -1,35 +1,170 @@
-//! Records the operations of clients, and checks that they are linearizable.
+//! Records the calls of clients, and checks that they are linearizable.
+//!
+//! A history is *linearizable* if each call can be given one moment between its start and its
+//! return, such that the answers are those of one call at a time in that order. A [`Model`] says
+//! what those answers are.
+//!
+//! # With a ready model
+//!
+//! [`kv::Kv`] has get, put and append. [`register::Register`] has read, write and compare-and-set.
+//! Make each call through a [`Recorder`], and check at the end:
+//!
+//! ```
+//! # use labkit::doctest::{self, SECOND, get, put};
+//! use labkit::history::{Recorder, kv, kv::Kv};
+//!
+//! # let failure = labkit::doctest::failure(|ctx| {
+//! let (cluster, history) = (doctest::cluster(ctx, 3)?, Recorder::<Kv>::new());
+//! history.call(0, kv::Call::put("x", "1"), || cluster.call(0, &put("x", "1"), SECOND));
+//!
+//! // This put reaches server 0, but not server 2, and never returns.
+//! cluster.disconnect(2);
+//! history.call(0, kv::Call::put("x", "2"), || cluster.call(0, &put("x", "2"), SECOND));
+//! history.call(1, kv::Call::get("x"), || cluster.call(0, &get("x"), SECOND));
+//! history.call(2, kv::Call::get("x"), || cluster.call(2, &get("x"), SECOND));
+//! history.check(ctx)
+//! # });
+//! assert_eq!(failure.violated(), Some("linearizability"));
+//! assert!(failure.message.starts_with(r#"client 2 read x = "1""#));
+//! ```
+//!
+//! List [`STEPS`] in the suite's [`limits`](crate::Suite::limits), so that a course can raise it.
+//!
+//! # With your own model
+//!
+//! ```
+//! use labkit::history::{Model, Recorder};
+//!
+//! /// Hands out the numbers 0, 1, 2, …
+//! struct Tickets;
+//!
+//! impl Model for Tickets {
+//!     type Call = ();
+//!     type Answer = u64;
+//!     type State = u64;
+//!
+//!     fn new(_: &[(&(), &u64)]) -> Self {
+//!         Self
+//!     }
+//!
+//!     fn initial(&self) -> u64 {
+//!         0
+//!     }
+//!
+//!     fn step(&self, next: &u64, _: &(), answer: Option<&u64>) -> Option<u64> {
+//!         answer.is_none_or(|ticket| ticket == next).then_some(next + 1)
+//!     }
+//!
+//!     fn describe_operation(_: &(), answer: Option<&u64>) -> String {
+//!         answer.map_or("draw".into(), |ticket| format!("draw of {ticket}"))
+//!     }
+//! }
+//!
+//! # let failure = labkit::doctest::failure(|ctx| {
+//! let history = Recorder::<Tickets>::new();
+//! history.call(1, (), || Some(0_u64));
+//! history.call(2, (), || Some(0_u64));
+//! history.check(ctx)
+//! # });
+//! assert!(failure.message.starts_with("client 2 made the draw of 0"));
+//! ```
 
 use std::fmt;
 
 use labrt::{trace, world};
-pub use linearizability::Model;
 use linearizability::{History, Unit, Verdict};
+#[doc(inline)]
+pub use linearizability::{Model, kv, register};
 use protocol::trace::TraceEvent;
 
 use crate::bookkeeping::Lock;
 use crate::cluster::ServerId;
-use crate::{Context, Failure, FailureKind, Limit, Result, Watched, expect};
+use crate::{Context, Failure, FailureKind, Limit, PropertyCheck, Result, expect};
 
 /// The property's name in reports.
 const PROPERTY: &str = "linearizability";
 
-/// The checker's budget. A suite that checks histories lists it among its limits.
+/// The most steps that [`Recorder::check`] may take: 20 million unless the course sets
+/// `checker-steps`. A suite that checks histories lists it in its [`limits`](crate::Suite::limits).
 pub const STEPS: Limit =
     Limit::new("checker-steps", 20e6, "steps for checking a history; past them it is undetermined");
 
-/// The history of one run. Operations also go into the trace, and so into log and timeline.
+/// The history of one run, which is checked against the model `M`. Its operations also show in the
+/// log and the timeline.
+///
+/// Many threads may record at once; share it in an `Arc`.
+///
+/// ```
+/// # use std::sync::Arc;
+/// # use labkit::doctest::{self, SECOND, get, put};
+/// use labkit::history::{Recorder, kv, kv::Kv};
+///
+/// # labkit::doctest::run(|ctx| {
+/// let (cluster, history) = (doctest::cluster(ctx, 3)?, Arc::new(Recorder::<Kv>::new()));
+/// let clients = ["x", "y", "z"].into_iter().enumerate().map(|(client, key)| {
+///     let (cluster, history) = (cluster.clone(), Arc::clone(&history));
+///     (format!("client {client}"), move || {
+///         let write = || cluster.call(0, &put(key, "1"), SECOND);
+///         history.call(client, kv::Call::put(key, "1"), write);
+///         history.call(client, kv::Call::get(key), || cluster.call(1, &get(key), SECOND));
+///     })
+/// });
+/// labkit::threads::run_concurrently(clients);
+/// history.check(ctx)?;
+/// # Ok(()) });
+/// ```
 pub struct Recorder<M: Model>(Lock<History<M>>);
 
 impl<M: Model> Recorder<M> {
-    /// Records `call` of `client`, which `run` makes. Without an answer its outcome is unknown: it
-    /// may take effect later, or never.
+    /// Returns an empty history.
+    pub fn new() -> Self {
+        Self(Lock::new(History::new(Unit::Nanoseconds)))
+    }
+
+    /// Makes one call with `run`, records it as the model's `call`, and returns what `run` has
+    /// returned.
+    ///
+    /// `client` is the caller's number in messages and timelines. `run` returns the answer, or
+    /// `None` if the outcome is unknown, as after a time-out. Such a call may take effect at any
+    /// later moment, or never.
+    ///
+    /// ```
+    /// use labkit::history::Recorder;
+    /// use labkit::history::register::{Action, Answer, Call, Register, Value};
+    ///
+    /// # labkit::doctest::run(|ctx| {
+    /// let history = Recorder::<Register>::new();
+    /// let call = |action| Call { key: String::new(), action };
+    /// history.call(0, call(Action::Write(Value::Int(7))), || None::<Answer>);
+    /// history.call(1, call(Action::Read), || Some(Answer::Read(Value::Int(7))));
+    /// history.check(ctx)?; // the write has taken effect after all
+    /// # Ok(()) });
+    /// ```
+    pub fn call<A: Clone + Into<M::Answer>>(
+        &self,
+        client: ServerId,
+        call: M::Call,
+        run: impl FnOnce() -> Option<A>,
+    ) -> Option<A> {
+        let mut answer = None;
+        self.record(client, call, || {
+            answer = run();
+            answer.clone().map(A::into)
+        });
+        answer
+    }
+
+    /// Makes one call with `run`, and records it as the model's `call`. Unlike
+    /// [`call`](Self::call), it keeps the answer, which need not be `Clone`.
+    ///
+    /// `client` is the caller's number in messages and timelines. `run` returns the answer, or
+    /// `None` if the outcome is unknown. Such a call may take effect at any later moment, or never.
     pub fn record(&self, client: ServerId, call: M::Call, run: impl FnOnce() -> Option<M::Answer>) {
         let now = || world::elapsed().as_nanos() as u64;
         let noun = match M::key(&call) {
             _ if !trace::is_full() => String::new(),
-            "" => M::noun(&call, None),
-            key => format!("{} ({key})", M::noun(&call, None)),
+            "" => M::describe_operation(&call, None),
+            key => format!("{} ({key})", M::describe_operation(&call, None)),
         };
         let at = now();
         let number = self.0.lock().invoke(client as u64, call, at);
@@ -37,11 +172,18 @@ impl<M: Model> Recorder<M> {
         let Some(answer) = run() else { return };
         let at = now();
         self.0.lock().complete(number, answer, at);
-        let deed = if trace::is_full() { self.0.lock().deed(number) } else { String::new() };
+        let deed = if trace::is_full() {
+            self.0.lock().describe_in_past_tense(number)
+        } else {
+            String::new()
+        };
         trace::emit(TraceEvent::Return, client as u32, number as u64, format_args!("{deed}"));
     }
 
-    /// Checks the history so far. A run whose check uses up the [`STEPS`] is undetermined.
+    /// Checks that the history so far is linearizable, and records that check in `ctx`.
+    ///
+    /// A violation names the few operations that show it. The run is undetermined if the search
+    /// takes more than [`STEPS`], or if more than 128 answered calls on one key overlap.
     pub fn check(&self, ctx: &Context) -> Result {
         let (verdict, operations) = {
             let history = self.0.lock();
@@ -61,7 +203,7 @@ impl<M: Model> Recorder<M> {
             };
             return Err(Failure::new(FailureKind::Undetermined, message));
         }
-        ctx.looked(Watched::new(PROPERTY, 1, None));
+        ctx.record_check(PropertyCheck::new(PROPERTY, 1, None));
         let Verdict::Violated(violation) = verdict else { return Ok(()) };
         for number in violation.operations {
             trace::remark(TraceEvent::Blame, 0, number as u64, format_args!(""));
@@ -72,7 +214,7 @@ impl<M: Model> Recorder<M> {
 
 impl<M: Model> Default for Recorder<M> {
     fn default() -> Self {
-        Self(Lock::new(History::new(Unit::Nanoseconds)))
+        Self::new()
     }
 }
 

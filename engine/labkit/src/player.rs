@@ -124,7 +124,7 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
     /// Adds a line to the history of the run.
     pub fn tell(&self, what: &str) {
         let at = self.began.elapsed().as_secs_f64();
-        self.cluster.ctx().did(format!("{at:8.3} s  {what}"));
+        self.cluster.ctx().record_event(format!("{at:8.3} s  {what}"));
     }
 
     /// Does it, and says to whom it was done where the action does not.

@@ -4,15 +4,36 @@ use std::sync::Arc;
 
 use labrt::thread::{Builder, JoinHandle};
 
-/// Waits for a thread of a test. A panic of it has already ended the world.
+#[doc(hidden)]
+#[expect(deprecated, reason = "it keeps its earlier path")]
+pub use crate::deprecated::at_once;
+
+/// Waits for `thread` to end, and returns its value. A panic of that thread has already ended the
+/// run.
+///
+/// ```
+/// # use labkit::doctest::{self, SECOND, put};
+/// # labkit::doctest::run(|ctx| {
+/// let cluster = doctest::cluster(ctx, 3)?;
+/// let writer = cluster.client("writer".into(), |it| Ok(it.call(0, &put("x", "1"), SECOND)));
+/// assert!(labkit::threads::join(writer).is_some());
+/// # Ok(()) });
+/// ```
 #[track_caller]
 pub fn join<T>(thread: JoinHandle<T>) -> T {
     thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
-/// Runs each job in a thread of its own, all at once; what they return, in the order of the jobs. A
-/// job's name is that of its thread.
-pub fn at_once<T, N, J>(jobs: impl IntoIterator<Item = (N, J)>) -> Vec<T>
+/// Runs each of `jobs` on a thread of its own, waits for all, and returns their values in the order
+/// of `jobs`. A job is the name of its thread and a function.
+///
+/// ```
+/// # labkit::doctest::run(|ctx| {
+/// let jobs = (1..=3).map(|n| (format!("client {n}"), move || n * n));
+/// assert_eq!(labkit::threads::run_concurrently(jobs), [1, 4, 9]);
+/// # Ok(()) });
+/// ```
+pub fn run_concurrently<T, N, J>(jobs: impl IntoIterator<Item = (N, J)>) -> Vec<T>
 where
     T: Send + 'static,
     N: Into<Arc<str>>,

@@ -117,6 +117,7 @@ impl Builder {
 
     /// The group that the thread, and all threads that it starts, belong to. Without it, that of
     /// the thread that starts it.
+    #[doc(hidden)]
     pub fn group(mut self, group: &Group) -> Self {
         self.0.group = Some(group.clone());
         self
@@ -124,6 +125,7 @@ impl Builder {
 
     /// Whom the thread works for, by a number that means something to whoever asks for it with
     /// [`works_for`]. Threads that it starts work for nobody.
+    #[doc(hidden)]
     pub fn works_for(mut self, number: u32) -> Self {
         self.0.works_for = Some(number);
         self
@@ -184,6 +186,7 @@ pub fn ordinal() -> u32 {
 /// assert_eq!(Builder::new().works_for(7).spawn(works_for).join().unwrap(), Some(7));
 /// assert_eq!(works_for(), None);
 /// ```
+#[doc(hidden)]
 pub fn works_for() -> Option<u32> {
     match context::sim_in_task() {
         Some(sim) => sim.works_for(),
@@ -196,6 +199,7 @@ pub fn works_for() -> Option<u32> {
 ///
 /// # Errors
 /// Those of `to`.
+#[doc(hidden)]
 pub fn write_label(to: &mut dyn fmt::Write) -> fmt::Result {
     match context::sim_in_task() {
         Some(sim) => sim.write_label(to),

@@ -65,6 +65,7 @@ impl Verdict {
 
     /// The line of a course's suite that the thread was at, or has called the toolkit from. None
     /// when the submission's code was running, and after [`looked_up`](Self::looked_up).
+    #[doc(hidden)]
     pub fn place_in_suite(&self) -> Option<String> {
         let frames = self.frames.as_ref()?;
         // The submission may have used up the stack before it called a checker.
@@ -81,6 +82,7 @@ impl Verdict {
     /// that led there. It reads the program's debugging information, which can take seconds, and
     /// more of the stack than a lab thread has.
     #[must_use]
+    #[doc(hidden)]
     pub fn looked_up(mut self) -> Self {
         let Some(frames) = self.frames.take().filter(|_| self.tells_calls) else { return self };
         self.location = self.location.or_else(|| frames.user_place());
@@ -108,6 +110,7 @@ impl Verdict {
 /// assert_eq!(words.as_deref(), Some("`todo!()` was reached: count the votes"));
 /// assert_eq!(unwritten("index out of bounds"), None);
 /// ```
+#[doc(hidden)]
 pub fn unwritten(message: &str) -> Option<String> {
     // The words are the standard library's.
     let reached = [("not yet implemented", "`todo!()`"), ("not implemented", "`unimplemented!()`")];

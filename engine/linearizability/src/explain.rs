@@ -139,7 +139,7 @@ fn reduce(mut candidates: Vec<usize>, mut enough: impl FnMut(&[usize]) -> bool) 
 /// `client 2 read x = "a" at 3.1 s, after client 1's append of "b" had returned at 2.9 s`.
 fn sentence<M: Model>(history: &History<M>, last: usize, others: &[usize]) -> String {
     let mut later = &history.operations[last];
-    let (client, deed) = (later.client, history.deed(last));
+    let (client, deed) = (later.client, history.describe_in_past_tense(last));
     let mut text = format!("client {client} {deed} {}", return_of(history, later));
     for (place, &number) in others.iter().take(NAMED).enumerate() {
         let other = &history.operations[number];
@@ -162,7 +162,11 @@ fn sentence<M: Model>(history: &History<M>, last: usize, others: &[usize]) -> St
 /// `client 1's append of "b"`.
 fn owned<M: Model>(history: &History<M>, number: usize) -> String {
     let operation = &history.operations[number];
-    format!("client {}'s {}", operation.client, M::noun(&operation.call, operation.answer()))
+    format!(
+        "client {}'s {}",
+        operation.client,
+        M::describe_operation(&operation.call, operation.answer())
+    )
 }
 
 fn return_of<M: Model>(history: &History<M>, operation: &Operation<M>) -> String {
@@ -172,6 +176,6 @@ fn return_of<M: Model>(history: &History<M>, operation: &Operation<M>) -> String
 fn line<M: Model>(history: &History<M>, number: usize) -> String {
     let operation = &history.operations[number];
     let (called, returned) = (history.unit.at(operation.invoked.at), return_of(history, operation));
-    let (client, deed) = (operation.client, history.deed(number));
+    let (client, deed) = (operation.client, history.describe_in_past_tense(number));
     format!("client {client} {deed}: called {called}, returned {returned}")
 }

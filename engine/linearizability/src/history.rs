@@ -131,9 +131,9 @@ impl<M: Model> History<M> {
     }
 
     /// An operation in words: `read x = "a"`.
-    pub fn deed(&self, operation: usize) -> String {
+    pub fn describe_in_past_tense(&self, operation: usize) -> String {
         let operation = &self.operations[operation];
-        M::deed(&operation.call, operation.answer())
+        M::describe_in_past_tense(&operation.call, operation.answer())
     }
 
     fn event(&mut self, at: u64) -> Event {

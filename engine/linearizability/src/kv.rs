@@ -7,7 +7,7 @@ use crate::Model;
 /// The most characters of a value in a sentence: its last, since appends add there.
 const SHOWN: usize = 48;
 
-/// A call on one key.
+/// A get, put or append on one key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Call {
     key: String,
@@ -22,26 +22,28 @@ enum Action {
 }
 
 impl Call {
-    /// Reads the value.
+    /// Returns the call that reads the value of `key`. Its answer is that value, or the empty text
+    /// for a missing key.
     pub fn get(key: impl Into<String>) -> Self {
         Self { key: key.into(), action: Action::Get }
     }
 
-    /// Replaces the value. Its answer is not looked at.
+    /// Returns the call that sets `key` to `value`. Any answer to it is right.
     pub fn put(key: impl Into<String>, value: impl Into<String>) -> Self {
         Self { key: key.into(), action: Action::Put(value.into()) }
     }
 
-    /// Adds to the end of the value. Its answer is not looked at.
+    /// Returns the call that adds `value` to the end of the value of `key`. Any answer to it is
+    /// right.
     pub fn append(key: impl Into<String>, value: impl Into<String>) -> Self {
         Self { key: key.into(), action: Action::Append(value.into()) }
     }
 }
 
-/// The model of one key.
+/// The model of a key/value store. Its calls are [`Call`]s, and its answers are texts.
 ///
-/// Concurrent appends can make very many values, but no get can tell apart those with which none
-/// of the values that were read begins. So these are one state, none.
+/// Concurrent appends can make very many values. So all values with which no value that was read
+/// begins are one state, `None`: no get can tell them apart.
 #[derive(Debug)]
 pub struct Kv {
     /// The values that were read, sorted, each once.
@@ -50,6 +52,7 @@ pub struct Kv {
 
 /// A value, as the first `length` bytes of the values `from..to` that were read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[doc(hidden)]
 pub struct Prefix {
     from: u32,
     to: u32,
@@ -114,7 +117,7 @@ impl Model for Kv {
         call.action == Action::Get
     }
 
-    fn deed(Call { key, action }: &Call, answer: Option<&Arc<str>>) -> String {
+    fn describe_in_past_tense(Call { key, action }: &Call, answer: Option<&Arc<str>>) -> String {
         let is_plain = key.len() <= SHOWN && key.starts_with(char::is_alphabetic);
         let is_plain = is_plain && key.chars().all(char::is_alphanumeric);
         let key = if is_plain { key.clone() } else { quoted(key) };
@@ -126,7 +129,7 @@ impl Model for Kv {
         }
     }
 
-    fn noun(call: &Call, answer: Option<&Arc<str>>) -> String {
+    fn describe_operation(call: &Call, answer: Option<&Arc<str>>) -> String {
         match (&call.action, answer) {
             (Action::Get, None) => "read".to_owned(),
             (Action::Get, Some(value)) => format!("read of {}", quoted(value)),
@@ -134,6 +137,8 @@ impl Model for Kv {
             (Action::Append(value), _) => format!("append of {}", quoted(value)),
         }
     }
+
+    crate::deprecated::earlier_model_names!();
 }
 
 /// A text in quotation marks; of a long one, its end.

@@ -58,7 +58,7 @@ pub enum Answer {
     Differs,
 }
 
-/// The model of one register.
+/// The model of a register with read, write and compare-and-set. It starts as [`Value::Nil`].
 #[derive(Debug)]
 pub struct Register;
 
@@ -95,7 +95,7 @@ impl Model for Register {
         call.action == Action::Read || answer == Some(&Answer::Differs)
     }
 
-    fn deed(Call { key, action }: &Call, answer: Option<&Answer>) -> String {
+    fn describe_in_past_tense(Call { key, action }: &Call, answer: Option<&Answer>) -> String {
         let deed = match (action, answer) {
             (Action::Read, Some(Answer::Read(value))) => format!("read {value}"),
             (Action::Read, _) => "read".to_owned(),
@@ -109,7 +109,7 @@ impl Model for Register {
         if key.is_empty() { deed } else { format!("{deed} in {}", quoted(key)) }
     }
 
-    fn noun(call: &Call, answer: Option<&Answer>) -> String {
+    fn describe_operation(call: &Call, answer: Option<&Answer>) -> String {
         match (&call.action, answer) {
             (Action::Read, Some(Answer::Read(value))) => format!("read of {value}"),
             (Action::Read, _) => "read".to_owned(),
@@ -120,4 +120,6 @@ impl Model for Register {
             (Action::Cas(from, to), _) => format!("change of {from} to {to}"),
         }
     }
+
+    crate::deprecated::earlier_model_names!();
 }

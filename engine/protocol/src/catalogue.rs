@@ -60,8 +60,8 @@ pub struct SuiteInfo {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clock: Option<Clock>,
     /// How much of the machine a run takes on the real clock.
-    #[serde(default, skip_serializing_if = "Effort::is_usual")]
-    pub effort: Effort,
+    #[serde(default, skip_serializing_if = "Weight::is_normal")]
+    pub effort: Weight,
     /// How the tests use a submission.
     #[serde(default, skip_serializing_if = "SuiteKind::is_runs")]
     pub kind: SuiteKind,
@@ -112,23 +112,26 @@ impl SuiteKind {
     }
 }
 
-/// How much of the machine a run takes on the real clock.
+/// How much of the machine a run takes on the real clock. It decides how many runs are made at a
+/// time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Effort {
-    /// It sleeps for nearly all of its time, and when something is late, nothing is wrong.
-    Least,
-    /// It mostly sleeps, and wants to be woken in time.
+pub enum Weight {
+    /// The run sleeps for nearly all of its time, and being woken late does it no harm.
+    #[serde(rename = "least")]
+    Light,
+    /// The run mostly sleeps, and must be woken in time.
     #[default]
-    Usual,
-    /// It keeps more than one core busy, so that another beside it would slow it down.
-    Most,
+    #[serde(rename = "usual")]
+    Normal,
+    /// The run keeps more than one core busy, so it has the machine to itself.
+    #[serde(rename = "most")]
+    Heavy,
 }
 
-impl Effort {
+impl Weight {
     #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
-    fn is_usual(&self) -> bool {
-        *self == Self::Usual
+    fn is_normal(&self) -> bool {
+        *self == Self::Normal
     }
 }
 

@@ -4,6 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::trace::VerdictKind;
+
 /// The kind of a failure: who found it and what it means for the student.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -100,14 +102,33 @@ impl fmt::Display for FailureKind {
     }
 }
 
+impl From<VerdictKind> for FailureKind {
+    fn from(kind: VerdictKind) -> Self {
+        match kind {
+            VerdictKind::Panic => Self::Panic,
+            VerdictKind::NotImplemented => Self::NotImplemented,
+            VerdictKind::Deadlock => Self::Deadlock,
+            VerdictKind::BusyWait => Self::BusyWait,
+            VerdictKind::EndlessLoop => Self::EndlessLoop,
+            VerdictKind::StackOverflow => Self::StackOverflow,
+            VerdictKind::BlockedOutside => Self::BlockedOutside,
+            VerdictKind::ForeignThread => Self::ForeignThread,
+            VerdictKind::TooManyThreads => Self::TooManyThreads,
+            VerdictKind::Exit => Self::Exit,
+            VerdictKind::Abort => Self::Abort,
+            VerdictKind::TimeLimit => Self::TimeLimit,
+        }
+    }
+}
+
 impl FailureKind {
     /// Whether such a run says nothing about the submission, and does not count.
     pub fn says_nothing(self) -> bool {
         matches!(self, Self::NeedsRealClock | Self::Undetermined | Self::Internal)
     }
 
-    /// The kind, with the property that was violated where there is one: `safety violated (election
-    /// safety)`.
+    /// Returns the kind in words, followed by `property` unless that is `None`: `safety violated
+    /// (election safety)`.
     pub fn title(self, property: Option<&str>) -> String {
         property.map_or_else(|| self.to_string(), |property| format!("{self} ({property})"))
     }
@@ -116,18 +137,20 @@ impl FailureKind {
 /// Why a run did not pass.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
-    /// The kind.
+    /// Who found the failure, and whether it counts against the submission.
     pub kind: FailureKind,
     /// One line for a person: what was expected and what was seen.
     pub message: String,
-    /// The property that was violated, where it is one that is watched all the time:
-    /// `election safety`. It is boxed to keep a [`Result`] with a failure small.
+    /// The name of the property that was violated, such as `election safety`; `None` if the failure
+    /// is about no named property. It is boxed to keep a [`Result`] with a failure small.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub property: Option<Box<str>>,
-    /// The step of the test during which it failed, as the course numbers or words it.
+    /// The step of the test during which it failed. With `None`, the report names the step at which
+    /// the test ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub step: Option<String>,
-    /// Source location it points to: `src/server.rs:120:9`.
+    /// The place in the sources that it points to, such as `src/server.rs:120:9`; `None` if there
+    /// is no such place.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
     /// Further lines: the waiting threads of a deadlock, the notes of the run.
@@ -136,7 +159,8 @@ pub struct Failure {
 }
 
 impl Failure {
-    /// A failure of this kind with this message, and nothing else known of it.
+    /// Returns a failure of this `kind`. `message` is one line that says what was expected and what
+    /// was seen.
     pub fn new(kind: FailureKind, message: impl Into<String>) -> Self {
         Self {
             kind,
@@ -148,19 +172,22 @@ impl Failure {
         }
     }
 
-    /// A check that failed with this message.
+    /// Returns a failure of the kind [`FailureKind::Check`]. `message` is one line that says what
+    /// was expected and what was seen.
     pub fn check(message: impl Into<String>) -> Self {
         Self::new(FailureKind::Check, message)
     }
 
-    /// A mistake of the suite's own code at `location`, which leaves the run undetermined.
+    /// Returns the failure for a mistake in the suite's own code, which leaves the run
+    /// undetermined. `why` says what is wrong. `location` is the place in the sources, or `None` if
+    /// it is not known.
     pub fn of_suite(why: &str, location: Option<String>) -> Self {
         let message = format!("a mistake in the course's suite, not in the submission: {why}");
         Self { location, ..Self::new(FailureKind::Undetermined, message) }
     }
 
-    /// The property that was violated, of whatever kind the failure is: a demand of a course may
-    /// fail as a check or for want of progress.
+    /// Returns the name of the violated property; `None` if the failure names none. A failure of
+    /// any kind may name one.
     pub fn violated(&self) -> Option<&str> {
         self.property.as_deref()
     }

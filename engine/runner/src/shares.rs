@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
-use protocol::{Clock, Effort};
+use protocol::{Clock, Weight};
 
 /// Shares of a core: as many runs go to one of those that take least.
 pub const PER_CORE: usize = 8;
@@ -43,12 +43,12 @@ pub enum Load {
 
 impl Load {
     /// That of a run on `clock`, of which `effort` is known for the real one.
-    pub fn of(clock: Clock, effort: Effort) -> Self {
+    pub fn of(clock: Clock, effort: Weight) -> Self {
         match (clock, effort) {
             (Clock::Sim, _) => Self::Core,
-            (Clock::Real, Effort::Least) => Self::Slight,
-            (Clock::Real, Effort::Usual) => Self::Light,
-            (Clock::Real, Effort::Most) => Self::Alone,
+            (Clock::Real, Weight::Light) => Self::Slight,
+            (Clock::Real, Weight::Normal) => Self::Light,
+            (Clock::Real, Weight::Heavy) => Self::Alone,
         }
     }
 

@@ -59,6 +59,9 @@ impl Diagnostic {
     /// None for what has no lint or no place: a count of warnings, for instance.
     fn finding(self) -> Option<Finding> {
         let Code { code } = self.code.as_ref()?;
+        if code == "deprecated" && names_toolkit_item(&self.message) {
+            return None;
+        }
         let span = self.span()?;
         let (file, line, column) =
             (span.file_name.clone(), span.line_start, Some(span.column_start));
@@ -84,6 +87,15 @@ impl Diagnostic {
         }
         Some(span)
     }
+}
+
+/// Whether the first path in `message` is in the toolkit or in a lab's API. An update may deprecate
+/// such a name after the submission was written.
+fn names_toolkit_item(message: &str) -> bool {
+    let path = message.split('`').nth(1).unwrap_or_default();
+    path.split_once("::").is_some_and(|(library, _)| {
+        ["contracts", "labapi", "labrpc", "labrt"].contains(&library) || library.ends_with("_api")
+    })
 }
 
 /// `src/lib.rs:3: cannot find value`
@@ -130,6 +142,7 @@ mod tests {
             warning("dead_code", "function `f` is never used", at(2)),
             warning("clippy::len_zero", "length comparison\nto zero", at(3)),
             warning("deprecated", "use of deprecated function", at(4)),
+            warning("deprecated", "use of deprecated method `labapi::Instance::<C>::has`", at(5)),
             said("warning", Value::Null, "4 warnings emitted", json!([])),
         ];
         let expected = [

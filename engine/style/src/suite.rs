@@ -1,6 +1,6 @@
 //! The outcome as tests of a suite: one test for each rule.
 
-use protocol::{Effort, Failure, FailureKind, Limits, SuiteInfo, SuiteKind, TestInfo};
+use protocol::{Failure, FailureKind, Limits, SuiteInfo, SuiteKind, TestInfo, Weight};
 
 use crate::{Findings, Rule};
 
@@ -28,7 +28,7 @@ pub fn info(points: impl Fn(Rule) -> u32) -> SuiteInfo {
         budget_s: 0.0,
         together: None,
         clock: None,
-        effort: Effort::Usual,
+        effort: Weight::Normal,
         kind: SuiteKind::Reads,
         processes: false,
         nodes: false,

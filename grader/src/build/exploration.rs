@@ -1,6 +1,6 @@
 //! The suite that explores, which no harness has: the grader itself draws its scenarios.
 
-use protocol::{Catalogue, Clock, Effort, Limits, SuiteInfo, SuiteKind, TestInfo};
+use protocol::{Catalogue, Clock, Limits, SuiteInfo, SuiteKind, TestInfo, Weight};
 
 use crate::lab::{Lab, Labs, RAFT};
 
@@ -37,7 +37,7 @@ pub(super) fn suite_of(lab: &Lab, catalogue: &Catalogue) -> SuiteInfo {
         budget_s: BUDGET_S,
         together: None,
         clock: Some(Clock::Sim),
-        effort: Effort::Usual,
+        effort: Weight::Normal,
         kind: SuiteKind::Explores,
         processes: false,
         nodes: true,

@@ -245,6 +245,8 @@ pub(super) fn flags(edition: &str) -> Vec<OsString> {
         ["-C", "codegen-units=2"],
         ["-C", "debuginfo=line-tables-only"],
         ["-C", "overflow-checks=on"],
+        // A name that an update has deprecated must not trip `#![deny(warnings)]`.
+        ["-A", "deprecated"],
     ];
     let edition = format!("--edition={edition}");
     flags.into_iter().flatten().map(OsString::from).chain([edition.into()]).collect()

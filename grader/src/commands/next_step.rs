@@ -123,7 +123,7 @@ mod tests {
             budget_s: 60.0,
             together: None,
             clock: None,
-            effort: protocol::Effort::default(),
+            effort: protocol::Weight::default(),
             kind,
             processes: false,
             nodes: false,

@@ -178,7 +178,7 @@ mod tests {
             budget_s: 1.0,
             together,
             clock: None,
-            effort: protocol::Effort::Usual,
+            effort: protocol::Weight::Normal,
             kind: SuiteKind::Runs,
             processes: false,
             nodes: false,

@@ -25,7 +25,7 @@ pub(crate) mod unfinished;
 use std::ops::Range;
 
 use protocol::{
-    Clock, Effort, FailureKind, Isolation, Limits, Policy, Request, SuiteInfo, SuiteKind,
+    Clock, FailureKind, Isolation, Limits, Policy, Request, SuiteInfo, SuiteKind, Weight,
 };
 use reports::Shard;
 use runner::shares::{Holder, Load};
@@ -143,7 +143,7 @@ impl PlannedTest {
         let safety_s = f64::from(scenario.until.0) / 1000.0;
         let time_s = overrides.time_s.unwrap_or(safety_s + TIME_LIMIT_S);
         let allowance = Allowance { nodes: true, ..Allowance::for_test(world.clock, time_s) };
-        let load = Load::of(world.clock, Effort::Usual);
+        let load = Load::of(world.clock, Weight::Normal);
         let (id, contract) = (EXPLORE.to_owned(), None);
         Self { id, contract, overrides, clock: world.clock, allowance, load }
     }

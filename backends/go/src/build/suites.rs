@@ -96,7 +96,7 @@ fn empty(id: String, title: String, package: &str) -> SuiteInfo {
         budget_s: 0.0,
         together: None,
         clock: None,
-        effort: protocol::Effort::Usual,
+        effort: protocol::Weight::Normal,
         kind: SuiteKind::Runs,
         processes: true,
         nodes: false,

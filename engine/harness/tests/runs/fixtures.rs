@@ -147,7 +147,7 @@ const SUITES: &[Suite] = &[
             }),
             test("draws", |ctx| Err(Failure::check(draws(ctx)))),
         ],
-        ..raft_suite::USUAL
+        ..raft_suite::DEFAULT
     },
     Suite {
         id: "other",
@@ -158,7 +158,7 @@ const SUITES: &[Suite] = &[
         needs: Some("raft"),
         knobs: labrpc::Knobs::comp385(),
         tests: &[test("needs-raft", |ctx| on_cluster(ctx, Setup::comp385(3), |_| Ok(())))],
-        ..raft_suite::USUAL
+        ..raft_suite::DEFAULT
     },
     Suite {
         id: "wall",
@@ -166,7 +166,7 @@ const SUITES: &[Suite] = &[
         needs: None,
         clock: Some(labrt::Clock::Real),
         tests: &[test("passes", passes)],
-        ..raft_suite::USUAL
+        ..raft_suite::DEFAULT
     },
     Suite {
         id: "exact",
@@ -183,12 +183,12 @@ const SUITES: &[Suite] = &[
             }
             Ok(())
         })],
-        ..raft_suite::USUAL
+        ..raft_suite::DEFAULT
     },
 ];
 
 const fn test(id: &'static str, run: fn(&Context) -> Result<(), Failure>) -> Test {
-    Test { id, course_name: "TestTiny", description: "behaves in one way", run, ..Test::USUAL }
+    Test { id, course_name: "TestTiny", description: "behaves in one way", run, ..Test::DEFAULT }
 }
 
 fn failure(error: impl ToString) -> Failure {

@@ -39,9 +39,9 @@ const SUITES: &[Suite] = &[
             description: "Three servers elect a leader",
             time_limit_s: 20.0,
             run: |ctx| on_cluster(ctx, Setup::comp385(3), |cluster| cluster.one_leader().map(drop)),
-            ..Test::USUAL
+            ..Test::DEFAULT
         }],
-        ..raft_suite::USUAL
+        ..raft_suite::DEFAULT
     },
     Suite {
         id: "banks",
@@ -54,9 +54,9 @@ const SUITES: &[Suite] = &[
             description: "An account is opened",
             time_limit_s: 5.0,
             run: open_account,
-            ..Test::USUAL
+            ..Test::DEFAULT
         }],
-        ..Suite::USUAL
+        ..Suite::DEFAULT
     },
 ];
 

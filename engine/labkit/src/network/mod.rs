@@ -43,7 +43,7 @@ pub const SUITE: Suite = Suite {
         faults::LONG_REORDERING,
         calls::SERIAL,
     ],
-    ..Suite::USUAL
+    ..Suite::DEFAULT
 };
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use bank_api::BankError::{NegativeAmount, Overflow};
 use bank_api::{Amount, Answer, Call};
 use labkit::{Context, Failure, Test};
 
-use super::USUAL;
+use super::DEFAULT;
 use super::balances::{bank_with, leaves};
 
 pub(super) const AMOUNTS: Test = Test {
@@ -14,7 +14,7 @@ pub(super) const AMOUNTS: Test = Test {
                   and changes nothing",
     steps: &["1. Move 0, in every operation", "2. Move a negative amount, in every operation"],
     run: amounts,
-    ..USUAL
+    ..DEFAULT
 };
 
 fn amounts(ctx: &Context) -> Result<(), Failure> {
@@ -72,7 +72,7 @@ pub(super) const OVERDRAW: Test = Test {
         "3. Transfer more than it holds, with overdrafts allowed",
     ],
     run: overdraw,
-    ..USUAL
+    ..DEFAULT
 };
 
 fn overdraw(ctx: &Context) -> Result<(), Failure> {
@@ -118,7 +118,7 @@ pub(super) const OVERFLOW: Test = Test {
         "3. Compare with the largest and the smallest amount",
     ],
     run: overflow,
-    ..USUAL
+    ..DEFAULT
 };
 
 const MAX: Amount = Amount::MAX;

@@ -5,7 +5,7 @@ use labkit::{Context, Failure, Test};
 use labrt::rand::rng;
 use rand::RngExt;
 
-use super::USUAL;
+use super::DEFAULT;
 use super::call::Expect;
 use super::recorded::RecordedBank;
 use super::scale::{all_at_once, by_clock};
@@ -22,7 +22,7 @@ pub(super) const HIDDEN: Test = Test {
     ],
     time_limit_s: 8.0,
     run: hidden,
-    ..USUAL
+    ..DEFAULT
 };
 
 /// How much is done.

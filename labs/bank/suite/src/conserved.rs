@@ -5,11 +5,11 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use bank_api::{AccountId, Amount, Answer, Call};
 use labkit::threads::join;
-use labkit::{Context, Failure, FailureKind, Test, Watched};
+use labkit::{Context, Failure, FailureKind, PropertyCheck, Test};
 use labrt::thread::{self, Builder};
 use labrt::time::{Duration, Instant};
 
-use super::USUAL;
+use super::DEFAULT;
 use super::balances::bank_with;
 use super::call::Expect;
 use super::scale::by_clock;
@@ -36,10 +36,10 @@ impl CheckCount {
     pub(super) fn told_by(ctx: &Context, none: &'static str) -> Self {
         let looks = Self::default();
         let told = looks.clone();
-        ctx.set_watchers(move || {
+        ctx.set_monitor(move || {
             let checks = told.0.load(Ordering::Relaxed);
             let not_observed = (checks == 0).then(|| none.to_owned());
-            vec![Watched::new(MONEY, checks, not_observed)]
+            vec![PropertyCheck::new(MONEY, checks, not_observed)]
         });
         looks
     }
@@ -57,7 +57,7 @@ pub(super) const CONSERVED: Test = Test {
                   vanish",
     steps: &["1. Pay from one account to another, again and again, while others look at both"],
     run: conserved,
-    ..USUAL
+    ..DEFAULT
 };
 
 /// Threads that look.

@@ -1,10 +1,10 @@
 //! Accounts are created, one and many at once.
 
 use bank_api::{AccountId, Answer, Call};
-use labkit::threads::at_once;
+use labkit::threads::run_concurrently;
 use labkit::{Context, Failure, Test};
 
-use super::USUAL;
+use super::DEFAULT;
 use super::call::Expect;
 use crate::proxy::Bank;
 
@@ -14,7 +14,7 @@ pub(super) const BASIC: Test = Test {
     description: "An account that was created exists, and is empty",
     steps: &["1. Create an account", "2. Look at it"],
     run: |ctx| create(ctx, 1),
-    ..USUAL
+    ..DEFAULT
 };
 
 pub(super) const MANY: Test = Test {
@@ -23,7 +23,7 @@ pub(super) const MANY: Test = Test {
     description: "A hundred accounts that a hundred threads create at once all exist and are empty",
     steps: &["1. Create 100 accounts at once, one thread each", "2. Look at each of them"],
     run: |ctx| create(ctx, 100),
-    ..USUAL
+    ..DEFAULT
 };
 
 /// Creates accounts, each in a thread of its own, all at once.
@@ -34,7 +34,7 @@ fn create(ctx: &Context, accounts: AccountId) -> Result<(), Failure> {
         let bank = bank.clone();
         ("creator", move || Call::Create(id).answers(&bank, Ok(Answer::Done)))
     });
-    at_once(jobs).into_iter().collect::<Result<(), Failure>>()?;
+    run_concurrently(jobs).into_iter().collect::<Result<(), Failure>>()?;
 
     ctx.step(2);
     (0..accounts).try_for_each(|id| Call::Balance(id).answers(&bank, Ok(Answer::Is(0))))

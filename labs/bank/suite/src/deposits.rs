@@ -2,12 +2,12 @@
 
 use bank_api::{AccountId, Amount, Answer, Call};
 use labkit::expect::{check, equal};
-use labkit::threads::at_once;
+use labkit::threads::run_concurrently;
 use labkit::{Context, Failure, Test};
 use labrt::rand::rng;
 use rand::RngExt;
 
-use super::USUAL;
+use super::DEFAULT;
 use super::recorded::RecordedBank;
 use super::scale::{all_at_once, by_clock};
 
@@ -22,7 +22,7 @@ pub(super) const MANY: Test = Test {
     ],
     time_limit_s: 10.0,
     run: many,
-    ..USUAL
+    ..DEFAULT
 };
 
 fn many(ctx: &Context) -> Result<(), Failure> {
@@ -90,7 +90,7 @@ pub(super) const AND_COMPARE: Test = Test {
     ],
     time_limit_s: 8.0,
     run: and_compare,
-    ..USUAL
+    ..DEFAULT
 };
 
 /// The amount of each deposit.
@@ -109,7 +109,7 @@ fn and_compare(ctx: &Context) -> Result<(), Failure> {
         ("depositor", move || Ok((id, recorded.make(call)?)))
     };
     let each = (0..).zip(&thresholds).flat_map(|account| (0..deposits).map(move |_| account));
-    let answers = at_once(each.map(one_each));
+    let answers = run_concurrently(each.map(one_each));
     let answers = answers.into_iter().collect::<Result<Vec<_>, Failure>>()?;
 
     ctx.step(2);

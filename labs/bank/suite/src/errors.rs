@@ -3,10 +3,10 @@
 use bank_api::BankError::{DuplicateAccount, UnknownAccount};
 use bank_api::{AccountId, Answer, Call};
 use labkit::expect::{check, equal};
-use labkit::threads::at_once;
+use labkit::threads::run_concurrently;
 use labkit::{Context, Failure, Test};
 
-use super::USUAL;
+use super::DEFAULT;
 use super::balances::{Balances, bank_with, holds, leaves};
 use super::call::Expect;
 use super::scale::by_clock;
@@ -23,7 +23,7 @@ pub(super) const ERRORS: Test = Test {
         "3. Expect other operations to work as before",
     ],
     run: errors,
-    ..USUAL
+    ..DEFAULT
 };
 
 /// Accounts that there are, and two that there are not.
@@ -86,25 +86,26 @@ pub(super) const CREATE_ONCE: Test = Test {
         "3. Expect all deposits in it",
     ],
     run: create_once,
-    ..USUAL
+    ..DEFAULT
 };
 
 fn create_once(ctx: &Context) -> Result<(), Failure> {
     let (accounts, threads) = by_clock((200, 20), (24, 6));
     let bank = Bank::new(ctx)?;
     ctx.step(1);
-    let created = at_once((0..accounts).flat_map(|id| (0..threads).map(move |_| id)).map(|id| {
-        let bank = bank.clone();
-        ("creator", move || {
-            let created = match bank.perform(Call::Create(id)).map(drop) {
-                Ok(()) => Some(id),
-                Err(DuplicateAccount(named)) if named == id => None,
-                Err(error) => return Err(Call::Create(id).failed(error)),
-            };
-            Call::Deposit(id, 10).answers(&bank, Ok(Answer::Done))?;
-            Ok(created)
-        })
-    }));
+    let created =
+        run_concurrently((0..accounts).flat_map(|id| (0..threads).map(move |_| id)).map(|id| {
+            let bank = bank.clone();
+            ("creator", move || {
+                let created = match bank.perform(Call::Create(id)).map(drop) {
+                    Ok(()) => Some(id),
+                    Err(DuplicateAccount(named)) if named == id => None,
+                    Err(error) => return Err(Call::Create(id).failed(error)),
+                };
+                Call::Deposit(id, 10).answers(&bank, Ok(Answer::Done))?;
+                Ok(created)
+            })
+        }));
     let created = created.into_iter().collect::<Result<Vec<_>, Failure>>()?;
 
     ctx.step(2);

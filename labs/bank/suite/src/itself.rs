@@ -3,7 +3,7 @@
 use bank_api::{Answer, Call};
 use labkit::{Context, Failure, Test};
 
-use super::USUAL;
+use super::DEFAULT;
 use super::balances::{bank_with, leaves};
 use super::recorded::RecordedBank;
 use super::scale::{all_at_once, by_clock};
@@ -20,7 +20,7 @@ pub(super) const SELF_TRANSFER: Test = Test {
         "3. Compare the balances with the ledger",
     ],
     run: self_transfer,
-    ..USUAL
+    ..DEFAULT
 };
 
 fn self_transfer(ctx: &Context) -> Result<(), Failure> {

@@ -2,9 +2,9 @@
 
 use bank_api::{Amount, Answer, BankError, Call};
 use labkit::expect::check;
-use labkit::{Context, Failure, Test, Watched};
+use labkit::{Context, Failure, PropertyCheck, Test};
 
-use super::USUAL;
+use super::DEFAULT;
 use super::balances::bank_with;
 use super::call::{Expect, same};
 
@@ -14,7 +14,7 @@ pub(super) const LOGGING: Test = Test {
     description: "Every error and every overdraft, refused or allowed, is logged with `tracing`",
     steps: &["1. Make each error", "2. Make each overdraft"],
     run: logging,
-    ..USUAL
+    ..DEFAULT
 };
 
 /// The property that is looked at.
@@ -27,7 +27,7 @@ fn logging(ctx: &Context) -> Result<(), Failure> {
         let lines = bank.0.logged_lines().zip(before).map(|(now, then)| now.saturating_sub(then));
         same(&call.to_string(), &seen, &expected)?;
         let not_observed = lines.is_none().then(|| "what the bank logs cannot be seen".to_owned());
-        ctx.looked(Watched::new(LOGGED, 1, not_observed));
+        ctx.record_check(PropertyCheck::new(LOGGED, 1, not_observed));
         check(lines != Some(0), || {
             let answer = seen.map_or_else(|error| error.to_string(), |_| "an overdraft".to_owned());
             format!("expected {call} ({answer}) to be logged with a macro of `tracing`; it was not")

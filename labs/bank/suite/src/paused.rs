@@ -11,7 +11,7 @@ use labkit::{Context, Failure, Test};
 use labrt::thread::{self, Builder, JoinHandle};
 use labrt::time::Duration;
 
-use super::USUAL;
+use super::DEFAULT;
 use super::balances::{bank_with, holds};
 use super::call::{Expect, same};
 use super::conserved::{CheckCount, IS_PAID, PAYS, not_conserved};
@@ -29,7 +29,7 @@ pub(super) const PAUSED: Test = Test {
     ],
     time_limit_s: 120.0,
     run: paused,
-    ..USUAL
+    ..DEFAULT
 };
 
 /// The balances before and after the transfer.

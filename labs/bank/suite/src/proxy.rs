@@ -25,7 +25,7 @@ impl Bank {
                 Call::Withdraw(..) | Call::Transfer(..) | Call::DepositAndCompare(..),
                 answer @ Answer::Was(_),
             ) => Ok(answer),
-            (_, other) => self.0.broke(&format!("{call} was answered by {other:?}")),
+            (_, other) => self.0.contract_violated(&format!("{call} was answered by {other:?}")),
         }
     }
 

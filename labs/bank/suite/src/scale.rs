@@ -4,7 +4,7 @@ use std::iter::{from_fn, once};
 use std::sync::Arc;
 
 use labkit::Failure;
-use labkit::threads::at_once;
+use labkit::threads::run_concurrently;
 use labrt::Clock;
 
 /// The one of two values that is for the clock in use.
@@ -37,7 +37,9 @@ where
     };
     let mut threads = from_fn(next).peekable();
     while threads.peek().is_some() {
-        at_once(threads.by_ref().take(AT_ONCE)).into_iter().collect::<Result<(), Failure>>()?;
+        run_concurrently(threads.by_ref().take(AT_ONCE))
+            .into_iter()
+            .collect::<Result<(), Failure>>()?;
     }
     Ok(())
 }

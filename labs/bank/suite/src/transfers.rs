@@ -4,7 +4,7 @@ use bank_api::{AccountId, Answer, Call};
 use labkit::expect::check;
 use labkit::{Context, Failure, Test};
 
-use super::USUAL;
+use super::DEFAULT;
 use super::recorded::RecordedBank;
 use super::scale::{all_at_once, by_clock};
 
@@ -18,7 +18,7 @@ pub(super) const FEW: Test = Test {
     ],
     time_limit_s: 2.0,
     run: few,
-    ..USUAL
+    ..DEFAULT
 };
 
 fn few(ctx: &Context) -> Result<(), Failure> {
@@ -58,7 +58,7 @@ pub(super) const MANY: Test = Test {
     ],
     time_limit_s: 4.0,
     run: many,
-    ..USUAL
+    ..DEFAULT
 };
 
 fn many(ctx: &Context) -> Result<(), Failure> {

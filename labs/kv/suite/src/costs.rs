@@ -1,11 +1,11 @@
 //! Memory and latency.
 
 use kv_api::object::Call;
-use labkit::{Limit, Result, Test, Watched, expect};
+use labkit::{Limit, PropertyCheck, Result, Test, expect};
 use labrt::thread;
 use labrt::time::{Duration, Instant};
 
-use crate::USUAL;
+use crate::DEFAULT;
 use crate::service::{Service, Setup, on_service};
 
 pub(crate) const LATENCY: Limit =
@@ -24,7 +24,7 @@ pub(crate) const LATENCY_TEST: Test = Test {
     description: "A call waits for no heartbeat, and for no search for the leader",
     steps: &["1. Let a client find the leader", "2. Time its calls", "3. Restart the leader"],
     run: |ctx| on_service(ctx, SETUP, latency),
-    ..USUAL
+    ..DEFAULT
 };
 
 fn latency(service: &Service) -> Result {
@@ -61,7 +61,7 @@ pub(crate) const BOUNDED_MEMORY: Test = Test {
         "3. See that again, and count the threads",
     ],
     run: |ctx| on_service(ctx, Setup { snapshot_every: Some(5), ..SETUP }, bounded_memory),
-    ..USUAL
+    ..DEFAULT
 };
 
 fn bounded_memory(service: &Service) -> Result {
@@ -100,7 +100,7 @@ fn bounded_memory(service: &Service) -> Result {
     cluster.servers().chain(cluster.clients()).try_for_each(|node| {
         let threads = cluster.instance(node).and_then(|(instance, _)| instance.threads());
         let unknown = threads.is_none().then(|| "the servers do not report threads".to_owned());
-        cluster.ctx().looked(Watched::new("threads end", 1, unknown));
+        cluster.ctx().record_check(PropertyCheck::new("threads end", 1, unknown));
         let (threads, name) = (threads.map_or(0, |threads| threads.len()), cluster.name(node));
         expect::check(threads as u64 <= THREADS.count(), || {
             format!("{name} has {threads} threads after 240 calls: threads of calls do not end")

@@ -8,7 +8,7 @@ use labkit::{Result, Test};
 use rand::RngExt;
 use rand::seq::SliceRandom;
 
-use crate::USUAL;
+use crate::DEFAULT;
 use crate::service::{Service, Setup, on_service, pause};
 
 const THREE: Setup = Setup { servers: 3, clients: 4, snapshot_every: None };
@@ -20,7 +20,7 @@ pub(crate) const BASIC: Test = Test {
     description: "One client gets, puts and appends",
     steps: &["1. Read, put and append, also with empty, long and unusual texts"],
     run: |ctx| on_service(ctx, Setup { clients: 1, ..THREE }, basic),
-    ..USUAL
+    ..DEFAULT
 };
 
 fn basic(service: &Service) -> Result {
@@ -50,7 +50,7 @@ pub(crate) const MANY_CLIENTS: Test = Test {
     description: "Twelve clients use three keys at once",
     steps: &["1. Let all clients call at once"],
     run: |ctx| on_service(ctx, Setup { clients: 12, ..THREE }, bursts),
-    ..USUAL
+    ..DEFAULT
 };
 
 fn bursts(service: &Service) -> Result {
@@ -73,7 +73,7 @@ pub(crate) const LOST_REPLIES: Test = Test {
             bursts(service)
         })
     },
-    ..USUAL
+    ..DEFAULT
 };
 
 pub(crate) const PARTITIONS: Test = Test {
@@ -82,7 +82,7 @@ pub(crate) const PARTITIONS: Test = Test {
     description: "Servers and clients are partitioned while calls are in flight",
     steps: STEPS,
     run: |ctx| on_service(ctx, FIVE, |service| under(service, 6, partition)),
-    ..USUAL
+    ..DEFAULT
 };
 
 pub(crate) const CRASHES: Test = Test {
@@ -91,7 +91,7 @@ pub(crate) const CRASHES: Test = Test {
     description: "The leader, or all servers, crash while calls are in flight",
     steps: STEPS,
     run: |ctx| on_service(ctx, THREE, |service| under(service, 6, crash)),
-    ..USUAL
+    ..DEFAULT
 };
 
 pub(crate) const EVERYTHING: Test = Test {
@@ -108,7 +108,7 @@ pub(crate) const EVERYTHING: Test = Test {
             })
         })
     },
-    ..USUAL
+    ..DEFAULT
 };
 
 const STEPS: &[&str] = &[

@@ -138,7 +138,9 @@ impl Service {
             while done.wait_timeout(PROGRESS.time()).is_none() {
                 let (number, call) = current.lock().clone();
                 if std::mem::replace(&mut before, number) == number {
-                    let call = call.map(|call| kv::Kv::noun(&call, None)).unwrap_or_default();
+                    let call = call
+                        .map(|call| kv::Kv::describe_operation(&call, None))
+                        .unwrap_or_default();
                     return Err(self.stuck(format!(
                         "client {client}'s {call} has not returned for {} s, although it can reach \
                          a majority of the servers",

@@ -6,7 +6,7 @@ use labkit::{Result, Test};
 use labrt::thread;
 use labrt::time::Duration;
 
-use crate::USUAL;
+use crate::DEFAULT;
 use crate::service::{Service, Setup, on_service};
 
 const SETUP: Setup = Setup { servers: 3, clients: 3, snapshot_every: None };
@@ -29,7 +29,7 @@ pub(crate) const DEPOSED_LEADER: Test = Test {
         "5. Heal the partition, and wait for both",
     ],
     run: |ctx| on_service(ctx, SETUP, deposed_leader),
-    ..USUAL
+    ..DEFAULT
 };
 
 fn deposed_leader(service: &Service) -> Result {
@@ -75,7 +75,7 @@ pub(crate) const REPEATED_REQUESTS: Test = Test {
         "3. Restart all servers, and deliver them again",
     ],
     run: |ctx| on_service(ctx, SETUP, repeated_requests),
-    ..USUAL
+    ..DEFAULT
 };
 
 fn repeated_requests(service: &Service) -> Result {
@@ -126,7 +126,7 @@ pub(crate) const DUPLICATES_IN_SNAPSHOTS: Test = Test {
         "5. Restart all servers from their snapshots, and deliver them again",
     ],
     run: |ctx| on_service(ctx, Setup { snapshot_every: Some(5), ..SETUP }, duplicates_in_snapshots),
-    ..USUAL
+    ..DEFAULT
 };
 
 fn duplicates_in_snapshots(service: &Service) -> Result {

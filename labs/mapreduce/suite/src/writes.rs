@@ -4,7 +4,7 @@
 //! be done, and its files may be read. So nobody may write where somebody else reads, or writes.
 
 use labkit::suite::test;
-use labkit::{Context, Failure, Test, Watched};
+use labkit::{Context, Failure, PropertyCheck, Test};
 use labrt::time::{Duration, Instant};
 use mapreduce_api::process::hold::{Hold, Stop};
 
@@ -199,7 +199,7 @@ impl TestJob<'_> {
         }
         self.open(LAST_FILE);
         let why = "workers write their files in a way that the test cannot hold up";
-        self.ctx.looked(Watched {
+        self.ctx.record_check(PropertyCheck {
             property: PROPERTY,
             checks: 0,
             not_observed: Some(why.to_owned()),

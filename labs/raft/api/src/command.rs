@@ -39,7 +39,17 @@ impl From<&[u8]> for Command {
 }
 
 impl Command {
-    /// The bytes that the command was made from; none for a number or any other text.
+    /// Returns the bytes that the command was made from; `None` for a number, or for a text with a
+    /// character above U+00FF.
+    ///
+    /// ```
+    /// use labapi::{decode, encode};
+    /// use raft_api::Command;
+    ///
+    /// let command = Command::from(&encode(&("x", 7_u64))[..]);
+    /// assert_eq!(decode(&command.to_bytes().unwrap()), Some(("x", 7_u64)));
+    /// assert_eq!(Command::from(7).to_bytes(), None);
+    /// ```
     pub fn to_bytes(&self) -> Option<Vec<u8>> {
         let Self::Text(text) = self else { return None };
         text.chars().map(|character| u8::try_from(character).ok()).collect()

@@ -28,7 +28,7 @@ pub enum Update {
 }
 
 impl Update {
-    /// The index that a state machine has reached with it.
+    /// Returns the index that a state machine has reached once it has applied this update.
     pub fn index(&self) -> LogIndex {
         match self {
             Self::Command(ApplyMsg { index, .. }) | Self::Snapshot(Snapshot { index, .. }) => {
@@ -50,8 +50,20 @@ impl From<Snapshot> for Update {
     }
 }
 
-/// The way to a state machine. A plain [`Config`] converts into one with this, so that a Raft needs
-/// only one constructor.
+/// The sender through which a Raft hands commands and snapshots to its state machine.
+///
+/// Make it from the sender of a channel of [`Update`]s. A plain [`Config`] converts into one with
+/// this, so that a Raft needs only one constructor.
+///
+/// ```
+/// use raft_api::{Snapshot, Update, Updates};
+///
+/// let (sender, state_machine) = labrt::channel::unbounded::<Update>();
+/// let updates = Updates::from(sender).reporting(|update| assert_eq!(update.index(), 7));
+///
+/// updates.send(Snapshot { index: 7, data: [1, 2, 3].into() }).unwrap();
+/// assert_eq!(state_machine.recv().unwrap().index(), 7);
+/// ```
 #[derive(Clone, Debug)]
 pub struct Updates {
     channel: Channel,
@@ -65,7 +77,7 @@ enum Channel {
     All(Sender<Update>),
 }
 
-/// The state machine has ended.
+/// The error of [`Updates::send`]: the state machine has dropped its receiver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Closed;
 
@@ -119,7 +131,28 @@ impl From<Config> for Config<Updates> {
 /// Term, vote, snapshot and log go into one [`save`](crate::Persister::save): a crash between two
 /// saves would leave a log that does not fit its snapshot.
 pub trait Snapshots: Raft {
-    /// Like [`Raft::make`], which can be `Self::make_with_snapshots(config.into())`.
+    /// Creates a server from `config`, restores what its persister holds, and starts its threads.
+    /// It returns at once. [`Raft::make`] can be `Self::make_with_snapshots(config.into())`.
+    ///
+    /// A lab that builds on Raft calls it where its own server is made. That server must also offer
+    /// [`Raft::services`] to its peers, and leave the storage to Raft.
+    ///
+    /// ```
+    /// use std::sync::Arc;
+    ///
+    /// use labapi::Env;
+    /// use labrt::channel::{self, Receiver};
+    /// use raft_api::{Config, ServerId, Snapshots, Update, Updates};
+    ///
+    /// /// Returns the Raft of server `me`, and the updates for its state machine.
+    /// fn start_raft<R: Snapshots>(me: ServerId, env: Env<Update>) -> (Arc<R>, Receiver<Update>) {
+    ///     let Env { peers, storage, events, .. } = env;
+    ///     let (sender, updates) = channel::bounded(0);
+    ///     // Raft's checkers learn of each update as an event.
+    ///     let apply = Updates::from(sender).reporting(move |update| events.emit(update));
+    ///     (R::make_with_snapshots(Config { peers, me, persister: storage, apply }), updates)
+    /// }
+    /// ```
     fn make_with_snapshots(config: Config<Updates>) -> Arc<Self>
     where
         Self: Sized;
@@ -128,8 +161,8 @@ pub trait Snapshots: Raft {
     /// includes. One that is no later than the server's own changes nothing.
     fn snapshot(&self, snapshot: Snapshot);
 
-    /// Opens the server to the checkers, which otherwise judge only its traffic. Nobody asks a
-    /// server that was killed.
+    /// Returns the server's state for the checkers. With `None`, the default, they judge only its
+    /// traffic. Nobody asks a server that was killed.
     fn inspect(&self) -> Option<Compacted> {
         None
     }

@@ -3,7 +3,7 @@
 //! That a server asks again when no answer comes (§5.1) is a matter of speed here, and so is how
 //! often it does: what is found is a warning.
 
-use labkit::{Result, Watched};
+use labkit::{PropertyCheck, Result};
 use labrt::thread;
 use labrt::time::Duration;
 
@@ -43,7 +43,7 @@ pub fn lost_ballots(cluster: &Cluster) -> Result {
     let elections = cluster.latest_term() - term;
     let sent = ballots().saturating_sub(sent);
     if let hidden @ Some(_) = safety.hidden_votes() {
-        cluster.ctx().looked(Watched::unless_hidden("repeated ballots", 0, hidden));
+        cluster.ctx().record_check(PropertyCheck::unless_hidden("repeated ballots", 0, hidden));
     } else if let Some(warning) = judge(elections, sent, cluster.size() as u64 - 1) {
         cluster.ctx().warn(warning);
     }

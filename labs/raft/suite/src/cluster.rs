@@ -251,8 +251,8 @@ impl Cluster {
 /// Those who watch the whole run of a cluster, as far as the test wants them.
 fn observers(ctx: &Context, setup: Setup) -> Arc<Observers> {
     let Setup { servers, unreliable, demands, situations, .. } = setup;
-    let requests_per_s = HEARTBEATS.own().map(|own| own as u32);
-    let leader_within = NEW_LEADER.own().map(Duration::from_secs_f64);
+    let requests_per_s = HEARTBEATS.configured().map(|own| own as u32);
+    let leader_within = NEW_LEADER.configured().map(Duration::from_secs_f64);
     let demands = Demands {
         requests_per_s: demands.requests_per_s.map(|usual| requests_per_s.unwrap_or(usual)),
         leader_within: demands.leader_within.map(|usual| leader_within.unwrap_or(usual)),
@@ -264,6 +264,6 @@ fn observers(ctx: &Context, setup: Setup) -> Arc<Observers> {
     let situations = (tapped && situations).then(|| Situations::new(servers));
     let observers = Arc::new(Observers::new(safety, tapped, demands, situations));
     let watching = Arc::clone(&observers);
-    ctx.set_watchers(move || watching.watched());
+    ctx.set_monitor(move || watching.watched());
     observers
 }

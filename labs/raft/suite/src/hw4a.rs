@@ -31,7 +31,7 @@ pub const SUITE: Suite = Suite {
                     elections::without_failure(cluster, LeaderStability::Any)
                 })
             },
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "re-election",
@@ -56,7 +56,7 @@ pub const SUITE: Suite = Suite {
                     elections::with_failure(cluster, LeaderStability::Any)
                 })
             },
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "many-elections",
@@ -64,8 +64,8 @@ pub const SUITE: Suite = Suite {
             description: "Seven servers have a leader whichever three of them are cut off",
             steps: elections::MANY_STEPS,
             run: |ctx| on_cluster(ctx, Setup::cs350(7), elections::many),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
     ],
-    ..crate::USUAL
+    ..crate::DEFAULT
 };

@@ -159,7 +159,7 @@ pub const SUITE: Suite = Suite {
             |ctx| on_cluster(ctx, UNRELIABLE, churn),
         ),
     ],
-    ..crate::USUAL
+    ..crate::DEFAULT
 };
 
 /// A cluster whose network loses and delays messages.

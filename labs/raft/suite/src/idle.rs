@@ -1,6 +1,6 @@
 //! Workload: nothing to do.
 
-use labkit::{Failure, Result, Watched};
+use labkit::{Failure, PropertyCheck, Result};
 use labrt::thread;
 use labrt::time::Duration;
 use labrt::world::{self, Clock};
@@ -49,7 +49,7 @@ fn threads_waited(cluster: &Cluster, busy: Duration) -> Result {
     let not_observed = (world::clock() == Clock::Real)
         .then(|| "on the real clock it is not known whether threads wait".to_owned());
     let can_tell = not_observed.is_none();
-    cluster.ctx().looked(Watched::new(PROPERTY, 1, not_observed));
+    cluster.ctx().record_check(PropertyCheck::new(PROPERTY, 1, not_observed));
     if can_tell && busy > IDLE * BUSY / 100 {
         let message = format!(
             "expected the servers' threads to wait while there is nothing to do; they were busy \

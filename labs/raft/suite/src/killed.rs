@@ -1,6 +1,6 @@
 //! Workload: servers that are killed, and what must not go on after that.
 
-use labkit::{Failure, Result, Watched};
+use labkit::{Failure, PropertyCheck, Result};
 use labrt::thread;
 use labrt::time::Duration;
 use labrt::waits::{Thread, told};
@@ -71,7 +71,7 @@ pub fn all_ended(cluster: &Cluster, threads: &[Threads]) -> Result {
         let living = threads.living();
         let not_observed =
             living.is_none().then(|| "the servers do not report their threads".to_owned());
-        cluster.ctx().looked(Watched::new(PROPERTY, 1, not_observed));
+        cluster.ctx().record_check(PropertyCheck::new(PROPERTY, 1, not_observed));
         let living = living.unwrap_or_default();
         if !living.is_empty() {
             return Err(still_there(cluster, server, living));

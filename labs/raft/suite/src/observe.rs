@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use labkit::Watched;
+use labkit::PropertyCheck;
 use labkit::bookkeeping::Lock;
 use labkit::cluster::{Life, Sent};
 use labrt::sync::Slot;
@@ -93,7 +93,7 @@ impl Observers {
     }
 
     /// How closely the run was watched so far.
-    pub(super) fn watched(&self) -> Vec<Watched> {
+    pub(super) fn watched(&self) -> Vec<PropertyCheck> {
         let mut watched = self.safety.watched();
         watched.extend(self.demands.iter().flat_map(Watcher::watched));
         watched

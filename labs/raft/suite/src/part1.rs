@@ -30,7 +30,7 @@ pub const SUITE: Suite = Suite {
                     elections::without_failure(cluster, LeaderStability::Lasting)
                 })
             },
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "election-with-failure",
@@ -55,8 +55,8 @@ pub const SUITE: Suite = Suite {
                     elections::with_failure(cluster, LeaderStability::Lasting)
                 })
             },
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
     ],
-    ..crate::USUAL
+    ..crate::DEFAULT
 };

@@ -26,7 +26,7 @@ pub const SUITE: Suite = Suite {
                     replication::without_failure(cluster, Recheck::Yes)
                 })
             },
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "consensus-with-quorum",
@@ -34,7 +34,7 @@ pub const SUITE: Suite = Suite {
             description: "Two of three servers go on agreeing, and the third catches up",
             steps: replication::WITH_QUORUM_STEPS,
             run: |ctx| on_cluster(ctx, Setup::comp385(3), replication::with_quorum),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "consensus-without-quorum",
@@ -47,7 +47,7 @@ pub const SUITE: Suite = Suite {
                     replication::without_quorum(cluster, 2..=3)
                 })
             },
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "concurrent-consensus",
@@ -59,7 +59,7 @@ pub const SUITE: Suite = Suite {
                     concurrent_starts(cluster, Prelude::Nothing)
                 })
             },
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "partition-reconnect",
@@ -72,7 +72,7 @@ pub const SUITE: Suite = Suite {
                     replication::four_commits(cluster)
                 })
             },
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "reconcile-long-logs",
@@ -80,7 +80,7 @@ pub const SUITE: Suite = Suite {
             description: "Servers with long tails of entries that were never committed catch up",
             steps: replication::RECONCILE_LONG_LOGS_STEPS,
             run: |ctx| on_cluster(ctx, Setup::comp385(5), replication::reconcile_long_logs),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "rpc-efficiency",
@@ -88,8 +88,8 @@ pub const SUITE: Suite = Suite {
             description: "Elections, agreements and idleness need few RPCs",
             steps: RPC_EFFICIENCY_STEPS,
             run: |ctx| on_cluster(ctx, Setup::comp385(3), rpc_efficiency),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
     ],
-    ..crate::USUAL
+    ..crate::DEFAULT
 };

@@ -29,7 +29,7 @@ pub const SUITE: Suite = Suite {
                     basic_persistence(cluster, RestartAll::InTurn)
                 })
             },
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "recovery-with-lagging-followers",
@@ -37,7 +37,7 @@ pub const SUITE: Suite = Suite {
             description: "Restarted followers that lag catch up with the one that is ahead",
             steps: LAGGING_FOLLOWERS_STEPS,
             run: |ctx| on_cluster(ctx, Setup::comp385(5), recovery_with_lagging_followers),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "figure8",
@@ -46,8 +46,8 @@ pub const SUITE: Suite = Suite {
                           (Figure 8 of the paper)",
             steps: FIGURE8_STEPS,
             run: |ctx| on_cluster(ctx, Setup::comp385(5), |c| Figure8::COMP385.run(c)),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
     ],
-    ..crate::USUAL
+    ..crate::DEFAULT
 };

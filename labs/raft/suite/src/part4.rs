@@ -28,7 +28,7 @@ pub const SUITE: Suite = Suite {
                     concurrent_agreements(cluster, Heal::AfterJoin)
                 })
             },
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "unreliable-figure8",
@@ -37,8 +37,8 @@ pub const SUITE: Suite = Suite {
                           The last agreement must succeed on that network, too",
             steps: FIGURE8_STEPS,
             run: |ctx| on_cluster(ctx, UNRELIABLE, |c| Figure8::COMP385_UNRELIABLE.run(c)),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
     ],
-    ..crate::USUAL
+    ..crate::DEFAULT
 };

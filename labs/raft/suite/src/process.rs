@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use labkit::threads::join;
-use labkit::{Result, Watched};
+use labkit::{PropertyCheck, Result};
 use labrt::group::Group;
 use labrt::thread;
 use labrt::time::Duration;
@@ -61,7 +61,7 @@ impl Cluster {
         let declined = processes.iter().flatten().any(|process| !process.slow_down(pace));
         let why = "the servers' state machines cannot be slowed down";
         let not_observed = declined.then(|| why.to_owned());
-        self.ctx().looked(Watched::new(NOBODY_WAITS, 1, not_observed));
+        self.ctx().record_check(PropertyCheck::new(NOBODY_WAITS, 1, not_observed));
     }
 
     /// The threads of each server; none unless all run, in processes of their own.

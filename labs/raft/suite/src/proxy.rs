@@ -29,7 +29,7 @@ pub(crate) fn make(submission: &Submission, config: Config) -> Option<RaftInstan
     let env = Env { peers, storage: persister, events };
     let server = submission.start::<Server>(&ServerName(me).to_string(), &me, env)?;
     // Who only looks keeps no node alive.
-    let internals = server.has(OPEN).then(|| Arc::new(Proxy::new(server.borrowed())) as _);
+    let internals = server.has_feature(OPEN).then(|| Arc::new(Proxy::new(server.borrowed())) as _);
     let server = Arc::new(Proxy::new(server));
     Some(RaftInstance { raft: server.clone(), internals, process: Some(server) })
 }
@@ -135,8 +135,9 @@ impl<C: Contract<Call = Call, Answer = Answer>> RaftInternals for Proxy<C> {
         };
         let Some(kept) = log.get(..kept) else {
             let sent = log.len();
-            self.server
-                .broke(&format!("it refers to {kept} log entries, but has sent only {sent}"));
+            self.server.contract_violated(&format!(
+                "it refers to {kept} log entries, but has sent only {sent}"
+            ));
         };
         let log = [kept, &state.log].concat();
         let mut latest = self.log.lock();

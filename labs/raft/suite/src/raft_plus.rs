@@ -52,7 +52,7 @@ pub const SUITE: Suite = Suite {
             description: "Servers that are cut off apply nothing, and get what they missed later",
             steps: isolation::MISSED_ENTRIES_STEPS,
             run: |ctx| on_cluster(ctx, cluster(5), isolation::missed_entries),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "untold-commits",
@@ -61,7 +61,7 @@ pub const SUITE: Suite = Suite {
                           they are committed",
             steps: isolation::UNTOLD_COMMITS_STEPS,
             run: |ctx| on_cluster(ctx, cluster(5), isolation::untold_commits),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "lonely-terms",
@@ -70,7 +70,7 @@ pub const SUITE: Suite = Suite {
                           election, one at a time",
             steps: isolation::LONELY_TERMS_STEPS,
             run: |ctx| on_cluster(ctx, cluster(7), isolation::lonely_terms),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "minority",
@@ -79,7 +79,7 @@ pub const SUITE: Suite = Suite {
                           the majority does",
             steps: isolation::MINORITY_STEPS,
             run: |ctx| on_cluster(ctx, cluster(5), isolation::minority),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "no-majority",
@@ -88,7 +88,7 @@ pub const SUITE: Suite = Suite {
                           commit nothing",
             steps: isolation::NO_MAJORITY_STEPS,
             run: |ctx| on_cluster(ctx, cluster(5), isolation::no_majority),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "halves",
@@ -96,7 +96,7 @@ pub const SUITE: Suite = Suite {
             description: "Half of an even number of servers is no majority",
             steps: isolation::NO_MAJORITY_STEPS,
             run: |ctx| on_cluster(ctx, cluster(4), isolation::no_majority),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "one-server",
@@ -104,7 +104,7 @@ pub const SUITE: Suite = Suite {
             description: "A single server leads, commits, and keeps its log when it restarts",
             steps: small::ONE_SERVER_STEPS,
             run: |ctx| on_cluster(ctx, cluster(1), small::one_server),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "two-servers",
@@ -112,7 +112,7 @@ pub const SUITE: Suite = Suite {
             description: "Neither of two servers leads or commits without the other",
             steps: small::TWO_SERVERS_STEPS,
             run: |ctx| on_cluster(ctx, cluster(2), small::two_servers),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "lost-answers",
@@ -121,7 +121,7 @@ pub const SUITE: Suite = Suite {
                           although all requests arrive",
             steps: isolation::LOST_ANSWERS_STEPS,
             run: |ctx| on_cluster(ctx, cluster(5), isolation::lost_answers),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "two-clusters",
@@ -129,7 +129,7 @@ pub const SUITE: Suite = Suite {
             description: "A second cluster in the same process knows nothing of the first",
             steps: isolation::TWO_CLUSTERS_STEPS,
             run: |ctx| isolation::two_clusters(ctx, cluster(3)),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "leaders-in-turn",
@@ -138,7 +138,7 @@ pub const SUITE: Suite = Suite {
                           again",
             steps: elections::IN_TURN_STEPS,
             run: |ctx| on_cluster(ctx, cluster(3), elections::in_turn),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "lost-leaders",
@@ -148,7 +148,7 @@ pub const SUITE: Suite = Suite {
             steps: lost_leaders::LOST_LEADERS_STEPS,
             knobs: Some(DISTANT),
             run: |ctx| on_cluster(ctx, cluster(3), lost_leaders::lost_leaders),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "lost-leaders-of-seven",
@@ -158,7 +158,7 @@ pub const SUITE: Suite = Suite {
             steps: lost_leaders::LOST_LEADERS_STEPS,
             knobs: Some(DISTANT),
             run: |ctx| on_cluster(ctx, cluster(7), lost_leaders::lost_leaders),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "restarts-in-elections",
@@ -166,7 +166,7 @@ pub const SUITE: Suite = Suite {
             description: "A server that has voted restarts, and meets a candidate of the same term",
             steps: persistence::ELECTIONS_STEPS,
             run: |ctx| on_cluster(ctx, cluster(3), persistence::restarts_in_elections),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "restarts-in-new-terms",
@@ -175,7 +175,7 @@ pub const SUITE: Suite = Suite {
                           that term",
             steps: remembered::NEW_TERMS_STEPS,
             run: |ctx| on_cluster(ctx, cluster(3), remembered::new_terms),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "restarts-among-candidates",
@@ -184,7 +184,7 @@ pub const SUITE: Suite = Suite {
                           term and its vote",
             steps: remembered::MANY_CANDIDATES_STEPS,
             run: |ctx| on_cluster(ctx, cluster(5), remembered::many_candidates),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "restarts-right-after",
@@ -195,7 +195,7 @@ pub const SUITE: Suite = Suite {
             run: |ctx| {
                 on_cluster(ctx, Setup { situations: true, ..cluster(5) }, remembered::right_after)
             },
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "dropped-entries",
@@ -203,7 +203,7 @@ pub const SUITE: Suite = Suite {
             description: "Entries that a server gave up do not come back when it restarts",
             steps: persistence::DROPPED_STEPS,
             run: |ctx| on_cluster(ctx, cluster(3), persistence::dropped_entries),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "votes-between-saves",
@@ -212,7 +212,7 @@ pub const SUITE: Suite = Suite {
             steps: between_saves::VOTES_STEPS,
             time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, cluster(5), between_saves::votes),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "entries-between-saves",
@@ -221,7 +221,7 @@ pub const SUITE: Suite = Suite {
             steps: between_saves::ENTRIES_STEPS,
             time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, cluster(3), between_saves::entries),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "figure8-steered",
@@ -230,7 +230,7 @@ pub const SUITE: Suite = Suite {
                           the next leader may replace it",
             steps: steered::FIGURE8_STEPS,
             run: |ctx| on_cluster(ctx, cluster(3), steered::figure8),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "deposed-leader",
@@ -238,7 +238,7 @@ pub const SUITE: Suite = Suite {
             description: "A deposed leader commits nothing with a follower of its successor",
             steps: steered::DEPOSED_LEADER_STEPS,
             run: |ctx| on_cluster(ctx, cluster(3), steered::deposed_leader),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "second-candidate",
@@ -246,7 +246,7 @@ pub const SUITE: Suite = Suite {
             description: "A candidate that comes late to an election does not win it a second time",
             steps: steered::SECOND_CANDIDATE_STEPS,
             run: |ctx| on_cluster(ctx, cluster(3), steered::second_candidate),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "slow-state-machine",
@@ -254,7 +254,7 @@ pub const SUITE: Suite = Suite {
             description: "Slow state machines hold up nothing else",
             steps: slow::SLOW_STEPS,
             run: |ctx| on_cluster(ctx, cluster(3), slow::slow_state_machine),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "killed-servers-end",
@@ -262,7 +262,7 @@ pub const SUITE: Suite = Suite {
             description: "All threads of a killed server end",
             steps: killed::KILLED_STEPS,
             run: |ctx| on_cluster(ctx, cluster(3), killed::killed_servers_end),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "idle-servers-wait",
@@ -270,7 +270,7 @@ pub const SUITE: Suite = Suite {
             description: "Threads that have nothing to do sleep",
             steps: idle::IDLE_STEPS,
             run: |ctx| on_cluster(ctx, cluster(3), idle::idle_servers_wait),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "lost-ballots",
@@ -279,7 +279,7 @@ pub const SUITE: Suite = Suite {
                           them without a pause",
             steps: ballots::LOST_BALLOTS_STEPS,
             run: |ctx| on_cluster(ctx, cluster(3), ballots::lost_ballots),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "prompt-entries",
@@ -288,7 +288,7 @@ pub const SUITE: Suite = Suite {
             steps: waste::PROMPT_STEPS,
             knobs: Some(UNHURRIED),
             run: |ctx| on_cluster(ctx, cluster(3), waste::prompt_entries),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "entries-travel-once",
@@ -297,7 +297,7 @@ pub const SUITE: Suite = Suite {
             steps: waste::ONCE_STEPS,
             knobs: Some(UNHURRIED),
             run: |ctx| on_cluster(ctx, cluster(3), waste::entries_travel_once),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "absent-follower",
@@ -306,7 +306,7 @@ pub const SUITE: Suite = Suite {
                           and again",
             steps: waste::ABSENT_STEPS,
             run: |ctx| on_cluster(ctx, Setup::comp385(3), waste::absent_follower),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "waiting-calls",
@@ -315,8 +315,8 @@ pub const SUITE: Suite = Suite {
             steps: waste::WAITING_STEPS,
             knobs: Some(HANGING),
             run: |ctx| on_cluster(ctx, Setup::comp385(3), waste::waiting_calls),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
     ],
-    ..crate::USUAL
+    ..crate::DEFAULT
 };

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use labapi::Contract;
 use labkit::cluster::{Change, Life, Objects, Observer, ServerId};
-use labkit::{Context, Watched};
+use labkit::{Context, PropertyCheck};
 use labrpc::Answer;
 use labrpc::tap::{HandleTap, SendTap};
 use raft_api::{SERVICE, Update};
@@ -47,8 +47,8 @@ impl RaftCheckers {
         let observers = Arc::new(Observers::under_another_lab(safety, ctx.checkers()));
         let watching = Arc::clone(&observers);
         // The lab is not about Raft, so messages that hide a property cost no points here.
-        let harmless = |watched| Watched { avoidable: false, ..watched };
-        ctx.set_watchers(move || watching.watched().into_iter().map(harmless).collect());
+        let harmless = |watched| PropertyCheck { avoidable: false, ..watched };
+        ctx.set_monitor(move || watching.watched().into_iter().map(harmless).collect());
         let applied = Arc::new(Applied::new(ctx, servers, Arc::clone(&observers)));
         Self { servers, observers, applied }
     }

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use labkit::{Context, Failure, Limit, Watched};
+use labkit::{Context, Failure, Limit, PropertyCheck};
 use labrt::channel::{self, Receiver, Sender};
 use labrt::thread::{self, Builder};
 use labrt::time::{Duration, Instant};
@@ -261,7 +261,7 @@ impl<'a> Aggregation<'a> {
             let living = self.host.threads();
             let not_observed = living.is_none().then(|| "its threads are not known".to_owned());
             if living.as_ref().is_none_or(Vec::is_empty) {
-                self.ctx.looked(Watched::new(NO_LEAK, 1, not_observed));
+                self.ctx.record_check(PropertyCheck::new(NO_LEAK, 1, not_observed));
                 return Ok(());
             }
             if Instant::now() >= timeout {

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use labkit::suite::test;
-use labkit::{Context, Failure, Test, Watched};
+use labkit::{Context, Failure, PropertyCheck, Test};
 use labrt::time::Duration;
 use weather_api::{AggregatorHost, Solution};
 
@@ -60,7 +60,7 @@ fn rule(ctx: &Context, which: Solution) -> Result<(), Failure> {
     aggregation.quit()?;
     let locked_at = host.locked_at();
     let not_observed = locked_at.is_none().then(|| "its locks are not known".to_owned());
-    ctx.looked(Watched::new(RULE, 1, not_observed));
+    ctx.record_check(PropertyCheck::new(RULE, 1, not_observed));
     match (which, locked_at) {
         (Solution::Channels, Some(Some(at))) => Err(ctx.failure(format!(
             "expected the solution with channels to take no lock; it takes one at {at}"

@@ -13,7 +13,7 @@
 
 use std::collections::VecDeque;
 
-use labkit::Watched;
+use labkit::PropertyCheck;
 use labrt::time::Duration;
 use raft_api::{APPEND_ENTRIES, LogIndex, ServerId, Term};
 
@@ -87,13 +87,13 @@ impl Heartbeats {
         }
     }
 
-    pub(super) fn watched(&self) -> Watched {
+    pub(super) fn watched(&self) -> PropertyCheck {
         if self.hidden.is_some() {
-            return Watched::unless_hidden(PROPERTY, self.checks, self.hidden.clone());
+            return PropertyCheck::unless_hidden(PROPERTY, self.checks, self.hidden.clone());
         }
         let not_observed =
             (self.checks == 0).then(|| "the cluster was never idle under a leader".to_owned());
-        Watched::new(PROPERTY, self.checks, not_observed)
+        PropertyCheck::new(PROPERTY, self.checks, not_observed)
     }
 
     /// The driver changed something; the network is `reliable` now or not.

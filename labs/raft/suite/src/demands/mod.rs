@@ -26,7 +26,7 @@ use std::sync::Arc;
 
 use labkit::bookkeeping::Lock;
 use labkit::cluster::Life;
-use labkit::{Context, Failure, FailureKind, Watched};
+use labkit::{Context, Failure, FailureKind, PropertyCheck};
 use labrt::time::Duration;
 use labrt::{thread, world};
 use raft_api::{APPEND_ENTRIES, LogIndex, ServerId, Started, Term};
@@ -103,7 +103,7 @@ impl Watcher {
     }
 
     /// How closely the run was watched so far.
-    pub(super) fn watched(&self) -> Vec<Watched> {
+    pub(super) fn watched(&self) -> Vec<PropertyCheck> {
         let Some(state) = self.state.try_lock() else {
             return Vec::new();
         };

@@ -8,7 +8,7 @@
 //! Messages that cannot be read may be heartbeats. Once one has come, a leader's own word stops the
 //! clock, too, and a leader that is overdue is not observed instead of late.
 
-use labkit::Watched;
+use labkit::PropertyCheck;
 use labrt::time::Duration;
 use raft_api::{ServerId, Term};
 
@@ -40,12 +40,14 @@ impl Succession {
         Self { within, leaderless: None, latest: 0, unread: None, hidden: None, checks: 0 }
     }
 
-    pub(super) fn watched(&self) -> Watched {
+    pub(super) fn watched(&self) -> PropertyCheck {
         match &self.hidden {
-            None if self.checks == 0 => {
-                Watched::new(PROPERTY, 0, Some("no majority had a leader to elect".to_owned()))
-            }
-            hidden => Watched::unless_hidden(PROPERTY, self.checks, hidden.clone()),
+            None if self.checks == 0 => PropertyCheck::new(
+                PROPERTY,
+                0,
+                Some("no majority had a leader to elect".to_owned()),
+            ),
+            hidden => PropertyCheck::unless_hidden(PROPERTY, self.checks, hidden.clone()),
         }
     }
 

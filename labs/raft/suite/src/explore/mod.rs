@@ -83,7 +83,7 @@ pub fn explore(ctx: &Context, scenario: &Scenario) -> Result {
     let command = last_command(&mut player, &cluster.connected());
     let agreed = cluster.agree_within(command, cluster.size(), RECOVERY + hanging);
     agreed.map_err(|failure| no_progress("after everything has healed", failure))?;
-    ctx.got_into(cluster.situations());
+    ctx.add_coverage(cluster.situations());
     let threads = cluster.threads();
     cluster.stop();
     threads.map_or(Ok(()), |threads| all_ended(&cluster, &threads))

@@ -1,6 +1,6 @@
 //! Servers that may stand for election, each by itself.
 
-use labkit::{Failure, Result, Watched};
+use labkit::{Failure, PropertyCheck, Result};
 use labrt::thread;
 use raft_api::{PRE_VOTE, ServerId, Term};
 
@@ -50,15 +50,15 @@ pub fn lonely_terms(cluster: &Cluster) -> Result {
     for ((server, before), after) in alone.into_iter().zip(before).zip(after) {
         checks += stood_in_its_terms(cluster, server, before, after)?;
     }
-    cluster.ctx().looked(watched(cluster, checks));
+    cluster.ctx().record_check(watched(cluster, checks));
     Ok(())
 }
 
 /// Says why nothing is known of the servers that were alone, if so.
-fn watched(cluster: &Cluster, checks: u64) -> Watched {
+fn watched(cluster: &Cluster, checks: u64) -> PropertyCheck {
     let hidden = cluster.lab().observers.safety.hidden_votes();
     if hidden.is_some() {
-        return Watched::unless_hidden(PROPERTY, checks, hidden);
+        return PropertyCheck::unless_hidden(PROPERTY, checks, hidden);
     }
     let not_observed = if cluster.stood_in(0, 0..=0).is_none() {
         Some("the traffic was not watched".to_owned())
@@ -67,7 +67,7 @@ fn watched(cluster: &Cluster, checks: u64) -> Watched {
             format!("servers that ask with {PRE_VOTE} first enter no new term while nobody answers")
         })
     };
-    Watched::new(PROPERTY, checks, not_observed)
+    PropertyCheck::new(PROPERTY, checks, not_observed)
 }
 
 /// Expects that `server` has asked for votes in the terms behind `before` up to `after`. Most of

@@ -107,7 +107,7 @@ pub const SUITE: Suite = Suite {
         drawn::REQUEST_VOTE,
         drawn::APPEND_REPLY,
     ],
-    ..Suite::USUAL
+    ..Suite::DEFAULT
 };
 
 #[cfg(test)]

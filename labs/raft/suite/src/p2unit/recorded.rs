@@ -26,7 +26,7 @@ impl RecordedServer {
     /// A server that is to be built in the state `given`.
     pub(super) fn build(ctx: &Context, given: State) -> Option<Self> {
         let words = given.words();
-        ctx.tell(lines(&words, &[]));
+        ctx.set_context(lines(&words, &[]));
         let server = crate::proxy::build(ctx.submission(), given)?;
         Some(Self { ctx: ctx.clone(), server, given: words, calls: Lock::default() })
     }
@@ -38,7 +38,7 @@ impl RecordedServer {
             Some((last, times)) if *last == call => *times += 1,
             _ => calls.push((call, 1)),
         }
-        self.ctx.tell(lines(&self.given, &calls));
+        self.ctx.set_context(lines(&self.given, &calls));
     }
 }
 

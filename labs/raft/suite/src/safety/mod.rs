@@ -9,7 +9,7 @@ use std::ops::{DerefMut, RangeInclusive};
 use inspections::Inspections;
 use labkit::bookkeeping::Lock;
 use labkit::cluster::Life;
-use labkit::{Context, Watched};
+use labkit::{Context, PropertyCheck};
 use labrt::world;
 use protocol::trace::TraceEvent;
 use raft_api::{Command, Compacted, LogIndex, Role, ServerId, Term};
@@ -75,13 +75,13 @@ impl Safety {
     }
 
     /// How closely the run was watched so far.
-    pub fn watched(&self) -> Vec<Watched> {
+    pub fn watched(&self) -> Vec<PropertyCheck> {
         let watched = |raft_checkers::Watched { property, checks, hidden }| {
             if !self.ctx.checkers() && (property.needs_votes() || property.needs_entries()) {
                 let reason = "the traffic was not watched".to_owned();
-                return Watched::new(property.name(), checks, Some(reason));
+                return PropertyCheck::new(property.name(), checks, Some(reason));
             }
-            Watched::unless_hidden(property.name(), checks, hidden)
+            PropertyCheck::unless_hidden(property.name(), checks, hidden)
         };
         let all = self.checkers.try_lock().map_or_else(Vec::new, |checkers| checkers.watched());
         all.into_iter().map(watched).collect()

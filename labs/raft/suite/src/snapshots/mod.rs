@@ -11,7 +11,7 @@ mod late;
 
 use labapi::Contract;
 use labkit::cluster::Sent;
-use labkit::{Context, Result, Suite, Test, Watched, expect};
+use labkit::{Context, PropertyCheck, Result, Suite, Test, expect};
 use labrpc::Knobs;
 use labrt::thread;
 use labrt::time::{Duration, Instant};
@@ -42,7 +42,7 @@ pub const SUITE: Suite = Suite {
             description: "What a server saves does not grow with the number of commands",
             steps: &["1. Agree on ten long commands", "2. Look at what each server has saved"],
             run: |ctx| on_cluster(ctx, setup(3, EVERY), log_stays_bounded),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "follower-catches-up",
@@ -50,7 +50,7 @@ pub const SUITE: Suite = Suite {
             description: "A server that was cut off goes on from the leader's snapshot",
             steps: ABSENCE_STEPS,
             run: |ctx| on_cluster(ctx, setup(3, EVERY), |it| absences(it, Absence::Disconnected)),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "crashes",
@@ -58,7 +58,7 @@ pub const SUITE: Suite = Suite {
             description: "A server that was down restores its own snapshot, and gets a later one",
             steps: ABSENCE_STEPS,
             run: |ctx| on_cluster(ctx, setup(3, EVERY), |it| absences(it, Absence::Crashed)),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "partitions",
@@ -66,7 +66,7 @@ pub const SUITE: Suite = Suite {
             description: "Snapshots replace what leaders of minorities have appended",
             steps: PARTITION_STEPS,
             run: |ctx| on_cluster(ctx, setup(5, 4), partitions),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "unreliable",
@@ -74,7 +74,7 @@ pub const SUITE: Suite = Suite {
             description: "Snapshots are lost and delayed, while servers crash and are cut off",
             steps: PARTITION_STEPS,
             run: |ctx| on_cluster(ctx, setup(5, 4).unreliable(), unreliable),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "saved-together",
@@ -86,7 +86,7 @@ pub const SUITE: Suite = Suite {
                 "3. Restart it, and agree on three servers",
             ],
             run: |ctx| on_cluster(ctx, setup(3, 2), saved_together),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "old-and-repeated",
@@ -98,7 +98,7 @@ pub const SUITE: Suite = Suite {
                 "3. Restart the follower, and agree on three servers",
             ],
             run: old_and_repeated,
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         Test {
             id: "restart-all",
@@ -106,7 +106,7 @@ pub const SUITE: Suite = Suite {
             description: "All servers restart from their snapshots at once",
             steps: &["1. Agree on some commands", "2. Crash all servers, restart them, and agree"],
             run: |ctx| on_cluster(ctx, setup(3, EVERY), restart_all),
-            ..Test::USUAL
+            ..Test::DEFAULT
         },
         late::LATE_SNAPSHOTS,
         late::CONFLICTING_LOGS,
@@ -114,11 +114,11 @@ pub const SUITE: Suite = Suite {
         late::LATE_REPLIES,
         big::BIG_SNAPSHOTS,
     ],
-    ..crate::USUAL
+    ..crate::DEFAULT
 };
 
 /// A test that is worth no points unless a course gives it some, so that a suite's total stays.
-const UNWEIGHTED: Test = Test { points: 0, ..Test::USUAL };
+const UNWEIGHTED: Test = Test { points: 0, ..Test::DEFAULT };
 
 const fn setup(servers: usize, every: usize) -> Setup {
     Setup {
@@ -159,7 +159,7 @@ impl Cluster {
 
     /// Records whether the cluster got into the situation that `property` is about.
     fn steered_into(&self, property: &'static str, is_reached: bool) {
-        self.ctx().looked(Watched::new(property, is_reached.into(), None));
+        self.ctx().record_check(PropertyCheck::new(property, is_reached.into(), None));
     }
 }
 

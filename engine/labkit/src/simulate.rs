@@ -1,0 +1,64 @@
+//! Runs one test function without `grader`.
+
+use std::sync::{Arc, OnceLock};
+
+use labapi::Submission;
+use labrpc::Network;
+use labrt::time::Duration;
+use labrt::world::{self, Config, End, Verdict};
+
+use crate::{Context, Failure, Result, Test};
+
+/// Runs `test` once on the simulated clock, in this process. Use it in a suite's own unit tests.
+///
+/// `seed` decides every random choice, and `submission` returns the solution to test. The run has
+/// the default network, the defaults of all [`Limit`](crate::Limit)s, and 120 simulated seconds. A
+/// panic or a deadlock is returned as a failure, too.
+///
+/// ```
+/// # use labkit::doctest::submission as reference;
+/// use labkit::{FailureKind, simulate};
+///
+/// assert_eq!(simulate(1, reference, |_ctx| Ok(())), Ok(()));
+///
+/// let endless = |_: &_| loop {
+///     labrt::thread::sleep(labrt::time::Duration::from_secs(1));
+/// };
+/// assert_eq!(simulate(1, reference, endless).unwrap_err().kind, FailureKind::TimeLimit);
+/// ```
+pub fn simulate(
+    seed: u64,
+    submission: fn() -> Submission,
+    test: impl FnOnce(&Context) -> Result + Send + 'static,
+) -> Result {
+    run(seed, submission, Box::new(test))
+}
+
+type Function = Box<dyn FnOnce(&Context) -> Result + Send>;
+
+/// Is not generic, so that each caller does not compile a world of its own.
+fn run(seed: u64, submission: fn() -> Submission, test: Function) -> Result {
+    let time_limit = Some(Duration::from_secs_f64(Test::DEFAULT.time_limit_s));
+    let context = Arc::new(OnceLock::new());
+    let inside = Arc::clone(&context);
+    let outcome = world::run(Config { time_limit, ..Config::sim(seed) }, move || {
+        let ctx = inside.get_or_init(|| Context::new(submission(), Network::new()));
+        test(ctx).and_then(|()| ctx.conduct().expect_no_clients())
+    });
+    let mut failure = match outcome.end {
+        End::Returned(Ok(())) => return Ok(()),
+        End::Returned(Err(failure)) => failure,
+        End::Ended(payload) => payload.downcast().map_or_else(
+            |_| Failure::check("the run was ended from inside, but not by the test"),
+            |failure| *failure,
+        ),
+        End::Verdict(verdict) => {
+            let Verdict { kind, message, location, details, .. } = verdict.looked_up();
+            Failure { location, details, ..Failure::new(kind.into(), message) }
+        }
+    };
+    let tally = context.get().map(Context::tally).unwrap_or_default();
+    failure.step = failure.step.or(tally.step);
+    failure.details.splice(..0, tally.account);
+    Err(failure)
+}

@@ -1,0 +1,5 @@
+//! Earlier names of public items, which courses' suites may still use.
+
+#[doc(hidden)]
+#[deprecated = "renamed to `DEFAULT`"]
+pub const USUAL: labkit::Suite = crate::DEFAULT;
