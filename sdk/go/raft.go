@@ -1,4 +1,4 @@
-// Raft, as in Figure 2 of the extended paper. Section numbers (§) are the paper's.
+// Raft, as in Figures 2 and 13 of the extended paper. Section numbers (§) are the paper's.
 package main
 
 import (
@@ -50,8 +50,10 @@ const nobody = -1
 // Raft is one server.
 type Raft struct {
 	*lab.Node
-	role  role
-	vote  vote
+	role     role
+	vote     vote
+	snapshot snapshot
+	// log has the entries after the snapshot.
 	log   []Entry
 	peers []*peer
 	// committed is the highest index that is known to be committed; all up to it are applied.
@@ -63,8 +65,9 @@ type peer struct {
 	id int
 	// nextIndex and matchIndex are those of a leader (Figure 2).
 	nextIndex, matchIndex int
-	// latest is the latest message of a leader, until it is answered.
-	latest *Append
+	// sent counts a leader's messages; isBusy says that the latest one waits for its answer.
+	sent   int
+	isBusy bool
 	// heard is when it last answered.
 	heard float64
 	// calls counts the calls that wait for an answer.
@@ -77,7 +80,10 @@ func main() { lab.Run(begin) }
 func begin(node *lab.Node) lab.Server {
 	r := &Raft{Node: node, vote: vote{For: nobody}}
 	r.Load("vote", &r.vote)
-	for entry := (Entry{}); r.Load(strconv.Itoa(len(r.log)+1), &entry); entry = (Entry{}) {
+	if r.Load("snapshot", &r.snapshot) {
+		r.restore()
+	}
+	for entry := (Entry{}); r.Load(strconv.Itoa(r.lastIndex()+1), &entry); entry = (Entry{}) {
 		r.log = append(r.log, entry)
 	}
 	for id := range r.Servers {
@@ -87,6 +93,7 @@ func begin(node *lab.Node) lab.Server {
 	}
 	lab.Serve(node, "Raft.RequestVote", r.requestVote)
 	lab.Serve(node, "Raft.AppendEntries", r.appendEntries)
+	lab.Serve(node, "Raft.InstallSnapshot", r.installSnapshot)
 	r.restartElectionTimer()
 	return r
 }
@@ -99,14 +106,17 @@ func (r *Raft) setVote(term, candidate int) {
 	r.Save("vote", r.vote)
 }
 
-func (r *Raft) lastIndex() int { return len(r.log) }
+func (r *Raft) lastIndex() int { return r.snapshot.Index + len(r.log) }
 
-// termAt returns the term of the entry at an index, and 0 for the place before the first.
+// after returns the entries after an index, which is the snapshot's or later.
+func (r *Raft) after(index int) []Entry { return r.log[index-r.snapshot.Index:] }
+
+// termAt returns the term of the entry at an index; for all in the snapshot, that of its last.
 func (r *Raft) termAt(index int) int {
-	if index == 0 {
-		return 0
+	if index <= r.snapshot.Index {
+		return r.snapshot.Term
 	}
-	return r.log[index-1].Term
+	return r.after(index - 1)[0].Term
 }
 
 // write replaces the log from the index first on.
@@ -117,7 +127,7 @@ func (r *Raft) write(first int, entries []Entry) {
 	for i, entry := range entries {
 		r.Save(strconv.Itoa(first+i), entry)
 	}
-	r.log = append(r.log[:first-1], entries...)
+	r.log = append(r.log[:first-1-r.snapshot.Index], entries...)
 }
 
 // call calls a peer and waits for the answer, unless too many calls wait for it already.
@@ -140,6 +150,17 @@ func (r *Raft) observe(term int) {
 		r.setVote(term, nobody)
 		r.stepDown()
 	}
+}
+
+// follows returns whether a leader's term is current. If so, this server follows that leader.
+func (r *Raft) follows(term int) bool {
+	r.observe(term)
+	if term < r.vote.Term {
+		return false
+	}
+	r.role = follower
+	r.restartElectionTimer()
+	return true
 }
 
 func (r *Raft) stepDown() {

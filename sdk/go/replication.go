@@ -32,7 +32,7 @@ func (r *Raft) lead() {
 	r.StopTimer("election")
 	for _, peer := range r.peers {
 		peer.nextIndex, peer.matchIndex = r.lastIndex()+1, 0
-		peer.latest, peer.heard = nil, r.Now()
+		peer.isBusy, peer.heard = false, r.Now()
 	}
 	term := r.vote.Term
 	r.Go(func() {
@@ -53,7 +53,7 @@ func (r *Raft) Start(command lab.Command) (index, term int, leads bool) {
 	r.write(r.lastIndex()+1, []Entry{{r.vote.Term, command}})
 	r.commit()
 	for _, peer := range r.peers {
-		if peer.latest == nil {
+		if !peer.isBusy {
 			r.Go(func() { r.replicate(peer) })
 		}
 	}
@@ -64,44 +64,52 @@ func (r *Raft) Start(command lab.Command) (index, term int, leads bool) {
 func (r *Raft) replicate(peer *peer) {
 	term := r.vote.Term
 	for r.is(leader, term) {
-		before := peer.nextIndex - 1
-		last := min(r.lastIndex(), before+mostEntries)
-		if r.Now()-peer.heard > silence {
-			last = before
+		peer.sent++
+		peer.isBusy = true
+		number := peer.sent
+		var answered bool
+		switch {
+		case r.Now()-peer.heard > silence:
+			answered = r.sendEntries(peer, 0)
+		case peer.nextIndex <= r.snapshot.Index:
+			answered = r.sendSnapshot(peer)
+		default:
+			answered = r.sendEntries(peer, mostEntries)
 		}
-		entries := r.log[before:last]
-		args := &Append{term, r.Me, before, r.termAt(before), entries, r.committed}
-		peer.latest = args
-		var reply AppendReply
-		answered := r.call(peer, "Raft.AppendEntries", args, &reply)
-		r.observe(reply.Term)
-		if !r.is(leader, term) {
-			return
+		if peer.sent == number {
+			peer.isBusy = false
 		}
-		if peer.latest == args {
-			peer.latest = nil
-		}
-		if answered {
-			r.handleAppend(peer, args, reply)
-		}
-		if !answered || peer.latest != nil || peer.nextIndex > r.lastIndex() {
+		if !answered || peer.isBusy || peer.nextIndex > r.lastIndex() {
 			return
 		}
 	}
 }
 
-// handleAppend learns from an answer how far the log of a peer matches. Answers may come late and
-// in any order.
-func (r *Raft) handleAppend(peer *peer, args *Append, reply AppendReply) {
+// sendEntries sends a peer up to most entries, and returns whether the peer has answered. Answers
+// may come late and in any order.
+func (r *Raft) sendEntries(peer *peer, most int) bool {
+	before := max(peer.nextIndex-1, r.snapshot.Index)
+	entries := r.after(before)[:min(most, r.lastIndex()-before)]
+	args := Append{r.vote.Term, r.Me, before, r.termAt(before), entries, r.committed}
+	var reply AppendReply
+	answered := r.call(peer, "Raft.AppendEntries", args, &reply)
+	r.observe(reply.Term)
+	if !answered || !r.is(leader, args.Term) {
+		return answered
+	}
 	if reply.Success {
-		stored := args.PrevLogIndex + len(args.Entries)
-		if stored > peer.matchIndex {
-			peer.matchIndex, peer.nextIndex = stored, stored+1
-			r.commit()
-		}
-	} else if args.PrevLogIndex == peer.nextIndex-1 {
-		hint := min(reply.NextIndex, args.PrevLogIndex)
-		peer.nextIndex = max(hint, peer.matchIndex+1)
+		r.matches(peer, before+len(entries))
+	} else if before == peer.nextIndex-1 {
+		peer.nextIndex = max(min(reply.NextIndex, before), peer.matchIndex+1)
+	}
+	return true
+}
+
+// matches notes that a peer has this leader's log up to an index.
+func (r *Raft) matches(peer *peer, index int) {
+	if index > peer.matchIndex {
+		peer.matchIndex, peer.nextIndex = index, index+1
+		r.commit()
 	}
 }
 
@@ -121,26 +129,23 @@ func (r *Raft) commit() {
 func (r *Raft) commitUpTo(index int) {
 	for r.committed < index {
 		r.committed++
-		r.Apply(r.committed, r.log[r.committed-1].Command)
+		r.Apply(r.committed, r.after(r.committed - 1)[0].Command)
 	}
 }
 
 // appendEntries answers a leader.
 func (r *Raft) appendEntries(args Append) AppendReply {
-	r.observe(args.Term)
-	if args.Term < r.vote.Term {
+	if !r.follows(args.Term) {
 		return AppendReply{r.vote.Term, false, 0}
 	}
-	// The sender has won this term.
-	r.role = follower
-	r.restartElectionTimer()
 	before := args.PrevLogIndex
 	if before > r.lastIndex() {
 		return AppendReply{r.vote.Term, false, r.lastIndex() + 1}
 	}
-	if conflict := r.termAt(before); conflict != args.PrevLogTerm {
+	// Entries in the snapshot are committed, so they are the leader's, too.
+	if conflict := r.termAt(before); before >= r.snapshot.Index && conflict != args.PrevLogTerm {
 		first := before
-		for r.termAt(first-1) == conflict {
+		for first-1 > r.snapshot.Index && r.termAt(first-1) == conflict {
 			first--
 		}
 		return AppendReply{r.vote.Term, false, first}
@@ -156,6 +161,9 @@ func (r *Raft) appendEntries(args Append) AppendReply {
 func (r *Raft) store(before int, entries []Entry) {
 	for i, entry := range entries {
 		index := before + i + 1
+		if index <= r.snapshot.Index {
+			continue
+		}
 		if index > r.lastIndex() || r.termAt(index) != entry.Term {
 			r.write(index, entries[i:])
 			return

@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 
 import lab.Server;
 
-/** Raft, as in Figure 2 of the extended paper. Section numbers (§) are the paper's. */
+/** Raft, as in Figures 2 and 13 of the extended paper. Section numbers (§) are the paper's. */
 public final class Raft extends Server {
     // Times are in milliseconds.
 
@@ -41,8 +41,18 @@ public final class Raft extends Server {
         }
     }
 
+    /** An answer to a leader. */
+    private interface Reply {
+        int term();
+    }
+
     /** {@code nextIndex} is where the leader should go on. */
-    record AppendReply(int term, boolean success, int nextIndex) {}
+    record AppendReply(int term, boolean success, int nextIndex) implements Reply {}
+
+    record Install(
+            int term, int leaderId, int lastIncludedIndex, int lastIncludedTerm, String data) {}
+
+    record InstallReply(int term) implements Reply {}
 
     /** What this server knows of another one. */
     private static final class Peer {
@@ -53,7 +63,7 @@ public final class Raft extends Server {
         int nextIndex;
         int matchIndex;
         /** The leader's latest message, until it is answered: one at a time carries entries. */
-        Append underWay;
+        Object underWay;
         /** When it last answered. */
         double heard;
         /** Calls that wait for its answer. */
@@ -80,6 +90,9 @@ public final class Raft extends Server {
     protected void onBegin() {
         vote = load("vote", Vote.class).orElse(new Vote(0, null));
         log = new Log(this);
+        if (log.snapshot().index() > 0) {
+            restoreSnapshot();
+        }
         for (int id = 0; id < servers(); id++) {
             if (id != me()) {
                 peers.add(new Peer(id));
@@ -87,6 +100,7 @@ public final class Raft extends Server {
         }
         serve("Raft.RequestVote", Ballot.class, this::requestVote);
         serve("Raft.AppendEntries", Append.class, this::appendEntries);
+        serve("Raft.InstallSnapshot", Install.class, this::installSnapshot);
         restartElectionTimer();
     }
 
@@ -241,43 +255,56 @@ public final class Raft extends Server {
         return new Started(log.lastIndex(), vote.term());
     }
 
-    /** Sends a peer the entries that it lacks; without any, this is a heartbeat. */
+    /** Sends a peer the entries or the snapshot that it lacks, or else a heartbeat. */
     private void replicate(Peer peer) {
-        int before = peer.nextIndex - 1;
-        var entries = log.after(before, now() - peer.heard > SILENCE ? 0 : MOST_ENTRIES);
+        int most = now() - peer.heard > SILENCE ? 0 : MOST_ENTRIES;
+        if (peer.nextIndex <= log.snapshot().index() && most > 0) {
+            sendSnapshot(peer);
+            return;
+        }
+        int before = Math.max(peer.nextIndex - 1, log.snapshot().index());
         var message = new Append(
-                vote.term(), me(), before, log.termAt(before), entries, committed);
-        peer.underWay = message;
-        call(peer, "Raft.AppendEntries", message, AppendReply.class,
-                reply -> onAppended(peer, message, reply));
+                vote.term(), me(), before, log.termAt(before), log.after(before, most), committed);
+        transfer(peer, "Raft.AppendEntries", message, AppendReply.class, reply -> {
+            if (reply.success()) {
+                matches(peer, message.lastIndex());
+            } else if (before == peer.nextIndex - 1) {
+                peer.nextIndex = Math.max(Math.min(reply.nextIndex(), before), peer.matchIndex + 1);
+            }
+        });
     }
 
-    /** Answers may come late and in any order. */
-    private void onAppended(Peer peer, Append message, AppendReply reply) {
-        if (reply != null) {
-            observe(reply.term());
-        }
-        if (!is(Role.LEADER, message.term())) {
-            return;
-        }
-        if (peer.underWay == message) {
-            peer.underWay = null;
-        }
-        if (reply == null) {
-            return;
-        }
-        if (reply.success()) {
-            if (message.lastIndex() > peer.matchIndex) {
-                peer.matchIndex = message.lastIndex();
-                peer.nextIndex = peer.matchIndex + 1;
-                commit();
+    /**
+     * Sends a leader's message, and goes on until the peer has all entries. Answers may come late
+     * and in any order; {@code learn} gets those that come while this server leads the same term.
+     */
+    private <R extends Reply> void transfer(
+            Peer peer, String method, Object message, Class<R> type, Consumer<R> learn) {
+        int term = vote.term();
+        peer.underWay = message;
+        call(peer, method, message, type, reply -> {
+            if (peer.underWay == message) {
+                peer.underWay = null;
             }
-        } else if (message.prevLogIndex() == peer.nextIndex - 1) {
-            int hint = Math.min(reply.nextIndex(), message.prevLogIndex());
-            peer.nextIndex = Math.max(hint, peer.matchIndex + 1);
-        }
-        if (peer.underWay == null && peer.nextIndex <= log.lastIndex()) {
-            replicate(peer);
+            if (reply == null) {
+                return;
+            }
+            observe(reply.term());
+            if (is(Role.LEADER, term)) {
+                learn.accept(reply);
+                if (peer.underWay == null && peer.nextIndex <= log.lastIndex()) {
+                    replicate(peer);
+                }
+            }
+        });
+    }
+
+    /** A peer has this leader's log up to an index. */
+    private void matches(Peer peer, int index) {
+        if (index > peer.matchIndex) {
+            peer.matchIndex = index;
+            peer.nextIndex = index + 1;
+            commit();
         }
     }
 
@@ -304,23 +331,63 @@ public final class Raft extends Server {
 
     // A follower (§5.3)
 
-    private AppendReply appendEntries(Append message) {
-        observe(message.term());
-        if (message.term() < vote.term()) {
-            return new AppendReply(vote.term(), false, 0);
+    /** Whether a leader's term is current. If so, this server follows that leader. */
+    private boolean follows(int term) {
+        observe(term);
+        if (term < vote.term()) {
+            return false;
         }
-        // The sender has won this term.
         stepDown();
         restartElectionTimer();
+        return true;
+    }
+
+    private AppendReply appendEntries(Append message) {
+        if (!follows(message.term())) {
+            return new AppendReply(vote.term(), false, 0);
+        }
         int before = message.prevLogIndex();
         if (before > log.lastIndex()) {
             return new AppendReply(vote.term(), false, log.lastIndex() + 1);
         }
-        if (log.termAt(before) != message.prevLogTerm()) {
+        // Entries in the snapshot are committed, so they are the leader's, too.
+        if (before >= log.snapshot().index() && log.termAt(before) != message.prevLogTerm()) {
             return new AppendReply(vote.term(), false, log.firstOfTermAt(before));
         }
         log.store(before, message.entries());
         commitUpTo(Math.min(message.leaderCommit(), message.lastIndex()));
         return new AppendReply(vote.term(), true, message.lastIndex() + 1);
+    }
+
+    // Snapshots (§7)
+
+    @Override
+    protected void onSnapshot(int index, String data) {
+        if (index > log.snapshot().index()) {
+            log.compact(new Log.Snapshot(index, log.termAt(index), data));
+        }
+    }
+
+    private void sendSnapshot(Peer peer) {
+        var snapshot = log.snapshot();
+        var message = new Install(
+                vote.term(), me(), snapshot.index(), snapshot.term(), snapshot.data());
+        transfer(peer, "Raft.InstallSnapshot", message, InstallReply.class,
+                reply -> matches(peer, snapshot.index()));
+    }
+
+    /** A late snapshot would take the state machine back. */
+    private InstallReply installSnapshot(Install message) {
+        int index = message.lastIncludedIndex();
+        if (follows(message.term()) && index > committed) {
+            log.compact(new Log.Snapshot(index, message.lastIncludedTerm(), message.data()));
+            restoreSnapshot();
+        }
+        return new InstallReply(vote.term());
+    }
+
+    private void restoreSnapshot() {
+        committed = log.snapshot().index();
+        restore(committed, log.snapshot().data());
     }
 }

@@ -1,7 +1,21 @@
 // Package lab lets you write a server of a distributed-systems lab in Go.
 //
 // The grader starts one process for each server. Make the server in a function and give that to
-// [Run]:
+// [RunNode]. The test talks to it through [Node.Init], [OnCall] and [Node.Emit]:
+//
+//	func main() { lab.RunNode(begin) }
+//
+//	func begin(node *lab.Node) {
+//		lab.OnCall(node, func(message uint64) any {
+//			for peer := range node.Servers {
+//				node.Notify(peer, "Gossip.Hear", message)
+//			}
+//			return nil
+//		})
+//		lab.Receive(node, "Gossip.Hear", func(from int, message uint64) { node.Emit(message) })
+//	}
+//
+// A Raft is a [Server], and its function goes to [Run] instead:
 //
 //	func main() { lab.Run(begin) }
 //
@@ -42,17 +56,8 @@ import (
 	"runtime"
 )
 
-// A Server answers the clients of a cluster. Both methods may wait.
-type Server interface {
-	// Start asks for agreement on a command. It returns the index that the command will have in the
-	// log and the current term, or false if this server does not lead.
-	Start(command Command) (index, term int, leads bool)
-	// State returns the current term, and whether this server leads it.
-	State() (term int, leads bool)
-}
-
-// A Command is a number or a string, as JSON. Raft passes it on and does not look inside.
-type Command = json.RawMessage
+// NoServer is the sender of a message that comes from a client or from the test.
+const NoServer = -1
 
 // A Node is one life of one server: its place in the cluster, its clock, its network and its disk.
 // After a crash, a new life begins with what was saved.
@@ -63,21 +68,25 @@ type Node struct {
 	Servers int
 	// Random gives random numbers that depend on the run's seed alone.
 	Random *rand.Rand
+	// Kind names the contract that this server is to fulfil, for a lab that has several.
+	Kind string
 
-	now     float64
-	saved   map[string]json.RawMessage
-	server  Server
-	methods map[string]func(args json.RawMessage) any
-	calls   map[int]func(result json.RawMessage)
-	timers  map[string]func()
+	now float64
+	// first is the event init.
+	first *event
+	// handlers answer events by their type, and methods answer messages.
+	handlers, methods map[string]handler
+	machine           StateMachine
+	calls             map[int]func(result json.RawMessage)
+	timers            map[string]func()
 	// sent and slept count the calls and the waits with a time limit.
 	sent, slept int
 	turns       turns
 	actions     actions
 }
 
-// Run makes a server and lets it talk to the grader, until the process is ended.
-func Run(begin func(node *Node) Server) {
+// RunNode makes a server of any lab and lets it talk to the grader, until the process is ended.
+func RunNode(begin func(node *Node)) {
 	if in, err := os.Stdin.Stat(); err != nil || in.Mode()&os.ModeCharDevice != 0 {
 		fmt.Fprintln(os.Stderr, "This is a server for the grader: grader run --node PROGRAM")
 		os.Exit(2)
@@ -156,15 +165,33 @@ func (n *Node) call(to int, method string, args any, then func(result json.RawMe
 	n.sent++
 }
 
+// Notify sends a one-way message to a method of another server. No answer comes, and the message
+// may get lost.
+func (n *Node) Notify(to int, method string, args any) { n.actions.notify(to, method, args) }
+
 // Serve lets other servers call a method, such as "Raft.RequestVote". Use it before the function
-// that you gave to [Run] returns. Each call runs in a goroutine of its own and may wait.
+// that you gave to [Run] or [RunNode] returns. Each call runs in a goroutine of its own and may
+// wait. A reply of nil looks like a lost one; return struct{}{} if there is nothing to say.
 func Serve[Args, Reply any](n *Node, method string, handle func(args Args) Reply) {
+	ServeFrom(n, method, func(_ int, args Args) Reply { return handle(args) })
+}
+
+// ServeFrom is [Serve] for a handler that needs the number of the sender, or [NoServer].
+func ServeFrom[Args, Reply any](n *Node, method string, handle func(from int, args Args) Reply) {
 	n.actions.serve(method)
-	n.methods[method] = func(received json.RawMessage) any {
+	n.methods[method] = func(event *event) any {
 		var args Args
-		decode(method, received, &args)
-		return handle(args)
+		decode(method, event.Args, &args)
+		return handle(event.From, args)
 	}
+}
+
+// Receive is [ServeFrom] for a method without a reply, such as one that gets one-way messages.
+func Receive[Args any](n *Node, method string, handle func(from int, args Args)) {
+	ServeFrom(n, method, func(from int, args Args) struct{} {
+		handle(from, args)
+		return struct{}{}
+	})
 }
 
 // SetTimer sets the timer of this name anew: then runs in so many milliseconds, at least 0.1, once.
@@ -187,10 +214,16 @@ func (n *Node) StopTimer(name string) {
 func (n *Node) Save(key string, value any) { n.actions.save(key, value) }
 
 // Load reads what an earlier life saved under a key, and returns whether there is something.
-func (n *Node) Load(key string, value any) bool { return decode(key, n.saved[key], value) }
+func (n *Node) Load(key string, value any) bool { return decode(key, n.first.Saved[key], value) }
 
-// Apply hands a committed command to the state machine: each once, in the order of the log.
-func (n *Node) Apply(index int, command Command) { n.actions.apply(index, command) }
+// encode writes JSON. A value that has none is an error in the program, which ends.
+func encode(value any) json.RawMessage {
+	encoded, err := json.Marshal(value)
+	if err != nil {
+		panic(fmt.Sprintf("lab: cannot write %v: %v", value, err))
+	}
+	return encoded
+}
 
 // decode reads JSON, and returns whether there is some. Data of a wrong type is an error in the
 // program, which ends.

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-const start = `{"now":0,"type":"init","me":0,"servers":3,"seed":7,"saved":{"term":4}}`
+const start = `{"now":0,"type":"init","me":0,"servers":3,"seed":7,"saved":{"term":4},` +
+	`"kind":"count","init":{"Limit":9}}`
 
 type nobody struct{}
 
@@ -17,13 +18,13 @@ func (nobody) State() (int, bool)             { return 0, false }
 // told gives the events to a server, and returns the actions by which it answers each.
 func told(t *testing.T, begin func(node *Node), events ...string) [][]string {
 	t.Helper()
-	in := strings.NewReader(start + "\n" + strings.Join(events, "\n") + "\n")
-	var out bytes.Buffer
-	err := converse(in, &out, func(node *Node) Server {
+	raft := asRaft(func(node *Node) Server {
 		begin(node)
 		return nobody{}
 	})
-	if err != nil {
+	in := strings.NewReader(start + "\n" + strings.Join(events, "\n") + "\n")
+	var out bytes.Buffer
+	if err := converse(in, &out, raft); err != nil {
 		t.Fatal(err)
 	}
 	var answers [][]string
@@ -123,6 +124,42 @@ func TestEventsHaveHandlers(t *testing.T) {
 	expect(t, answers[2], `{"type":"save","key":"reply","value":3}`)
 	expect(t, answers[3], `{"type":"reply","id":1,"result":null}`)
 	expect(t, answers[4], `{"type":"reply","id":2,"result":{"leader":false,"term":0}}`)
+}
+
+func TestCallsHaveAnswersAndEvents(t *testing.T) {
+	begin := func(node *Node) {
+		var init struct{ Limit int }
+		node.Init(&init)
+		OnCall(node, func(call Variant) any {
+			if call.Name == "Limit" {
+				return Variant{node.Kind, init.Limit}
+			}
+			var amount uint64
+			call.Read(&amount)
+			node.Emit([]any{call, amount, Variant{Name: "Full"}})
+			return nil
+		})
+	}
+	answers := told(t, begin,
+		`{"now":1,"type":"call","id":0,"call":"Limit"}`,
+		`{"now":1,"type":"call","id":1,"call":{"Add":18446744073709551615}}`)
+	expect(t, answers[1], `{"type":"reply","id":0,"result":{"count":9}}`)
+	expect(t, answers[2],
+		`{"type":"emit","event":[{"Add":18446744073709551615},18446744073709551615,"Full"]}`,
+		`{"type":"reply","id":1,"result":null}`)
+}
+
+func TestOneWayMessagesHaveASenderAndNoReply(t *testing.T) {
+	begin := func(node *Node) {
+		Receive(node, "Lab.Hear", func(from, news int) { node.Notify(news, "Lab.Hear", from) })
+	}
+	answers := told(t, begin,
+		`{"now":1,"type":"message","from":0,"method":"Lab.Hear","args":2}`,
+		`{"now":1,"type":"message","id":0,"from":null,"method":"Lab.Hear","args":1}`)
+	expect(t, answers[1], `{"type":"send","to":2,"method":"Lab.Hear","args":0}`)
+	expect(t, answers[2],
+		`{"type":"send","to":1,"method":"Lab.Hear","args":-1}`,
+		`{"type":"reply","id":0,"result":{}}`)
 }
 
 func TestAConditionMustNotWait(t *testing.T) {

@@ -11,27 +11,42 @@ import (
 
 // event is what has happened. Each type of event has some of the fields.
 type event struct {
-	Type    string
-	Now     float64
-	ID      int
+	Type string
+	Now  float64
+	// ID is nil for an event that takes no answer.
+	ID      *int
+	Kind    string
 	Me      int
 	Servers int
 	Seed    uint64
 	Saved   map[string]json.RawMessage
+	Init    json.RawMessage
+	Call    json.RawMessage
+	From    int
 	Method  string
 	Args    json.RawMessage
 	Result  json.RawMessage
 	Name    string
-	Command Command
+
+	// Only Raft and the key/value service have these.
+	Command       Command
+	Index         int
+	Data          string
+	Role          string
+	SnapshotEvery int `json:"snapshot_every"`
 }
 
+// A handler returns the answer to an event. It may wait.
+type handler func(event *event) any
+
 // converse answers one event after the other, until there are no more.
-func converse(in io.Reader, out io.Writer, begin func(node *Node) Server) error {
+func converse(in io.Reader, out io.Writer, begin func(node *Node)) error {
 	node := &Node{
-		methods: map[string]func(json.RawMessage) any{},
-		calls:   map[int]func(json.RawMessage){},
-		timers:  map[string]func(){},
-		turns:   turns{over: make(chan struct{})},
+		handlers: map[string]handler{},
+		methods:  map[string]handler{},
+		calls:    map[int]func(json.RawMessage){},
+		timers:   map[string]func(){},
+		turns:    turns{over: make(chan struct{})},
 	}
 	lines := bufio.NewReader(in)
 	for {
@@ -39,12 +54,16 @@ func converse(in io.Reader, out io.Writer, begin func(node *Node) Server) error 
 		if err == io.EOF {
 			return nil
 		}
-		var event event
+		event := event{From: NoServer}
 		if err == nil {
 			err = json.Unmarshal(line, &event)
 		}
 		if err != nil {
 			return err
+		}
+		if event.Type == "call" && event.Call == nil {
+			// A call of the key/value service has its fields in the event itself.
+			event.Call = line
 		}
 		node.handle(&event, begin)
 		node.turns.run()
@@ -56,37 +75,40 @@ func converse(in io.Reader, out io.Writer, begin func(node *Node) Server) error 
 	}
 }
 
-func (n *Node) handle(event *event, begin func(node *Node) Server) {
+func (n *Node) handle(event *event, begin func(node *Node)) {
 	n.now = event.Now
 	switch event.Type {
 	case "init":
-		n.Me, n.Servers, n.saved = event.Me, event.Servers, event.Saved
+		n.Me, n.Servers, n.Kind, n.first = event.Me, event.Servers, event.Kind, event
 		n.Random = rand.New(rand.NewSource(int64(event.Seed)))
-		n.server = begin(n)
-	case "message":
-		n.Go(func() { n.actions.reply(event.ID, n.methods[event.Method](event.Args)) })
+		begin(n)
 	case "reply":
-		then := n.calls[event.ID]
-		delete(n.calls, event.ID)
+		then := n.calls[*event.ID]
+		delete(n.calls, *event.ID)
 		then(event.Result)
 	case "timer":
 		then := n.timers[event.Name]
 		delete(n.timers, event.Name)
 		then()
-	case "start":
-		n.Go(func() {
-			var result any
-			if index, term, leads := n.server.Start(event.Command); leads {
-				result = map[string]int{"index": index, "term": term}
-			}
-			n.actions.reply(event.ID, result)
-		})
-	case "state":
-		n.Go(func() {
-			term, leads := n.server.State()
-			n.actions.reply(event.ID, map[string]any{"term": term, "leader": leads})
-		})
+	case "message":
+		n.answer(event, n.methods[event.Method], "Serve for "+event.Method)
+	case "call":
+		n.answer(event, n.handlers["call"], "OnCall")
+	default:
+		n.answer(event, n.handlers[event.Type], "Run, which a Raft needs for "+event.Type)
 	}
+}
+
+// answer runs a handler in a goroutine. If there is none, missing names what would have set one.
+func (n *Node) answer(event *event, handle handler, missing string) {
+	if handle == nil {
+		panic("lab: the server has not called " + missing)
+	}
+	n.Go(func() {
+		if result := handle(event); event.ID != nil {
+			n.actions.reply(*event.ID, result)
+		}
+	})
 }
 
 // actions are what the grader is to do, one on each line.
@@ -97,11 +119,7 @@ type actions struct {
 // add adds an action; each %s in its format stands for a value, which becomes JSON.
 func (a *actions) add(format string, values ...any) {
 	for i, value := range values {
-		encoded, err := json.Marshal(value)
-		if err != nil {
-			panic(fmt.Sprintf("lab: cannot write %v: %v", value, err))
-		}
-		values[i] = encoded
+		values[i] = encode(value)
 	}
 	fmt.Fprintf(&a.text, format+"\n", values...)
 }
@@ -114,6 +132,10 @@ func (a *actions) send(id, to int, method string, args any) {
 	a.add(`{"type":"send","id":%s,"to":%s,"method":%s,"args":%s}`, id, to, method, args)
 }
 
+func (a *actions) notify(to int, method string, args any) {
+	a.add(`{"type":"send","to":%s,"method":%s,"args":%s}`, to, method, args)
+}
+
 func (a *actions) setTimer(name string, ms float64) {
 	a.add(`{"type":"timer","name":%s,"after":%s}`, name, ms)
 }
@@ -122,10 +144,6 @@ func (a *actions) stopTimer(name string) { a.add(`{"type":"timer","name":%s}`, n
 
 func (a *actions) save(key string, value any) {
 	a.add(`{"type":"save","key":%s,"value":%s}`, key, value)
-}
-
-func (a *actions) apply(index int, command Command) {
-	a.add(`{"type":"apply","index":%s,"command":%s}`, index, command)
 }
 
 func (a *actions) serve(method string) { a.add(`{"type":"serve","method":%s}`, method) }

@@ -46,7 +46,7 @@ func (t *turns) wait(until func() bool) {
 	for !until() {
 		g := t.running
 		if g == nil {
-			panic("lab: a condition, and the function given to Run, must not wait; use Node.Go")
+			panic("lab: a condition, and the function that begins, must not wait; use Node.Go")
 		}
 		g.until = until
 		t.waiting = append(t.waiting, g)

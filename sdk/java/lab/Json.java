@@ -5,9 +5,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
-/** Reads and writes JSON. */
-final class Json {
+/** Reads and writes JSON, for example for a command or a snapshot, which are strings. */
+public final class Json {
     /** The most values inside each other. The grader reads a few more. */
     private static final int DEEPEST = 100;
     private static final String DIGITS = "0123456789";
@@ -17,6 +18,18 @@ final class Json {
 
     private Json(String text) {
         this.text = text;
+    }
+
+    /** A value as JSON. {@link Node} says which values have that. */
+    public static String encode(Object value) {
+        var text = new StringBuilder();
+        write(value, text);
+        return text.toString();
+    }
+
+    /** The value of this class that a text in JSON stands for. */
+    public static <T> T decode(String text, Class<T> type) {
+        return Shape.as(type, read(text), "a text");
     }
 
     /**
@@ -183,7 +196,7 @@ final class Json {
                 "expected " + expected + " at character " + (at + 1) + " of " + text);
     }
 
-    /** Appends a value: a record, a list, or one that is neither and that {@link #read} returns. */
+    /** Appends a value: a record, an enum, or one that {@link #read} returns. */
     static void write(Object value, StringBuilder to) {
         write(value, to, 0);
     }
@@ -195,6 +208,21 @@ final class Json {
         }
         if (value instanceof String string) {
             quote(string, to);
+        } else if (value instanceof Enum<?> constant) {
+            quote(constant.name(), to);
+        } else if (value instanceof Variant variant) {
+            write(variant.plain(), to, depth + 1);
+        } else if (value instanceof Map<?, ?> map) {
+            // The order of some maps differs from one process to the next.
+            var sorted = new TreeMap<String, Object>();
+            map.forEach((key, element) -> sorted.put(String.valueOf(key), element));
+            char before = '{';
+            for (var entry : sorted.entrySet()) {
+                quote(entry.getKey(), to.append(before));
+                write(entry.getValue(), to.append(':'), depth + 1);
+                before = ',';
+            }
+            to.append(before == '{' ? "{}" : "}");
         } else if (value instanceof Record record) {
             char before = '{';
             for (var field : Shape.of(record.getClass()).fields()) {
@@ -214,7 +242,8 @@ final class Json {
             to.append(value);
         } else {
             throw new IllegalArgumentException("cannot write " + value + ", a "
-                    + value.getClass().getName() + "; use a record, a list, a string or a number");
+                    + value.getClass().getName()
+                    + "; use a record, a list, a map, a string or a number");
         }
     }
 

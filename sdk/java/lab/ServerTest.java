@@ -1,7 +1,9 @@
 package lab;
 
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -9,11 +11,16 @@ import java.util.function.Consumer;
 /** Tests of this package: {@code javac -encoding UTF-8 lab/*.java && java lab.ServerTest}. */
 final class ServerTest {
     private static final String BEGIN =
-            "{'now':0,'type':'init','me':0,'servers':3,'seed':7,'saved':{'term':4}}";
+            "{'now':0,'type':'init','me':0,'servers':3,'seed':7,'saved':{'term':4},"
+                    + "'kind':'count','init':{'left_side':9,'right_side':null}}";
 
     record Pair(int leftSide, Integer rightSide) {}
 
     record Pairs(List<Pair> pairs, double rate, Object command) {}
+
+    enum Colour { Red, Green }
+
+    record Table(Map<Integer, Colour> colours, Map<String, BigInteger> sums) {}
 
     /** A server that does something when it begins. */
     private static final class Told extends Server {
@@ -44,6 +51,8 @@ final class ServerTest {
         whatIsNoJsonIsRefused();
         recordsAreObjects();
         eventsHaveHandlers();
+        callsHaveAnswersAndEvents();
+        oneWayMessagesHaveASenderAndNoReply();
         timersRunOut();
         mistakesAreNamed();
         System.out.println("all tests passed");
@@ -53,9 +62,9 @@ final class ServerTest {
         for (var text : List.of(
                 "null", "[]", "[true,false,[0,-1]]", "''", "'a\\\\b\\u000a\\u001f/ü😀'",
                 "9223372036854775807", "18446744073709551615", "1.5", "-0.25", "1.0E-10")) {
-            expect(written(read(text)), json(text));
+            expect(Json.encode(read(text)), json(text));
         }
-        expect(written("\""), "\"\\\"\"");
+        expect(Json.encode("\""), "\"\\\"\"");
         expect(read(" [ 1 , 2.5e1 ] "), List.of(1L, 25.0));
         expect(read("'\\b\\f\\n\\r\\t\\/\\\"\\u20aC'"), "\b\f\n\r\t/\"€");
     }
@@ -67,19 +76,23 @@ final class ServerTest {
             fails("expected ", () -> read(text));
         }
         fails("at character 4 of [1,]", () -> read("[1,]"));
-        fails("cannot write NaN", () -> written(Double.NaN));
-        fails("cannot write [1], a java.util", () -> written(Set.of(1)));
+        fails("cannot write NaN", () -> Json.encode(Double.NaN));
+        fails("cannot write [1], a java.util", () -> Json.encode(Set.of(1)));
         var endless = new ArrayList<>();
         endless.add(endless);
-        fails("does a list contain itself?", () -> written(endless));
+        fails("does a list contain itself?", () -> Json.encode(endless));
     }
 
     private static void recordsAreObjects() {
         var pairs = new Pairs(List.of(new Pair(1, null), new Pair(2, 3)), 0.5, "x");
         var text = "{'pairs':[{'left_side':1,'right_side':null},{'left_side':2,'right_side':3}],"
                 + "'rate':0.5,'command':'x'}";
-        expect(written(pairs), json(text));
+        expect(Json.encode(pairs), json(text));
         expect(Shape.convert(read(text), Pairs.class, "a test"), pairs);
+        var table = new Table(Map.of(2, Colour.Red, 1, Colour.Green), Map.of("a", BigInteger.TEN));
+        text = json("{'colours':{'1':'Green','2':'Red'},'sums':{'a':10}}");
+        expect(Json.encode(table), text);
+        expect(Json.decode(text, Table.class), table);
     }
 
     private static void eventsHaveHandlers() {
@@ -111,6 +124,38 @@ final class ServerTest {
                 "{'type':'reply','id':9,'result':null}");
         tell(server, "{'now':2,'type':'state','id':10}",
                 "{'type':'reply','id':10,'result':{'term':2,'leader':true}}");
+    }
+
+    private static void callsHaveAnswersAndEvents() {
+        var server = new Told(it -> it.receiveCalls(Variant.class, call -> {
+            if (call.args().name().equals("Limit")) {
+                call.reply(new Variant(it.contract(), it.init(Pair.class).leftSide()));
+            } else {
+                it.emit(List.of(call.args().data(int.class), new Variant("Full", null)));
+                it.setTimer("later", 1, () -> call.reply(null));
+            }
+        }));
+        tell(server, BEGIN);
+        tell(server, "{'now':1,'type':'call','id':0,'call':{'Add':5}}",
+                "{'type':'emit','event':[5,'Full']}",
+                "{'type':'timer','name':'later','after':1.0}");
+        tell(server, "{'now':1,'type':'call','id':1,'call':'Limit'}",
+                "{'type':'reply','id':1,'result':{'count':9}}");
+        tell(server, "{'now':2,'type':'timer','name':'later'}",
+                "{'type':'reply','id':0,'result':null}");
+    }
+
+    private static void oneWayMessagesHaveASenderAndNoReply() {
+        var server = new Told(it -> it.receive("Lab.Hear", int.class, message -> {
+            it.send(message.args(), "Lab.Hear", message.from());
+            message.reply(true);
+        }));
+        tell(server, BEGIN, "{'type':'serve','method':'Lab.Hear'}");
+        tell(server, "{'now':1,'type':'message','from':0,'method':'Lab.Hear','args':2}",
+                "{'type':'send','to':2,'method':'Lab.Hear','args':0}");
+        tell(server, "{'now':1,'type':'message','id':0,'from':null,'method':'Lab.Hear','args':1}",
+                "{'type':'send','to':1,'method':'Lab.Hear','args':null}",
+                "{'type':'reply','id':0,'result':true}");
     }
 
     private static void timersRunOut() {
@@ -147,19 +192,17 @@ final class ServerTest {
         return Json.read(json(text));
     }
 
-    private static String written(Object value) {
-        var text = new StringBuilder();
-        Json.write(value, text);
-        return text.toString();
-    }
-
     /** The server answers the event by these actions. */
     private static void tell(Server server, String event, String... actions) {
         var expected = new StringBuilder();
         for (var action : actions) {
             expected.append(json(action)).append('\n');
         }
-        expect(server.answer(json(event)), expected + json("{'type':'done'}\n"));
+        var read = (Map<?, ?>) read(event);
+        if (event.equals(BEGIN)) {
+            server.knowing(read);
+        }
+        expect(server.answerTo(read), expected + json("{'type':'done'}\n"));
     }
 
     private static void expect(Object got, Object wanted) {

@@ -4,10 +4,12 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /** How the records of a class look in JSON: the component {@code leaderId} is {@code leader_id}. */
 record Shape(Constructor<?> constructor, List<Field> fields) {
@@ -65,13 +67,29 @@ record Shape(Constructor<?> constructor, List<Field> fields) {
         return changed.toString();
     }
 
+    /** {@link #convert} for a class. */
+    @SuppressWarnings("unchecked")
+    static <T> T as(Class<T> type, Object value, String what) {
+        return (T) convert(value, type, what);
+    }
+
     /** What was read from JSON, as a value of this type; {@code what} names it in errors. */
     static Object convert(Object value, Type type, Object what) {
         if (value == null && !(type instanceof Class<?> of && of.isPrimitive())) {
             return null;
         }
-        if (value instanceof Map<?, ?> map && type instanceof Class<?> of && of.isRecord()) {
+        if (value instanceof Map<?, ?> map && type instanceof Class<?> of && of.isRecord()
+                && of != Variant.class) {
             return of(of).make(map);
+        }
+        if (value instanceof Map<?, ?> map && type instanceof ParameterizedType of
+                && of.getRawType() == Map.class) {
+            var types = of.getActualTypeArguments();
+            var entries = new TreeMap<>();
+            map.forEach((key, element) -> entries.put(
+                    convert(isNumber(types[0]) ? Json.read((String) key) : key, types[0], what),
+                    convert(element, types[1], what)));
+            return entries;
         }
         if (value instanceof List<?> list && type instanceof ParameterizedType of
                 && of.getRawType() == List.class) {
@@ -84,6 +102,11 @@ record Shape(Constructor<?> constructor, List<Field> fields) {
         Object fitting = switch (type.getTypeName()) {
             case "java.lang.Object" -> value;
             case "java.lang.String" -> value instanceof String ? value : null;
+            case "java.util.List" -> value instanceof List ? value : null;
+            case "java.util.Map" -> value instanceof Map ? value : null;
+            case "lab.Variant" -> Variant.of(value);
+            case "java.math.BigInteger" -> value instanceof Long || value instanceof BigInteger
+                    ? new BigInteger(value.toString()) : null;
             case "boolean", "java.lang.Boolean" -> value instanceof Boolean ? value : null;
             case "long", "java.lang.Long" -> value instanceof Long ? value : null;
             case "int", "java.lang.Integer" ->
@@ -91,13 +114,29 @@ record Shape(Constructor<?> constructor, List<Field> fields) {
                             ? (Object) number.intValue() : null;
             case "double", "java.lang.Double" ->
                     value instanceof Number number ? (Object) number.doubleValue() : null;
-            default -> null;
+            default -> constant(type, value);
         };
         if (fitting == null) {
             throw new IllegalArgumentException(
                     what + ": expected " + type.getTypeName() + ", not " + value);
         }
         return fitting;
+    }
+
+    private static boolean isNumber(Type type) {
+        return type instanceof Class<?> of && Number.class.isAssignableFrom(of);
+    }
+
+    /** The constant of an enum that has this name; null if there is none. */
+    private static Object constant(Type type, Object name) {
+        if (type instanceof Class<?> of && of.isEnum()) {
+            for (var constant : of.getEnumConstants()) {
+                if (((Enum<?>) constant).name().equals(name)) {
+                    return constant;
+                }
+            }
+        }
+        return null;
     }
 
     private Object make(Map<?, ?> values) {

@@ -1,0 +1,17 @@
+import lab.Kv;
+import lab.Node;
+import lab.Request;
+
+/** A client to be written. Its number is {@code me()}, and it gets one call at a time. */
+final class KvClient extends Node {
+    @Override
+    protected void onBegin() {
+        receiveCalls(Kv.Call.class, this::call);
+    }
+
+    private void call(Request<Kv.Call> call) {
+        // `send` "Kv.Execute" to one server after the other, until one has done it. Then answer
+        // with `call.reply`: for a get the value, or "" for a key that has none.
+        throw new UnsupportedOperationException("not written yet: " + call.args().op());
+    }
+}
