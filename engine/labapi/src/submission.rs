@@ -20,8 +20,10 @@ pub type Launcher = Arc<dyn Fn(Launch) -> Arc<dyn Process> + Send + Sync>;
 /// [`Submission::provide`].
 pub type Program = Arc<dyn Fn(&str, OwnedFd) -> Result<(), Error> + Send + Sync>;
 
-/// The solutions of one package, by the [kinds](Contract::KIND) of their contracts. A package's
-/// `submission()` function returns it.
+/// The solutions of one package, by the [kinds](Contract::KIND) of their contracts.
+///
+/// A package's `submission()` function returns a `contracts::Submission`. That type has the same
+/// [`new`](Self::new) and [`implement`](Self::implement), and becomes this one with `.into()`.
 ///
 /// ```
 /// # use std::sync::Arc;
@@ -35,10 +37,9 @@ pub type Program = Arc<dyn Fn(&str, OwnedFd) -> Result<(), Error> + Send + Sync>
 ///     }
 /// }
 ///
-/// pub fn submission() -> Submission {
-///     Submission::new("ann").implement::<Counter, _>(|first, _env| Arc::new(Stuck(first)))
-/// }
-/// assert!(submission().has(Counter::KIND));
+/// let make = |first, _env| Arc::new(Stuck(first));
+/// let submission = Submission::new("ann").implement::<Counter, _>(make);
+/// assert!(submission.has(Counter::KIND));
 /// ```
 #[derive(Clone)]
 pub struct Submission {

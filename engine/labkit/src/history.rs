@@ -32,54 +32,92 @@
 //!
 //! # With your own model
 //!
-//! ```
-//! use labkit::history::{Model, Recorder};
-//!
-//! /// Hands out the numbers 0, 1, 2, …
-//! struct Tickets;
-//!
-//! impl Model for Tickets {
-//!     type Call = ();
-//!     type Answer = u64;
-//!     type State = u64;
-//!
-//!     fn new(_: &[(&(), &u64)]) -> Self {
-//!         Self
-//!     }
-//!
-//!     fn initial(&self) -> u64 {
-//!         0
-//!     }
-//!
-//!     fn step(&self, next: &u64, _: &(), answer: Option<&u64>) -> Option<u64> {
-//!         answer.is_none_or(|ticket| ticket == next).then_some(next + 1)
-//!     }
-//!
-//!     fn describe_operation(_: &(), answer: Option<&u64>) -> String {
-//!         answer.map_or("draw".into(), |ticket| format!("draw of {ticket}"))
-//!     }
-//! }
-//!
-//! # let failure = labkit::doctest::failure(|ctx| {
-//! let history = Recorder::<Tickets>::new();
-//! history.call(1, (), || Some(0_u64));
-//! history.call(2, (), || Some(0_u64));
-//! history.check(ctx)
-//! # });
-//! assert!(failure.message.starts_with("client 2 made the draw of 0"));
-//! ```
+//! Implement [`Model`], whose page has an example.
 
 use std::fmt;
 
 use labrt::{trace, world};
 use linearizability::{History, Unit, Verdict};
-#[doc(inline)]
-pub use linearizability::{Model, kv, register};
 use protocol::trace::TraceEvent;
 
 use crate::bookkeeping::Lock;
 use crate::cluster::ServerId;
 use crate::{Context, Failure, FailureKind, Limit, PropertyCheck, Result, expect};
+
+/// The rules that a [`Recorder`] checks a history against.
+///
+/// ```
+/// use labkit::history::{Model, Recorder};
+///
+/// /// Hands out the numbers 0, 1, 2, …
+/// struct Tickets;
+///
+/// impl Model for Tickets {
+///     type Call = ();
+///     type Answer = u64;
+///     type State = u64;
+///
+///     fn new(_: &[(&(), &u64)]) -> Self {
+///         Self
+///     }
+///
+///     fn initial(&self) -> u64 {
+///         0
+///     }
+///
+///     fn step(&self, next: &u64, _: &(), answer: Option<&u64>) -> Option<u64> {
+///         answer.is_none_or(|ticket| ticket == next).then_some(next + 1)
+///     }
+///
+///     fn describe_operation(_: &(), answer: Option<&u64>) -> String {
+///         answer.map_or("draw".into(), |ticket| format!("draw of {ticket}"))
+///     }
+/// }
+///
+/// # let failure = labkit::doctest::failure(|ctx| {
+/// let history = Recorder::<Tickets>::new();
+/// history.call(1, (), || Some(0_u64));
+/// history.call(2, (), || Some(0_u64));
+/// history.check(ctx)
+/// # });
+/// assert!(failure.message.starts_with("client 2 made the draw of 0"));
+/// ```
+///
+#[doc(inline)]
+pub use linearizability::Model;
+/// The ready model of a key/value store.
+///
+/// ```
+/// use labkit::history::{Recorder, kv::Call, kv::Kv};
+///
+/// # labkit::doctest::run(|ctx| {
+/// let history = Recorder::<Kv>::new();
+/// history.call(0, Call::put("x", "a"), || Some(""));
+/// history.call(1, Call::append("x", "b"), || Some(""));
+/// history.call(0, Call::get("x"), || Some("ab"));
+/// history.check(ctx)?;
+/// # Ok(()) });
+/// ```
+///
+#[doc(inline)]
+pub use linearizability::kv;
+/// The ready model of a register.
+///
+/// ```
+/// use labkit::history::Recorder;
+/// use labkit::history::register::{Action, Answer, Call, Register, Value};
+///
+/// # labkit::doctest::run(|ctx| {
+/// let history = Recorder::<Register>::new();
+/// let claim = |id| Call { key: "lock".into(), action: Action::Cas(Value::Nil, Value::Int(id)) };
+/// history.call(0, claim(0), || Some(Answer::Done));
+/// history.call(1, claim(1), || Some(Answer::Differs));
+/// history.check(ctx)?;
+/// # Ok(()) });
+/// ```
+///
+#[doc(inline)]
+pub use linearizability::register;
 
 /// The property's name in reports.
 const PROPERTY: &str = "linearizability";

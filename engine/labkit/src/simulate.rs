@@ -15,6 +15,8 @@ use crate::{Context, Failure, Result, Test};
 /// the default network, the defaults of all [`Limit`](crate::Limit)s, and 120 simulated seconds. A
 /// panic or a deadlock is returned as a failure, too.
 ///
+/// For a package's own function, pass `|| reference::submission().into()`.
+///
 /// ```
 /// # use labkit::doctest::submission as reference;
 /// use labkit::{FailureKind, simulate};

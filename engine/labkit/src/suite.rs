@@ -138,6 +138,12 @@ pub struct Suite {
     /// a suite that measures time exactly; threads still run in a random order.
     pub delays: bool,
     /// How much of the machine a run takes on the real clock.
+    ///
+    /// ```
+    /// use labkit::{Suite, Weight};
+    ///
+    /// const STRESS: Suite = Suite { effort: Weight::Heavy, ..Suite::DEFAULT };
+    /// ```
     #[doc(alias = "weight")]
     pub effort: Weight,
     /// Whether its tests start processes of the submission themselves, as those of MapReduce do. No
