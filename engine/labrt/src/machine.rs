@@ -1,4 +1,4 @@
-//! The machine of a server: it can be paused, and its clock can drift.
+//! The machine of a server: it can be paused or crash, and its clock can drift.
 //!
 //! A thread runs on the machine of the [server](crate::thread::Builder::server) that it belongs
 //! to. A thread of no server has the world's clock and is never paused. Only a simulated world has
@@ -23,7 +23,8 @@ use crate::time::{Duration, MAX_DRIFT_PERCENT};
 use crate::world;
 
 /// Stops all threads of `server`, also those that start later, until [`resume`]. They keep their
-/// locks, and their clock goes on. It is no point of choice.
+/// locks, and their clock goes on. The pause is not counted in how long they have waited. It is no
+/// point of choice.
 pub fn pause(server: &str) {
     if let Current::Sim(sim) = context::current() {
         sim.pause_machine(server);
@@ -34,6 +35,15 @@ pub fn pause(server: &str) {
 pub fn resume(server: &str) {
     if let Current::Sim(sim) = context::current() {
         sim.resume_machine(server);
+    }
+}
+
+/// Marks the threads that `server` has now, and those that they start, as those of a crashed
+/// server. They go on, but no warning names them, and no list of threads has them unless a living
+/// thread waits for one of their locks. It is no point of choice.
+pub fn crash(server: &str) {
+    if let Current::Sim(sim) = context::current() {
+        sim.crash_machine(server);
     }
 }
 

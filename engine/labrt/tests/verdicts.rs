@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use common::{line_of, verdict_of, verdict_with};
 use labrt::channel::{Receiver, bounded, unbounded};
+use labrt::machine;
 use labrt::sync::atomic::{AtomicBool, Ordering};
 use labrt::sync::{Condvar, Mutex, MutexGuard, RwLock, Slot};
 use labrt::thread::{self, Builder, JoinHandle};
@@ -477,6 +478,52 @@ fn long_waits_for_a_lock_are_noted() {
     };
     assert!(has("waiter waited 7.", "which short held"), "{notes:#?}");
     assert!(has("long has waited ", "; 1 thread waits for that lock"), "{notes:#?}");
+}
+
+/// The notes and the threads of a world in which `server 0` has one thread that holds a lock for
+/// `held_s` seconds and one that wants it, and in which `fault` is done after a second.
+fn notes_after(held_s: u64, fault: fn()) -> (Vec<String>, Vec<String>) {
+    let outcome = world::run(Config::sim(1), move || {
+        let lock = Arc::new(Mutex::new(()));
+        for (name, seconds) in [("holder", held_s), ("waiter", 0)] {
+            let lock = Arc::clone(&lock);
+            Builder::new().server("server 0").name(name).spawn(move || {
+                let _guard = lock.lock();
+                thread::sleep(Duration::from_secs(seconds));
+            });
+            thread::sleep(Duration::from_millis(500));
+        }
+        fault();
+        thread::sleep(Duration::from_secs(20));
+        labrt::waits::here().into_iter().map(|thread| thread.name).collect()
+    });
+    (outcome.stats.notes.clone(), outcome.returned().unwrap())
+}
+
+#[test]
+fn a_pause_is_no_wait_for_a_lock() {
+    let for_a_minute = || {
+        machine::pause("server 0");
+        thread::sleep(Duration::from_secs(60));
+        machine::resume("server 0");
+    };
+    assert_eq!(notes_after(2, for_a_minute).0, [""; 0]);
+    assert_eq!(notes_after(2, || machine::pause("server 0")).0, [""; 0]);
+    let (notes, _) = notes_after(70, for_a_minute);
+    assert!(notes[0].starts_with("server 0/waiter waited 9.5 s for a lock"), "{notes:#?}");
+}
+
+#[test]
+fn only_waits_before_a_crash_are_noted() {
+    for held_s in [10, 3600] {
+        let (notes, threads) = notes_after(held_s, || machine::crash("server 0"));
+        assert_eq!((notes, threads), (vec![], vec!["main".to_owned()]));
+    }
+    let (notes, _) = notes_after(3600, || {
+        thread::sleep(Duration::from_secs(6));
+        machine::crash("server 0");
+    });
+    assert!(notes[0].starts_with("server 0/holder has waited 7.0 s"), "{notes:#?}");
 }
 
 /// Would take the whole test process down.

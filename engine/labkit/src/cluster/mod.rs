@@ -328,6 +328,9 @@ impl<S: Servers> Cluster<S> {
         if let Some(instance) = instance {
             S::stop(self, life, instance);
         }
+        if event == TraceEvent::Crash {
+            labrt::machine::crash(&self.name(server));
+        }
     }
 
     /// Takes a disconnected life off the network.

@@ -30,8 +30,17 @@ impl Core {
     }
 
     /// The threads and what each is doing, in order of creation; only those of `group`, if given.
+    /// Without a group, those of crashed servers are left out unless they hold up a living one.
     pub(super) fn threads(&self, group: Option<&Group>) -> Vec<Thread> {
-        self.members(group).map(|task| deadlock::thread(task, self)).collect()
+        let is_held_up = |task: &Task| {
+            let Status::Blocked(WaitFor::Lock(lock)) = task.status else { return false };
+            let holds = self.locks.get(lock).holds().iter();
+            !task.is_crashed
+                && holds.filter_map(|hold| self.tasks.alive(hold.task)).any(|it| it.is_crashed)
+        };
+        let takes_crashed = group.is_some() || self.members(None).any(is_held_up);
+        let tasks = self.members(group).filter(|task| takes_crashed || !task.is_crashed);
+        tasks.map(|task| deadlock::thread(task, self)).collect()
     }
 
     /// The tasks of `group`, or all tasks, in order of creation.
@@ -110,7 +119,7 @@ impl Core {
     pub(super) fn note_long_wait(&mut self, slot: Slot) {
         let task = self.tasks.get(slot);
         let waited = self.now - task.since;
-        if waited >= LONG_WAIT_NS {
+        if waited >= LONG_WAIT_NS && !task.is_crashed {
             let holder = self.tasks.get(self.slot).label();
             self.note(format!(
                 "{} waited {:.1} s for a lock at {}, which {holder} held",
@@ -121,12 +130,15 @@ impl Core {
         }
     }
 
-    /// Notes who holds locks that others have wanted for very long when the world ends.
-    pub(super) fn note_threads_that_wait_long(&mut self) {
+    /// Notes who holds locks that others have wanted for very long, when the world ends or when
+    /// `server` crashes.
+    pub(super) fn note_threads_that_wait_long(&mut self, server: Option<&str>) {
+        self.discount_pauses();
         let wanted: Vec<u32> = self
             .tasks
             .by_age()
             .into_iter()
+            .filter(|task| !task.is_crashed && server.is_none_or(|server| task.is_of(server)))
             .filter(|task| self.now - task.since >= LONG_WAIT_NS)
             .filter_map(|task| match task.status {
                 Status::Blocked(WaitFor::Lock(lock)) => Some(lock),

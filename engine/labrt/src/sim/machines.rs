@@ -14,6 +14,8 @@ pub(super) struct Machine {
     clock: Clock,
     /// While it is paused: its threads that are ready to run.
     parked: Option<Vec<Slot>>,
+    /// The world's time at which its last pause began.
+    paused_at: u64,
 }
 
 /// A clock that showed `local` at the world's time `world`, and has run at one rate since.
@@ -80,12 +82,22 @@ impl Core {
         parked.map(|parked| parked.push(slot)).is_some()
     }
 
+    /// Takes the pauses that still last out of the waits of their machines' threads.
+    pub(super) fn discount_pauses(&mut self) {
+        for machine in self.machines.iter_mut().filter(|it| it.parked.is_some()) {
+            let paused_at = std::mem::replace(&mut machine.paused_at, self.now);
+            for task in self.tasks.iter_mut().filter(|task| task.is_of(&machine.server)) {
+                task.discount(paused_at, self.now);
+            }
+        }
+    }
+
     /// The place of the machine of `server`, which is added if it is new.
     fn machine(&mut self, server: &str) -> usize {
         let known = self.machines.iter().position(|machine| *machine.server == *server);
         known.unwrap_or_else(|| {
             let server = server.into();
-            self.machines.push(Machine { server, clock: Clock::EXACT, parked: None });
+            self.machines.push(Machine { server, clock: Clock::EXACT, parked: None, paused_at: 0 });
             self.machines.len() - 1
         })
     }
@@ -102,14 +114,27 @@ impl Sim {
     pub(crate) fn pause_machine(&self, server: &str) {
         let mut core = self.core.borrow_mut();
         let machine = core.machine(server);
-        core.machines[machine].parked.get_or_insert_default();
+        if core.machines[machine].parked.is_none() {
+            core.machines[machine].parked = Some(Vec::new());
+            core.machines[machine].paused_at = core.now;
+        }
     }
 
     pub(crate) fn resume_machine(&self, server: &str) {
         let mut core = self.core.borrow_mut();
         let machine = core.machine(server);
+        core.discount_pauses();
         for slot in core.machines[machine].parked.take().unwrap_or_default() {
             core.policy.ready(slot);
+        }
+    }
+
+    pub(crate) fn crash_machine(&self, server: &str) {
+        let mut core = self.core.borrow_mut();
+        // A long wait before the crash is the server's own doing.
+        core.note_threads_that_wait_long(Some(server));
+        for task in core.tasks.iter_mut().filter(|task| task.is_of(server)) {
+            task.is_crashed = true;
         }
     }
 

@@ -201,7 +201,9 @@ impl Sim {
     pub(crate) fn set_server(&self, server: Option<Arc<str>>) -> Option<Arc<str>> {
         let before = {
             let core = &mut *self.core.borrow_mut();
-            std::mem::replace(&mut core.tasks.get_mut(core.slot).server, server)
+            let task = core.tasks.get_mut(core.slot);
+            task.is_crashed = false;
+            std::mem::replace(&mut task.server, server)
         };
         self.wait_while_paused();
         before
@@ -222,14 +224,16 @@ impl Sim {
         at: &'static Location<'static>,
         job: Job,
     ) -> TaskRef {
-        {
+        let is_crashed = {
             let core = self.core.borrow();
             let starter = core.tasks.get(core.slot);
             identity.server = identity.server.or_else(|| starter.server.clone());
             identity.group = identity.group.or_else(|| starter.group.clone());
-        }
+            starter.is_crashed && identity.server == starter.server
+        };
         match self.add_thread(identity, at, job) {
             Ok(task) => {
+                self.core.borrow_mut().tasks.get_mut(task.slot).is_crashed = is_crashed;
                 self.point(trace::SPAWN, task.ordinal, 0, at);
                 task
             }

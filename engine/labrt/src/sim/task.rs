@@ -113,12 +113,14 @@ pub(crate) struct Task {
     /// Counts waits; the current or next one has this number.
     pub(crate) wait: u32,
     pub(crate) woken: Woken,
-    /// When the current wait began, in virtual nanoseconds.
+    /// When the current wait began, in virtual nanoseconds; later by the pauses of its machine.
     pub(crate) since: u64,
     /// The deadline of its last wait that had one, in virtual nanoseconds on its own clock.
     pub(crate) deadline: u64,
     /// Whether it is [off its machine](crate::machine::outside).
     pub(crate) is_outside: bool,
+    /// Whether it is left over from a server that has [crashed](crate::machine::crash).
+    pub(crate) is_crashed: bool,
     /// Where the thread last called into labrt.
     pub(crate) at: &'static Location<'static>,
     /// The thread's stack, while it sleeps by the standard library.
@@ -140,6 +142,16 @@ pub(crate) struct Task {
 }
 
 impl Task {
+    /// Whether the thread belongs to `server`.
+    pub(crate) fn is_of(&self, server: &str) -> bool {
+        self.server.as_deref() == Some(server)
+    }
+
+    /// Takes the time `from` one virtual nanosecond up `to` another out of the current wait.
+    pub(crate) fn discount(&mut self, from: u64, to: u64) {
+        self.since += to.saturating_sub(from.max(self.since));
+    }
+
     /// The thread's name for people: `server 2/ticker`, `main`, `thread 7`.
     pub(crate) fn label(&self) -> String {
         self.name().to_string()
@@ -205,6 +217,7 @@ impl Tasks {
             since: 0,
             deadline: 0,
             is_outside: false,
+            is_crashed: false,
             at,
             stack: None,
             steps: 0,
@@ -288,6 +301,11 @@ impl Tasks {
     /// How many threads live.
     pub(crate) fn live(&self) -> usize {
         self.live
+    }
+
+    /// The living threads, in any order.
+    pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Task> {
+        self.slots.iter_mut().filter(|task| task.status != Status::Free)
     }
 
     /// The living threads, in order of creation.

@@ -40,8 +40,6 @@ fn after_many_clients(service: &Service) -> Result {
 
     cluster.step(2);
     if world::clock() == Clock::Sim {
-        // A server that is paused at work would be warned of a lock that is held for a minute.
-        thread::sleep(Duration::from_millis(50));
         cluster.servers().for_each(|server| cluster.pause(server));
         thread::sleep(Duration::from_secs(61));
         cluster.servers().for_each(|server| cluster.resume(server));
