@@ -15,7 +15,7 @@ use labrt::waits::Thread;
 use protocol::node::{Call, Value};
 use protocol::{Failure, FailureKind};
 
-use crate::{Contract, Env, Events, Object, Persister, Process, decode, encode, logged};
+use crate::{Contract, Env, Events, Object, Persister, Process, decode, encode, encoding, logged};
 
 /// An object that is to be made, with its contract's types as bytes.
 pub struct Launch {
@@ -77,9 +77,13 @@ const SAME_TYPES: &str = "test and solution have the same contract";
 pub(crate) fn factory<C: Contract>(
     make: impl Fn(C::Init, Env<C::Event>) -> Arc<dyn Object<C>> + Send + Sync + 'static,
 ) -> Factory {
-    Arc::new(move |Launch { init, peers, storage, events, .. }| {
+    Arc::new(move |Launch { name, init, peers, storage, events, .. }| {
         let peers = peers.into_iter().map(|peer| peer.describing(C::DESCRIBED)).collect();
-        let events = Events::new(move |event| _ = events(encode(&event)));
+        let events = Events::new(move |event| {
+            if !events(encode(&event)) {
+                broke(&name, &encoding::refusal::<C::Event>("an event"));
+            }
+        });
         Arc::new(make(decode(&init).expect(SAME_TYPES), Env { peers, storage, events }))
     })
 }
@@ -188,12 +192,17 @@ impl Process for Host {
     }
 
     fn broke(&self, why: &str) -> ! {
-        // A panic on the test's thread would be taken for a mistake of the suite.
-        let message = format!("{} broke its contract: {why}", self.name);
-        labrt::world::end(Failure::new(FailureKind::Crash, message))
+        broke(&self.name, why)
     }
 
     fn end(&self) {}
+}
+
+/// Ends the run, since the object `name` has broken its contract.
+fn broke(name: &str, why: &str) -> ! {
+    // A panic on the test's thread would be taken for a mistake of the suite.
+    let message = format!("{name} broke its contract: {why}");
+    labrt::world::end(Failure::new(FailureKind::Crash, message))
 }
 
 /// Removes the places in code that hosts a submission: they tell its author nothing.

@@ -9,7 +9,7 @@ use labrt::time::Duration;
 use labrt::waits::Thread;
 use protocol::node::{Call, Value};
 
-use crate::{Contract, decode, encode};
+use crate::{Contract, decode, encoding};
 
 /// Where an object lives: beside the test, or in a node.
 #[doc(hidden)]
@@ -105,13 +105,14 @@ impl<C: Contract> Instance<C> {
     /// # });
     /// ```
     pub fn tell(&self, call: &C::Call) {
-        self.process.tell(Call::Object(encode(call).into()));
+        self.process.tell(Call::Object(encoding::of_test(call).into()));
     }
 
     fn answer(&self, call: &C::Call, timeout: Option<Duration>) -> Option<C::Answer> {
-        let value = self.process.call(Call::Object(encode(call).into()), timeout)?;
+        let value = self.process.call(Call::Object(encoding::of_test(call).into()), timeout)?;
         let Value::Answer(answer) = &value else { self.unexpected(&value) };
-        Some(decode(answer).unwrap_or_else(|| self.contract_violated("an answer does not decode")))
+        let why = || encoding::refusal::<C::Answer>("an answer");
+        Some(decode(answer).unwrap_or_else(|| self.contract_violated(&why())))
     }
 
     /// Ends the run with a failure of the submission, because `answer` does not fit the call that

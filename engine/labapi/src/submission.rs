@@ -9,7 +9,7 @@ use std::sync::Arc;
 use labrt::thread;
 
 use crate::host::{self, Factory, Host, Launch};
-use crate::{Contract, Env, Error, Instance, Object, Process, decode, encode};
+use crate::{Contract, Env, Error, Instance, Object, Process, decode, encoding};
 
 /// Makes objects in nodes.
 #[doc(hidden)]
@@ -133,11 +133,12 @@ impl Submission {
         env: Env<C::Event>,
     ) -> Option<Instance<C>> {
         let Env { peers, storage, events } = env;
+        encoding::check::<C>();
         let launch = Launch {
             name: name.into(),
             kind: C::KIND.into(),
             gathers_calls: C::GATHERS_CALLS,
-            init: encode(init),
+            init: encoding::of_test(init),
             peers,
             storage,
             events: Arc::new(move |event| decode(&event).map(|it| events.emit(it)).is_some()),
