@@ -504,7 +504,7 @@ fn notes_after(held_s: u64, fault: fn()) -> (Vec<String>, Vec<String>) {
 fn a_pause_is_no_wait_for_a_lock() {
     let for_a_minute = || {
         machine::pause("server 0");
-        thread::sleep(Duration::from_secs(60));
+        thread::sleep(Duration::from_mins(1));
         machine::resume("server 0");
     };
     assert_eq!(notes_after(2, for_a_minute).0, [""; 0]);
