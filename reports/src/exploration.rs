@@ -159,8 +159,10 @@ pub struct Undetermined {
 impl Exploration {
     /// The conclusion that its runs allow.
     pub fn conclusion(&self) -> Conclusion {
-        let is_unseen =
-            |property: &PropertyReport| property.standing == PropertyVerdict::NotObserved;
+        let is_unseen = |property: &PropertyReport| {
+            let is_excused = matches!(&*property.reasons, [it] if it.reason == protocol::NOT_SHOWN);
+            property.standing == PropertyVerdict::NotObserved && !is_excused
+        };
         if !self.violations.is_empty() {
             Conclusion::Violation
         } else if self.undetermined.runs > 0

@@ -35,6 +35,10 @@ pub struct Watched {
     pub violated: bool,
 }
 
+/// The reason in [`Watched::not_observed`] for a property that needs events which a correct
+/// solution may keep to itself. It does not make an exploration undetermined.
+pub const NOT_SHOWN: &str = "the servers do not report the events that would show it";
+
 /// Result of one run for one property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Observation<'a> {

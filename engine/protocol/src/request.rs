@@ -170,10 +170,18 @@ pub struct NodeCommand {
     /// the same. Else that happens after a run that fails.
     #[serde(default, rename = "retold", skip_serializing_if = "std::ops::Not::not")]
     pub check_determinism: bool,
+    /// Kinds of the contracts that its servers implement.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub implements: Vec<String>,
 }
 
-/// Test of a [`NodeCommand`] that no suite has: a scripted conversation with one server.
+/// The test `conversation:ID` runs the test `ID`, and judges only whether the servers of a
+/// [`NodeCommand`] keep to their protocol. The trace gets all lines that were exchanged.
 pub const CONVERSATION: &str = "conversation";
 
-/// The beginning of that: whether there is a server at all.
+/// The test `examples:ID` runs the test `ID` without a submission. The trace gets a JSON object
+/// with example lines for each kind of contract that the test has started.
+pub const EXAMPLES: &str = "examples";
+
+/// The test `greeting:ID` is a [`CONVERSATION`] that ends when a server has answered one event.
 pub const GREETING: &str = "greeting";

@@ -218,6 +218,7 @@ pub(crate) fn resolved(
         folder: folder.to_owned(),
         seal: String::new(),
         check_determinism: false,
+        implements: Vec::new(),
     })
 }
 
