@@ -26,4 +26,11 @@ pub trait Carrier: Send + Sync {
     /// # Errors
     /// As [`ClientEnd::call`](crate::ClientEnd::call).
     fn carry(&self, method: &str, request: Vec<u8>) -> Answer;
+
+    /// Sends `request` to `method` one way, and returns at once. A carrier that cannot do that
+    /// returns the request, as the default does. It is then [carried](Self::carry) by a new thread.
+    fn post(&self, method: &str, request: Vec<u8>) -> Option<Vec<u8>> {
+        let _ = method;
+        Some(request)
+    }
 }

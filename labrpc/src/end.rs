@@ -67,6 +67,7 @@ pub(crate) struct NetworkEnd {
     pub(crate) network: Arc<Shared>,
     pub(crate) id: EndId,
     pub(crate) name: Name,
+    pub(crate) sender: Option<usize>,
     pub(crate) tap: Option<Arc<dyn SendTap>>,
     pub(crate) interceptor: Option<Arc<dyn Interceptor>>,
 }
@@ -141,6 +142,61 @@ impl ClientEnd {
             Transport::Here(end) => end.exchange(method, request),
             Transport::Elsewhere(carrier) => carrier.carry(method, request),
         }
+    }
+
+    /// Sends `args` to `method` one way, and returns at once, so it needs no thread of its own.
+    /// What the handler returns is dropped.
+    ///
+    /// The message may be lost, late or overtaken, and the sender is not told. If the receiver has
+    /// no such method, or takes another type, the run gets a warning.
+    ///
+    /// # Panics
+    /// When `args` cannot be encoded.
+    ///
+    /// ```
+    /// # use labrpc::{Network, Server, Service};
+    /// # let network = Network::new();
+    /// # let end = network.make_end("0 to 1");
+    /// let (rumours, heard) = labrt::channel::unbounded();
+    /// let gossip = Service::new("Gossip").method("Tell", move |it: u64| rumours.send(it).is_ok());
+    /// # network.add_server("1", Server::new().service(gossip));
+    /// # network.connect("0 to 1", "1");
+    /// # network.enable("0 to 1", true);
+    /// end.send("Gossip.Tell", &7_u64);
+    /// assert_eq!(heard.recv(), Ok(7));
+    /// ```
+    #[track_caller]
+    pub fn send<A: Serialize + ?Sized>(&self, method: &str, args: &A) {
+        match describe::encode(args, method, self.describes) {
+            Ok(request) => self.post(method, request),
+            Err(why) => {
+                panic!("{}", RpcError::not_encodable::<A>(method, Message::Arguments, &why))
+            }
+        }
+    }
+
+    /// Sends an encoded `request` to `method` one way; see [`send`](Self::send).
+    pub fn post(&self, method: &str, request: Vec<u8>) {
+        match &self.way {
+            Transport::Here(end) => end.post(method, request),
+            Transport::Elsewhere(carrier) => {
+                if let Some(request) = carrier.post(method, request) {
+                    let (carrier, method) = (Arc::clone(carrier), method.to_owned());
+                    labrt::thread::spawn(move || drop(carrier.carry(&method, request)));
+                }
+            }
+        }
+    }
+
+    /// Lets [handlers](crate::Service::method_with_sender) know that the messages of this handle
+    /// and its clones come from the server or client number `sender`. A cluster sets it, and later
+    /// calls change nothing.
+    #[must_use]
+    pub fn sent_by(mut self, sender: usize) -> Self {
+        if let Transport::Here(end) = &mut self.way {
+            end.sender.get_or_insert(sender);
+        }
+        self
     }
 
     /// The same end with a tap: it sees what is called through this handle and its clones. An end

@@ -41,6 +41,7 @@ use protocol::trace::TraceEvent;
 
 use crate::end::NetworkEnd;
 use crate::event::record;
+use crate::exchange::Recipient;
 
 /// Decides about the messages of one client end. It runs on the thread of the call.
 pub trait Interceptor: Send + Sync {
@@ -117,7 +118,7 @@ impl Packet {
         if let Some(tap) = &end.tap {
             tap.copied(call, &method, &message);
         }
-        end.start_handler(call, &route, &method, message, None);
+        end.start_handler(call, &route, &method, message, Recipient::Gone);
     }
 }
 

@@ -92,7 +92,14 @@ impl Network {
         };
         record(TraceEvent::MakeEnd, id.0, 0, format_args!("{name}"));
         let network = self.0.clone();
-        ClientEnd::here(NetworkEnd { network, id, name, tap: None, interceptor: None })
+        ClientEnd::here(NetworkEnd {
+            network,
+            id,
+            name,
+            sender: None,
+            tap: None,
+            interceptor: None,
+        })
     }
 
     /// Leads `end` to `server`, which need not be there yet. It does not enable the end.
@@ -340,13 +347,18 @@ impl Shared {
         id.unwrap_or_else(|| panic!("the network has no end named {name:?}"))
     }
 
+    /// Whether long reordering is on.
+    pub(crate) fn reorders(&self) -> bool {
+        self.long_reordering.load(Ordering::Relaxed)
+    }
+
     /// Decides what happens to a call that is sent now.
     pub(crate) fn decide(&self, reachable: bool) -> Fate {
         let conditions = Conditions {
             reachable,
             reliable: self.reliable.load(Ordering::Relaxed),
             long_delays: self.long_delays.load(Ordering::Relaxed),
-            long_reordering: self.long_reordering.load(Ordering::Relaxed),
+            long_reordering: self.reorders(),
         };
         if conditions.are_perfect(&self.knobs) {
             return Fate::PROMPT;

@@ -191,6 +191,14 @@ impl RoutingTable {
         })
     }
 
+    /// Counts a one-way message that has arrived, and returns where; `None` when no server runs
+    /// there.
+    pub(crate) fn arrive_one_way(&mut self, end: EndId) -> Option<Route> {
+        let route = self.destination(end)?;
+        self.host_mut(route.server).incoming += 1;
+        Some(route)
+    }
+
     /// The handler has ended. Whether its caller still waits; if so, nothing can cut it off any
     /// more.
     pub(crate) fn leave(&mut self, ticket: Ticket) -> bool {

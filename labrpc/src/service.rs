@@ -12,8 +12,8 @@ use crate::{Name, codec};
 /// An encoded reply, or why there is none.
 pub type Answer = Result<Vec<u8>, RpcError>;
 
-/// Function that answers a method's encoded arguments. The filter is the server's.
-pub(crate) type Handler = Arc<dyn Fn(&[u8], Option<Filter>) -> Answer + Send + Sync>;
+/// Function that answers a sender's encoded arguments. The filter is the server's.
+pub(crate) type Handler = Arc<dyn Fn(Option<usize>, &[u8], Option<Filter>) -> Answer + Send + Sync>;
 
 /// A method: its full name, `Service.Method`, and its handler.
 #[derive(Clone)]
@@ -76,13 +76,47 @@ impl Service {
         A: DeserializeOwned,
         R: Serialize,
     {
+        self.typed(name, move |_, args| Ok(handle(args)))
+    }
+
+    /// Like [`method`](Self::method), for a handler that also gets the number of the server or
+    /// client that has sent the message. A server's number is its place in the cluster's `peers`.
+    ///
+    /// ```
+    /// # use labrpc::{Network, Server, Service};
+    /// let views = Service::new("Views")
+    ///     .method_with_sender("Ping", |sender, view: u64| format!("{sender} knows view {view}"));
+    /// # let network = Network::new();
+    /// # let end_of_2 = network.make_end("2 to 0").sent_by(2);
+    /// # network.add_server("0", Server::new().service(views));
+    /// # network.connect("2 to 0", "0");
+    /// # network.enable("2 to 0", true);
+    /// assert_eq!(end_of_2.call("Views.Ping", &5_u64), Ok("2 knows view 5".to_owned()));
+    /// ```
+    #[must_use]
+    pub fn method_with_sender<A: DeserializeOwned, R: Serialize>(
+        self,
+        name: &str,
+        handle: impl Fn(usize, A) -> R + Send + Sync + 'static,
+    ) -> Self {
+        let unknown = format!("{name} needs its sender; make the end with `ClientEnd::sent_by`");
+        self.typed(name, move |sender, args| {
+            Ok(handle(sender.ok_or_else(|| RpcError::NoMethod(unknown.clone()))?, args))
+        })
+    }
+
+    fn typed<A: DeserializeOwned, R: Serialize>(
+        self,
+        name: &str,
+        handle: impl Fn(Option<usize>, A) -> Result<R, RpcError> + Send + Sync + 'static,
+    ) -> Self {
         let name: Name = format!("{}.{name}", self.name).into();
         let full_name = name.clone();
-        let handler = Arc::new(move |request: &[u8], describes| {
+        let handler = Arc::new(move |sender, request: &[u8], describes| {
             let args = codec::decode(request).map_err(|why| {
                 RpcError::not_decodable::<A>(&full_name, Message::Arguments, &why)
             })?;
-            describe::encode(&handle(args), &full_name, describes)
+            describe::encode(&handle(sender, args)?, &full_name, describes)
                 .map_err(|why| RpcError::not_encodable::<R>(&full_name, Message::Reply, &why))
         });
         self.add(Method { name, handler })
@@ -116,8 +150,22 @@ impl Service {
         name: &str,
         handle: impl Fn(&[u8]) -> Answer + Send + Sync + 'static,
     ) -> Self {
+        self.relayed_with_sender(name, move |_, request| handle(request))
+    }
+
+    /// Like [`relayed`](Self::relayed), for a handler that also gets the sender's number; `None`
+    /// outside a cluster.
+    #[must_use]
+    pub fn relayed_with_sender(
+        self,
+        name: &str,
+        handle: impl Fn(Option<usize>, &[u8]) -> Answer + Send + Sync + 'static,
+    ) -> Self {
         let name: Name = format!("{}.{name}", self.name).into();
-        self.add(Method { name, handler: Arc::new(move |request, _| handle(request)) })
+        self.add(Method {
+            name,
+            handler: Arc::new(move |sender, request, _| handle(sender, request)),
+        })
     }
 
     fn add(mut self, method: Method) -> Self {

@@ -143,10 +143,11 @@ fn serve(mail: &Arc<Mail>, host: &Host) -> ! {
                 }
                 host.take(call, id, move |value| mail.tell(Output::Returned { id, value }));
             }
-            Event::Request { id, method, body } => {
+            Event::Request { id, from, method, body } => {
                 let server = Arc::clone(&server);
                 host.thread(&method).spawn(move || {
-                    let result = answer::encoded(server.handle(&method, &body));
+                    let from = from.map(|it| it as usize);
+                    let result = answer::encoded(server.handle_from(from, &method, &body));
                     mail.tell(Output::Answer { id, result });
                 });
             }

@@ -216,6 +216,11 @@ impl Carrier for Peer {
     fn carry(&self, method: &str, request: Vec<u8>) -> labrpc::Answer {
         self.mail.call(self.to, method, request)
     }
+
+    fn post(&self, method: &str, body: Vec<u8>) -> Option<Vec<u8>> {
+        self.mail.tell(Output::Post { to: self.to, method: method.to_owned(), body });
+        None
+    }
 }
 
 #[cfg(test)]

@@ -185,7 +185,7 @@ impl<S: Servers> Cluster<S> {
     fn fresh_end(&self, from: Life, to: ServerId) -> (ClientEnd, Arc<str>) {
         let network = self.ctx().network();
         let name: Arc<str> = format!("{:016x}", labrt::rand::rng().random::<u64>()).into();
-        let end = network.make_end(Arc::clone(&name));
+        let end = network.make_end(Arc::clone(&name)).sent_by(from.server);
         network.connect(&name, Arc::clone(&self.0.names[to]));
         let link = Link {
             faults: Arc::clone(&self.0.faults),

@@ -199,12 +199,23 @@ struct UntilCrash<S: Servers> {
     life: Life,
 }
 
-impl<S: Servers> Carrier for UntilCrash<S> {
-    fn carry(&self, method: &str, request: Vec<u8>) -> Answer {
+impl<S: Servers> UntilCrash<S> {
+    fn end(&self) -> &ClientEnd {
         if !self.cluster.upgrade().is_some_and(|it| Cluster(it).is_alive(self.life)) {
             Slot::<()>::new().wait();
         }
-        self.end.exchange(method, request)
+        &self.end
+    }
+}
+
+impl<S: Servers> Carrier for UntilCrash<S> {
+    fn carry(&self, method: &str, request: Vec<u8>) -> Answer {
+        self.end().exchange(method, request)
+    }
+
+    fn post(&self, method: &str, request: Vec<u8>) -> Option<Vec<u8>> {
+        self.end().post(method, request);
+        None
     }
 }
 

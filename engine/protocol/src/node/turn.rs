@@ -62,6 +62,8 @@ pub enum Event {
     Request {
         /// The request's number.
         id: u32,
+        /// The number of the server or client that has sent it; none outside a cluster.
+        from: Option<u32>,
         /// The full name of the method: `Service.Method`.
         method: String,
         /// The encoded arguments.
@@ -187,6 +189,16 @@ pub enum Output {
     /// Something is wrong with the node, and it does nothing more. Finding out what it is takes a
     /// while; it comes next, as a [`Verdict`](Self::Verdict).
     Ends,
+    /// A message to a peer that wants no reply.
+    Post {
+        /// The peer.
+        to: usize,
+        /// The full name of the method.
+        method: String,
+        /// The encoded arguments.
+        #[serde(with = "serde_bytes")]
+        body: Vec<u8>,
+    },
 }
 
 /// The encoded reply to a request, or why there is none.

@@ -94,6 +94,8 @@ events! {
     /// A request arrives once more, as a new call that nobody waits for. Data: its first call's
     /// number.
     Duplicate = 120, "duplicate";
+    /// The request that was just sent wants no reply. Data: 0.
+    OneWay = 121, "one way";
 
     /// A test has reached a step. Object: the number of steps before it, text:
     /// [`Step`](super::Step).
@@ -143,6 +145,9 @@ events! {
     /// A test begins a fault that lasts (data 1), or ends it (0). Object: a number that both events
     /// share, text: what is done.
     Fault = 219, "fault";
+    /// The roles that a lab gives a server have changed. Not hashed. Object: the server, text: its
+    /// roles now, or nothing.
+    Roles = 220, "roles";
 
     /// A server writes to its stable storage. Not hashed. Object: the server, text: how much.
     Save = 250, "save";

@@ -49,14 +49,9 @@ impl Node {
                 }
             }
             Output::Send { id, to, method, body, within } => {
-                let Some(peer) = launch.peers.get(to).cloned() else {
-                    let servers = launch.peers.len();
-                    self.broke(&format!(
-                        "it sends to server {to}, but the number of servers is {servers}"
-                    ));
-                };
-                self.send(id, peer, method, body, within);
+                self.send(id, self.peer(to, launch).clone(), method, body, within);
             }
+            Output::Post { to, method, body } => self.peer(to, launch).post(&method, body),
             Output::Save(state) => launch.storage.save(state),
             Output::Event(event) => {
                 if !(launch.events)(event.into_vec()) {
@@ -80,6 +75,13 @@ impl Node {
             // The verdict comes next; and who looks at its threads takes the answer himself.
             Output::Ends | Output::Threads(_) => {}
         }
+    }
+
+    fn peer<'a>(&self, to: usize, launch: &'a Launch) -> &'a ClientEnd {
+        launch.peers.get(to).unwrap_or_else(|| {
+            let servers = launch.peers.len();
+            self.broke(&format!("it sends to server {to}, but the number of servers is {servers}"))
+        })
     }
 
     /// Carries a request to a peer, and the reply back, on a thread of its own. It works for
