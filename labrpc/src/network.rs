@@ -280,6 +280,11 @@ impl Network {
         switch(&self.0.long_reordering, on, TraceEvent::LongReordering);
     }
 
+    /// Whether a server of this name was added and not deleted since.
+    pub fn has_server(&self, name: &str) -> bool {
+        self.0.board().runs(name)
+    }
+
     /// Calls that arrived at `server`, over all its restarts; 0 for a name never seen.
     pub fn rpc_count(&self, server: &str) -> u64 {
         let board = self.0.board();

@@ -106,6 +106,11 @@ impl RoutingTable {
         self.server_ids.get(name).copied()
     }
 
+    /// Whether an instance runs under this name.
+    pub(crate) fn runs(&self, name: &str) -> bool {
+        self.server(name).is_some_and(|id| self.hosts[id.0 as usize].running.is_some())
+    }
+
     fn server_or_new(&mut self, name: &Name) -> ServerId {
         self.server(name).unwrap_or_else(|| {
             let id = ServerId(self.hosts.len() as u32);

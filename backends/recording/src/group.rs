@@ -10,7 +10,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use protocol::Failure;
-use protocol::cluster::Life;
+use protocol::cluster::Incarnation;
 use raft_checkers::{
     Append, AppliedLog, Checkers, INSTALL_SNAPSHOT, PendingRequest, Position, Property,
     REQUEST_VOTE, Reply, Request, ServerId, Term, Unread, Violation, Watched,
@@ -141,7 +141,7 @@ impl Group {
     }
 
     fn runs(&self, server: ServerId) -> bool {
-        self.checkers.lives(Life { server, number: self.servers[server].lives })
+        self.checkers.lives(Incarnation { server, number: self.servers[server].lives })
     }
 
     /// Whether a Raft with an empty storage can be `server` of this group.
@@ -152,11 +152,11 @@ impl Group {
     }
 
     /// Begins the next life of `server`, whose storage `has_state` or is empty.
-    pub(crate) fn starts(&mut self, server: ServerId, has_state: bool, ns: u64) -> Life {
+    pub(crate) fn starts(&mut self, server: ServerId, has_state: bool, ns: u64) -> Incarnation {
         let known = &mut self.servers[server];
         // Testers let a Raft save how far it has applied, and go on from there.
         (known.lives, known.may_skip) = (known.lives + 1, known.lives > 0);
-        let life = Life { server, number: known.lives };
+        let life = Incarnation { server, number: known.lives };
         if has_state && life.number == 1 {
             self.lost.get_or_insert(("a Raft starts with a state that the test has made", 0));
         }
@@ -166,7 +166,7 @@ impl Group {
         life
     }
 
-    pub(crate) fn crashes(&mut self, life: Life, ns: u64) {
+    pub(crate) fn crashes(&mut self, life: Incarnation, ns: u64) {
         self.checkers.set_time(Duration::from_nanos(ns));
         self.checkers.crashes(life);
     }
@@ -297,7 +297,7 @@ impl Group {
         if self.has_blanks { End::Lost(OTHER_INDICES) } else { violation.into() }
     }
 
-    fn handles(&mut self, record: &Record<'_>, at: Life) -> Checked {
+    fn handles(&mut self, record: &Record<'_>, at: Incarnation) -> Checked {
         let (method, json) = record.request();
         let hash = request_hash(method, json);
         let Some(sent) = self.sent.get(&(at.server, hash)) else {
@@ -315,7 +315,7 @@ impl Group {
         Ok(())
     }
 
-    fn is_called(&mut self, record: &Record<'_>, at: Life) {
+    fn is_called(&mut self, record: &Record<'_>, at: Incarnation) {
         let term = self.checkers.term_of(at.server);
         let pending = match (record.name(), read(record.field(1))) {
             ("GetState", _) => Pending::GetState(term),
@@ -329,7 +329,7 @@ impl Group {
         self.pending.insert(record.number, pending);
     }
 
-    fn ends(&mut self, record: &Record<'_>, life: Life) -> Checked {
+    fn ends(&mut self, record: &Record<'_>, life: Incarnation) -> Checked {
         match self.pending.remove(&record.number) {
             Some(Pending::Call(to, hash)) => self.returns(record, life, (to, hash)),
             Some(Pending::Handler { hash, message, ticket }) => {
@@ -359,7 +359,7 @@ impl Group {
     fn answers(
         &mut self,
         record: &Record<'_>,
-        at: Life,
+        at: Incarnation,
         message: &Message,
         ticket: u64,
     ) -> Checked {
@@ -391,7 +391,7 @@ impl Group {
         }
     }
 
-    fn returns(&mut self, record: &Record<'_>, to: Life, key: (ServerId, u64)) -> Checked {
+    fn returns(&mut self, record: &Record<'_>, to: Incarnation, key: (ServerId, u64)) -> Checked {
         let Some(sent) = self.sent.get_mut(&key) else { return Ok(()) };
         let (message, is_answered, from) = (Rc::clone(&sent.message), sent.is_answered, key.0);
         if let Some(place) = sent.senders.iter().position(|it| *it == to.server) {
@@ -413,7 +413,7 @@ impl Group {
         Ok(())
     }
 
-    fn applies(&mut self, record: &Record<'_>, life: Life) -> Checked {
+    fn applies(&mut self, record: &Record<'_>, life: Incarnation) -> Checked {
         if !self.checkers.lives(life) {
             return Ok(());
         }

@@ -5,7 +5,7 @@
 
 use std::collections::HashMap;
 
-use protocol::cluster::Life;
+use protocol::cluster::Incarnation;
 use protocol::{Failure, Watched};
 use raft_checkers::Property;
 
@@ -23,7 +23,7 @@ const MOST_PEERS: usize = 64;
 pub(crate) struct Raft {
     /// The place of its group among all.
     pub(crate) group: usize,
-    pub(crate) life: Life,
+    pub(crate) life: Incarnation,
     pub(crate) node: NodeId,
     /// The ends that lead to its peers, by their numbers.
     pub(crate) peers: Vec<Object>,

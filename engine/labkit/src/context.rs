@@ -86,6 +86,18 @@ impl PropertyCheck {
     pub fn unless_hidden(property: &'static str, checks: u64, hidden: Option<String>) -> Self {
         Self { property, checks, avoidable: hidden.is_some(), not_observed: hidden }
     }
+
+    fn add_to(self, all: &mut Vec<Self>) {
+        match all.iter_mut().find(|known| known.property == self.property) {
+            Some(known) => {
+                known.checks += self.checks;
+                if known.not_observed.is_none() {
+                    *known = PropertyCheck { checks: known.checks, ..self };
+                }
+            }
+            None => all.push(self),
+        }
+    }
 }
 
 /// Which repetition of its steps a test is at.
@@ -110,6 +122,8 @@ type Monitor = Arc<dyn Fn() -> Vec<PropertyCheck> + Send + Sync>;
 #[derive(Default)]
 struct State {
     monitor: Option<Monitor>,
+    /// Further monitors, which `monitor` does not replace.
+    added_monitors: Vec<Monitor>,
     tally: Tally,
     step: Option<Cow<'static, str>>,
     round: Option<Round>,
@@ -353,6 +367,12 @@ impl Context {
         self.with(|state| state.monitor = Some(Arc::new(monitor)));
     }
 
+    /// Like [`set_monitor`](Self::set_monitor), but keeps all other monitors. Use it for one
+    /// checker of several. Their checks of the same property add up.
+    pub fn add_monitor(&self, monitor: impl Fn() -> Vec<PropertyCheck> + Send + Sync + 'static) {
+        self.with(|state| state.added_monitors.push(Arc::new(monitor)));
+    }
+
     /// Records that the test has checked a property. Checks of the same property add up. If any
     /// `check` could not observe the property, the run reports it as not observed.
     ///
@@ -362,18 +382,7 @@ impl Context {
     /// # Ok(()) });
     /// ```
     pub fn record_check(&self, check: PropertyCheck) {
-        self.with(|state| {
-            let all = &mut state.tally.watched;
-            match all.iter_mut().find(|known| known.property == check.property) {
-                Some(known) => {
-                    known.checks += check.checks;
-                    if known.not_observed.is_none() {
-                        *known = PropertyCheck { checks: known.checks, ..check };
-                    }
-                }
-                None => all.push(check),
-            }
-        });
+        self.with(|state| check.add_to(&mut state.tally.watched));
     }
 
     /// Returns a failure at the current step. `message` is one line that says what was expected and

@@ -1,7 +1,13 @@
 //! Earlier names of public items, which courses' suites may still use.
 
+#![allow(deprecated, reason = "they are defined here")]
+
 use std::sync::Arc;
 
+use crate::cluster::{
+    Cluster, ClusterEvent, Incarnation, MessageFormatter, Objects, ServerId, Servers, StartContext,
+};
+use crate::player::{Player, Workload};
 use crate::{Context, Limit, PropertyCheck, SharedTimeLimit, Suite, Test, threads};
 
 #[doc(hidden)]
@@ -72,5 +78,70 @@ impl Context {
     #[deprecated = "renamed to `record_check`"]
     pub fn looked(&self, watched: PropertyCheck) {
         self.record_check(watched);
+    }
+}
+
+#[doc(hidden)]
+#[deprecated = "renamed to `Incarnation`"]
+pub type Life = Incarnation;
+
+#[doc(hidden)]
+#[deprecated = "renamed to `StartContext`"]
+pub type Birth = StartContext;
+
+#[doc(hidden)]
+#[deprecated = "renamed to `MessageFormatter`"]
+pub type Words = MessageFormatter;
+
+// A variant with fields can have no alias, so this is a type of its own.
+#[doc(hidden)]
+#[deprecated = "renamed to `ClusterEvent`"]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Change {
+    Connected(ServerId, bool),
+    Reliable(bool),
+    Reordering(bool),
+    Saved(Incarnation, usize),
+    CutOff(Incarnation),
+    Struck(Incarnation),
+    Ending(Incarnation),
+}
+
+impl From<ClusterEvent> for Change {
+    fn from(event: ClusterEvent) -> Self {
+        match event {
+            ClusterEvent::Connected(server, is) => Self::Connected(server, is),
+            ClusterEvent::Reliable(is) => Self::Reliable(is),
+            ClusterEvent::Reordering(is) => Self::Reordering(is),
+            ClusterEvent::Saved(of, bytes) => Self::Saved(of, bytes),
+            ClusterEvent::CutOff(of) => Self::CutOff(of),
+            ClusterEvent::CrashedAfterSave(of) => Self::Struck(of),
+            ClusterEvent::Ending(of) => Self::Ending(of),
+        }
+    }
+}
+
+impl<S: Servers> Cluster<S> {
+    #[doc(hidden)]
+    #[deprecated = "renamed to `heal_links`"]
+    pub fn mend(&self) {
+        self.heal_links();
+    }
+}
+
+impl<C: labapi::Contract> Objects<C> {
+    #[must_use]
+    #[doc(hidden)]
+    #[deprecated = "renamed to `with_formatter`"]
+    pub fn with_words(self, words: MessageFormatter) -> Self {
+        self.with_formatter(words)
+    }
+}
+
+impl<S: Servers, W: Workload> Player<'_, S, W> {
+    #[doc(hidden)]
+    #[deprecated = "renamed to `record_event`"]
+    pub fn tell(&self, what: &str) {
+        self.record_event(what);
     }
 }

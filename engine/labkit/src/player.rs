@@ -1,14 +1,18 @@
 //! Carries out the events of a scenario on any cluster.
 
+mod workload;
+
 use std::collections::VecDeque;
 
 use labrt::thread;
 use labrt::time::{Duration, Instant, MAX_DRIFT_PERCENT};
+#[doc(inline)]
 pub use scenario::{Access, Trigger};
 use scenario::{
     Action, Back, Event, Holds, Millis, Scenario, TRIGGER_TIMEOUT, TRIGGER_TIMEOUT_IN_ALL, Victim,
 };
 
+pub use self::workload::{ServerFault, Workload};
 use crate::cluster::{Hold, Messages, ServerId, Servers, name_servers};
 use crate::{Cluster, Result};
 
@@ -16,43 +20,40 @@ const _: () = assert!(scenario::event::MAX_DRIFT_PERCENT.cast_unsigned() == MAX_
 
 const NONE_IN_TIME: &str = ": there was none in time";
 
-/// A lab's meaning for the words of a scenario. An event that finds no server does nothing.
-pub trait Workload {
-    /// Gives each of `servers` so many fresh requests. Returns what is to follow `submit` in the
-    /// history: `: server 2 accepts 7`.
-    fn submit(&mut self, servers: &[ServerId], count: u32) -> String;
-
-    /// Lets `client` begin so many calls, without waiting for them. Returns whether it did: a
-    /// client that is still in a call need not.
-    fn call(&mut self, client: ServerId, access: Access, count: u32) -> bool {
-        let _ = (client, access, count);
-        false
-    }
-
-    /// The running server that `leader` stands for. It must not wait for a paused server.
-    fn leader(&self) -> Option<ServerId> {
-        None
-    }
-
-    /// Waits for the next server that does this, for at most `timeout`.
-    fn next(&self, trigger: Trigger, timeout: Duration) -> Option<ServerId> {
-        let _ = (trigger, timeout);
-        None
-    }
-
-    /// `server` has started again, and is not connected yet.
-    fn restarted(&self, server: ServerId) {
-        let _ = server;
-    }
-
-    /// A server is back: it was started and connected, or it was resumed.
-    fn rejoined(&self) {}
-}
-
-/// Carries out the events of one scenario.
+/// Carries out the events of a scenario on a cluster. An [`Explorer`](crate::Explorer) uses it. An
+/// event may name a role or a group of the cluster's [`Topology`](crate::cluster::Topology).
+///
+/// ```
+/// # use labkit::{cluster::*, doctest::*};
+/// # run(|ctx| {
+/// use labkit::player::{Player, ServerFault, Workload};
+///
+/// struct Writes(Cluster<Objects<Store>>);
+///
+/// impl Workload for Writes {
+///     fn submit(&mut self, _: &[ServerId], _: u32) -> String {
+///         self.0.background("writer".into(), |it| Ok(it.call(0, &put("x", "1"), 60 * SECOND)));
+///         ": server 0 writes".to_owned()
+///     }
+///
+///     // At most one server is down at a time.
+///     fn tolerates(&self, fault: ServerFault, _: ServerId) -> bool {
+///         fault != ServerFault::Crash || self.0.running().len() == self.0.size()
+///     }
+/// }
+///
+/// let topology = Topology::new().group("head", 1).group("tail", 2);
+/// let cluster = Cluster::with_topology(ctx, &topology, || Objects::new(|_| (), |_, _| Ok(())))?;
+/// let scenario = "servers 3; until 3s; 1 crash tail; 2 submit".parse().unwrap();
+/// Player::new(&cluster, Writes(cluster.clone())).play_and_heal(&scenario)?;
+/// labrt::thread::sleep(10 * SECOND);
+/// assert_eq!(cluster.call(1, &get("x"), SECOND).as_deref(), Some("1"));
+/// # assert!(ctx.tally().history[0].ends_with("crash tail: server 1; the lab spares server 2"));
+/// # Ok(()) });
+/// ```
 pub struct Player<'a, S: Servers, W> {
     cluster: &'a Cluster<S>,
-    /// The lab's part.
+    /// The workload that the player was made with.
     pub workload: W,
     began: Instant,
     /// Time for which the scenario stood still, since it waited for what a server was to do.
@@ -68,7 +69,8 @@ pub struct Player<'a, S: Servers, W> {
 }
 
 impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
-    /// A player of a cluster that has just been started.
+    /// Returns a player for `cluster`, which has just been started. `workload` makes the requests.
+    /// The times of a scenario count from now.
     pub fn new(cluster: &'a Cluster<S>, workload: W) -> Self {
         let (crashed, disconnected, paused, holds) = Default::default();
         let (began, waited) = (Instant::now(), Duration::ZERO);
@@ -80,7 +82,7 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         self.cluster.reliable(!scenario.network.is_unreliable());
         self.cluster.long_reordering(scenario.network.late > 0);
         self.play(scenario)?;
-        self.tell("the network heals");
+        self.record_event("the network heals");
         self.heal_network();
         self.heal_all()
     }
@@ -91,7 +93,7 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         for Event { at, action } in &scenario.events {
             self.sleep_until(*at);
             let done = self.carry_out(action)?;
-            self.tell(&format!("{action}{done}"));
+            self.record_event(&format!("{action}{done}"));
         }
         self.sleep_until(scenario.until);
         Ok(())
@@ -104,9 +106,9 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         self.cluster.heal();
     }
 
-    /// Brings back every server that is away.
+    /// Starts and connects every server that the scenario has crashed or disconnected.
     pub fn heal_all(&mut self) -> Result {
-        self.tell("every server comes back");
+        self.record_event("every server comes back");
         self.cluster.ctx().network().long_delays(false);
         self.start(Back::All)?;
         self.connect(Back::All);
@@ -121,8 +123,8 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         }
     }
 
-    /// Adds a line to the history of the run.
-    pub fn tell(&self, what: &str) {
+    /// Adds the line `what` to the run's history, with the scenario's time.
+    pub fn record_event(&self, what: &str) {
         let at = self.began.elapsed().as_secs_f64();
         self.cluster.ctx().record_event(format!("{at:8.3} s  {what}"));
     }
@@ -144,25 +146,15 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
                     _ => format!(": {} clients", clients.len()),
                 }
             }
-            Action::Crash(victim) => {
-                let servers = self.find(*victim);
-                for server in &servers {
-                    self.crash(*server);
-                }
-                named(*victim, &servers)
-            }
+            Action::Crash(victim) => self.strike(ServerFault::Crash, *victim).1,
             Action::Restart(victim) => {
-                let servers = self.find(*victim);
-                for server in &servers {
-                    self.crash(*server);
-                }
-                for server in &servers {
-                    self.come_back(*server)?;
-                }
-                named(*victim, &servers)
+                let (servers, whom) = self.strike(ServerFault::Crash, *victim);
+                servers.into_iter().try_for_each(|server| self.come_back(server))?;
+                whom
             }
             Action::CrashAfterSave { nth, restarts } => {
-                let (cluster, running) = (self.cluster, self.cluster.running());
+                let (cluster, mut running) = (self.cluster, self.cluster.running());
+                running.retain(|server| self.workload.tolerates(ServerFault::Crash, *server));
                 let Some(server) = self
                     .wait(|_, timeout| cluster.crash_after_save(&running, *nth, timeout, || ()))
                 else {
@@ -178,13 +170,7 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
                 let servers = self.start(*back)?;
                 brought_back(*back, &servers)
             }
-            Action::Disconnect(victim) => {
-                let servers = self.find(*victim);
-                for server in &servers {
-                    self.disconnect(*server);
-                }
-                named(*victim, &servers)
-            }
+            Action::Disconnect(victim) => self.strike(ServerFault::Disconnect, *victim).1,
             Action::Connect(back) => {
                 let servers = self.connect(*back);
                 brought_back(*back, &servers)
@@ -199,7 +185,7 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
             Action::Hold(messages) => self.hold(messages),
             Action::Release(holds) => self.end_holds(*holds, Hold::release),
             Action::Discard(holds) => self.end_holds(*holds, Hold::discard),
-            Action::Pause(victim) => self.pause(*victim),
+            Action::Pause(victim) => self.strike(ServerFault::Pause, *victim).1,
             Action::Resume(back) => self.resume(*back),
             Action::Drift(victim, percent) => {
                 let servers = self.find(*victim);
@@ -209,21 +195,43 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
                 named(*victim, &servers)
             }
             Action::Heal => {
-                self.cluster.mend();
+                self.cluster.heal_links();
                 self.connect(Back::All);
                 String::new()
             }
         })
     }
 
+    /// Does `fault` to each server that is meant and not spared. Returns these, also in words.
+    fn strike(&mut self, fault: ServerFault, victim: Victim) -> (Vec<ServerId>, String) {
+        let (mut struck, mut spared) = (Vec::new(), Vec::new());
+        for server in self.find(victim) {
+            if !self.workload.tolerates(fault, server) {
+                spared.push(server);
+                continue;
+            }
+            match fault {
+                ServerFault::Crash => self.crash(server),
+                ServerFault::Disconnect => self.disconnect(server),
+                ServerFault::Pause => self.pause(server),
+            }
+            struck.push(server);
+        }
+        let whom = match (&struck[..], &spared[..]) {
+            (_, []) => named(victim, &struck),
+            ([], _) => format!(": the lab spares {}", name_servers(&spared)),
+            _ => format!("{}; the lab spares {}", named(victim, &struck), name_servers(&spared)),
+        };
+        (struck, whom)
+    }
+
     /// The servers that run and are meant.
     fn find(&mut self, victim: Victim) -> Vec<ServerId> {
         match victim {
-            Victim::Leader => self.workload.leader().into_iter().collect(),
-            Victim::Server(server) => {
-                Some(server).filter(|server| self.cluster.is_running(*server)).into_iter().collect()
+            Victim::Leader | Victim::Client(_) => self.parties(victim),
+            Victim::Server(_) | Victim::Role(_) => {
+                self.parties(victim).into_iter().filter(|it| self.cluster.is_running(*it)).collect()
             }
-            Victim::Client(_) => self.one(victim).into_iter().collect(),
             Victim::Clients => self.cluster.clients().collect(),
             Victim::Others => {
                 let leader = self.workload.leader();
@@ -235,12 +243,13 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         }
     }
 
-    /// The single server or client that is meant, whether or not it runs.
-    fn one(&self, victim: Victim) -> Option<ServerId> {
+    /// The servers or the client at one end of a link, whether or not they run.
+    fn parties(&self, victim: Victim) -> Vec<ServerId> {
         match victim {
-            Victim::Server(server) => Some(server),
-            Victim::Client(client) => self.cluster.clients().nth(client),
-            _ => self.workload.leader(),
+            Victim::Server(server) => vec![server],
+            Victim::Client(client) => self.cluster.clients().nth(client).into_iter().collect(),
+            Victim::Role(name) => self.cluster.topology().servers(name),
+            _ => self.workload.leader().into_iter().collect(),
         }
     }
 
@@ -306,21 +315,26 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
     fn partition(&self, groups: &[Vec<Victim>]) -> String {
         let leader = groups.iter().flatten().any(|victim| *victim == Victim::Leader);
         let leader = leader.then(|| self.workload.leader()).flatten();
-        let one = |it: &Victim| if *it == Victim::Leader { leader } else { self.one(*it) };
+        let parties = |it: &Victim| {
+            if *it == Victim::Leader { Vec::from_iter(leader) } else { self.parties(*it) }
+        };
         let groups: Vec<Vec<ServerId>> =
-            groups.iter().map(|group| group.iter().filter_map(one).collect()).collect();
+            groups.iter().map(|group| group.iter().flat_map(parties).collect()).collect();
         self.cluster.partition(&groups);
         leader.map_or_else(String::new, |leader| named(Victim::Leader, &[leader]))
     }
 
     fn cut(&self, from: Victim, to: Victim, cut: fn(&Cluster<S>, ServerId, ServerId)) -> String {
-        let (Some(sender), Some(receiver)) = (self.one(from), self.one(to)) else {
-            return named(Victim::Leader, &[]);
-        };
-        cut(self.cluster, sender, receiver);
+        let (senders, receivers) = (self.parties(from), self.parties(to));
+        for &sender in &senders {
+            for &receiver in &receivers {
+                cut(self.cluster, sender, receiver);
+            }
+        }
         match (from, to) {
-            (Victim::Leader, _) => named(from, &[sender]),
-            (_, Victim::Leader) => named(to, &[receiver]),
+            _ if receivers.is_empty() => named(to, &[]),
+            (Victim::Leader | Victim::Role(_), _) => named(from, &senders),
+            (_, Victim::Leader | Victim::Role(_)) => named(to, &receivers),
             _ => String::new(),
         }
     }
@@ -330,14 +344,17 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
             if chosen.are_replies { Messages::replies() } else { Messages::requests() };
         let mut whom = String::new();
         for (victim, narrow) in
-            [chosen.from, chosen.to].into_iter().zip([Messages::from, Messages::to])
+            [chosen.from, chosen.to].into_iter().zip([Messages::sent_by_any, Messages::sent_to_any])
         {
             let Some(victim) = victim else { continue };
-            let Some(party) = self.one(victim) else { return named(Victim::Leader, &[]) };
-            messages = narrow(messages, party);
-            if victim == Victim::Leader {
-                whom = named(victim, &[party]);
+            let parties = self.parties(victim);
+            if parties.is_empty() {
+                return named(victim, &[]);
             }
+            if matches!(victim, Victim::Leader | Victim::Role(_)) {
+                whom = named(victim, &parties);
+            }
+            messages = narrow(messages, parties);
         }
         let messages = chosen.method.as_deref().into_iter().fold(messages, Messages::method);
         let messages = chosen.during.map(millis).into_iter().fold(messages, Messages::during);
@@ -357,13 +374,11 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         }
     }
 
-    fn pause(&mut self, victim: Victim) -> String {
-        let servers = self.find(victim);
-        for &server in servers.iter().filter(|server| !self.cluster.is_paused(**server)) {
+    fn pause(&mut self, server: ServerId) {
+        if !self.cluster.is_paused(server) {
             self.cluster.pause(server);
             self.paused.push_back(server);
         }
-        named(victim, &servers)
     }
 
     fn resume(&mut self, back: Back) -> String {
@@ -396,6 +411,7 @@ fn named(victim: Victim, servers: &[ServerId]) -> String {
     match (victim, servers) {
         (Victim::Leader, []) => ": there is no leader".to_owned(),
         (Victim::Server(_), []) => ": it is not running".to_owned(),
+        (Victim::Role(_), []) => ": none is running".to_owned(),
         (Victim::Next(_), []) => NONE_IN_TIME.to_owned(),
         (_, []) => ": no server is running".to_owned(),
         (Victim::Server(_), _) => String::new(),

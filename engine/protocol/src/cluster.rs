@@ -1,11 +1,11 @@
 //! The servers of a cluster, as suites, checkers and traces name them.
 
-/// One life of a server: from a start to the next crash.
+/// A server from one of its starts to the next crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Life {
+pub struct Incarnation {
     /// The server.
     pub server: usize,
-    /// Which of its lives; the first is 1.
+    /// Which of its starts this is; the first is 1.
     pub number: u32,
 }
 

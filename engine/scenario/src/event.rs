@@ -145,6 +145,8 @@ pub enum Victim {
     /// The next server to do this. The scenario waits for it, for at most [`TRIGGER_TIMEOUT`], and
     /// goes on at that very moment: all later events come as much later.
     Next(Trigger),
+    /// The servers that have this role of the lab's at that moment, or are in this group.
+    Role(&'static str),
 }
 
 /// The highest number of a save that a crash may wait for.
@@ -217,7 +219,7 @@ impl Action {
         self.victims().into_iter().all(|victim| victim.fits(servers, clients))
     }
 
-    fn victims(&self) -> Vec<Victim> {
+    pub(crate) fn victims(&self) -> Vec<Victim> {
         match *self {
             Self::Submit { to: one, .. }
             | Self::Call { client: one, .. }
@@ -249,7 +251,7 @@ impl Victim {
             Self::Server(server) => server < servers,
             Self::Client(client) => client < clients,
             Self::Clients => clients > 0,
-            Self::Leader | Self::Others | Self::All | Self::Next(_) => true,
+            Self::Leader | Self::Others | Self::All | Self::Next(_) | Self::Role(_) => true,
         }
     }
 }

@@ -20,8 +20,9 @@ use std::str::FromStr;
 
 use thiserror::Error;
 
-use self::words::Words;
-use crate::event::{Event, Millis};
+pub use self::words::is_role;
+use self::words::{WHOM, Words};
+use crate::event::{Event, Millis, Victim};
 use crate::network::{MAX_MS, Network};
 use crate::{MAX_CLIENTS, MAX_EVENTS, MAX_SERVERS, MAX_VALUE_BYTES, Scenario};
 
@@ -121,6 +122,26 @@ impl FromStr for Scenario {
             until,
             events,
         })
+    }
+}
+
+impl Scenario {
+    /// Checks that it names no role but these. Only its lab knows them, so reading accepts any.
+    ///
+    /// # Errors
+    /// For the first event with another role.
+    #[doc(hidden)]
+    pub fn check_roles(&self, roles: &[&str]) -> Result<(), ParseError> {
+        let is_unknown = |it: &Victim| matches!(it, Victim::Role(role) if !roles.contains(role));
+        for event in &self.events {
+            if let Some(unknown) = event.action.victims().into_iter().find(is_unknown) {
+                let own = roles.iter().rev();
+                let expected = own.fold(WHOM.to_owned(), |rest, role| format!("`{role}`, {rest}"));
+                let (word, part) = (unknown.to_string(), event.to_string());
+                return Err(ParseError::Word { word, part, expected });
+            }
+        }
+        Ok(())
     }
 }
 

@@ -29,6 +29,7 @@ use views::Views;
 /// Runs one run again and says whether the same happened.
 pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     let (args, recorded) = with_recorded(args, &base)?;
+    args.scenario.iter().try_for_each(crate::lab::check_roles)?;
     base.date = args.date.unwrap_or_default();
     let base = &base;
     let views = Views::open(&args)?;

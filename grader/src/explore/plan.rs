@@ -73,6 +73,8 @@ impl Search {
             servers: lab.explore_servers.clone(),
             clients: lab.explore_clients.clone(),
             faults: lab.explore_faults.clone(),
+            without: lab.explore_without.clone(),
+            roles: lab.explore_roles.clone(),
             contract: (lab != Labs::explored()).then(|| lab.contracts[0].clone()),
             ..Options::default()
         };

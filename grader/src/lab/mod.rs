@@ -4,11 +4,12 @@ pub(crate) mod course;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::str::FromStr;
 use std::sync::{LazyLock, OnceLock};
 
 use anyhow::{Context, anyhow, ensure};
 use protocol::{SuiteInfo, SuiteKind};
-use scenario::OptionalFault;
+use scenario::{CommonFault, OptionalFault, Scenario};
 use serde::Deserialize;
 use toml::Table;
 
@@ -49,6 +50,12 @@ pub(crate) struct Lab {
     /// The optional faults that its solutions must survive.
     #[serde(default, deserialize_with = "faults")]
     pub(crate) explore_faults: Vec<OptionalFault>,
+    /// The faults that its solutions need not survive.
+    #[serde(default, deserialize_with = "faults")]
+    pub(crate) explore_without: Vec<CommonFault>,
+    /// The roles and groups that its scenarios may name.
+    #[serde(default, deserialize_with = "roles")]
+    pub(crate) explore_roles: Vec<Name>,
     /// Kind of the contract whose solutions get scenarios with snapshots, too.
     pub(crate) explore_snapshots: Option<String>,
     /// The package that `grader new` writes.
@@ -70,7 +77,28 @@ fn name<'a, D: serde::Deserializer<'a>>(from: D) -> Result<Name, D::Error> {
     is_name(&name).then(|| &*name.leak()).ok_or_else(wrong)
 }
 
-fn faults<'a, D: serde::Deserializer<'a>>(from: D) -> Result<Vec<OptionalFault>, D::Error> {
+fn roles<'a, D: serde::Deserializer<'a>>(from: D) -> Result<Vec<Name>, D::Error> {
+    let names = Vec::<String>::deserialize(from)?;
+    if let Some(name) = names.iter().find(|name| !scenario::text::is_role(name)) {
+        return Err(serde::de::Error::custom(format!(
+            "`{}` cannot be a role; take a word of a to z, digits and hyphens that scenarios do \
+             not use already",
+            name.escape_debug()
+        )));
+    }
+    Ok(names.into_iter().map(|name| &*name.leak()).collect())
+}
+
+/// Refuses a scenario that names a role which no lab has.
+pub(crate) fn check_roles(scenario: &Scenario) -> Result<()> {
+    let roles: Vec<_> = Labs::all().each().flat_map(|lab| lab.explore_roles.clone()).collect();
+    let remedy = Labs::of_course().map_or("", |_| "; or add it to `explore-roles` in lab.toml");
+    scenario.check_roles(&roles).map_err(|why| Stop::usage(format!("{why}{remedy}")))
+}
+
+fn faults<'a, D: serde::Deserializer<'a>, F: FromStr<Err = String>>(
+    from: D,
+) -> Result<Vec<F>, D::Error> {
     let names = Vec::<String>::deserialize(from)?;
     names.iter().map(|name| name.parse().map_err(serde::de::Error::custom)).collect()
 }

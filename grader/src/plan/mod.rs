@@ -69,6 +69,7 @@ impl Base {
         let settings =
             Settings::find(args.config.as_deref(), args.profile.as_deref(), &folder, unnamed)?;
         lab::register(&settings.build.labs)?;
+        settings.build.scenarios().try_for_each(|(_, scenario)| lab::check_roles(scenario))?;
         let named_toolkit = args.toolkit.clone().or_else(|| settings.toolkit.clone());
         let sandbox = Sandbox::new(args.sandbox.or(settings.sandbox).unwrap_or_default().into())
             .map_err(|missing| Stop::new(UNCONFINED, missing.to_string()))?;

@@ -134,7 +134,7 @@ class Painter {
 
   roles() {
     const { ctx, place } = this;
-    for (const { server, from_us: from, to_us: to, role, term } of this.line.raw.roles) {
+    for (const { server, from_us: from, to_us: to, role, term, name: own } of this.line.raw.roles) {
       const drawn = this.span(from, to);
       if (drawn === null) continue;
       const [x, width] = drawn;
@@ -151,10 +151,10 @@ class Painter {
       ctx.lineTo(x + width, y);
       ctx.stroke();
       ctx.setLineDash([]);
-      if (this.line.raw.is_sequence) continue;
+      if (this.line.raw.is_sequence && !own) continue;
       ctx.fillStyle = ink(role);
-      const letter = role[0].toUpperCase();
-      const name = term === 0 ? letter : `${letter} term ${term}`;
+      const letter = (own ?? role)[0].toUpperCase();
+      const name = own ?? (term === 0 ? letter : `${letter} term ${term}`);
       this.label(
         ctx.measureText(name).width < width - 6 ? name : letter,
         x + 4,

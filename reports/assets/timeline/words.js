@@ -15,7 +15,7 @@ const stateWords = ({ raw }, server, moment) => {
   if (away && away.why !== "disconnected") return away.why;
   const role = raw.roles.findLast(is);
   const term = role?.term ? ` in term ${role.term}` : "";
-  return `${role?.role ?? "not started"}${term}${away ? ", disconnected" : ""}`;
+  return `${role?.name ?? role?.role ?? "not started"}${term}${away ? ", disconnected" : ""}`;
 };
 
 const progressWords = ({ commit, applied }) => `commit ${commit}, applied ${applied}`;

@@ -320,6 +320,7 @@ fn way_back(answer: &Answer) -> Transit {
     let (takes_us, fate) = match answer.arrival {
         Arrival::After(ns) => (micros(ns), Fate::Arrives),
         Arrival::Open => (0, Fate::Open),
+        Arrival::Unwanted => return Transit::NONE,
         Arrival::Lost => (0, Fate::Lost),
         Arrival::Discarded | Arrival::OfHeld(_) | Arrival::OfDuplicate(_) => (0, Fate::TooLate),
     };
@@ -330,7 +331,7 @@ fn kind(what: &EventKind) -> Kind {
     match what {
         EventKind::Step(_) => Kind::Step,
         EventKind::Driven(_) => Kind::Driven,
-        EventKind::Role(_) => Kind::Role,
+        EventKind::Role(_) | EventKind::NamedRoles(_) => Kind::Role,
         EventKind::Request(request) if request.is_idle => Kind::Idle,
         EventKind::Request(request) => match &request.message {
             Message::Vote { .. } => Kind::AskVote,
@@ -339,6 +340,7 @@ fn kind(what: &EventKind) -> Kind {
             Message::Other { .. } => Kind::Ask,
         },
         EventKind::Answer(answer) if answer.is_idle => Kind::IdleAnswer,
+        EventKind::Answer(answer) if answer.arrival == Arrival::Unwanted => Kind::Other,
         EventKind::Answer(answer) => match answer.reply {
             Reply::Vote { granted: true, .. } => Kind::Vote,
             Reply::Vote { .. } => Kind::NoVote,

@@ -114,6 +114,9 @@ pub struct RoleSpan {
     pub role: RoleName,
     /// Term of the role; 0 while none is known.
     pub term: u64,
+    /// The roles that its lab has given the server, such as `backup`; empty for none.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub name: String,
 }
 
 /// A role (§5.1).

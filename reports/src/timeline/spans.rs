@@ -71,17 +71,24 @@ impl Spans {
         let mut absences = States::new();
         let mut network = States::new();
         let mut modes = BTreeSet::new();
+        let mut names: BTreeMap<usize, &str> = BTreeMap::new();
         for event in &trace.events {
             let at_us = micros(event.at_ns);
             match (&event.what, event.server) {
                 (EventKind::Role(role), Some(server)) => {
-                    roles.set(server, at_us, Some(named(*role)));
+                    roles.set(server, at_us, Some((named(*role), names.get(&server).copied())));
+                }
+                (EventKind::NamedRoles(name), Some(server)) => {
+                    names.insert(server, name);
+                    let state = roles.open.get(&server).map(|it| (it.state.0, Some(name.as_str())));
+                    roles.set(server, at_us, state);
                 }
                 (EventKind::Driven(driven), _) => {
                     cluster.drive(driven);
                     match driven {
                         Driven::Start(server) if *server < trace.servers => {
-                            roles.set(*server, at_us, Some((RoleName::Follower, 0)));
+                            let name = names.get(server).copied();
+                            roles.set(*server, at_us, Some(((RoleName::Follower, 0), name)));
                         }
                         Driven::Crash(server) | Driven::Stop(server) => {
                             roles.set(*server, at_us, None);
@@ -116,8 +123,11 @@ fn named(role: Role) -> (RoleName, u64) {
     }
 }
 
-fn role_span((server, from_us, to_us, (role, term)): Span<usize, (RoleName, u64)>) -> RoleSpan {
-    RoleSpan { server, from_us, to_us, role, term }
+/// A role of Raft's with its term, and the roles of the lab's own.
+type Roles<'a> = ((RoleName, u64), Option<&'a str>);
+
+fn role_span((server, from_us, to_us, ((role, term), name)): Span<usize, Roles<'_>>) -> RoleSpan {
+    RoleSpan { server, from_us, to_us, role, term, name: name.map(words).unwrap_or_default() }
 }
 
 /// The server that the test has acted on, if it was one, and why it is away now, if it is.

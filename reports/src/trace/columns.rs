@@ -3,13 +3,14 @@
 //! Each column has a lifeline that shows the server's role by its shape, and by colour where there
 //! is colour. What the test does, and its steps, run across all columns.
 
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use unicode_width::UnicodeWidthStr;
 
 use super::cluster::Cluster;
 use super::digest;
-use super::model::{Driven, End, Event, EventKind, Role, Server, Trace};
+use super::model::{Driven, End, EventKind, Role, Server, Trace};
 use super::rows::{self, Place, Row};
 use super::select::Selection;
 use super::words::{self, list};
@@ -72,8 +73,8 @@ impl Now {
         }
     }
 
-    /// `server 0: leader, t3, cut off`.
-    fn words(self, server: Server) -> (TextStyle, String) {
+    /// `server 0: leader, t3, cut off`, after the `name` of its column.
+    fn words(self, name: &str) -> (TextStyle, String) {
         let (style, role) = match self.role {
             _ if !self.runs => (TextStyle::Dim, ": down".to_owned()),
             None => (TextStyle::Bold, String::new()),
@@ -83,12 +84,12 @@ impl Now {
             }
         };
         let cut_off = if self.runs && !self.connected { ", cut off" } else { "" };
-        (style, format!("server {server}{role}{cut_off}"))
+        (style, format!("{name}{role}{cut_off}"))
     }
 }
 
 struct Page<'a> {
-    events: &'a [Event],
+    trace: &'a Trace,
     /// Clients share one column, which has the number of the first.
     columns: Vec<Server>,
     first_client: Option<Server>,
@@ -105,6 +106,8 @@ struct Page<'a> {
     cluster: Cluster,
     /// The last role that each server showed in its life.
     roles: Vec<Option<Role>>,
+    /// The roles that its lab has given each server.
+    named_roles: BTreeMap<Server, &'a str>,
     /// Events that the lifelines know of.
     seen: usize,
     /// The time of the row before; empty when something else stands between.
@@ -137,7 +140,7 @@ impl<'a> Page<'a> {
         let column = text(decimals).max(LEAST_TEXT);
         let gap = usize::from(column >= ROOM_FOR_GAP);
         Self {
-            events: &trace.events,
+            trace,
             painter: Painter { color: options.color },
             width: options.width,
             time: digits + 1 + decimals,
@@ -146,6 +149,7 @@ impl<'a> Page<'a> {
             gap,
             cluster: Cluster::default(),
             roles: vec![None; trace.servers],
+            named_roles: BTreeMap::new(),
             columns,
             first_client,
             seen: 0,
@@ -186,8 +190,8 @@ impl<'a> Page<'a> {
             .map(|server| {
                 let (style, text) = match self.seen {
                     _ if Some(*server) == self.first_client => (TextStyle::Bold, "clients".into()),
-                    0 => (TextStyle::Bold, format!("server {server}")),
-                    _ => self.now(*server).words(*server),
+                    0 => (TextStyle::Bold, self.name(*server)),
+                    _ => self.now(*server).words(&self.name(*server)),
                 };
                 (style, wrap(&text, self.text))
             })
@@ -203,6 +207,15 @@ impl<'a> Page<'a> {
             writeln!(self.out, "{}", line.text)?;
         }
         Ok(())
+    }
+
+    /// `server 1`, or `server 1 (backup)` with its role or else its name.
+    fn name(&self, server: Server) -> String {
+        let roles = self.named_roles.get(&server).copied().filter(|it| !it.is_empty());
+        match roles.unwrap_or(self.trace.name(server)) {
+            "" => format!("server {server}"),
+            name => format!("server {server} ({})", plain(name)),
+        }
     }
 
     fn row(&mut self, row: &Row) -> io::Result<()> {
@@ -236,7 +249,7 @@ impl<'a> Page<'a> {
     /// Lets the lifelines know of the first `seen` events.
     fn catch_up(&mut self, seen: usize) {
         let news = self.seen.min(seen)..seen;
-        for event in &self.events[news] {
+        for event in &self.trace.events[news] {
             let (server, role) = match (&event.what, event.server) {
                 (EventKind::Driven(driven), _) => {
                     self.cluster.drive(driven);
@@ -244,6 +257,10 @@ impl<'a> Page<'a> {
                     (*server, None)
                 }
                 (EventKind::Role(role), Some(server)) => (server, Some(*role)),
+                (EventKind::NamedRoles(roles), Some(server)) => {
+                    self.named_roles.insert(server, roles);
+                    continue;
+                }
                 _ => continue,
             };
             if let Some(place) = self.roles.get_mut(server) {

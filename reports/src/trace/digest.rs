@@ -57,9 +57,9 @@ pub(super) enum DigestEntry<'a> {
 pub(super) struct Idle {
     /// Heartbeats.
     pub(super) heartbeats: u64,
-    /// Those of them that got no answer.
+    /// Heartbeats and repeats that got no answer.
     pub(super) unanswered: u64,
-    /// Requests that were sent before and get no answer again.
+    /// Requests that were sent before and get no new answer.
     pub(super) repeats: u64,
 }
 
@@ -111,10 +111,10 @@ impl<'a> Digest<'a> {
                 let idle = self.idle.entry(event.server.unwrap_or_default()).or_default();
                 if matches!(request.message, Message::Append { entries: 0, .. }) {
                     idle.heartbeats += 1;
-                    idle.unanswered += u64::from(request.fate != Fate::Answered);
                 } else {
                     idle.repeats += 1;
                 }
+                idle.unanswered += u64::from(request.fate != Fate::Answered);
             }
             _ => {
                 if let Some(step) = self.step.take() {

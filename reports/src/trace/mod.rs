@@ -15,6 +15,7 @@
 //! | `read` | from lines to events |
 //! | `cluster` | who runs and who can reach whom |
 //! | `roles` | who leads, as far as traffic shows |
+//! | `pings` | messages of any lab that only repeat themselves |
 //! | [`select`] | which events are shown |
 //! | `digest` | events that belong together, as one |
 //! | `rows` | entries as rows of text |
@@ -25,6 +26,7 @@ pub(crate) mod cluster;
 pub mod columns;
 mod digest;
 pub mod model;
+mod pings;
 mod read;
 mod roles;
 mod rows;

@@ -110,6 +110,8 @@ pub enum EventKind {
     Driven(Driven),
     /// A server has a new role or a new leader.
     Role(Role),
+    /// A server has these roles of its lab's from now on; empty for none.
+    NamedRoles(String),
     /// A server sends a request.
     Request(Request),
     /// A server has handled a request.
@@ -244,7 +246,7 @@ pub struct Request {
     pub message: Message,
     /// Fate of the request.
     pub fate: Fate,
-    /// Whether it changes nothing: a heartbeat without news, or the same once more and unanswered.
+    /// Whether it changes nothing: a heartbeat without news, or a repeat without a new answer.
     pub is_idle: bool,
 }
 
@@ -285,7 +287,7 @@ pub struct Answer {
     pub reply: Reply,
     /// When it arrives.
     pub arrival: Arrival,
-    /// Whether it only accepts a heartbeat.
+    /// Whether it only accepts a heartbeat, or answers a ping as before.
     pub is_idle: bool,
 }
 
@@ -304,6 +306,8 @@ pub enum Arrival {
     OfHeld(u64),
     /// It has no caller: it answers a duplicate of a request of so many virtual nanoseconds ago.
     OfDuplicate(u64),
+    /// It is never sent, since the message wants no reply.
+    Unwanted,
 }
 
 /// How a call ends for its caller.

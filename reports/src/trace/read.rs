@@ -17,6 +17,7 @@ use super::model::{
     Answer, Arrival, CallEnd, Driven, Event, EventKind, Failed, Fate, Lane, Level, Message,
     Operation, Reply, Request, Role, Server, Trace,
 };
+use super::pings::Pings;
 use super::roles::Roles;
 
 /// Why a trace cannot be read.
@@ -128,6 +129,7 @@ struct Reader {
     trace: Trace,
     cluster: Cluster,
     roles: Roles,
+    pings: Pings,
     calls: BTreeMap<u32, Call>,
     /// The last message that a server sent to another one, in its present role.
     asked: BTreeMap<(Server, Server), Message>,
@@ -140,6 +142,7 @@ struct Call {
     answer: Option<usize>,
     /// For a request that arrives late or again: what becomes of its answer.
     copy: Option<Arrival>,
+    is_one_way: bool,
 }
 
 impl Reader {
@@ -176,6 +179,10 @@ impl Reader {
                 let role = self.roles.leads(leader, line.data);
                 self.tell_role(line.ns, leader, role);
             }
+            TraceEvent::Roles => {
+                self.push(line.ns, server(line), EventKind::NamedRoles(text.to_owned()))
+            }
+            TraceEvent::OneWay => self.calls.get_mut(&line.object)?.is_one_way = true,
             TraceEvent::Request => self.tell_request(line)?,
             TraceEvent::Answer => self.tell_answer(line)?,
             TraceEvent::Log => {
@@ -262,6 +269,7 @@ impl Reader {
                 self.trace.lanes.insert(server, Lane { group, name: name.to_owned() });
             }
             self.roles.forget(server);
+            self.pings.forget(server);
         }
         self.cluster.drive(&driven);
         self.push(line.ns, None, EventKind::Driven(driven));
@@ -288,7 +296,8 @@ impl Reader {
         let fate = if self.cluster.reaches(from, to) { Fate::Open } else { Fate::Unreachable };
         let request = Request { call, to, message, fate, is_idle };
         let place = self.trace.events.len();
-        let places = Call { sent_ns: line.ns, request: place, answer: None, copy: None };
+        let places =
+            Call { sent_ns: line.ns, request: place, answer: None, copy: None, is_one_way: false };
         self.calls.insert(call, places);
         self.push(line.ns, Some(from), EventKind::Request(request));
         Some(())
@@ -307,9 +316,13 @@ impl Reader {
         let is_idle = asked.as_ref().is_some_and(|(_, message)| accepts_heartbeat(message, &reply));
         let place = self.trace.events.len();
         let copy = self.calls.get(&call).and_then(|call| call.copy);
-        let mut arrival = copy.unwrap_or(Arrival::Open);
+        let is_ping = copy.is_none()
+            && asked.as_ref().is_some_and(|(from, it)| self.pings.note(*from, at, it, &reply));
+        let is_one_way = self.calls.get(&call).is_some_and(|call| call.is_one_way);
+        let mut arrival =
+            copy.unwrap_or(if is_one_way { Arrival::Unwanted } else { Arrival::Open });
         if let Some(request) = self.request_mut(call).filter(|_| copy.is_none()) {
-            request.is_idle &= is_idle && role.is_none();
+            request.is_idle = is_ping || request.is_idle && is_idle && role.is_none();
             match request.fate {
                 Fate::CutOff => arrival = Arrival::Discarded,
                 _ => request.fate = Fate::Answered,
@@ -319,7 +332,7 @@ impl Reader {
             call.answer = Some(place);
         }
         let (from, message) = asked.unzip();
-        let answer = Answer { call, from, message, reply, arrival, is_idle };
+        let answer = Answer { call, from, message, reply, arrival, is_idle: is_idle || is_ping };
         self.push(line.ns, Some(at), EventKind::Answer(answer));
         Some(())
     }
@@ -327,7 +340,7 @@ impl Reader {
     /// Joins a request that arrives late or again to the event at which it was sent.
     fn tell_copy(&mut self, event: TraceEvent, line: &Line) -> Option<()> {
         let first = u32::try_from(line.data).ok()?;
-        let Call { sent_ns, request, .. } = *self.calls.get(&first)?;
+        let Call { sent_ns, request, is_one_way, .. } = *self.calls.get(&first)?;
         let age_ns = line.ns.saturating_sub(sent_ns);
         let copy = if event == TraceEvent::Released {
             let held = self.request_mut(first)?;
@@ -336,7 +349,10 @@ impl Reader {
         } else {
             Arrival::OfDuplicate(age_ns)
         };
-        self.calls.insert(line.object, Call { sent_ns, request, answer: None, copy: Some(copy) });
+        self.calls.insert(
+            line.object,
+            Call { sent_ns, request, answer: None, copy: Some(copy), is_one_way },
+        );
         Some(())
     }
 

@@ -95,7 +95,7 @@ impl Selection {
         match &event.what {
             EventKind::Step(_) => true,
             EventKind::Driven(_) => about(Topic::Faults),
-            EventKind::Role(_) => about(Topic::Elections),
+            EventKind::Role(_) | EventKind::NamedRoles(_) => about(Topic::Elections),
             EventKind::Request(request) => {
                 let failed = request.fate.has_failed() && !request.is_idle;
                 about(Topic::Rpcs)
@@ -132,6 +132,6 @@ fn is_impaired(arrival: Arrival) -> bool {
     match arrival {
         Arrival::Lost | Arrival::Discarded | Arrival::OfHeld(_) | Arrival::OfDuplicate(_) => true,
         Arrival::After(ns) => ns >= LATE_NS,
-        Arrival::Open => false,
+        Arrival::Open | Arrival::Unwanted => false,
     }
 }

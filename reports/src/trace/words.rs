@@ -60,6 +60,8 @@ fn one(event: &Event) -> Label {
         EventKind::Step(step) => (TextStyle::Bold, step.clone()),
         EventKind::Driven(driven) => (TextStyle::Doubtful, actions(&[driven])),
         EventKind::Role(role) => (style_of(*role), self::role(*role)),
+        EventKind::NamedRoles(roles) if roles.is_empty() => (TextStyle::Bold, "has no role".into()),
+        EventKind::NamedRoles(roles) => (TextStyle::Good, format!("is {}", roles.to_uppercase())),
         EventKind::Request(asked) => {
             (TextStyle::Plain, request(&asked.message, &[(asked.to, asked.fate)]))
         }
@@ -182,6 +184,9 @@ fn ends(last: Position) -> String {
 fn answer(answer: &Answer) -> (TextStyle, String) {
     let from = answer.from.map_or_else(|| "?".to_owned(), |from| from.to_string());
     let (style, mut text) = match (&answer.reply, &answer.message) {
+        (_, Some(Message::Other { method })) if answer.arrival == Arrival::Unwanted => {
+            (TextStyle::Plain, format!("has handled {from}'s {}", method_name(method)))
+        }
         (Reply::Vote { term, granted: true }, _) => {
             (TextStyle::Plain, format!("votes for {from} in t{term}"))
         }
@@ -231,9 +236,14 @@ fn answer(answer: &Answer) -> (TextStyle, String) {
         Arrival::After(ns) if ns >= LATE_NS => {
             let _ = write!(text, " (answer takes {})", seconds(ns));
         }
-        Arrival::After(_) | Arrival::Open => {}
+        Arrival::After(_) | Arrival::Open | Arrival::Unwanted => {}
     }
     (style, text)
+}
+
+/// The method in the text of a lab's own message: `Ping` in `Ping {view:2}`.
+pub(super) fn method_name(text: &str) -> &str {
+    text.split(' ').next().unwrap_or(text)
 }
 
 fn outcome(outcome: &CallEnd) -> String {
@@ -315,8 +325,8 @@ fn pause(ns: u64, idle: &BTreeMap<Server, Idle>) -> String {
             if *repeats > 0 {
                 requests.push(plural(*repeats, "repeat"));
             }
-            let answered = match heartbeats - unanswered {
-                all if all == *heartbeats && *repeats == 0 => String::new(),
+            let answered = match heartbeats + repeats - unanswered {
+                _ if *unanswered == 0 => String::new(),
                 0 => ", none answered".to_owned(),
                 some => format!(", {some} answered"),
             };

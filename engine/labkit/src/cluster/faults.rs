@@ -87,7 +87,7 @@ impl<S: Servers> Cluster<S> {
         self.0.faults.lock().cut_replies.insert((from, to));
     }
 
-    pub(super) fn mend_replies(&self) {
+    pub(super) fn heal_replies(&self) {
         for (from, to) in std::mem::take(&mut self.0.faults.lock().cut_replies) {
             Fault::CutReplies(from, to).ends(format_args!("mend replies {from}→{to}"));
         }
@@ -96,7 +96,7 @@ impl<S: Servers> Cluster<S> {
     /// Ends all cuts, partitions, pauses, drifts and duplicates, and releases all holds. It starts
     /// and connects nobody.
     pub fn heal(&self) {
-        self.mend();
+        self.heal_links();
         self.duplicate(0);
         for server in self.servers().chain(self.clients()) {
             self.drift(server, 0);

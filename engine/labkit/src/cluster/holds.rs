@@ -16,13 +16,19 @@ use crate::bookkeeping::Lock;
 /// Takes an encoded request, and its encoded reply if that is the message.
 type Predicate = Arc<dyn Fn(&[u8], Option<&[u8]>) -> bool + Send + Sync>;
 
-/// A choice of messages, for [`Cluster::hold`]. Each method narrows it.
+/// A choice of messages, for [`Cluster::hold`]. Begin with [`requests`](Self::requests) or
+/// [`replies`](Self::replies); each other method narrows the choice.
+///
+/// ```
+/// let chosen = labkit::cluster::Messages::replies().method("Write").to(0).at_most(1);
+/// assert_eq!(chosen.to_string(), "replies of Write to 0");
+/// ```
 #[derive(Clone, Default)]
 #[must_use]
 pub struct Messages {
     are_replies: bool,
-    from: Option<ServerId>,
-    to: Option<ServerId>,
+    from: Option<Vec<ServerId>>,
+    to: Option<Vec<ServerId>>,
     method: Option<String>,
     predicate: Option<Predicate>,
     most: Option<usize>,
@@ -30,34 +36,45 @@ pub struct Messages {
 }
 
 impl Messages {
-    /// All requests. The call of a held request fails, as after a time-out. On release the request
-    /// reaches the life that then runs on its receiver, and nobody gets the reply.
+    /// Chooses all requests and one-way messages. The call of a held request fails, as after a
+    /// time-out. On release the request reaches the instance that then runs on its receiver, and
+    /// nobody gets the reply.
     pub fn requests() -> Self {
         Self::default()
     }
 
-    /// All replies. The caller of a held reply waits for it.
+    /// Chooses all replies. The caller of a held reply waits for it.
     pub fn replies() -> Self {
         Self { are_replies: true, ..Self::default() }
     }
 
-    /// Only those that this server or client sends. A reply is sent by the server that was called.
+    /// Keeps only the messages of `sender`. A reply is sent by the server that was called.
     pub fn from(self, sender: ServerId) -> Self {
-        Self { from: Some(sender), ..self }
+        self.sent_by_any([sender])
     }
 
-    /// Only those that travel to this server or client.
+    /// Keeps only the messages that one of `senders` sends, such as the servers of a group.
+    pub fn sent_by_any(self, senders: impl IntoIterator<Item = ServerId>) -> Self {
+        Self { from: Some(senders.into_iter().collect()), ..self }
+    }
+
+    /// Keeps only the messages that travel to `receiver`.
     pub fn to(self, receiver: ServerId) -> Self {
-        Self { to: Some(receiver), ..self }
+        self.sent_to_any([receiver])
     }
 
-    /// Only those of this method: `Raft.InstallSnapshot`, or `InstallSnapshot`.
+    /// Keeps only the messages that travel to one of `receivers`.
+    pub fn sent_to_any(self, receivers: impl IntoIterator<Item = ServerId>) -> Self {
+        Self { to: Some(receivers.into_iter().collect()), ..self }
+    }
+
+    /// Keeps only the messages of `method`: `Raft.InstallSnapshot`, or `InstallSnapshot`.
     pub fn method(self, method: &str) -> Self {
         Self { method: Some(method.to_owned()), ..self }
     }
 
-    /// Only those that `predicate` accepts. It gets the encoded request and, for a reply, that too.
-    /// It must not wait.
+    /// Keeps only the messages that `predicate` accepts. It gets the encoded request, and the
+    /// encoded reply if the message is one. It must not wait.
     pub fn matching(
         self,
         predicate: impl Fn(&[u8], Option<&[u8]>) -> bool + Send + Sync + 'static,
@@ -65,12 +82,12 @@ impl Messages {
         Self { predicate: Some(Arc::new(predicate)), ..self }
     }
 
-    /// Only the first `count` of them.
+    /// Keeps only the first `count` messages.
     pub fn at_most(self, count: usize) -> Self {
         Self { most: Some(count), ..self }
     }
 
-    /// Only those that come within `time` after the hold begins.
+    /// Keeps only the messages that come within `time` after the hold begins.
     pub fn during(self, time: Duration) -> Self {
         Self { during: Some(time), ..self }
     }
@@ -79,8 +96,8 @@ impl Messages {
         let method = request.method();
         let is_method = |name: &str| name == method || method.rsplit('.').next() == Some(name);
         self.are_replies == reply.is_some()
-            && self.from.is_none_or(|it| it == *from)
-            && self.to.is_none_or(|it| it == *to)
+            && self.from.as_ref().is_none_or(|it| it.contains(from))
+            && self.to.as_ref().is_none_or(|it| it.contains(to))
             && self.method.as_deref().is_none_or(is_method)
             && self.predicate.as_ref().is_none_or(|accepts| accepts(request.message(), *reply))
     }
@@ -91,8 +108,12 @@ impl fmt::Display for Messages {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(if self.are_replies { "replies" } else { "requests" })?;
         self.method.iter().try_for_each(|method| write!(f, " of {method}"))?;
-        self.from.iter().try_for_each(|from| write!(f, " from {from}"))?;
-        self.to.iter().try_for_each(|to| write!(f, " to {to}"))
+        for (word, parties) in [(" from", &self.from), (" to", &self.to)] {
+            let Some(parties) = parties else { continue };
+            f.write_str(word)?;
+            parties.iter().try_for_each(|party| write!(f, " {party}"))?;
+        }
+        Ok(())
     }
 }
 
@@ -110,7 +131,20 @@ pub(super) struct Message<'a> {
     pub(super) reply: Option<&'a [u8]>,
 }
 
-/// Messages that the network holds. Clones are the same hold, and dropping it releases nothing.
+/// Messages that the network holds; [`Cluster::hold`] returns it. Clones are the same hold, and
+/// dropping it releases nothing.
+///
+/// ```
+/// # use labkit::{cluster::*, doctest::*};
+/// # run(|ctx| { let cluster = cluster(ctx, 3)?;
+/// let hold = cluster.hold(Messages::requests().to(2).at_most(1));
+/// cluster.call(0, &put("x", "old"), SECOND); // its retry gets through
+/// cluster.call(0, &put("x", "new"), SECOND);
+/// hold.release();
+/// labrt::thread::sleep(SECOND);
+/// assert_eq!(cluster.call(2, &get("x"), SECOND).as_deref(), Some("old"));
+/// # Ok(()) });
+/// ```
 #[derive(Clone, Debug)]
 pub struct Hold(Arc<Shared>);
 
@@ -170,7 +204,7 @@ impl<S: Servers> Cluster<S> {
 }
 
 impl Hold {
-    /// The number of messages that it has now.
+    /// Returns the number of messages that are held now.
     pub fn count(&self) -> usize {
         self.0.state.lock().held.len()
     }

@@ -10,13 +10,28 @@ use rand::RngExt;
 
 use super::faults::Link;
 use super::saves::SaveCrash;
-use super::{Change, Cluster, Life, ServerId, Servers};
+use super::{Cluster, ClusterEvent, Incarnation, ServerId, Servers};
 
-/// A request as it has left, for [`Cluster::repeat`].
+/// A request that was sent. [`Cluster::record_requests`] returns them, and [`Cluster::repeat`]
+/// delivers one again.
+///
+/// ```
+/// # use labkit::{cluster::*, doctest::*};
+/// # run(|ctx| {
+/// # let objects = Objects::<Store>::new(|_| (), |_, _| Ok(()));
+/// let cluster = Cluster::with_clients(ctx, 1, 1, || objects)?;
+/// let sent = cluster.record_requests(|| Ok(drop(cluster.call(1, &put("x", "old"), SECOND))))?;
+/// cluster.call(1, &put("x", "new"), SECOND);
+/// sent.into_iter().for_each(|request| cluster.repeat(request));
+/// labrt::thread::sleep(SECOND);
+/// // The toy store does not recognise a duplicate.
+/// assert_eq!(cluster.call(0, &get("x"), SECOND).as_deref(), Some("old"));
+/// # Ok(()) });
+/// ```
 #[derive(Clone, Debug)]
 pub struct Sent {
-    /// The life that sent the request.
-    pub from: Life,
+    /// The incarnation that sent the request.
+    pub from: Incarnation,
     /// The server that it was meant for.
     pub to: ServerId,
     /// The RPC's name.
@@ -26,12 +41,12 @@ pub struct Sent {
 }
 
 impl<S: Servers> Cluster<S> {
-    /// The servers that are connected.
+    /// Returns the servers that are connected. Cut links do not count.
     pub fn connected(&self) -> Vec<ServerId> {
         self.servers_where(|place| place.connected)
     }
 
-    /// Whether `server` is connected.
+    /// Returns whether `server` is connected. Cut links do not count.
     pub fn is_connected(&self, server: ServerId) -> bool {
         self.0.places.lock()[server].connected
     }
@@ -42,7 +57,19 @@ impl<S: Servers> Cluster<S> {
         self.set_connected(server, true);
     }
 
-    /// Cuts `server` off from every server.
+    /// Cuts `server` off from all others. It runs on, and the test can still call it.
+    ///
+    /// An RPC that reaches nobody fails after up to 7 s, or 0.1 s after
+    /// `ctx.network().long_delays(false)`.
+    ///
+    /// ```
+    /// # use labkit::{cluster::*, doctest::*};
+    /// # run(|ctx| { let cluster = cluster(ctx, 3)?;
+    /// cluster.disconnect(2);
+    /// assert_eq!(cluster.call(0, &put("x", "1"), SECOND), None);
+    /// assert_eq!(cluster.connected(), [0, 1]);
+    /// # Ok(()) });
+    /// ```
     pub fn disconnect(&self, server: ServerId) {
         super::trace(TraceEvent::Disconnect, server, "disconnect");
         self.set_connected(server, false);
@@ -84,10 +111,21 @@ impl<S: Servers> Cluster<S> {
         }
     }
 
-    /// Lets servers reach only those of their own group; those in no group are one more. A client
-    /// in no group reaches all. Ends what was cut before.
+    /// Splits the network into the sides `groups`, in place of all earlier cuts. A server or client
+    /// reaches only its own side. The servers that are not named form one more side. A client that
+    /// is not named reaches all servers.
+    ///
+    /// ```
+    /// # use labkit::{cluster::*, doctest::*};
+    /// # run(|ctx| { let cluster = cluster(ctx, 3)?;
+    /// cluster.partition(&[vec![0]]); // servers 1 and 2 are the other side
+    /// assert_eq!(cluster.call(0, &put("x", "1"), SECOND), None);
+    /// cluster.heal_links();
+    /// assert!(cluster.call(0, &put("x", "2"), SECOND).is_some());
+    /// # Ok(()) });
+    /// ```
     pub fn partition(&self, groups: &[Vec<ServerId>]) {
-        self.mend();
+        self.heal_links();
         let group = |server: ServerId| groups.iter().position(|group| group.contains(&server));
         for from in self.servers().chain(self.clients().filter(|it| group(*it).is_some())) {
             for to in self.servers().filter(|to| group(from) != group(*to)) {
@@ -106,10 +144,10 @@ impl<S: Servers> Cluster<S> {
         Builder::new().name("repeated request").spawn(move || drop(end.exchange(&method, request)));
     }
 
-    /// Ends everything that was cut, and all partitions.
-    pub fn mend(&self) {
+    /// Ends all cuts and partitions. [`heal`](Self::heal) also ends the other faults.
+    pub fn heal_links(&self) {
         trace::emit(TraceEvent::Mend, 0, 0, format_args!("mend all links"));
-        self.mend_replies();
+        self.heal_replies();
         let network = self.ctx().network();
         let mut places = self.0.places.lock();
         for from in self.servers().chain(self.clients()) {
@@ -126,11 +164,11 @@ impl<S: Servers> Cluster<S> {
 
     fn set_connected(&self, server: ServerId, connected: bool) {
         if !connected {
-            self.lab().changed(Change::Connected(server, false));
+            self.lab().on_event(ClusterEvent::Connected(server, false));
         }
         self.enable_ends(server, connected);
         if connected {
-            self.lab().changed(Change::Connected(server, true));
+            self.lab().on_event(ClusterEvent::Connected(server, true));
         }
     }
 
@@ -155,34 +193,43 @@ impl<S: Servers> Cluster<S> {
         }
     }
 
-    /// Makes the network reliable, or lets it lose and delay messages.
+    /// Makes the network reliable if `on`, as it is at first. Otherwise it loses a tenth of the
+    /// requests and of the replies, and delays requests by up to 30 ms.
+    ///
+    /// ```
+    /// # use labkit::{cluster::*, doctest::*};
+    /// # run(|ctx| { let cluster = cluster(ctx, 3)?;
+    /// cluster.reliable(false);
+    /// assert!(cluster.call(0, &put("x", "1"), 10 * SECOND).is_some()); // the store retries
+    /// # Ok(()) });
+    /// ```
     pub fn reliable(&self, on: bool) {
         if !on {
-            self.lab().changed(Change::Reliable(false));
+            self.lab().on_event(ClusterEvent::Reliable(false));
         }
         self.ctx().network().reliable(on);
         if on {
-            self.lab().changed(Change::Reliable(true));
+            self.lab().on_event(ClusterEvent::Reliable(true));
         }
     }
 
-    /// Makes most replies late, or none.
+    /// Delays about two thirds of the replies and one-way messages by 0.2 to 2.2 s while `on`.
     pub fn long_reordering(&self, on: bool) {
         if on {
-            self.lab().changed(Change::Reordering(true));
+            self.lab().on_event(ClusterEvent::Reordering(true));
         }
         self.ctx().network().long_reordering(on);
         if !on {
-            self.lab().changed(Change::Reordering(false));
+            self.lab().on_event(ClusterEvent::Reordering(false));
         }
     }
 
     /// Client ends of random names from one life to every server, not enabled yet.
-    pub(super) fn fresh_ends(&self, from: Life) -> (Vec<ClientEnd>, Vec<Arc<str>>) {
+    pub(super) fn fresh_ends(&self, from: Incarnation) -> (Vec<ClientEnd>, Vec<Arc<str>>) {
         self.servers().map(|to| self.fresh_end(from, to)).unzip()
     }
 
-    fn fresh_end(&self, from: Life, to: ServerId) -> (ClientEnd, Arc<str>) {
+    fn fresh_end(&self, from: Incarnation, to: ServerId) -> (ClientEnd, Arc<str>) {
         let network = self.ctx().network();
         let name: Arc<str> = format!("{:016x}", labrt::rand::rng().random::<u64>()).into();
         let end = network.make_end(Arc::clone(&name)).sent_by(from.server);

@@ -28,6 +28,16 @@ impl<S: Servers> Cluster<S> {
     }
 
     /// Lets `server` go on, if it is paused.
+    ///
+    /// ```
+    /// # use labkit::{cluster::*, doctest::*};
+    /// # run(|ctx| { let cluster = cluster(ctx, 3)?;
+    /// cluster.pause(1);
+    /// assert_eq!(cluster.call(1, &get("x"), SECOND), None);
+    /// cluster.resume(1);
+    /// assert!(cluster.call(1, &get("x"), SECOND).is_some());
+    /// # Ok(()) });
+    /// ```
     pub fn resume(&self, server: ServerId) {
         let Some(holds) = self.0.faults.lock().paused.remove(&server) else { return };
         Fault::Pause(server).ends(format_args!("resume {server}"));
@@ -35,12 +45,12 @@ impl<S: Servers> Cluster<S> {
         holds.iter().for_each(Hold::release);
     }
 
-    /// Whether `server` is paused.
+    /// Returns whether `server` is paused.
     pub fn is_paused(&self, server: ServerId) -> bool {
         self.0.faults.lock().paused.contains_key(&server)
     }
 
-    /// The servers that run and are not paused.
+    /// Returns the servers that run and are not paused.
     pub fn responsive(&self) -> Vec<ServerId> {
         self.running().into_iter().filter(|server| !self.is_paused(*server)).collect()
     }

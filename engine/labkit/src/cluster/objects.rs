@@ -1,88 +1,122 @@
 //! Servers that are the objects of a contract, with their messages and events in the trace.
 
 use std::fmt;
+use std::ops::Range;
 use std::panic::Location;
 use std::sync::{Arc, Weak};
 
 use labapi::{Contract, Env, Events, Instance, encode};
-use labrpc::tap::{HandleTap, SendTap};
-use labrpc::{Answer, Carrier, ClientEnd, RpcError, Server, describe};
+use labrpc::{Answer, Carrier, ClientEnd, Server};
 use labrt::sync::Slot;
 use labrt::time::Duration;
 use labrt::trace;
-use protocol::trace::{Request, Text, TraceEvent};
+use protocol::trace::TraceEvent;
 
-use super::{Birth, Change, Cluster, Life, Observer, Sent, ServerId, Servers, Shared};
+use super::remarks::{MessageFormatter, Recording, Remarks};
+use super::{
+    Cluster, ClusterEvent, Incarnation, Observer, Sent, ServerId, Servers, Shared, StartContext,
+};
 use crate::bookkeeping::Lock;
 use crate::{Context, Result};
 
-/// The servers of a cluster, as objects of the contract `C`.
+/// Makes a cluster's servers from the submission's objects of the contract `C`, and checks their
+/// events.
+///
+/// ```
+/// # use labkit::{cluster::*, doctest::*};
+/// # run(|ctx| {
+/// let has_a_key = |server, Stored(key, _)| {
+///     labkit::expect::check(!key.is_empty(), || format!("server {server} stores an empty key"))
+/// };
+/// let objects = Objects::<Store>::new(|_server| (), has_a_key);
+/// let cluster = Cluster::new(ctx, 3, || objects)?;
+/// assert!(cluster.call(0, &put("x", "1"), SECOND).is_some());
+/// # Ok(()) });
+/// ```
 pub struct Objects<C: Contract> {
     init: Box<dyn Fn(ServerId) -> C::Init + Send + Sync>,
-    check: Box<dyn Fn(ServerId, C::Event) -> Result + Send + Sync>,
-    /// Where the suite has handed over `check`.
-    made_at: &'static Location<'static>,
-    words: Words,
-    observer: Option<Box<dyn Observer<C::Event>>>,
+    /// The last one that has a server gets its events.
+    checkers: Vec<Checker<C::Event>>,
+    formatter: MessageFormatter,
+    observers: Vec<Box<dyn Observer<C::Event>>>,
     /// Requests of clients while somebody records them.
     recorded: Arc<Lock<Option<Recording>>>,
 }
 
-struct Recording {
-    first_client: ServerId,
-    requests: Vec<Sent>,
-}
-
-/// Writes the RPCs of another lab, on which this one builds, in that lab's form of a trace. Each
-/// function returns none for other RPCs.
-#[derive(Clone, Copy, Debug)]
-pub struct Words {
-    /// Takes the method and the request.
-    pub request: fn(&str, &[u8]) -> Option<String>,
-    /// Takes the method, the request and the reply.
-    pub reply: fn(&str, &[u8], &[u8]) -> Option<String>,
+struct Checker<E> {
+    servers: Range<ServerId>,
+    check: Box<dyn Fn(ServerId, E) -> Result + Send + Sync>,
+    /// Where the suite has handed over `check`.
+    made_at: &'static Location<'static>,
 }
 
 impl<C: Contract> Objects<C> {
-    /// Each life is made from what `init` gives for its server or client. `check` sees every event
-    /// of a living one, must not wait, and ends the run by an error.
+    /// `init` returns the contract's `Init` for a server or client, at each of its starts.
+    ///
+    /// `check` is the checker. It gets each event with the number of the server or client that
+    /// emits it. If it returns an error, the run fails at once. It must not wait, so keep its state
+    /// in a [`Lock`].
     #[track_caller]
     pub fn new(
         init: impl Fn(ServerId) -> C::Init + Send + Sync + 'static,
         check: impl Fn(ServerId, C::Event) -> Result + Send + Sync + 'static,
     ) -> Self {
-        let words = Words { request: |_, _| None, reply: |_, _, _| None };
-        let made_at = Location::caller();
-        Self {
-            init: Box::new(init),
+        let formatter = MessageFormatter { request: |_, _| None, reply: |_, _, _| None };
+        let (checkers, observers, recorded) = Default::default();
+        Self { init: Box::new(init), checkers, formatter, observers, recorded }
+            .checked_by(0..ServerId::MAX, check)
+    }
+
+    /// Gives the events of `servers` to `check`, in place of an earlier checker. So each group of a
+    /// [`Topology`](super::Topology) can have its own.
+    ///
+    /// ```
+    /// # use labkit::{cluster::*, doctest::*, expect};
+    /// # let failure = failure(|ctx| {
+    /// let topology = Topology::new().group("data", 2).group("witness", 1);
+    /// let stores_nothing = |_, _| Err(expect::violation("witness", "it stores data"));
+    /// let objects = Objects::<Store>::new(|_| (), |_, _| Ok(()))
+    ///     .checked_by(topology.members("witness"), stores_nothing);
+    /// Cluster::with_topology(ctx, &topology, || objects)?.call(0, &put("x", "1"), SECOND);
+    /// # Ok(()) });
+    /// assert_eq!(failure.property.as_deref(), Some("witness"));
+    /// ```
+    #[must_use]
+    #[track_caller]
+    pub fn checked_by(
+        mut self,
+        servers: Range<ServerId>,
+        check: impl Fn(ServerId, C::Event) -> Result + Send + Sync + 'static,
+    ) -> Self {
+        self.checkers.push(Checker {
+            servers,
             check: Box::new(check),
-            made_at,
-            words,
-            observer: None,
-            recorded: Arc::default(),
-        }
+            made_at: Location::caller(),
+        });
+        self
     }
 
-    /// The same, with some RPCs in other words than the contract's.
+    /// Lets `formatter` write the RPCs that it knows into the trace.
     #[must_use]
-    pub fn with_words(self, words: Words) -> Self {
-        Self { words, ..self }
+    pub fn with_formatter(self, formatter: MessageFormatter) -> Self {
+        Self { formatter, ..self }
     }
 
-    /// Lets `observer` watch the servers, in place of an earlier one.
+    /// Lets `observer` watch the servers, beside any earlier observers.
     #[must_use]
-    pub fn observed_by(self, observer: impl Observer<C::Event> + 'static) -> Self {
-        Self { observer: Some(Box::new(observer)), ..self }
+    pub fn observed_by(mut self, observer: impl Observer<C::Event> + 'static) -> Self {
+        self.observers.push(Box::new(observer));
+        self
     }
 
-    fn remarks<T>(&self, from: Life, to: ServerId, next: Option<T>) -> Arc<Remarks<T>> {
-        let (words, recorded) = (self.words, Arc::clone(&self.recorded));
-        Arc::new(Remarks { from, to, describe: C::describe, words, recorded, next })
+    fn remarks<T>(&self, from: Incarnation, to: ServerId, next: Vec<T>) -> Arc<Remarks<T>> {
+        let (formatter, recorded) = (self.formatter, Arc::clone(&self.recorded));
+        Arc::new(Remarks { from, to, describe: C::describe, formatter, recorded, next })
     }
 }
 
 impl<C: Contract> Cluster<Objects<C>> {
-    /// Starts and connects `size` servers; see [`Objects::new`].
+    /// Starts and connects `size` servers. [`Objects::new`] explains `init` and `check`.
     #[track_caller]
     pub fn of(
         ctx: &Context,
@@ -94,7 +128,8 @@ impl<C: Contract> Cluster<Objects<C>> {
         Self::new(ctx, size, || objects)
     }
 
-    /// Returns the requests that clients send while `work` runs.
+    /// Runs `work`, and returns the requests that the cluster's clients have sent meanwhile.
+    /// [`Sent`] has an example.
     pub fn record_requests(&self, work: impl FnOnce() -> Result) -> Result<Vec<Sent>> {
         let recorded = &self.lab().recorded;
         *recorded.lock() = Some(Recording { first_client: self.size(), requests: Vec::new() });
@@ -102,7 +137,16 @@ impl<C: Contract> Cluster<Objects<C>> {
         Ok(recorded.lock().take().map_or_else(Vec::new, |recording| recording.requests))
     }
 
-    /// Calls `server`. None when it does not run, crashes meanwhile, or exceeds `timeout`.
+    /// Makes `call` on `server` and returns its answer. The call does not go over the network.
+    /// Returns `None` if the server is down, crashes meanwhile, or takes longer than `timeout`; the
+    /// call may still take effect then.
+    ///
+    /// ```
+    /// # use labkit::{cluster::*, doctest::*};
+    /// # run(|ctx| { let cluster = cluster(ctx, 3)?;
+    /// cluster.call(0, &put("x", "1"), SECOND).ok_or_else(|| ctx.overdue("the put hangs"))?;
+    /// # Ok(()) });
+    /// ```
     pub fn call(&self, server: ServerId, call: &C::Call, timeout: Duration) -> Option<C::Answer> {
         let (instance, life) = self.instance(server)?;
         // A caller that waits must not keep a crashed node alive.
@@ -125,21 +169,23 @@ fn tell(server: ServerId, hash: u64, text: fmt::Arguments<'_>) {
 impl<C: Contract> Servers for Objects<C> {
     type Instance = Instance<C>;
 
-    fn start(cluster: &Cluster<Self>, birth: Birth) -> Result<(Instance<C>, Server)> {
-        let Birth { life, peers, storage } = birth;
-        let observed = cluster.lab().observer.as_ref().and_then(|it| it.starts(life));
+    fn start(cluster: &Cluster<Self>, start: StartContext) -> Result<(Instance<C>, Server)> {
+        let StartContext { life, peers, storage } = start;
+        let observed = cluster.lab().observers.iter().filter_map(|it| it.starts(life)).collect();
         let shared = Arc::downgrade(&cluster.0);
         let events = Events::new(move |event: C::Event| {
             // Beside the test, the threads of a crashed life go on.
             let Some(cluster) = shared.upgrade().map(Cluster).filter(|it| it.is_alive(life)) else {
                 return;
             };
-            if cluster.lab().observer.as_ref().is_some_and(|it| it.takes(life, &event)) {
+            if cluster.lab().observers.iter().any(|it| it.takes(life, &event)) {
                 return;
             }
             let hash = trace::payload_hash(&encode(&event));
             tell(life.server, hash, format_args!("{event:?}"));
-            let Self { check, made_at, .. } = cluster.lab();
+            let checker =
+                cluster.lab().checkers.iter().rfind(|it| it.servers.contains(&life.server));
+            let Checker { check, made_at, .. } = checker.expect("the first has all servers");
             let checked = cluster.ctx().conduct().check(made_at, || check(life.server, event));
             if let Err(failure) = checked {
                 cluster.ctx().fail(failure);
@@ -159,14 +205,14 @@ impl<C: Contract> Servers for Objects<C> {
         Ok((instance, server.describing(C::DESCRIBED).tapped(tap)))
     }
 
-    fn stop(_: &Cluster<Self>, _: Life, instance: Instance<C>) {
+    fn stop(_: &Cluster<Self>, _: Incarnation, instance: Instance<C>) {
         if let Some(call) = C::last_call() {
             instance.tell(&call);
         }
     }
 
-    fn tap(&self, from: Life, to: ServerId, end: ClientEnd) -> ClientEnd {
-        let observed = self.observer.as_ref().and_then(|it| it.link(from, to));
+    fn tap(&self, from: Incarnation, to: ServerId, end: ClientEnd) -> ClientEnd {
+        let observed = self.observers.iter().filter_map(|it| it.link(from, to)).collect();
         end.tapped(self.remarks(from, to, observed))
     }
 
@@ -174,11 +220,11 @@ impl<C: Contract> Servers for Objects<C> {
         instance.separate_saves(count);
     }
 
-    fn changed(&self, change: Change) {
-        if let Some(observer) = &self.observer {
-            observer.changed(change);
+    fn on_event(&self, event: ClusterEvent) {
+        for observer in &self.observers {
+            observer.on_event(event);
         }
-        if let Change::Saved(life, bytes) = change {
+        if let ClusterEvent::Saved(life, bytes) = event {
             let server = life.server as u32;
             trace::remark(TraceEvent::Told, server, 0, format_args!("saves {bytes} bytes"));
         }
@@ -196,7 +242,7 @@ impl<C: Contract> fmt::Debug for Objects<C> {
 struct UntilCrash<S: Servers> {
     end: ClientEnd,
     cluster: Weak<Shared<S>>,
-    life: Life,
+    life: Incarnation,
 }
 
 impl<S: Servers> UntilCrash<S> {
@@ -216,80 +262,5 @@ impl<S: Servers> Carrier for UntilCrash<S> {
     fn post(&self, method: &str, request: Vec<u8>) -> Option<Vec<u8>> {
         self.end().post(method, request);
         None
-    }
-}
-
-/// Writes messages into the full trace, in their lab's words. Remarks change no hash.
-struct Remarks<T> {
-    from: Life,
-    to: ServerId,
-    describe: fn(&str, &str) -> String,
-    words: Words,
-    recorded: Arc<Lock<Option<Recording>>>,
-    /// The observer's tap. It sees a message after the remark is written, since it may end the run.
-    next: Option<T>,
-}
-
-impl<T> Remarks<T> {
-    fn described(&self, method: &str, message: &[u8]) -> String {
-        let json = describe::split(message).1.unwrap_or_default();
-        let words = (self.describe)(method, &String::from_utf8_lossy(json));
-        Text(&format!("{} {words}", method.rsplit('.').next().unwrap_or(method))).to_string()
-    }
-}
-
-impl SendTap for Remarks<Arc<dyn SendTap>> {
-    fn sent(&self, call: u32, method: &str, request: &[u8]) {
-        let Self { from, to, .. } = *self;
-        if let Some(it) = self.recorded.lock().as_mut().filter(|it| from.server >= it.first_client)
-        {
-            it.requests.push(Sent { from, to, method: method.into(), request: request.into() });
-        }
-        if trace::is_full() {
-            let message = (self.words.request)(method, request);
-            let message = message.unwrap_or_else(|| self.described(method, request));
-            let (from, request) = (from.server as u32, Request { to, message });
-            trace::remark(TraceEvent::Request, from, call.into(), format_args!("{request}"));
-        }
-        self.next.iter().for_each(|next| next.sent(call, method, request));
-    }
-
-    fn returned(&self, call: u32, answer: std::result::Result<&[u8], &RpcError>) {
-        self.next.iter().for_each(|next| next.returned(call, answer));
-    }
-
-    fn copied(&self, call: u32, method: &str, request: &[u8]) {
-        self.next.iter().for_each(|next| next.copied(call, method, request));
-    }
-}
-
-impl HandleTap for Remarks<Arc<dyn HandleTap>> {
-    fn around(
-        &self,
-        call: u32,
-        method: &str,
-        request: &[u8],
-        handle: &dyn Fn() -> Answer,
-    ) -> Answer {
-        let handle = || self.answered(call, method, request, handle());
-        match &self.next {
-            Some(next) => next.around(call, method, request, &handle),
-            None => handle(),
-        }
-    }
-}
-
-impl<T> Remarks<T> {
-    /// Writes `answer` down, and returns it.
-    fn answered(&self, call: u32, method: &str, request: &[u8], answer: Answer) -> Answer {
-        if trace::is_full() {
-            let reply = match &answer {
-                Ok(reply) => (self.words.reply)(method, request, reply)
-                    .unwrap_or_else(|| self.described(method, reply)),
-                Err(error) => Text(&error.to_string()).to_string(),
-            };
-            trace::remark(TraceEvent::Answer, self.to as u32, call.into(), format_args!("{reply}"));
-        }
-        answer
     }
 }

@@ -4,22 +4,52 @@ use std::sync::Arc;
 
 use labrpc::tap::{HandleTap, SendTap};
 
-use super::{Change, Life, ServerId};
+use super::{ClusterEvent, Incarnation, ServerId};
 
-/// Watches the servers of a cluster of [`Objects`](super::Objects) whose events have the type `E`.
-/// Its functions run on the thread on which something happens, and must not wait.
+/// Watches the messages, saves and crashes of a cluster of [`Objects`](super::Objects) whose events
+/// have the type `E`. Its functions must not wait, and by default watch nothing.
+///
+/// ```
+/// # use labkit::{cluster::*, doctest::*};
+/// # run(|ctx| {
+/// struct SmallSaves(labkit::Context);
+///
+/// impl Observer<Stored> for SmallSaves {
+///     fn on_event(&self, event: ClusterEvent) {
+///         if let ClusterEvent::Saved(by, 1000..) = event {
+///             self.0.warn(format!("server {} saves a kilobyte", by.server));
+///         }
+///     }
+/// }
+///
+/// let objects = Objects::<Store>::new(|_| (), |_, _| Ok(())).observed_by(SmallSaves(ctx.clone()));
+/// Cluster::new(ctx, 3, || objects)?.call(0, &put("x", &"1".repeat(1000)), SECOND);
+/// # assert_eq!(ctx.tally().warnings.len(), 3);
+/// # Ok(()) });
+/// ```
 pub trait Observer<E>: Send + Sync {
     /// Called before `life` of a server or client is made. Returns the tap for the requests that it
     /// handles, if they are to be watched.
-    fn starts(&self, life: Life) -> Option<Arc<dyn HandleTap>>;
+    fn starts(&self, life: Incarnation) -> Option<Arc<dyn HandleTap>> {
+        let _ = life;
+        None
+    }
 
     /// Returns the tap for the calls of `from` to the server `to`, if they are to be watched.
-    fn link(&self, from: Life, to: ServerId) -> Option<Arc<dyn SendTap>>;
+    fn link(&self, from: Incarnation, to: ServerId) -> Option<Arc<dyn SendTap>> {
+        let _ = (from, to);
+        None
+    }
 
     /// Called with each event of a living server. Returns whether the event was meant for this
     /// observer; then neither the trace nor the lab's own check gets it.
-    fn takes(&self, life: Life, event: &E) -> bool;
+    fn takes(&self, life: Incarnation, event: &E) -> bool {
+        let _ = (life, event);
+        false
+    }
 
     /// Called with each change of the cluster.
-    fn changed(&self, change: Change);
+    fn on_event(&self, event: ClusterEvent) {
+        let _ = event;
+    }
 }

@@ -6,7 +6,7 @@ use labapi::Persister;
 use labrt::sync::Slot;
 use labrt::time::Duration;
 
-use super::{Change, Cluster, Life, ServerId, Servers, Shared};
+use super::{Cluster, ClusterEvent, Incarnation, ServerId, Servers, Shared};
 
 /// A crash that waits for a save of one server.
 #[derive(Debug, Default)]
@@ -23,7 +23,7 @@ pub(super) enum SaveCrash {
 /// The storage of `life`, which begins with `state`.
 pub(super) fn persister<S: Servers>(
     cluster: &Weak<Shared<S>>,
-    life: Life,
+    life: Incarnation,
     state: Arc<[u8]>,
 ) -> Persister {
     let cluster = Weak::clone(cluster);
@@ -36,7 +36,16 @@ pub(super) fn persister<S: Servers>(
 
 impl<S: Servers> Cluster<S> {
     /// Runs `cause`, and crashes the first of `servers` that saves for the `nth` time from now,
-    /// counted from 1. Returns that server; none if there was none within `timeout` after `cause`.
+    /// counted from 1. Returns that server, which stays down; `None` if there was none within
+    /// `timeout` after `cause`.
+    ///
+    /// ```
+    /// # use labkit::{cluster::*, doctest::*};
+    /// # run(|ctx| { let cluster = cluster(ctx, 3)?;
+    /// let write = || drop(cluster.call(0, &put("x", "1"), SECOND));
+    /// assert_eq!(cluster.crash_after_save(&[1, 2], 1, SECOND, write), Some(1));
+    /// # Ok(()) });
+    /// ```
     pub fn crash_after_save(
         &self,
         servers: &[ServerId],
@@ -70,9 +79,9 @@ impl<S: Servers> Cluster<S> {
     }
 
     /// Runs on the thread that saves, which may hold the server's lock: it must not wait.
-    fn saved(&self, life: Life, state: &[u8]) {
+    fn saved(&self, life: Incarnation, state: &[u8]) {
         if self.is_alive(life) {
-            self.lab().changed(Change::Saved(life, state.len()));
+            self.lab().on_event(ClusterEvent::Saved(life, state.len()));
         }
         let struck = {
             let place = &mut self.0.places.lock()[life.server];
@@ -91,7 +100,7 @@ impl<S: Servers> Cluster<S> {
         self.disarm();
         self.disconnect(life.server);
         self.cut_off(life);
-        self.lab().changed(Change::Struck(life));
+        self.lab().on_event(ClusterEvent::CrashedAfterSave(life));
         struck.set(life.server);
     }
 }

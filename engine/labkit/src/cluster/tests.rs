@@ -33,6 +33,8 @@ enum Call {
     Send(ServerId, u32),
     /// Waits for a second in each way that there is, and checks that by its own clock.
     Wait,
+    /// Sends this server a number one way. Its handler adds 100 times the sender.
+    Post(ServerId, u32),
 }
 
 /// The number of ways of [`Call::Wait`].
@@ -42,6 +44,11 @@ struct Node(Env<u32>);
 
 impl Object<Echo> for Node {
     fn call(&self, call: Call) -> bool {
+        if let Call::Post(to, number) = call {
+            let began = Instant::now();
+            self.0.peers[to].send("Echo.Post", &number);
+            return began.elapsed() < SECOND / 10;
+        }
         let Call::Send(to, number) = call else {
             let (began, (_sender, nothing)) = (Instant::now(), channel::unbounded::<()>());
             sleep(SECOND);
@@ -55,11 +62,13 @@ impl Object<Echo> for Node {
     }
 
     fn services(self: Arc<Self>) -> Vec<Service> {
+        let events = self.0.events.clone();
+        let post = move |from: usize, number: u32| events.emit(100 * from as u32 + number);
         let say = move |number: u32| {
             self.0.events.emit(number);
             number
         };
-        vec![Service::new("Echo").method("Say", say)]
+        vec![Service::new("Echo").method("Say", say).method_with_sender("Post", post)]
     }
 }
 
@@ -166,7 +175,7 @@ fn a_link_is_cut_with_or_without_its_replies() {
         it.cluster.cut_replies(0, 1);
         assert_eq!([it.send(1, 0, 3), it.send(2, 0, 4)], [false, true]);
         assert_eq!(it.heard(), [(0, 2), (0, 3), (0, 4)]);
-        it.cluster.mend();
+        it.cluster.heal_links();
         assert!(it.send(0, 1, 5) && it.send(1, 0, 6));
     });
 }
@@ -198,5 +207,38 @@ fn every_wait_of_a_server_follows_its_clock() {
             let expected = f64::from(WAITS) * 100.0 / f64::from(100 + percent);
             assert!((took - expected).abs() < 0.05, "{took} s at {percent} %");
         }
+    });
+}
+
+#[test]
+fn a_one_way_message_names_its_sender_and_meets_the_faults() {
+    on_cluster(|it| {
+        let post = |from, to, number| assert!(join(it.begin(from, Call::Post(to, number))));
+        it.cluster.cut(2, 0);
+        let hold = it.cluster.hold(Messages::requests().sent_by_any([1]));
+        (1..4).for_each(|from| post(from, 0, 1));
+        assert_eq!(it.heard(), [(0, 301)]);
+        hold.release();
+        assert_eq!(it.heard(), [(0, 101)]);
+
+        it.cluster.reliable(false);
+        it.cluster.long_reordering(true);
+        (0..90).for_each(|number| post(1, 2, number));
+        it.cluster.crash(1);
+        sleep(3 * SECOND);
+        assert!(!it.heard.lock().is_sorted());
+        assert!((60..90).contains(&it.heard().len()));
+    });
+}
+
+#[test]
+fn a_second_cluster_takes_no_messages_of_the_first() {
+    on_cluster(|it| {
+        let second =
+            Cluster::<Objects<Echo>>::of(it.cluster.ctx(), 3, |_| (), |_, _| Ok(())).unwrap();
+        second.pause(1);
+        assert!(it.send(0, 1, 7));
+        assert_eq!(second.call(0, &Call::Send(2, 8), SECOND), Some(true));
+        assert_eq!(it.heard(), [(1, 7)]);
     });
 }

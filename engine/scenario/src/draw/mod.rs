@@ -11,11 +11,13 @@
 //! | `faults` | the faults that every lab gets, and their repairs |
 //! | `optional` | the faults that a lab asks for |
 //! | `service` | scenarios with clients |
+//! | `tailor` | a lab's roles, and the faults that it excludes |
 
 mod faults;
 mod mix;
 mod optional;
 mod service;
+mod tailor;
 mod workload;
 
 use std::iter;
@@ -25,6 +27,7 @@ use rand::{RngExt, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
 
 pub use self::optional::OptionalFault;
+pub use self::tailor::CommonFault;
 use crate::event::{Action, Event, Millis};
 use crate::{MAX_EVENTS, Scenario};
 
@@ -41,6 +44,10 @@ pub struct Options {
     pub clients: Vec<usize>,
     /// The optional faults that may be drawn.
     pub faults: Vec<OptionalFault>,
+    /// The faults that are never drawn.
+    pub without: Vec<CommonFault>,
+    /// The lab's own roles and groups, at which some faults are aimed.
+    pub roles: Vec<&'static str>,
     /// See [`Scenario::contract`].
     pub contract: Option<String>,
 }
@@ -53,6 +60,8 @@ impl Default for Options {
             snapshots: false,
             clients: Vec::new(),
             faults: Vec::new(),
+            without: Vec::new(),
+            roles: Vec::new(),
             contract: None,
         }
     }
@@ -87,6 +96,10 @@ impl Scenario {
     /// # Panics
     /// When `options` has no number of servers to draw.
     pub fn draw(seed: u64, options: &Options) -> Self {
+        tailor::tailor(Self::for_any_lab(seed, options), Draw::new(!seed), options)
+    }
+
+    fn for_any_lab(seed: u64, options: &Options) -> Self {
         let mut draw = Draw::new(seed);
         let servers = draw.size(&options.servers);
         if !options.clients.is_empty() {

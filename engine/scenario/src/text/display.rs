@@ -28,6 +28,7 @@ impl fmt::Display for Victim {
             Self::Others => f.write_str("others"),
             Self::All => f.write_str("all"),
             Self::Next(trigger) => f.write_str(trigger.who()),
+            Self::Role(name) => f.write_str(name),
         }
     }
 }

@@ -48,7 +48,7 @@ fn order_spaces_and_line_breaks_do_not_matter() {
 }
 
 fn wrong(text: &str) -> String {
-    text.parse::<Scenario>().expect_err(text).to_string()
+    text.parse::<Scenario>().and_then(|it| it.check_roles(&[])).expect_err(text).to_string()
 }
 
 #[test]

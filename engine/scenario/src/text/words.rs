@@ -16,8 +16,8 @@ pub(super) struct Words<'a> {
 const EVENTS: &str = "`submit`, `read`, `write`, `crash`, `restart`, `start`, `disconnect`, \
                       `connect`, `partition`, `cut`, `heal`, `hold`, `release`, `discard`, \
                       `pause`, `resume` or `clock`";
-const WHOM: &str = "the number of a server, `leader`, `others`, `all`, `candidate`, `voter`, \
-                    `refuser`, `follower` or `winner`";
+pub(super) const WHOM: &str = "the number of a server, `leader`, `others`, `all`, `candidate`, \
+                               `voter`, `refuser`, `follower` or `winner`";
 pub(super) const SAVER: &str = "saver";
 const ONE: &str = "the number of a server, `leader`, or a client such as `c0`";
 const CLIENT: &str = "a client such as `c0`, or `clients`";
@@ -119,7 +119,7 @@ impl<'a> Words<'a> {
     }
 
     fn submit(&mut self) -> Result<Action, ParseError> {
-        let to = match self.words.next_if(|word| !word.starts_with('x')) {
+        let to = match self.words.next_if(|word| !word.starts_with('x') || is_role(word)) {
             Some(word) => victim(word).ok_or_else(|| self.wrong(word, WHOM))?,
             None => Victim::Leader,
         };
@@ -181,11 +181,11 @@ impl<'a> Words<'a> {
         victim(word).ok_or_else(|| self.wrong(word, WHOM))
     }
 
-    /// A single server or client.
+    /// A single server, a client or a role.
     fn one(&mut self) -> Result<Victim, ParseError> {
         let word = self.next(ONE)?;
-        let one =
-            victim(word).filter(|victim| matches!(victim, Victim::Leader | Victim::Server(_)));
+        let one = victim(word)
+            .filter(|it| matches!(it, Victim::Leader | Victim::Server(_) | Victim::Role(_)));
         one.or_else(|| client(word)).ok_or_else(|| self.wrong(word, ONE))
     }
 
@@ -230,11 +230,23 @@ fn client(word: &str) -> Option<Victim> {
     word.strip_prefix('c')?.parse().ok().map(Victim::Client)
 }
 
+/// Whether a lab can call a role `word`: it has a to z, digits and hyphens, begins with a letter,
+/// and has no other meaning in a scenario.
+pub fn is_role(word: &str) -> bool {
+    let is_plain = |it: char| it.is_ascii_lowercase() || it.is_ascii_digit() || it == '-';
+    let is_taken = ["leader", "others", "all", "clients", SAVER].contains(&word)
+        || Trigger::ALL.iter().any(|trigger| trigger.who() == word)
+        || word.strip_prefix(['c', 'x']).is_some_and(|rest| rest.parse::<i64>().is_ok());
+    word.starts_with(|it: char| it.is_ascii_lowercase()) && word.chars().all(is_plain) && !is_taken
+}
+
 fn victim(word: &str) -> Option<Victim> {
     match word {
         "leader" => Some(Victim::Leader),
         "others" => Some(Victim::Others),
         "all" => Some(Victim::All),
+        // A process reads few scenarios, and a victim stays `Copy`.
+        _ if is_role(word) => Some(Victim::Role(word.to_owned().leak())),
         _ => {
             let trigger =
                 Trigger::ALL.into_iter().find(|trigger| trigger.who() == word).map(Victim::Next);

@@ -48,12 +48,13 @@ fn play(ctx: &Context, scenario: &Scenario) -> Result {
         service.check()?;
         if cluster.size() > 2 {
             let leader = service.leader()?;
-            player.tell(&format!("server {leader} crashes as leader, and all keys are read"));
+            player
+                .record_event(&format!("server {leader} crashes as leader, and all keys are read"));
             cluster.crash(leader);
             service.read_all(reader)?;
             service.check()?;
         }
-        player.tell("all servers restart, and all keys are read");
+        player.record_event("all servers restart, and all keys are read");
         service.restart_all()
     })
 }

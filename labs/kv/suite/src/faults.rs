@@ -131,7 +131,7 @@ fn under(service: &Service, rounds: u32, fault: fn(&Service, ServerId) -> Result
         pause(3000);
 
         cluster.step(3);
-        cluster.mend();
+        cluster.heal_links();
         for server in cluster.servers().filter(|server| !cluster.is_running(*server)) {
             cluster.restart(server)?;
         }

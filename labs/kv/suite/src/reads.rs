@@ -299,7 +299,7 @@ fn stale_log(service: &Service) -> Result {
 
     cluster.step(2);
     let repairs = cluster.hold(Messages::requests().to(split.leader).method("AppendEntries"));
-    cluster.mend();
+    cluster.heal_links();
     for _ in 0..3 {
         service.run(split.writers[0], read())?;
         thread::sleep(HEARTBEAT / 3);

@@ -53,7 +53,7 @@ fn after_many_clients(service: &Service) -> Result {
     service.check()?;
 
     cluster.step(3);
-    cluster.mend();
+    cluster.heal_links();
     reply.discard();
     service.finish([append])?;
     let to = service.leader()?;

@@ -58,7 +58,7 @@ fn deposed_leader(service: &Service) -> Result {
         }
 
         cluster.step(5);
-        cluster.mend();
+        cluster.heal_links();
         service.finish([append, read])?;
         service.run(C, vec![Call::Get("y".into())])?;
         service.check_with("an answer is wrong after a deposed leader's entries were replaced")

@@ -5,7 +5,7 @@
 //! cannot know it.
 
 use crate::{Command, LogIndex, ServerId, Term};
-use protocol::cluster::Life;
+use protocol::cluster::Incarnation;
 use raft_trace::Property::{self, CommitRule, ElectionSafety, NothingButMessages};
 
 use super::Checkers;
@@ -15,14 +15,14 @@ use protocol::cluster::name_servers;
 
 impl Checkers {
     /// A vote comes to the candidate that asked for it.
-    pub(crate) fn vote_comes(&mut self, to: Life, voter: ServerId, term: Term) {
+    pub(crate) fn vote_comes(&mut self, to: Incarnation, voter: ServerId, term: Term) {
         self.servers[to.server].votes_heard.entry(term).or_default().insert(voter);
     }
 
     /// The leader of `term` hears that `follower` holds its log up to `index`.
     pub(crate) fn acknowledgement_comes(
         &mut self,
-        to: Life,
+        to: Incarnation,
         follower: ServerId,
         term: Term,
         index: LogIndex,

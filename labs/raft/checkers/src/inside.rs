@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use crate::{LogIndex, ServerId, Term};
-use protocol::cluster::Life;
+use protocol::cluster::Incarnation;
 use raft_trace::Property::{
     AcknowledgedEntriesStay, CommitRule, LeaderAppendOnly, LogMatching, MatchIndex, OneVoteATerm,
 };
@@ -85,7 +85,7 @@ impl Checkers {
     /// The life's state is `inner`, at some moment since `before`. Its log begins after `base`.
     pub fn inspected(
         &mut self,
-        life: Life,
+        life: Incarnation,
         before: KnownState,
         base: Position,
         inner: &Inner,

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use protocol::cluster::Life;
+use protocol::cluster::Incarnation;
 
 use crate::history::EventKind;
 use crate::messages::Unread;
@@ -20,7 +20,7 @@ impl Checkers {
     }
 
     /// A life begins.
-    pub fn starts(&mut self, life: Life) {
+    pub fn starts(&mut self, life: Incarnation) {
         let seen = &mut self.servers[life.server];
         seen.life = life.number;
         seen.alive = true;
@@ -31,7 +31,7 @@ impl Checkers {
     }
 
     /// A life ends. This comes before its storage is copied.
-    pub fn crashes(&mut self, life: Life) {
+    pub fn crashes(&mut self, life: Incarnation) {
         if self.lives(life) {
             self.servers[life.server].alive = false;
             self.history.add(life.server, EventKind::Crashes);
@@ -39,20 +39,20 @@ impl Checkers {
     }
 
     /// Whether `life` has begun and not ended.
-    pub fn lives(&self, life: Life) -> bool {
+    pub fn lives(&self, life: Incarnation) -> bool {
         let seen = &self.servers[life.server];
         seen.alive && seen.life == life.number
     }
 
     /// Sets whether the life lets its test look inside.
-    pub fn set_open(&mut self, life: Life, is_open: bool) {
+    pub fn set_open(&mut self, life: Incarnation, is_open: bool) {
         if self.lives(life) {
             self.servers[life.server].inside = is_open.then(LastInspection::default);
         }
     }
 
     /// A request leaves; it may reach nobody.
-    pub fn sent(&mut self, from: Life, to: ServerId, request: &Request<'_>) -> Verdict {
+    pub fn sent(&mut self, from: Incarnation, to: ServerId, request: &Request<'_>) -> Verdict {
         match request {
             _ if !self.lives(from) => {}
             Request::Vote(args) => {
@@ -94,7 +94,7 @@ impl Checkers {
 
     /// A handler is about to run. Returns the ticket for [`handled`](Self::handled): the server's
     /// highest term so far for a RequestVote, and the number of the handling for an AppendEntries.
-    pub fn begins(&mut self, at: Life, request: &Request<'_>) -> u64 {
+    pub fn begins(&mut self, at: Incarnation, request: &Request<'_>) -> u64 {
         match request {
             // Between the end of a life and the copy of its storage, what comes may still get into
             // it.
@@ -112,7 +112,7 @@ impl Checkers {
     /// A handler has ended, and nobody has seen its answer yet.
     pub fn handled(
         &mut self,
-        at: Life,
+        at: Incarnation,
         ticket: u64,
         request: &Request<'_>,
         reply: &Reply,
@@ -137,7 +137,13 @@ impl Checkers {
     }
 
     /// The `reply` of the server `from` is about to be given to the life that `asked` for it.
-    pub fn returned(&mut self, to: Life, from: ServerId, asked: &PendingRequest, reply: &Reply) {
+    pub fn returned(
+        &mut self,
+        to: Incarnation,
+        from: ServerId,
+        asked: &PendingRequest,
+        reply: &Reply,
+    ) {
         match (asked, reply) {
             (&PendingRequest::Vote(term), Reply::Vote(reply))
                 if reply.vote_granted && self.lives(to) =>
@@ -171,7 +177,7 @@ impl Checkers {
     }
 
     /// The life has said its term and whether it leads it.
-    pub fn state(&mut self, life: Life, asked: Term, term: Term, leads: bool) -> Verdict {
+    pub fn state(&mut self, life: Incarnation, asked: Term, term: Term, leads: bool) -> Verdict {
         if !self.lives(life) {
             return Ok(());
         }
@@ -197,7 +203,13 @@ impl Checkers {
     }
 
     /// The life has accepted, as leader, the command with this hash for `place`.
-    pub fn accepted(&mut self, life: Life, asked: Term, place: Position, command: u64) -> Verdict {
+    pub fn accepted(
+        &mut self,
+        life: Incarnation,
+        asked: Term,
+        place: Position,
+        command: u64,
+    ) -> Verdict {
         if !self.lives(life) {
             return Ok(());
         }
@@ -206,7 +218,7 @@ impl Checkers {
     }
 
     /// The life has applied `command`, and an [`AppliedLog`](crate::AppliedLog) has taken it.
-    pub fn applied(&mut self, life: Life, index: LogIndex, command: Command<'_>) -> Verdict {
+    pub fn applied(&mut self, life: Incarnation, index: LogIndex, command: Command<'_>) -> Verdict {
         if self.lives(life) { self.applies(life.server, index, command) } else { Ok(()) }
     }
 
@@ -216,7 +228,7 @@ impl Checkers {
     }
 
     /// A state machine skips to a snapshot at `index`.
-    pub fn restored(&mut self, life: Life, index: LogIndex) -> Verdict {
+    pub fn restored(&mut self, life: Incarnation, index: LogIndex) -> Verdict {
         if self.lives(life) { self.restores(life.server, index) } else { Ok(()) }
     }
 }

@@ -6,7 +6,7 @@
 //! If so, votes or entries may travel out of sight, and the checks that need them stop.
 
 use crate::{LogIndex, ServerId, Term};
-use protocol::cluster::Life;
+use protocol::cluster::Incarnation;
 
 use super::Checkers;
 use super::server::{Leader, Shown};
@@ -32,7 +32,7 @@ impl Checkers {
         let held = sender.delivered.len().max(sender.brought.newest.1);
         let receiver = &mut self.servers[to];
         receiver.commit_heard = receiver.commit_heard.max(committed);
-        let (life, term) = (Life { server: to, number: receiver.life }, receiver.term);
+        let (life, term) = (Incarnation { server: to, number: receiver.life }, receiver.term);
         self.acknowledgement_comes(life, from, term, held);
     }
 

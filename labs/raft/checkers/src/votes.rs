@@ -1,7 +1,7 @@
 //! Whom servers vote for (§5.2, §5.4.1).
 
 use crate::{RequestVoteArgs, RequestVoteReply, ServerId, Term};
-use protocol::cluster::Life;
+use protocol::cluster::Incarnation;
 use raft_trace::Property::{
     AcknowledgedEntriesStay, ElectionRestriction, ElectionSafety, OneVoteATerm,
     StaleTermsAreRefused,
@@ -15,7 +15,7 @@ use crate::traffic::Position;
 
 impl Checkers {
     /// A candidate asks for a vote, and so has voted for itself.
-    pub(crate) fn asks_for_votes(&mut self, from: Life, args: &RequestVoteArgs) -> Verdict {
+    pub(crate) fn asks_for_votes(&mut self, from: Incarnation, args: &RequestVoteArgs) -> Verdict {
         let (server, term) = (from.server, args.term);
         let last = Position { index: args.last_log_index, term: args.last_log_term };
         self.acts_in_term(server, term)?;
@@ -44,7 +44,7 @@ impl Checkers {
     /// A voter has answered. It had shown the term `before` when the ballot came.
     pub(crate) fn ballot(
         &mut self,
-        at: Life,
+        at: Incarnation,
         before: Term,
         args: &RequestVoteArgs,
         reply: &RequestVoteReply,
@@ -79,9 +79,9 @@ impl Checkers {
     }
 
     /// A vote, also one for itself, and also one that a look inside shows.
-    pub(crate) fn votes(&mut self, voter: Life, term: Term, candidate: ServerId) -> Verdict {
+    pub(crate) fn votes(&mut self, voter: Incarnation, term: Term, candidate: ServerId) -> Verdict {
         self.coverage.count(OneVoteATerm);
-        let Life { server, number } = voter;
+        let Incarnation { server, number } = voter;
         let votes = &mut self.servers[server].votes;
         let Some(earlier) = votes.insert(term, Vote { candidate, life: number }) else {
             self.history.add(server, EventKind::Votes { term, candidate });

@@ -53,7 +53,7 @@ pub fn votes(cluster: &Cluster) -> Result {
 
         cluster.step(4);
         cluster.disconnect_all(cluster.connected());
-        cluster.mend();
+        cluster.heal_links();
         cluster.ask_again(voter, &late)?;
 
         cluster.step(5);

@@ -1,6 +1,6 @@
 //! Calls into the submission.
 
-use labkit::cluster::Life;
+use labkit::cluster::Incarnation;
 use labrt::{thread, trace, world};
 use protocol::trace::{Accepted, TraceEvent};
 use raft_api::{Command, ServerId, Started, Term};
@@ -26,7 +26,7 @@ impl Cluster {
         })
     }
 
-    fn accepted(&self, life: Life, asked: Term, command: &Command, started: Started) {
+    fn accepted(&self, life: Incarnation, asked: Term, command: &Command, started: Started) {
         let (server, Started { index, term }) = (life.server, started);
         trace::emit(
             TraceEvent::Accept,

@@ -4,7 +4,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use labapi::Env;
-use labkit::cluster::{Birth, Change, Life, Servers};
+use labkit::cluster::{ClusterEvent, Incarnation, Servers, StartContext};
 use labkit::{Context, Result};
 use labrpc::{ClientEnd, Server};
 use labrt::channel;
@@ -90,20 +90,23 @@ pub struct Rafts {
 impl Servers for Rafts {
     type Instance = RaftInstance;
 
-    fn start(cluster: &labkit::Cluster<Self>, birth: Birth) -> Result<(RaftInstance, Server)> {
+    fn start(
+        cluster: &labkit::Cluster<Self>,
+        start: StartContext,
+    ) -> Result<(RaftInstance, Server)> {
         let cluster = Cluster(cluster.clone());
         match cluster.lab().compaction {
-            None => cluster.begin(birth, |config| cluster.make(config)),
-            Some(compaction) => cluster.begin_compacting(birth, compaction),
+            None => cluster.begin(start, |config| cluster.make(config)),
+            Some(compaction) => cluster.begin_compacting(start, compaction),
         }
     }
 
-    fn stop(cluster: &labkit::Cluster<Self>, life: Life, instance: RaftInstance) {
+    fn stop(cluster: &labkit::Cluster<Self>, life: Incarnation, instance: RaftInstance) {
         cluster.lab().applied.retire(life.server);
         Cluster(cluster.clone()).on_behalf(life.server, "kill", || instance.raft.kill());
     }
 
-    fn tap(&self, from: Life, to: ServerId, end: ClientEnd) -> ClientEnd {
+    fn tap(&self, from: Incarnation, to: ServerId, end: ClientEnd) -> ClientEnd {
         if !self.observers.tapped() {
             return end;
         }
@@ -115,15 +118,15 @@ impl Servers for Rafts {
         instance.raft.separate_saves(count);
     }
 
-    fn changed(&self, change: Change) {
-        match change {
-            Change::Connected(server, is) => self.observers.connects(server, is),
-            Change::Reliable(is) => self.observers.reliable(is),
-            Change::Reordering(is) => self.observers.reordering(is),
-            Change::Saved(..) => {}
-            Change::CutOff(life) => self.observers.crashes(life),
-            Change::Struck(life) => self.applied.retire(life.server),
-            Change::Ending(life) => self.observers.safety.await_inspections(life.server),
+    fn on_event(&self, event: ClusterEvent) {
+        match event {
+            ClusterEvent::Connected(server, is) => self.observers.connects(server, is),
+            ClusterEvent::Reliable(is) => self.observers.reliable(is),
+            ClusterEvent::Reordering(is) => self.observers.reordering(is),
+            ClusterEvent::Saved(..) => {}
+            ClusterEvent::CutOff(life) => self.observers.crashes(life),
+            ClusterEvent::CrashedAfterSave(life) => self.applied.retire(life.server),
+            ClusterEvent::Ending(life) => self.observers.safety.await_inspections(life.server),
         }
     }
 }
@@ -163,7 +166,7 @@ impl Cluster {
     /// Begins a life with the instance that `make` makes.
     pub(super) fn begin(
         &self,
-        Birth { life, peers, storage }: Birth,
+        StartContext { life, peers, storage }: StartContext,
         make: impl FnOnce(Config) -> Option<RaftInstance>,
     ) -> Result<(RaftInstance, Server)> {
         let (apply, messages) = channel::bounded(0);
@@ -189,7 +192,7 @@ impl Cluster {
     /// Begins a life whose state machine takes snapshots.
     pub(super) fn begin_compacting(
         &self,
-        Birth { life, peers, storage }: Birth,
+        StartContext { life, peers, storage }: StartContext,
         compaction: Compaction,
     ) -> Result<(RaftInstance, Server)> {
         let env = Env { peers, storage, events: self.lab().applied.listen(life) };
@@ -205,7 +208,7 @@ impl Cluster {
     /// Adds the server that answers the peers of `instance`, and is watched.
     fn serve(
         &self,
-        life: Life,
+        life: Incarnation,
         instance: RaftInstance,
         inspector: Option<Inspector>,
     ) -> (RaftInstance, Server) {

@@ -3,3 +3,7 @@
 #[doc(hidden)]
 #[deprecated = "renamed to `DEFAULT`"]
 pub const USUAL: labkit::Suite = crate::DEFAULT;
+
+#[doc(hidden)]
+#[deprecated = "renamed to `FORMATTER`"]
+pub const WORDS: labkit::cluster::MessageFormatter = crate::FORMATTER;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use labkit::PropertyCheck;
 use labkit::bookkeeping::Lock;
-use labkit::cluster::{Life, Sent};
+use labkit::cluster::{Incarnation, Sent};
 use labrt::sync::Slot;
 use raft_api::{Command, INSTALL_SNAPSHOT, LogIndex, ServerId, Started, Term};
 use raft_checkers::{PendingRequest, Position, Unread, Violation, opaque};
@@ -143,7 +143,7 @@ impl Observers {
     }
 
     /// An instance is about to be made.
-    pub(super) fn starts(&self, life: Life) {
+    pub(super) fn starts(&self, life: Incarnation) {
         self.safety.note(|it| it.starts(life));
         if let Some(demands) = &self.demands {
             demands.starts(life);
@@ -154,7 +154,7 @@ impl Observers {
     }
 
     /// The instance lets us look inside.
-    pub(super) fn opens(&self, life: Life) {
+    pub(super) fn opens(&self, life: Incarnation) {
         self.safety.note(|it| it.set_open(life, true));
     }
 
@@ -171,7 +171,7 @@ impl Observers {
 
     /// A life is over. Comes before its storage is copied: what was seen of it before is in the
     /// copy.
-    pub(super) fn crashes(&self, life: Life) {
+    pub(super) fn crashes(&self, life: Incarnation) {
         self.safety.note(|it| it.crashes(life));
         if let Some(demands) = &self.demands {
             demands.crashes(life);
@@ -179,7 +179,7 @@ impl Observers {
     }
 
     /// A request leaves; it may reach nobody.
-    pub(super) fn sent(&self, from: Life, to: ServerId, call: u32, request: &Request<'_>) {
+    pub(super) fn sent(&self, from: Incarnation, to: ServerId, call: u32, request: &Request<'_>) {
         if self.writes_remarks {
             remarks::sent(from.server, to, call, request);
         }
@@ -222,7 +222,7 @@ impl Observers {
     /// The `reply` of the server `from` is about to be given to the life that `asked` for it.
     pub(super) fn returned_to(
         &self,
-        to: Life,
+        to: Incarnation,
         from: ServerId,
         asked: &PendingRequest,
         reply: &Reply,
@@ -257,14 +257,14 @@ impl Observers {
     }
 
     /// A handler is about to run. What is returned comes back when it has ended.
-    pub(super) fn begins(&self, at: Life, request: &Request<'_>) -> u64 {
+    pub(super) fn begins(&self, at: Incarnation, request: &Request<'_>) -> u64 {
         if self.tapped { self.safety.note(|it| it.begins(at, request)) } else { 0 }
     }
 
     /// A handler has ended, and nobody has seen its answer yet.
     pub(super) fn handled(
         &self,
-        at: Life,
+        at: Incarnation,
         ticket: u64,
         call: u32,
         request: &Request<'_>,
@@ -285,7 +285,7 @@ impl Observers {
     }
 
     /// A handler of an open instance has ended: a moment to look inside.
-    pub(super) fn look(&self, at: Life, inspector: &Inspector) {
+    pub(super) fn look(&self, at: Incarnation, inspector: &Inspector) {
         if self.tapped {
             self.safety.look(at, inspector);
         }
@@ -293,12 +293,12 @@ impl Observers {
 
     /// A call into the instance is about to be made, whose answer will show a term. What is
     /// returned goes into [`state`](Self::state) or [`accepted`](Self::accepted).
-    pub(super) fn asks(&self, life: Life) -> Term {
+    pub(super) fn asks(&self, life: Incarnation) -> Term {
         self.safety.note(|it| it.term_of(life.server))
     }
 
     /// The instance has said its term and whether it leads it.
-    pub(super) fn state(&self, life: Life, asked: Term, term: Term, leads: bool) {
+    pub(super) fn state(&self, life: Incarnation, asked: Term, term: Term, leads: bool) {
         self.safety.with(|it| it.state(life, asked, term, leads));
         if let Some(demands) = &self.demands {
             demands.state(life, term, leads);
@@ -306,7 +306,13 @@ impl Observers {
     }
 
     /// The instance has accepted a command as leader.
-    pub(super) fn accepted(&self, life: Life, asked: Term, command: &Command, started: Started) {
+    pub(super) fn accepted(
+        &self,
+        life: Incarnation,
+        asked: Term,
+        command: &Command,
+        started: Started,
+    ) {
         let place = Position { index: started.index, term: started.term };
         self.safety.with(|it| it.accepted(life, asked, place, command_hash(command)));
         if let Some(demands) = &self.demands {
@@ -315,7 +321,7 @@ impl Observers {
     }
 
     /// The instance has applied a command.
-    pub(super) fn applied(&self, life: Life, index: LogIndex, command: &Command) {
+    pub(super) fn applied(&self, life: Incarnation, index: LogIndex, command: &Command) {
         let command = raft_checkers::Command { hash: command_hash(command), shown: command };
         self.safety.with(|it| it.applied(life, index, command));
         if let Some(demands) = &self.demands {

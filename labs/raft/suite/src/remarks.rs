@@ -4,7 +4,7 @@
 //! The trace knows of each message already, as a hash of its bytes, so these are remarks: they
 //! change no hash, and a run without a full trace does not pay for their texts.
 
-use labkit::cluster::Words;
+use labkit::cluster::MessageFormatter;
 use labrt::trace::{is_full, remark};
 use protocol::trace::TraceEvent;
 use raft_api::ServerId;
@@ -12,7 +12,7 @@ use raft_api::ServerId;
 use super::traffic::{Reply, Request, encoded};
 
 /// Raft's messages in the trace of a lab that builds on it.
-pub const WORDS: Words = Words {
+pub const FORMATTER: MessageFormatter = MessageFormatter {
     request: |method, request| match raft_trace::Message::from(
         &Request::read(method, encoded(request)).0,
     ) {

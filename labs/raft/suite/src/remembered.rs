@@ -114,7 +114,7 @@ pub fn new_terms(cluster: &Cluster) -> Result {
         cluster.enters(old, term);
 
         cluster.step(9);
-        cluster.mend();
+        cluster.heal_links();
         thread::sleep(CALLED);
 
         cluster.step(10);
@@ -170,7 +170,7 @@ pub fn many_candidates(cluster: &Cluster) -> Result {
     }
 
     cluster.step(5);
-    cluster.mend();
+    cluster.heal_links();
     cluster.agree(3, 5)?;
     Ok(())
 }

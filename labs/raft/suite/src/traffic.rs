@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use labkit::bookkeeping::Lock;
-use labkit::cluster::{Life, Sent};
+use labkit::cluster::{Incarnation, Sent};
 use labrpc::tap::{HandleTap, SendTap};
 use labrpc::{Answer, RpcError, describe};
 use raft_api::ServerId;
@@ -25,14 +25,14 @@ pub(super) fn encoded(message: &[u8]) -> Encoded<'_> {
 /// Listens to what one instance sends to one server, and to what comes back.
 pub(super) struct Outgoing {
     observers: Arc<Observers>,
-    from: Life,
+    from: Incarnation,
     to: ServerId,
     /// The requests of the calls that are under way, by the calls' numbers.
     asked: Lock<BTreeMap<u32, PendingRequest>>,
 }
 
 impl Outgoing {
-    pub(super) fn new(observers: Arc<Observers>, from: Life, to: ServerId) -> Self {
+    pub(super) fn new(observers: Arc<Observers>, from: Incarnation, to: ServerId) -> Self {
         Self { observers, from, to, asked: Lock::default() }
     }
 }
@@ -64,7 +64,7 @@ impl SendTap for Outgoing {
 /// Listens to what one instance is asked and answers.
 pub(super) struct Incoming {
     pub(super) observers: Arc<Observers>,
-    pub(super) at: Life,
+    pub(super) at: Incarnation,
     /// The same instance from inside, when it is open.
     pub(super) inspector: Option<Inspector>,
 }

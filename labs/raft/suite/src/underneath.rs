@@ -3,17 +3,18 @@
 //! The lab's servers call their Raft themselves. So the checkers see its messages and, if the
 //! servers report them, its updates, but not the commands that it is given.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use labapi::Contract;
-use labkit::cluster::{Change, Life, Objects, Observer, ServerId};
+use labkit::cluster::{ClusterEvent, Incarnation, Objects, Observer, ServerId, Topology};
 use labkit::{Context, PropertyCheck};
 use labrpc::Answer;
 use labrpc::tap::{HandleTap, SendTap};
-use raft_api::{SERVICE, Update};
+use raft_api::{APPEND_ENTRIES, INSTALL_SNAPSHOT, REQUEST_VOTE, SERVICE, Update};
 use raft_checkers::Checkers;
 
-use crate::WORDS;
+use crate::FORMATTER;
 use crate::observe::Observers;
 use crate::safety::Safety;
 use crate::traffic::{Incoming, Outgoing};
@@ -34,7 +35,8 @@ use crate::watch::Applied;
 /// ```
 #[derive(Clone, Debug)]
 pub struct RaftCheckers {
-    servers: usize,
+    ctx: Context,
+    servers: Range<ServerId>,
     observers: Arc<Observers>,
     applied: Arc<Applied>,
 }
@@ -42,15 +44,47 @@ pub struct RaftCheckers {
 impl RaftCheckers {
     /// The checkers for one cluster of so many servers, not counting its clients.
     pub fn new(ctx: &Context, servers: usize) -> Self {
-        let safety = Arc::new(Safety::new(ctx, servers, true));
+        Self::of(ctx, 0..servers, None)
+    }
+
+    /// Returns the checkers for the Raft of one `group` of `topology`. Each group that runs a Raft
+    /// gets its own.
+    ///
+    /// A server gives its Raft only the group's part of its `peers`, and as `me` its place in that
+    /// part. Violations number the servers in the same way.
+    ///
+    /// ```
+    /// # use labkit::cluster::{Objects, Topology};
+    /// # use labkit::{Cluster, Context, Result};
+    /// # use raft_suite::RaftCheckers;
+    /// # fn test<C>(ctx: &Context) -> Result
+    /// # where C: labapi::Contract<Init = usize, Event = raft_api::Update> {
+    /// let topology = Topology::new().group("east", 3).group("west", 3);
+    /// let mut objects = Objects::<C>::new(|server| server, |_, _| Ok(()));
+    /// for group in ["east", "west"] {
+    ///     objects = RaftCheckers::for_group(ctx, &topology, group).watch(objects, |it| Some(it));
+    /// }
+    /// let cluster = Cluster::with_topology(ctx, &topology, || objects)?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[track_caller]
+    pub fn for_group(ctx: &Context, topology: &Topology, group: &str) -> Self {
+        Self::of(ctx, topology.members(group), Some(group))
+    }
+
+    fn of(ctx: &Context, servers: Range<ServerId>, group: Option<&str>) -> Self {
+        let mut safety = Safety::new(ctx, servers.len(), true);
+        safety.group = group.map(|name| (name.to_owned(), servers.start));
+        let safety = Arc::new(safety);
         safety.note(Checkers::submissions_are_unseen);
         let observers = Arc::new(Observers::under_another_lab(safety, ctx.checkers()));
         let watching = Arc::clone(&observers);
         // The lab is not about Raft, so messages that hide a property cost no points here.
         let harmless = |watched| PropertyCheck { avoidable: false, ..watched };
-        ctx.set_monitor(move || watching.watched().into_iter().map(harmless).collect());
-        let applied = Arc::new(Applied::new(ctx, servers, Arc::clone(&observers)));
-        Self { servers, observers, applied }
+        ctx.add_monitor(move || watching.watched().into_iter().map(harmless).collect());
+        let applied = Arc::new(Applied::new(ctx, servers.len(), Arc::clone(&observers)));
+        Self { ctx: ctx.clone(), servers, observers, applied }
     }
 
     /// Returns `objects` with the checkers on them, and Raft's messages in Raft's words.
@@ -63,19 +97,29 @@ impl RaftCheckers {
         objects: Objects<C>,
         update: fn(&C::Event) -> Option<&Update>,
     ) -> Objects<C> {
-        objects.with_words(WORDS).observed_by(Watch { checkers: self.clone(), update })
+        objects.with_formatter(FORMATTER).observed_by(Watch { checkers: self.clone(), update })
     }
 
     /// Says which InstallSnapshot keeps a follower from catching up, if one does. That may be why a
     /// client's call does not return.
     pub fn stuck_after_snapshot(&self) -> Option<String> {
-        let servers: Vec<ServerId> = (0..self.servers).collect();
+        let servers: Vec<ServerId> = (0..self.servers.len()).collect();
         self.observers.safety.note(|it| it.stuck_after_snapshot(&servers))
     }
 
-    /// The observers, if they watch `life`: it is a server's, and not a client's.
-    fn observers_of(&self, life: Life) -> Option<Arc<Observers>> {
-        (life.server < self.servers).then(|| Arc::clone(&self.observers))
+    /// Returns the server that has won the latest election and may still lead, by its number in the
+    /// cluster. It never waits, so it suits [`Workload::leader`](labkit::player::Workload::leader).
+    pub fn leader(&self) -> Option<ServerId> {
+        self.observers.safety.latest_winner().map(|(server, _)| self.servers.start + server)
+    }
+
+    /// The number of `server` in this Raft; none for a client or a server of another group.
+    fn number(&self, server: ServerId) -> Option<ServerId> {
+        self.servers.contains(&server).then(|| server - self.servers.start)
+    }
+
+    fn member(&self, life: Incarnation) -> Option<Incarnation> {
+        Some(Incarnation { server: self.number(life.server)?, ..life })
     }
 }
 
@@ -85,27 +129,50 @@ struct Watch<E> {
 }
 
 impl<E> Observer<E> for Watch<E> {
-    fn starts(&self, life: Life) -> Option<Arc<dyn HandleTap>> {
-        let observers = self.checkers.observers_of(life)?;
-        self.checkers.applied.begin(life);
-        observers.starts(life);
-        Some(Arc::new(OfServers(Incoming { observers, at: life, inspector: None })))
+    fn starts(&self, life: Incarnation) -> Option<Arc<dyn HandleTap>> {
+        let (at, observers) = (self.checkers.member(life)?, Arc::clone(&self.checkers.observers));
+        self.checkers.applied.begin(at);
+        observers.starts(at);
+        Some(Arc::new(OfServers(Incoming { observers, at, inspector: None })))
     }
 
-    fn link(&self, from: Life, to: ServerId) -> Option<Arc<dyn SendTap>> {
-        Some(Arc::new(Outgoing::new(self.checkers.observers_of(from)?, from, to)))
+    fn link(&self, from: Incarnation, to: ServerId) -> Option<Arc<dyn SendTap>> {
+        let (checkers, sender) = (&self.checkers, self.checkers.member(from)?);
+        Some(match checkers.number(to) {
+            Some(to) => Arc::new(Outgoing::new(Arc::clone(&checkers.observers), sender, to)),
+            None => Arc::new(OutOfGroup { ctx: checkers.ctx.clone(), from: from.server, to }),
+        })
     }
 
-    fn takes(&self, life: Life, event: &E) -> bool {
-        let update = (self.update)(event).filter(|_| life.server < self.checkers.servers);
-        update.map(|update| self.checkers.applied.reported(life, update)).is_some()
+    fn takes(&self, life: Incarnation, event: &E) -> bool {
+        let update = self.checkers.member(life).zip((self.update)(event));
+        update.map(|(life, update)| self.checkers.applied.reported(life, update)).is_some()
     }
 
-    fn changed(&self, change: Change) {
-        if let Change::CutOff(life) = change
-            && let Some(observers) = self.checkers.observers_of(life)
+    fn on_event(&self, event: ClusterEvent) {
+        if let ClusterEvent::CutOff(life) = event
+            && let Some(life) = self.checkers.member(life)
         {
-            observers.crashes(life);
+            self.checkers.observers.crashes(life);
+        }
+    }
+}
+
+/// Listens on a link to another group, whose Raft would take this one's messages for its own.
+struct OutOfGroup {
+    ctx: Context,
+    from: ServerId,
+    to: ServerId,
+}
+
+impl SendTap for OutOfGroup {
+    fn sent(&self, _: u32, method: &str, _: &[u8]) {
+        let Self { ctx, from, to } = self;
+        if [REQUEST_VOTE, APPEND_ENTRIES, INSTALL_SNAPSHOT].contains(&method) {
+            ctx.fail(ctx.failure(format!(
+                "server {from} sends {method} to server {to}, which is in another group; give a \
+                 Raft only the peers of its own group"
+            )));
         }
     }
 }

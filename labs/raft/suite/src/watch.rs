@@ -7,7 +7,7 @@ use std::sync::Arc;
 use labapi::Events;
 use labkit::Context;
 use labkit::bookkeeping::Lock;
-use labkit::cluster::Life;
+use labkit::cluster::Incarnation;
 use labrt::channel::Receiver;
 use labrt::thread;
 use labrt::time::Duration;
@@ -66,7 +66,7 @@ impl Applied {
     /// Starts to read what a new instance of `server` applies; it begins again at index 1. The
     /// thread reads until the channel is closed, past the instance's end, so that a retired
     /// instance never hangs in a send.
-    pub(super) fn watch(self: &Arc<Self>, life: Life, messages: Receiver<ApplyMsg>) {
+    pub(super) fn watch(self: &Arc<Self>, life: Incarnation, messages: Receiver<ApplyMsg>) {
         let (server, instance) = (life.server, self.begin(life));
         let applied = Arc::clone(self);
         thread::Builder::new().name(format!("watcher of server {server}")).spawn(move || {
@@ -78,7 +78,7 @@ impl Applied {
     }
 
     /// Watches the events of an instance whose state machine takes snapshots.
-    pub(super) fn listen(self: &Arc<Self>, life: Life) -> Events<Event> {
+    pub(super) fn listen(self: &Arc<Self>, life: Incarnation) -> Events<Event> {
         let (applied, instance) = (Arc::clone(self), self.begin(life));
         Events::new(move |event| match event {
             Event::Got(Update::Command(message)) => applied.record(life, instance, message),
@@ -86,13 +86,13 @@ impl Applied {
             Event::Got(Update::Snapshot(snapshot)) => {
                 applied.restore(life, snapshot.index, Some(&snapshot.data));
             }
-            Event::Takes(index) => trace_snapshot(life.server, "taken", index),
+            Event::Takes(index) => applied.trace_snapshot(life.server, "taken", index),
         })
     }
 
     /// Takes in an update that a living server has given to a state machine of another lab, whose
     /// snapshots cannot be checked.
-    pub(super) fn reported(&self, life: Life, update: &Update) {
+    pub(super) fn reported(&self, life: Incarnation, update: &Update) {
         let instance = self.state.lock().instances[life.server];
         match update {
             Update::Command(message) => self.record(life, instance, message.clone()),
@@ -101,16 +101,16 @@ impl Applied {
     }
 
     /// Returns the number of a new instance.
-    pub(super) fn begin(&self, life: Life) -> u64 {
+    pub(super) fn begin(&self, life: Incarnation) -> u64 {
         let mut state = self.state.lock();
         state.log.skip_to(life.server, 0);
         state.instances[life.server] += 1;
         state.instances[life.server]
     }
 
-    fn restore(&self, life: Life, index: LogIndex, data: Option<&[u8]>) {
+    fn restore(&self, life: Incarnation, index: LogIndex, data: Option<&[u8]>) {
         let server = life.server;
-        trace_snapshot(server, "restored", index);
+        self.trace_snapshot(server, "restored", index);
         let restored = self.state.lock().restore(server, index, data);
         if let Err(violation) = restored {
             self.observers.applied_wrongly(
@@ -125,6 +125,11 @@ impl Applied {
     /// From now on a state machine takes `pace` for each command before it reads the next.
     pub fn slow_down(&self, pace: Duration) {
         *self.pace.lock() = pace;
+    }
+
+    fn trace_snapshot(&self, server: ServerId, verb: &str, index: LogIndex) {
+        let text = format_args!("{verb} at {index}");
+        labrt::trace::emit(TraceEvent::Snapshot, self.observers.safety.lane(server), index, text);
     }
 
     fn take_time(&self) {
@@ -155,7 +160,7 @@ impl Applied {
         self.state.lock().log.progress().to_vec()
     }
 
-    fn record(&self, life: Life, instance: u64, message: ApplyMsg) {
+    fn record(&self, life: Incarnation, instance: u64, message: ApplyMsg) {
         let server = life.server;
         let recorded = {
             let mut state = self.state.lock();
@@ -166,7 +171,7 @@ impl Applied {
                 protocol::trace::Applied { index: message.index, command: &message.command };
             labrt::trace::emit(
                 TraceEvent::Apply,
-                server as u32,
+                self.observers.safety.lane(server),
                 hashes::entry_hash(message.index, &message.command),
                 format_args!("{applied}"),
             );
@@ -221,9 +226,4 @@ impl State {
         self.log.skip_to(server, index);
         Ok(())
     }
-}
-
-fn trace_snapshot(server: ServerId, verb: &str, index: LogIndex) {
-    let text = format_args!("{verb} at {index}");
-    labrt::trace::emit(TraceEvent::Snapshot, server as u32, index, text);
 }

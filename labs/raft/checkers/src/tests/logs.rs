@@ -110,13 +110,13 @@ fn what_comes_while_a_server_crashes_may_be_in_its_storage() {
     let life = cluster.life(2);
     cluster.0.crashes(life);
     cluster.0.begins(life, &Request::Append(late));
-    cluster.0.starts(Life { number: 2, ..life });
+    cluster.0.starts(Incarnation { number: 2, ..life });
     cluster.answer(2, &append(1, 0, at(1, 1), &[], 0), true).unwrap();
 
     let later = append(1, 0, at(1, 1), &[1], 0);
     cluster.0.leader_sends(0, &later).unwrap();
     cluster.restart(2);
-    cluster.0.begins(Life { number: 2, ..life }, &Request::Append(later));
+    cluster.0.begins(Incarnation { number: 2, ..life }, &Request::Append(later));
     let verdict = cluster.answer(2, &append(1, 0, at(2, 1), &[], 0), true);
     violates(verdict, LogMatching, "although it was never sent that entry");
 }

@@ -9,7 +9,7 @@ mod opaque;
 mod snapshots;
 
 use proptest::prelude::*;
-use protocol::cluster::Life;
+use protocol::cluster::Incarnation;
 use raft_trace::Property::{self, *};
 use std::time::Duration;
 
@@ -51,18 +51,18 @@ fn append(
 impl Cluster {
     fn new() -> Self {
         let mut cluster = Self(Checkers::new(3, true, false));
-        (0..3).for_each(|server| cluster.0.starts(Life { server, number: 1 }));
+        (0..3).for_each(|server| cluster.0.starts(Incarnation { server, number: 1 }));
         cluster
     }
 
-    fn life(&self, server: ServerId) -> Life {
-        Life { server, number: self.0.servers[server].life }
+    fn life(&self, server: ServerId) -> Incarnation {
+        Incarnation { server, number: self.0.servers[server].life }
     }
 
     fn restart(&mut self, server: ServerId) {
         let life = self.life(server);
         self.0.crashes(life);
-        self.0.starts(Life { number: life.number + 1, ..life });
+        self.0.starts(Incarnation { number: life.number + 1, ..life });
     }
 
     fn asks(&mut self, candidate: ServerId, term: Term, last: Position) -> Verdict {

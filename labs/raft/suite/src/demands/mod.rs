@@ -25,7 +25,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use labkit::bookkeeping::Lock;
-use labkit::cluster::Life;
+use labkit::cluster::Incarnation;
 use labkit::{Context, Failure, FailureKind, PropertyCheck};
 use labrt::time::Duration;
 use labrt::{thread, world};
@@ -111,11 +111,11 @@ impl Watcher {
         heartbeats.into_iter().chain(state.succession.as_ref().map(Succession::watched)).collect()
     }
 
-    pub(super) fn starts(&self, life: Life) {
+    pub(super) fn starts(&self, life: Incarnation) {
         self.note(|state, now| state.changes(now, |up| up.runs(life.server, true)));
     }
 
-    pub(super) fn crashes(&self, life: Life) {
+    pub(super) fn crashes(&self, life: Incarnation) {
         self.note(|state, now| state.changes(now, |up| up.runs(life.server, false)));
     }
 
@@ -142,7 +142,7 @@ impl Watcher {
         self.state.lock().calls.ends(thread::ordinal())
     }
 
-    pub(super) fn sent(&self, from: Life, to: ServerId, request: &Request<'_>) {
+    pub(super) fn sent(&self, from: Incarnation, to: ServerId, request: &Request<'_>) {
         self.judge(|state, now| match state.calls.sent(caller, from.server, to, request) {
             Some(found) => Err(Finding::check(self.demands.at_once, None, found)),
             None => state.sent(from.server, to, request, now),
@@ -153,7 +153,7 @@ impl Watcher {
     /// up to `last`, or refuses.
     pub(super) fn answer_comes(
         &self,
-        to: Life,
+        to: Incarnation,
         follower: ServerId,
         term: Term,
         last: Option<LogIndex>,
@@ -161,11 +161,11 @@ impl Watcher {
         self.note(|state, _| state.repeats.answered(to.server, follower, term, last));
     }
 
-    pub(super) fn handled(&self, at: Life, request: &Request<'_>, reply: &Reply) {
+    pub(super) fn handled(&self, at: Incarnation, request: &Request<'_>, reply: &Reply) {
         self.note(|state, now| state.handled(at.server, request, reply, now));
     }
 
-    pub(super) fn state(&self, life: Life, term: Term, leads: bool) {
+    pub(super) fn state(&self, life: Incarnation, term: Term, leads: bool) {
         self.note(|state, now| {
             if leads {
                 state.leads(life.server, term, now);
@@ -173,7 +173,7 @@ impl Watcher {
         });
     }
 
-    pub(super) fn accepted(&self, life: Life, started: Started) {
+    pub(super) fn accepted(&self, life: Incarnation, started: Started) {
         self.note(|state, now| {
             state.leads(life.server, started.term, now);
             state.disturbed(now);

@@ -66,7 +66,7 @@ pub fn explore(ctx: &Context, scenario: &Scenario) -> Result {
     player.play(scenario)?;
     let hanging = if scenario.network.hangs { HANGING } else { Duration::ZERO };
     let committed = cluster.applied().commands().len();
-    player.tell(&format!("the network heals; committed so far: {committed}"));
+    player.record_event(&format!("the network heals; committed so far: {committed}"));
     player.heal_network();
     if !std::mem::take(&mut player.workload.pace).is_zero() {
         cluster.slow_down(Duration::ZERO);
@@ -94,7 +94,7 @@ fn last_command(player: &mut Player<'_, Rafts, Commands<'_>>, servers: &[ServerI
     let command = player.workload.fresh();
     let is_all = servers.len() == player.workload.cluster.size();
     let who = if is_all { "all servers".to_owned() } else { name_servers(servers) };
-    player.tell(&format!("{who} are to agree on command {command}"));
+    player.record_event(&format!("{who} are to agree on command {command}"));
     command
 }
 

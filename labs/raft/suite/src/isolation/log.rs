@@ -114,7 +114,7 @@ pub fn untold_commits(cluster: &Cluster) -> Result {
         cluster.step(4);
         cluster.disconnect(follower);
         let known: LogIndex = cluster.applied_to(follower);
-        cluster.mend();
+        cluster.heal_links();
 
         cluster.step(5);
         cluster.agree(base + 4, 4)?;

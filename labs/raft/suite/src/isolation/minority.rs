@@ -48,7 +48,7 @@ pub fn minority(cluster: &Cluster) -> Result {
     cluster.nobody_elected(&two, term)?;
 
     cluster.step(6);
-    cluster.mend();
+    cluster.heal_links();
     cluster.agree(41, 5)?;
 
     cluster.step(7);
@@ -127,7 +127,7 @@ pub fn no_majority(cluster: &Cluster) -> Result {
     }
 
     cluster.step(5);
-    cluster.mend();
+    cluster.heal_links();
     cluster.agree(21, cluster.size())?;
     Ok(())
 }

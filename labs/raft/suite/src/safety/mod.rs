@@ -8,7 +8,7 @@ use std::ops::{DerefMut, RangeInclusive};
 
 use inspections::Inspections;
 use labkit::bookkeeping::Lock;
-use labkit::cluster::Life;
+use labkit::cluster::Incarnation;
 use labkit::{Context, PropertyCheck};
 use labrt::world;
 use protocol::trace::TraceEvent;
@@ -26,6 +26,8 @@ pub struct Safety {
     ctx: Context,
     checkers: Lock<Checkers>,
     inspections: Inspections,
+    /// The name and the first server of its group, if the cluster has other servers too.
+    pub(super) group: Option<(String, ServerId)>,
 }
 
 impl fmt::Debug for Safety {
@@ -39,7 +41,12 @@ impl Safety {
     /// snapshots.
     pub fn new(ctx: &Context, servers: usize, compacts: bool) -> Self {
         let checkers = Lock::new(Checkers::new(servers, ctx.checkers(), compacts));
-        Self { ctx: ctx.clone(), checkers, inspections: Inspections::new(servers) }
+        Self { ctx: ctx.clone(), checkers, inspections: Inspections::new(servers), group: None }
+    }
+
+    /// The number that the trace has for `server` of this Raft.
+    pub(super) fn lane(&self, server: ServerId) -> u32 {
+        (server + self.group.as_ref().map_or(0, |(_, first)| *first)) as u32
     }
 
     /// The checkers, at the present time.
@@ -59,14 +66,18 @@ impl Safety {
         let (verdict, elected) = self.note(|it| (f(it), it.take_elected()));
         for (server, term) in elected {
             let text = format_args!("server {server} leads term {term}");
-            labrt::trace::emit(TraceEvent::Leader, server as u32, term, text);
+            labrt::trace::emit(TraceEvent::Leader, self.lane(server), term, text);
         }
         verdict.unwrap_or_else(|violation| self.fail(&violation));
     }
 
     /// Ends the test with `violation` and the events that led to it.
     pub(super) fn fail(&self, violation: &Violation) -> ! {
-        let failure = self.lock().failure(violation);
+        let mut failure = self.lock().failure(violation);
+        if let Some((name, first)) = &self.group {
+            failure.message = format!("in group {name}, {}", failure.message);
+            failure.details.push(format!("server 0 of group {name} is server {first} in the log"));
+        }
         self.ctx.fail(failure)
     }
 
@@ -188,7 +199,7 @@ impl Safety {
     }
 
     /// Looks into an open server, when that is due and it has not been killed.
-    pub(super) fn look(&self, life: Life, inspector: &Inspector) {
+    pub(super) fn look(&self, life: Incarnation, inspector: &Inspector) {
         let due = self.note(|it| it.lives(life).then(|| it.look_is_due(life.server)).flatten());
         let Some(before) = due else { return };
         let look = self.inspections.begin(life.server);

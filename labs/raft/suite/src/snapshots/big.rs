@@ -85,7 +85,7 @@ impl Transfer<'_> {
         cluster.submit_any(leader, EVERY);
         cluster.reaches(leader, snapshot, election_time());
         thread::sleep(DELIVERY);
-        cluster.mend();
+        cluster.heal_links();
         Ok(())
     }
 

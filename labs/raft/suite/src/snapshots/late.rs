@@ -211,7 +211,7 @@ fn old_terms(cluster: &Cluster) -> Result {
             )
         })?;
         ballots.discard();
-        cluster.mend();
+        cluster.heal_links();
     }
 
     cluster.step(4);
@@ -275,7 +275,7 @@ impl Cluster {
         }
         let leads = || self.state(server).is_some_and(|(_, leads)| leads);
         let wins = wait_until(10 * election_time(), leads);
-        self.mend();
+        self.heal_links();
         wins
     }
 }

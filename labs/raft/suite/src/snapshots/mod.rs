@@ -280,7 +280,7 @@ fn churn(cluster: &Cluster, fault: impl Fn(u32) -> Result) -> Result {
         Ok(())
     })?;
     cluster.step(2);
-    cluster.mend();
+    cluster.heal_links();
     cluster.long_reordering(false);
     cluster.reliable(true);
     cluster.agree_within(random_command(), 5, 20 * election_time()).map(drop)

@@ -1,0 +1,150 @@
+//! Fits a drawn scenario to a lab: aims faults at its roles, and removes those that it excludes.
+
+use std::fmt;
+use std::str::FromStr;
+
+use super::{Draw, Options};
+use crate::event::{Action, Holds, Victim};
+use crate::{Network, Scenario};
+
+/// A kind of fault that is drawn unless a lab excludes it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CommonFault {
+    /// Servers crash and restart.
+    Crash,
+    /// Servers are disconnected or partitioned, and links are cut.
+    Partition,
+    /// Requests and replies are lost at random.
+    Loss,
+    /// Messages take time, and so overtake each other.
+    Delay,
+}
+
+impl CommonFault {
+    /// All kinds.
+    pub const ALL: [Self; 4] = [Self::Crash, Self::Partition, Self::Loss, Self::Delay];
+
+    /// The kind that `action` causes or repairs, if it is one of these.
+    fn of(action: &Action) -> Option<Self> {
+        match action {
+            Action::Crash(_)
+            | Action::Restart(_)
+            | Action::CrashAfterSave { .. }
+            | Action::Start(_) => Some(Self::Crash),
+            Action::Disconnect(_)
+            | Action::Connect(_)
+            | Action::Partition(_)
+            | Action::Cut { .. } => Some(Self::Partition),
+            _ => None,
+        }
+    }
+
+    fn remove_from(self, scenario: &mut Scenario) {
+        scenario.events.retain(|event| Self::of(&event.action) != Some(self));
+        let network = &mut scenario.network;
+        match self {
+            Self::Loss => {
+                (network.loss, network.reply_loss) = (0, 0);
+                let actions = scenario.events.iter_mut().map(|event| &mut event.action);
+                for action in actions.filter(|it| matches!(it, Action::Discard(_))) {
+                    *action = Action::Release(Holds::Oldest);
+                }
+            }
+            Self::Delay => {
+                *network =
+                    Network { latency_ms: 0, delay_ms: 0, late: 0, hangs: false, ..*network };
+            }
+            Self::Crash | Self::Partition => {}
+        }
+    }
+}
+
+impl fmt::Display for CommonFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Crash => "crash",
+            Self::Partition => "partition",
+            Self::Loss => "loss",
+            Self::Delay => "delay",
+        })
+    }
+}
+
+impl FromStr for CommonFault {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        Self::ALL.into_iter().find(|fault| fault.to_string() == text).ok_or_else(|| {
+            let all = Self::ALL.map(|fault| fault.to_string()).join(", ");
+            format!("`{}` is no fault that can be left out; these are {all}", text.escape_debug())
+        })
+    }
+}
+
+/// Returns `scenario` as the lab of `options` wants it.
+pub(super) fn tailor(mut scenario: Scenario, mut draw: Draw, options: &Options) -> Scenario {
+    for fault in &options.without {
+        fault.remove_from(&mut scenario);
+    }
+    if options.roles.is_empty() {
+        return scenario;
+    }
+    for event in &mut scenario.events {
+        let victim = match &mut event.action {
+            Action::Crash(victim)
+            | Action::Restart(victim)
+            | Action::Disconnect(victim)
+            | Action::Pause(victim) => victim,
+            Action::Partition(groups) => &mut groups[0][0],
+            _ => continue,
+        };
+        // A server that is named by its number is also repaired by it, so it stays.
+        if matches!(victim, Victim::Next(_)) || *victim == Victim::Leader && draw.percent(50) {
+            *victim = Victim::Role(draw.one_of(&options.roles));
+        }
+    }
+    scenario
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn drawn(options: &Options) -> String {
+        let text = |seed| {
+            let scenario = Scenario::draw(seed, options);
+            assert_eq!(scenario.to_string().parse().as_ref(), Ok(&scenario));
+            scenario.to_string()
+        };
+        (0..100).map(text).collect()
+    }
+
+    #[test]
+    fn only_the_excluded_kind_is_missing() {
+        let words: [&[&str]; 4] = [
+            &[" crash ", " restart "],
+            &[" disconnect ", " partition ", " cut "],
+            &[" loss ", " reply-loss "],
+            &[" latency ", " delay ", " late ", " hangs"],
+        ];
+        for clients in [vec![], vec![3]] {
+            for excluded in CommonFault::ALL {
+                let (without, clients) = (vec![excluded], clients.clone());
+                let all = drawn(&Options { clients, without, ..Options::default() });
+                for (kind, words) in CommonFault::ALL.into_iter().zip(words) {
+                    assert!(
+                        words.iter().all(|it| all.contains(it) == (kind != excluded)),
+                        "{kind}"
+                    );
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn faults_are_aimed_at_roles_in_place_of_rafts() {
+        let all = drawn(&Options { roles: vec!["primary", "backup"], ..Options::default() });
+        assert!(all.contains("crash backup") && all.contains("partition primary"));
+        assert!(!all.contains("voter"));
+    }
+}
