@@ -293,3 +293,25 @@ proptest! {
         all_shown(&trace.read(), 80);
     }
 }
+
+#[test]
+fn a_labs_roles_are_shown_and_its_pings_are_counted() {
+    let mut trace = TraceWriter::default();
+    trace.line("main", TraceEvent::Start, 0, 0, "group=0 name=views");
+    trace.up(2);
+    for call in 0..9 {
+        let view = if call < 8 { 1 } else { 2 };
+        trace.wait(100_000).request(1, call, "to=0 rpc=other text=Ping 1");
+        trace.answer(0, call, &format!("rpc=other text=Ping {{view:{view}}}"));
+        trace.network(TraceEvent::Receive, call);
+    }
+    trace.line("main", TraceEvent::Roles, 1, 0, "primary");
+    trace.wait(100).request(1, 9, "to=0 rpc=other text=Ack 2");
+    trace.network(TraceEvent::OneWay, 9);
+    trace.answer(0, 9, "rpc=other text=Ack ()");
+    let trace = trace.read();
+    assert_snapshot!(all_shown(&trace, 80));
+    let roles = reports::timeline::Timeline::of(&trace).roles;
+    let named: Vec<_> = roles.iter().map(|it| (it.server, it.from_us, &*it.name)).collect();
+    assert_eq!(named, [(0, 0, ""), (1, 0, ""), (1, 900_000, "primary")]);
+}

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use labkit::bookkeeping::Lock;
-use labkit::cluster::{Objects, ServerId};
+use labkit::cluster::{Objects, ServerId, Topology};
 use labkit::expect::equal;
 use labkit::player::{Player, Workload};
 use labkit::{Cluster, Context, Limit, Result, Scenario};
@@ -33,7 +33,9 @@ impl Harness {
             server
         };
         let check = move |server, event| events.lock().observe(server, event);
-        Ok(Self { cluster: Cluster::of(ctx, servers, init, check)?, checker })
+        let topology = Topology::new().group("coordinator", 1).group("participants", servers - 1);
+        let cluster = Cluster::with_topology(ctx, &topology, || Objects::new(init, check))?;
+        Ok(Self { cluster, checker })
     }
 
     /// Starts a transaction in which servers 1, 2 and so on vote like this.
