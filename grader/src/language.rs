@@ -1,20 +1,34 @@
 //! The languages other than Rust in which `grader new` can create a package.
 
+use std::collections::BTreeMap;
+use std::path::Path;
 use std::str::FromStr;
 
 use anyhow::Context;
+
+use crate::lab::{Lab, RAFT};
+use crate::package::SERVERS;
+
+/// Files of a package: the name and the text.
+type Files = &'static [(&'static str, &'static str)];
 
 /// A language in which servers can be written.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Language {
     /// Name of the language.
     pub(crate) name: &'static str,
-    /// The file that is to be written.
+    /// The file in which a Raft is to be written.
     pub(crate) source: &'static str,
     /// What the README says of the language and of the files.
     pub(crate) about: &'static str,
-    /// Files of a package: the name and the text.
-    pub(crate) files: &'static [(&'static str, &'static str)],
+    /// The library, which every package has.
+    pub(crate) library: Files,
+    /// The starter of Raft.
+    pub(crate) raft: Files,
+    /// What the starter of `kv` adds to Raft's, or replaces in it.
+    kv: Files,
+    /// The starter of a course's lab.
+    any: Files,
     /// Debian's packages that a machine needs to run it.
     pub(crate) packages: &'static str,
     /// The command that installs the rest, where Debian's packages are too old or none.
@@ -36,11 +50,13 @@ static LANGUAGES: [Language; 3] = [
         name: "python",
         source: "raft.py",
         about: include_str!("../templates/python/about.md"),
-        files: &[
-            file!(template "python", "raft.py"),
-            file!(template "python", "node.toml"),
-            file!(library "python", "lab_server.py"),
+        raft: &[file!(template "python", "raft.py"), file!(template "python", "node.toml")],
+        kv: &[file!(template "python/kv", "kv.py"), file!(template "python/kv", "node.toml")],
+        any: &[
+            file!(template "python/any", "server.py"),
+            file!(template "python/any", "node.toml"),
         ],
+        library: &[file!(library "python", "lab_server.py")],
         packages: "python3",
         install: None,
     },
@@ -48,10 +64,22 @@ static LANGUAGES: [Language; 3] = [
         name: "go",
         source: "raft.go",
         about: include_str!("../templates/go/about.md"),
-        files: &[
+        raft: &[
             file!(template "go", "raft.go"),
             file!(template "go", "node.toml"),
             file!(library "go", "go.mod"),
+        ],
+        kv: &[
+            file!(template "go/kv", "kv.go"),
+            file!(template "go/kv", "snapshots.go"),
+            file!(template "go/kv", "node.toml"),
+        ],
+        any: &[
+            file!(template "go/any", "server.go"),
+            file!(template "go/any", "go.mod"),
+            file!(template "go", "node.toml"),
+        ],
+        library: &[
             file!(library "go", "lab/contract.go"),
             file!(library "go", "lab/input_linux.go"),
             file!(library "go", "lab/input_other.go"),
@@ -70,9 +98,15 @@ static LANGUAGES: [Language; 3] = [
         name: "java",
         source: "Raft.java",
         about: include_str!("../templates/java/about.md"),
-        files: &[
-            file!(template "java", "Raft.java"),
-            file!(template "java", "node.toml"),
+        raft: &[file!(template "java", "Raft.java"), file!(template "java", "node.toml")],
+        kv: &[
+            file!(template "java/kv", "KvClient.java"),
+            file!(template "java/kv", "KvServer.java"),
+            file!(template "java/kv", "Snapshots.java"),
+            file!(template "java/kv", "node.toml"),
+        ],
+        any: &[file!(template "java/any", "Main.java"), file!(template "java/any", "node.toml")],
+        library: &[
             file!(library "java", "lab/Json.java"),
             file!(library "java", "lab/Kv.java"),
             file!(library "java", "lab/Node.java"),
@@ -86,6 +120,29 @@ static LANGUAGES: [Language; 3] = [
         install: None,
     },
 ];
+
+impl Language {
+    /// The files of the starter of `lab`, without the library, by their names.
+    pub(crate) fn starter(&self, lab: &Lab) -> BTreeMap<&'static str, String> {
+        let parts: &[Files] = match lab.name {
+            RAFT => &[self.raft],
+            "kv" => &[self.raft, self.kv],
+            _ => &[self.any],
+        };
+        let mut files = BTreeMap::new();
+        files.extend(parts.concat().into_iter().map(|(name, text)| (name, text.to_owned())));
+        if let Some(manifest) = files.get_mut(SERVERS).filter(|_| lab.folder.is_some()) {
+            let kinds = toml::Value::from(lab.contracts.clone()).to_string();
+            manifest.extend(["# The contracts that it fulfils.\nimplements = ", &kinds, "\n"]);
+        }
+        files
+    }
+
+    /// Whether `file` is a source file in this language.
+    pub(crate) fn is_source(&self, file: impl AsRef<Path>) -> bool {
+        file.as_ref().extension() == Path::new(self.source).extension()
+    }
+}
 
 /// All languages.
 pub(crate) fn all() -> &'static [Language] {

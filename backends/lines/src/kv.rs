@@ -1,48 +1,53 @@
-//! A process as a server or a client of the key/value service.
+//! Maps the key/value service onto the bridge. A server is a Raft with its own state machine.
 
 use std::sync::Arc;
 
 use kv_api::object::{Answer, Call, Init, Kv};
-use labapi::{Env, Object};
+use labapi::{Env, Object, Submission};
 use labrpc::Service;
-use labrt::channel;
-use raft_api::{Config, Raft, Update};
+use raft_api::Raft;
+use serde_json::json;
 
-use crate::server::{Launcher, Role, Server};
+use crate::bridge::{Launcher, Setup};
+use crate::message::EventKind;
+use crate::raft::{RPCS, Server, read, update};
 
-/// Starts the process for one life.
-pub(super) fn launch(launcher: &Launcher, init: Init, env: Env<()>) -> Arc<Server> {
-    let (me, role) = match init {
-        Init::Server(me, snapshot_every) | Init::ReportingServer(me, snapshot_every) => {
-            (me, Role::KvServer { snapshot_every })
-        }
-        Init::Client(id) => (id as usize, Role::KvClient),
-    };
-    // The program has its own state machine.
-    let (apply, _) = channel::bounded::<Update>(0);
-    launcher
-        .launch(Config { peers: env.peers, me, persister: env.storage, apply: apply.into() }, role)
+/// Adds the service's servers and clients to `submission`.
+pub(super) fn implement(submission: Submission, launcher: Arc<Launcher>) -> Submission {
+    submission.implement::<Kv, _>(move |init, Env { peers, storage, .. }| {
+        let (role, me, init) = match init {
+            Init::Server(me, every) | Init::ReportingServer(me, every) => {
+                ("server", me, json!({ "role": "kv-server", "snapshot_every": every }))
+            }
+            Init::Client(id) => ("client", id as usize, json!({ "role": "kv-client" })),
+        };
+        let setup = Setup { name: format!("{role} {me}"), me, init, peers, storage, rpcs: RPCS };
+        Arc::new(Server(launcher.launch(setup, |action| update(action, true).map(drop))))
+    })
 }
 
 impl Object<Kv> for Server {
     fn call(&self, call: Call) -> Answer {
-        let value = match call {
-            Call::Get(key) => self.operate("get", key, None),
-            Call::Put(key, value) => self.operate("put", key, Some(value)),
-            Call::Append(key, value) => self.operate("append", key, Some(value)),
+        let (op, key, value) = match call {
+            Call::Get(key) => ("get", key, None),
+            Call::Put(key, value) => ("put", key, Some(value)),
+            Call::Append(key, value) => ("append", key, Some(value)),
             Call::Leads => {
                 let (term, leads) = self.state();
                 return Answer::Leads(term, leads);
             }
             Call::Kill => {
                 self.kill();
-                None
+                return Answer::Value(String::new());
             }
         };
-        Answer::Value(value.unwrap_or_default())
+        let lab = json!({ "op": op, "key": key, "value": value });
+        let value = move |result| if op == "get" { read(result, "a string") } else { Ok(None) };
+        let value = self.0.ask(|id| EventKind::Call { id, lab }, value);
+        Answer::Value(value.flatten().unwrap_or_default())
     }
 
     fn services(self: Arc<Self>) -> Vec<Service> {
-        Raft::services(self)
+        self.0.services()
     }
 }

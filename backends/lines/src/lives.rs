@@ -5,6 +5,7 @@
 //! same. One that reads the machine's clock does not, and neither does one that has learned
 //! something of other servers in any other way than by messages.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
@@ -94,13 +95,40 @@ impl Lives {
     ///
     /// # Errors
     /// Those of writing a file.
-    pub(super) fn write_to(&self, path: &Path) -> io::Result<()> {
+    pub fn write_to(&self, path: &Path) -> io::Result<()> {
         let mut file = BufWriter::new(File::create(path)?);
         for exchange in self.said().lives.iter().flat_map(|life| &life.0) {
             file.write_all(&exchange.event)?;
             file.write_all(&exchange.answer)?;
         }
         file.flush()
+    }
+
+    /// Returns a failure if there is a type of event that needs a `reply` and has never got one.
+    /// A `call` does not count, since it may wait for ever.
+    pub fn unanswered(&self) -> Option<Failure> {
+        let said = self.said();
+        // The first event of each type; none once an event of that type has its reply.
+        let mut first = BTreeMap::new();
+        for life in &said.lives {
+            let mut types = BTreeMap::new();
+            for Exchange { event, answer } in &life.0 {
+                let fields: serde_json::Value = serde_json::from_slice(event).ok()?;
+                let of = ["start", "state", "message"].into_iter().find(|it| fields["type"] == *it);
+                if let Some((id, of)) = fields["id"].as_u64().zip(of) {
+                    types.insert(id, of);
+                    first.entry(of).or_insert(Some(event));
+                }
+                for (action, _) in actions(answer) {
+                    if let Action::Reply { id, .. } = action {
+                        first.extend(types.get(&id).map(|of| (*of, None)));
+                    }
+                }
+            }
+        }
+        let (of, event) = first.into_iter().find_map(|(of, event)| Some((of, shown(event?))))?;
+        let details = vec![format!("event: {event}"), "expected: a `reply` with its `id`".into()];
+        Some(Failure { details, ..Failure::check(format!("it has not answered any `{of}`")) })
     }
 
     /// Ends all processes and tells their events to new ones, one after the other. Returns a
@@ -120,7 +148,7 @@ impl Lives {
         let differs = lives.iter().find_map(|life| {
             let differs = life.retell(command, &again, &is_late);
             let mut said = again.said();
-            // Else too much would be kept after a while, and then an answer would be missing.
+            // Nobody reads the second transcript, so it need not take memory.
             (said.lives, said.bytes) = (Vec::new(), 0);
             differs
         });
@@ -141,7 +169,7 @@ impl Life {
             if is_late() {
                 return None;
             }
-            let answer = program.exchange(&exchange.event).map(|_| again.last_answer());
+            let answer = program.exchange(exchange.event.clone()).map(|_| program.answer.clone());
             let is_same = answer.as_ref().is_ok_and(|answer| are_same(&exchange.answer, answer));
             if !is_same {
                 return Some(self.differs(number, exchange, answer));
@@ -175,15 +203,6 @@ impl Life {
             ],
             ..Failure::new(FailureKind::Check, why)
         }
-    }
-}
-
-impl Lives {
-    /// The latest answer of the only process.
-    fn last_answer(&self) -> Vec<u8> {
-        let said = self.said();
-        let last = said.lives.first().and_then(|life| life.0.last());
-        last.map(|exchange| exchange.answer.clone()).unwrap_or_default()
     }
 }
 

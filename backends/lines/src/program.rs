@@ -40,8 +40,10 @@ pub(super) struct Program {
     /// The run's processes, and which of them this is.
     lives: Arc<Lives>,
     life: LifeId,
-    /// The lines of the answer that it is giving.
-    answer: Vec<u8>,
+    /// The line of the latest event.
+    pub(super) event: Vec<u8>,
+    /// The lines of its answer so far, one for each action.
+    pub(super) answer: Vec<u8>,
 }
 
 impl Program {
@@ -61,6 +63,7 @@ impl Program {
             printed: Some(printed),
             lives: Arc::clone(lives),
             life: lives.begin(),
+            event: Vec::new(),
             answer: Vec::new(),
         })
     }
@@ -72,12 +75,14 @@ impl Program {
     pub(super) fn tell(&mut self, event: &Event) -> io::Result<Vec<Action>> {
         let mut line = serde_json::to_vec(event)?;
         line.push(b'\n');
-        self.exchange(&line)
+        self.exchange(line)
     }
 
-    /// The same for an event that is a line already.
-    pub(super) fn exchange(&mut self, event: &[u8]) -> io::Result<Vec<Action>> {
-        if self.to.write_all(event).is_err() {
+    /// Like [`tell`](Self::tell), for an event that is a line already.
+    pub(super) fn exchange(&mut self, event: Vec<u8>) -> io::Result<Vec<Action>> {
+        self.event = event;
+        self.answer.clear();
+        if self.to.write_all(&self.event).is_err() {
             return Err(self.ended());
         }
         let mut left = TIMEOUT;
@@ -93,7 +98,7 @@ impl Program {
             }
         }
         self.pass_on();
-        self.lives.keep(self.life, event, std::mem::take(&mut self.answer));
+        self.lives.keep(self.life, &self.event, self.answer.clone());
         Ok(actions)
     }
 

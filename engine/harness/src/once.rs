@@ -4,6 +4,7 @@ use std::fs::File;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
+use json_lines::{Launcher, Mode};
 use labapi::Submission;
 use labkit::{Context, Tally};
 use labrpc::Network;
@@ -20,7 +21,7 @@ use protocol::{
 
 use crate::nodes::{self, Nodes, affinity};
 use crate::work::Work;
-use crate::{Harness, blame, busy, outcome};
+use crate::{Harness, blame, busy, conversation, outcome};
 
 /// Answer of the work's function; the submission may lack what the function needs.
 pub(crate) type Answer = Result<(), Unmet>;
@@ -47,16 +48,8 @@ pub(crate) struct NoRun(pub(crate) String);
 
 fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Record, NoRun> {
     let blank = Record::passed(request);
-    if let Some(command) = &request.command
-        && let Some(extent) = json_lines::check::asked(&request.test)
-    {
-        let (failure, warnings) =
-            json_lines::check::check(command, extent, request.trace.as_deref());
-        let record = Record { warnings, ..blank };
-        return Ok(match failure {
-            None => record,
-            Some(failure) => failed(record, failure),
-        });
+    if let Some(result) = conversation::run(harness, request) {
+        return result;
     }
     labkit::limit::set(request.named_limits.clone());
     let work = Work::find(harness, request)?;
@@ -97,7 +90,9 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
         _ => 0,
     };
     let submission = move || match command {
-        Some(command) => json_lines::submission(command, begun, delays),
+        Some(command) => {
+            json_lines::submission(Launcher { command, lives: begun, mode: Mode::Test(delays) })
+        }
         None => submission(harness, hosts)(),
     };
     let (outcome, context) = in_world(config, submission, work, adapt);
@@ -194,7 +189,11 @@ pub(crate) fn submission(
 }
 
 /// The world in which the request is to run.
-fn config(request: &Request, work: &Work, time_limit_s: Option<f64>) -> Result<Config, NoRun> {
+pub(crate) fn config(
+    request: &Request,
+    work: &Work,
+    time_limit_s: Option<f64>,
+) -> Result<Config, NoRun> {
     if let Some(own) = work.clock()
         && own != request.clock
     {
@@ -275,7 +274,7 @@ fn watched(of: &labkit::PropertyCheck) -> Watched {
     Watched { property: property.to_owned(), checks, not_observed, avoidable, violated: false }
 }
 
-fn failed(record: Record, failure: Failure) -> Record {
+pub(crate) fn failed(record: Record, failure: Failure) -> Record {
     Record { verdict: Verdict::Fail, failure: Some(failure), ..record }
 }
 

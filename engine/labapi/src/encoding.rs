@@ -61,7 +61,7 @@ fn refuse(name: &str) -> ! {
 
 /// The result of decoding one input.
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct Trial {
+pub(crate) struct Trial {
     /// How many bytes were read.
     read: usize,
     /// Whether the input is a value of the type.
@@ -69,7 +69,7 @@ struct Trial {
 }
 
 /// Decodes `input`, and encodes and decodes its value again. None if that shows a faulty type.
-fn trial<T: Message>(input: &[u8]) -> Option<Trial> {
+pub(crate) fn trial<T: Message>(input: &[u8]) -> Option<Trial> {
     let mut reader = postcard::Deserializer::from_bytes(input);
     let value = T::deserialize(&mut reader);
     let read = input.len() - reader.finalize().ok()?.len();
@@ -94,13 +94,17 @@ fn is_alike(mut first: Vec<u8>, mut second: Vec<u8>) -> bool {
 }
 
 /// Tries a type with inputs that reach each variant, option and list in it, the simplest first.
-/// Returns none at the first input that shows a faulty type.
-fn search(trial: fn(&[u8]) -> Option<Trial>) -> Option<()> {
+/// Returns the encoded values among them, or none at the first input that shows a faulty type.
+pub(crate) fn search(trial: fn(&[u8]) -> Option<Trial>) -> Option<Vec<Vec<u8>>> {
     let zeros = [0; INPUT_BYTES];
     // Each input comes with the place from which on it has only zeros.
     let mut open = VecDeque::from([(zeros, 0, trial(&zeros)?)]);
-    let mut inputs = 0;
-    while let Some((input, from, before)) = open.pop_front().filter(|_| inputs < MOST_INPUTS) {
+    let (mut inputs, mut values) = (0, Vec::new());
+    while let Some((input, from, before)) = open.pop_front() {
+        values.extend(before.is_value.then(|| input[..before.read].to_vec()));
+        if inputs >= MOST_INPUTS {
+            continue;
+        }
         for at in from..before.read {
             let mut with = |byte| {
                 let mut input = input;
@@ -122,7 +126,7 @@ fn search(trial: fn(&[u8]) -> Option<Trial>) -> Option<()> {
             }
         }
     }
-    Some(())
+    Some(values)
 }
 
 #[cfg(test)]

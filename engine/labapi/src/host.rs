@@ -194,8 +194,6 @@ impl Process for Host {
     fn broke(&self, why: &str) -> ! {
         broke(&self.name, why)
     }
-
-    fn end(&self) {}
 }
 
 /// Ends the run, since the object `name` has broken its contract.

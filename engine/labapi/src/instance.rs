@@ -22,16 +22,20 @@ pub trait Process: Send + Sync {
     fn tell(&self, call: Call);
 
     /// See [`Object::services`](crate::Object::services).
-    fn services(self: Arc<Self>) -> Vec<Service>;
+    fn services(self: Arc<Self>) -> Vec<Service> {
+        Vec::new()
+    }
 
     /// See [`Object::features`](crate::Object::features).
-    fn features(&self) -> Vec<String>;
+    fn features(&self) -> Vec<String> {
+        Vec::new()
+    }
 
     /// Ends the run, since the object has broken its contract in this way.
     fn broke(&self, why: &str) -> !;
 
     /// Ends a node. Threads beside the test cannot be ended, and go on.
-    fn end(&self);
+    fn end(&self) {}
 }
 
 /// A test's handle on one object of the contract `C`.

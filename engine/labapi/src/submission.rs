@@ -9,11 +9,15 @@ use std::sync::Arc;
 use labrt::thread;
 
 use crate::host::{self, Factory, Host, Launch};
+use crate::json::{self, Codec};
 use crate::{Contract, Env, Error, Instance, Object, Process, decode, encoding};
 
 /// Makes objects in nodes.
 #[doc(hidden)]
 pub type Launcher = Arc<dyn Fn(Launch) -> Arc<dyn Process> + Send + Sync>;
+
+/// Says whether a kind of contract is implemented.
+type Accepts = Arc<dyn Fn(&str) -> bool + Send + Sync>;
 
 /// A solution that is a whole process on the real clock, as in MapReduce. Its arguments are the
 /// instructions that the test has written, and a connection to the test. Hand it in with
@@ -47,19 +51,38 @@ pub struct Submission {
     factories: BTreeMap<&'static str, Factory>,
     values: BTreeMap<&'static str, Arc<dyn Any + Send + Sync>>,
     launcher: Option<Launcher>,
+    /// Makes the objects of the kinds that it accepts, in another language.
+    bridge: Option<(Accepts, json::Launcher)>,
 }
 
 impl Submission {
     /// Returns a submission that implements nothing yet. Reports show its `name`.
     pub fn new(name: impl Into<String>) -> Self {
         let (factories, values) = (BTreeMap::new(), BTreeMap::new());
-        Self { name: name.into(), factories, values, launcher: None }
+        Self { name: name.into(), factories, values, launcher: None, bridge: None }
     }
 
     /// A submission all of whose objects live in nodes.
     #[doc(hidden)]
     pub fn remote(launcher: Launcher) -> Self {
         Self { launcher: Some(launcher), ..Self::new("nodes") }
+    }
+
+    /// Lets `launcher` make the objects of each kind that `accepts` picks and that has no solution
+    /// in Rust.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn bridged(
+        self,
+        accepts: impl Fn(&str) -> bool + Send + Sync + 'static,
+        launcher: json::Launcher,
+    ) -> Self {
+        Self { bridge: Some((Arc::new(accepts), launcher)), ..self }
+    }
+
+    fn bridge_of(&self, kind: &str) -> Option<&json::Launcher> {
+        let (accepts, launcher) = self.bridge.as_ref()?;
+        (accepts(kind) && !self.factories.contains_key(kind)).then_some(launcher)
     }
 
     /// Adds a solution of the contract `C`, in place of an earlier one. `make` is called at each
@@ -111,6 +134,7 @@ impl Submission {
         self.launcher.is_some()
             || self.factories.contains_key(kind)
             || self.values.contains_key(kind)
+            || self.bridge_of(kind).is_some()
     }
 
     /// Makes an object of the contract `C`; `None` if the submission has no solution of `C`.
@@ -132,6 +156,19 @@ impl Submission {
         init: &C::Init,
         env: Env<C::Event>,
     ) -> Option<Instance<C>> {
+        self.start_as(0, name, init, env)
+    }
+
+    /// Like [`start`](Self::start), for the member `me` of a cluster: a server's index in
+    /// `env.peers`, or a client's number. A solution in another language is told that number.
+    #[doc(hidden)]
+    pub fn start_as<C: Contract>(
+        &self,
+        me: usize,
+        name: &str,
+        init: &C::Init,
+        env: Env<C::Event>,
+    ) -> Option<Instance<C>> {
         let Env { peers, storage, events } = env;
         encoding::check::<C>();
         let launch = Launch {
@@ -145,6 +182,9 @@ impl Submission {
         };
         if let Some(launcher) = &self.launcher {
             return Some(Instance::new(launcher(launch)));
+        }
+        if let Some(launcher) = self.bridge_of(C::KIND) {
+            return Some(Instance::new(launcher(launch, Codec::of::<C>(), me)));
         }
         let host = self.host(launch, thread::ordinal())?;
         host.ready();

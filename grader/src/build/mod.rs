@@ -56,7 +56,6 @@ use runner::{Judge, Program};
 use sha2::{Digest, Sha256};
 
 use crate::exit::{Result, SETUP, Stop};
-use crate::lab::RAFT;
 use crate::machine;
 use crate::package::{NoPackage, Package};
 use crate::plan::command::Servers;
@@ -229,7 +228,7 @@ impl RustBuilder<'_> {
         changed(Harness { isolation: Some(isolation), ..harness }, self.settings)
     }
 
-    /// The judge of `servers` that a command starts, and the suites of Raft.
+    /// The judge of `servers` that a command starts, and the suites that they implement.
     pub(crate) fn judge_of(&self, servers: &Servers) -> Result<Harness> {
         // Those of a whole class would fill a disk.
         let kept = self.shows.then(|| self.toolkit.target().join("grader/servers"));
@@ -241,7 +240,7 @@ impl RustBuilder<'_> {
         changes::check_labs(&catalogue, self.settings)?;
         for suite in &mut catalogue.suites {
             let is_named = servers.implements.iter().any(|kind| suite.tests_kind(kind));
-            suite.implemented = suite.needs.is_none() || suite.tests_kind(RAFT) || is_named;
+            suite.implemented = suite.needs.is_none() || (is_named && servers::can_run(suite));
         }
         let style = style::suite::info(style::Rule::default_points);
         catalogue.suites.push(SuiteInfo { implemented: false, ..style });
@@ -259,7 +258,7 @@ impl RustBuilder<'_> {
                 with_exploration(catalogue),
             )
         };
-        servers::greet(&harness.program(), &servers.command, self.interrupt)?;
+        servers::greet(&harness, servers, self.interrupt)?;
         changed(harness, self.settings)
     }
 

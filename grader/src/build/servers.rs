@@ -1,5 +1,6 @@
 //! Servers in other languages: from the submission's folder to a command that starts them.
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::{self, Permissions};
 use std::io;
@@ -10,20 +11,25 @@ use std::time::Duration;
 use confine::place::{is_public, open_folder};
 use confine::protection::Kind;
 use confine::{Job, Protection, Rules, Sandbox, children};
-use protocol::{Clock, GREETING, NodeCommand, Request, harmless};
+use protocol::{
+    Catalogue, Clock, EXAMPLES, GREETING, NodeCommand, Request, SuiteInfo, SuiteKind, harmless,
+};
 use runner::{Allowance, Ending, Program, RunResult, run_once};
 use tempfile::TempDir;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::TOOL_LIMITS;
 use super::cache::{prune, touch};
+use super::rust::RustBuilder;
+use super::{Harness, TOOL_LIMITS, list, place};
 use crate::exit::{Result, Stop};
+use crate::lab::{Lab, Labs};
 use crate::machine;
 use crate::package::SERVERS;
 use crate::plan::command::{self, Servers};
 use crate::plan::submission::Source;
 use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
+use crate::trace::TraceFile;
 
 /// Wall time for a build.
 const TIMEOUT: Duration = Duration::from_mins(5);
@@ -57,6 +63,7 @@ pub(super) fn prepare(
         let text = &servers.command;
         let command = command::resolved(text, folder, sandbox);
         let command = command.map_err(|why| wrong(servers, why))?;
+        let command = NodeCommand { implements: servers.implements.clone(), ..command };
         let reads = command::folders(&command, text, servers.is_own);
         Ok(Ready { command, reads, stage })
     };
@@ -255,17 +262,61 @@ fn environment(cache: &Path, temp: &Path) -> Vec<(OsString, OsString)> {
     all.map(|(name, value)| (name.into(), value)).collect()
 }
 
-/// Plays the conversation `test` with a server of `program`.
+/// Whether servers in other languages can run `suite`, if they implement its contract.
+pub(super) fn can_run(suite: &SuiteInfo) -> bool {
+    !suite.processes && Labs::all().each().all(|lab| !lab.starter.only_in_rust.contains(&suite.id))
+}
+
+/// The ids of the tests of the contract `kind` that a conversation can be made of.
+pub(crate) fn tests_of<'a>(kind: &str, catalogue: &'a Catalogue) -> Vec<&'a str> {
+    let fits = |suite: &&SuiteInfo| {
+        let is_simulated = suite.kind == SuiteKind::Runs && suite.clock != Some(Clock::Real);
+        suite.tests_kind(kind) && is_simulated && can_run(suite)
+    };
+    catalogue.suites.iter().filter(fits).flat_map(|it| &it.tests).map(|test| &*test.id).collect()
+}
+
+/// Example lines for all that a course's `lab` and its servers say to each other.
+///
+/// # Errors
+/// When the lab can be solved only in Rust.
+pub(crate) fn examples(lab: &Lab, builder: &RustBuilder<'_>) -> Result<Vec<String>> {
+    let RustBuilder { sandbox, interrupt, prebuilt, .. } = *builder;
+    let judge = place(&prebuilt.judge, sandbox)?;
+    let catalogue = list::alone(judge.path(), sandbox, interrupt)?;
+    let program = Program::confined(judge.path(), sandbox);
+    let refusal = |why: &str| Stop::usage(format!("the lab `{}` needs Rust: {why}", lab.name));
+    let mut found = BTreeMap::<String, Vec<String>>::new();
+    for test in lab.contracts.iter().flat_map(|kind| tests_of(kind, &catalogue)) {
+        let trace = TraceFile::temporary()?;
+        let result = converse(&program, (EXAMPLES, test), Some(trace.path().into()), interrupt)?;
+        if let Some(failure) = result.failure() {
+            return Err(refusal(&failure.message));
+        }
+        let lines = fs::read(trace.path()).and_then(|text| Ok(serde_json::from_slice(&text)?));
+        found.append(&mut lines.map_err(|why| machine::fault("cannot read the examples", why))?);
+        if lab.contracts.iter().all(|kind| found.contains_key(kind)) {
+            break;
+        }
+    }
+    found.retain(|kind, _| lab.contracts.contains(kind));
+    if found.is_empty() {
+        return Err(refusal("none of its tests can run an event loop; leave out --language"));
+    }
+    Ok(found.into_values().flatten().collect())
+}
+
+/// Lets `program` run `test` for a `purpose` other than its verdict, such as [`GREETING`].
 ///
 /// # Errors
 /// When we are interrupted, or it could not be played.
 pub(crate) fn converse(
     program: &Program,
-    test: &str,
+    (purpose, test): (&str, &str),
     trace: Option<PathBuf>,
     interrupt: &Interrupt,
 ) -> Result<RunResult> {
-    let request = Request { trace, ..super::request(test)? };
+    let request = Request { trace, ..super::request(&format!("{purpose}:{test}"))? };
     let allowance = Allowance::for_test(Clock::Sim, CONVERSATION_S);
     let allowance = Allowance { nodes: true, ..allowance };
     let result = run_once(program, &request, &allowance, interrupt.cancel());
@@ -278,11 +329,13 @@ pub(crate) fn converse(
     }
 }
 
-/// Makes sure that `text` starts a server: that it answers the first event.
-pub(super) fn greet(program: &Program, text: &str, interrupt: &Interrupt) -> Result<()> {
-    let result = converse(program, GREETING, None, interrupt)?;
+/// Makes sure that the command of `servers` starts one: that it answers the first event.
+pub(super) fn greet(harness: &Harness, servers: &Servers, interrupt: &Interrupt) -> Result<()> {
+    let mut tests = servers.implements.iter().flat_map(|kind| tests_of(kind, &harness.catalogue));
+    let Some(test) = tests.next() else { return Ok(()) };
+    let result = converse(&harness.program(), (GREETING, test), None, interrupt)?;
     let Some(failure) = result.failure() else { return Ok(()) };
-    let text = harmless::line(text);
+    let text = harmless::line(&servers.command);
     let message = format!("`{text}` is no server for the grader: {}", failure.message);
     Err(Stop::does_not_build(message).with_details(printed(&result.log.last_lines(LAST_WORDS))))
 }

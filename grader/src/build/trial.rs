@@ -1,7 +1,5 @@
 //! The known-good submissions in Rust and in other languages, for a [trial](backend::trial).
 
-use std::path::Path;
-
 pub(crate) use backend::trial::blame;
 use backend::trial::{attempt, write};
 
@@ -42,10 +40,7 @@ pub(super) fn like(failed: &Servers, output: &str, builder: &RustBuilder<'_>) ->
 /// The language with the most source files, for commands that name no language's tool.
 fn main_language(servers: &Servers) -> Option<&'static Language> {
     let files = servers.files();
-    let count = |language: &Language| {
-        let extension = Path::new(language.source).extension();
-        files.iter().filter(|file| file.extension() == extension).count()
-    };
+    let count = |language: &Language| files.iter().filter(|it| language.is_source(it)).count();
     language::all().iter().filter(|language| count(language) > 0).max_by_key(|it| count(it))
 }
 
@@ -58,7 +53,9 @@ pub(crate) fn rust(builder: &RustBuilder<'_>) -> Result<()> {
 /// The trial for servers in `language`: its starter package must build and answer the first event.
 pub(crate) fn servers(language: &Language, builder: &RustBuilder<'_>) -> Result<()> {
     let (what, advice) = (format!("{} server", language.name), tools::advice(language.name));
-    attempt(&what, Some(advice), builder.shows, || start(language.files, builder))
+    attempt(&what, Some(advice), builder.shows, || {
+        start(&[language.raft, language.library].concat(), builder)
+    })
 }
 
 /// The trial for servers in any other language: `tool` must work in the sandbox of builds, and a

@@ -18,7 +18,7 @@ pub(crate) struct NewArgs {
     /// Name of the package [default: the folder's]
     #[arg(long, value_name = "NAME")]
     pub(crate) name: Option<String>,
-    /// Write servers in this language instead of Rust: python, go or java; for raft only
+    /// Write servers in this language instead of Rust: python, go or java
     #[arg(long, value_name = "LANGUAGE")]
     pub(crate) language: Option<&'static Language>,
     /// Also create files for automatic grading: github, gitlab, gradescope or classroom50; repeat

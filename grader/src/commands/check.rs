@@ -2,15 +2,16 @@
 
 use std::fs;
 
-use protocol::{CONVERSATION, harmless};
+use protocol::{CONVERSATION, Failure, harmless};
 use reports::terminal::{Options, labelled};
 use reports::units::plural;
 use runner::RunResult;
 
 use crate::build::{self, servers};
 use crate::cli::CheckArgs;
-use crate::exit::{PASSED, Result, Stop, TESTS_FAILED};
+use crate::exit::{NO_TESTS, PASSED, Result, Stop, TESTS_FAILED};
 use crate::intake;
+use crate::lab::RAFT;
 use crate::machine;
 use crate::plan::Base;
 use crate::plan::command::Servers;
@@ -24,39 +25,55 @@ const COLUMNS: usize = 100;
 const LABEL: usize = 9;
 /// Lines of what a server has printed that are shown.
 const LAST_WORDS: usize = 20;
+/// Raft's first test has only an election. This one adds commands and restarts.
+const RAFT_RESTARTS: &str = "part3/basic-persistence";
 
-/// Talks to a server and says what it does wrong.
+/// Runs the first test of each contract of the servers, and says where they break the protocol.
 pub(crate) fn check(args: &CheckArgs, base: &Base) -> Result<u8> {
     let source = intake::source(&args.submission, base)?;
-    let Some(Servers { command, .. }) = source.servers() else {
+    let Some(Servers { command, implements, .. }) = source.servers() else {
         let why = "this is for servers that speak JSON lines: name the command that starts one \
                    with --node, or write it into the submission's node.toml";
         return Err(Stop::usage(why));
     };
     let interrupt = Interrupt::listen()?;
     let harness = build::harness(&source, base, &interrupt)?;
-    let trace = TraceFile::temporary()?;
-    let file = Some(trace.path().to_owned());
-    let result = servers::converse(&harness.program(), CONVERSATION, file, &interrupt)?;
-    let said = fs::read_to_string(trace.path())
-        .map_err(|error| machine::fault("cannot read the conversation", error))?;
-    if base.detail == Detail::All {
-        Screen::Stdout.print(&(said.lines().map(spoken).collect::<String>() + "\n"))?;
+    let mut tests = Vec::new();
+    for kind in implements {
+        tests.extend(servers::tests_of(kind, &harness.catalogue).first().copied());
+        tests.extend((kind == RAFT).then_some(RAFT_RESTARTS));
     }
-    for remark in result.record.iter().flat_map(|record| &record.warnings) {
-        terminal::warn(remark);
+    if tests.is_empty() {
+        let why = "no test on the simulated clock is for these servers; see `grader list`";
+        return Err(Stop::new(NO_TESTS, why));
     }
-    let events = said.lines().filter(|line| is_event(line)).count() as u64;
-    Screen::Stdout.print(&account(&harmless::line(command), events, &result))?;
-    Ok(if result.passed() { PASSED } else { TESTS_FAILED })
+    let (command, mut events) = (harmless::line(command), 0);
+    for test in tests {
+        let trace = TraceFile::temporary()?;
+        let file = Some(trace.path().to_owned());
+        let result = servers::converse(&harness.program(), (CONVERSATION, test), file, &interrupt)?;
+        let said = fs::read_to_string(trace.path())
+            .map_err(|error| machine::fault("cannot read the conversation", error))?;
+        if base.detail == Detail::All {
+            Screen::Stdout.print(&(said.lines().map(spoken).collect::<String>() + "\n"))?;
+        }
+        if let Some(failure) = result.failure() {
+            Screen::Stdout.print(&account(&command, failure, &result))?;
+            return Ok(TESTS_FAILED);
+        }
+        for remark in result.record.iter().flat_map(|record| &record.warnings) {
+            terminal::warn(remark);
+        }
+        events += said.lines().filter(|line| is_event(line)).count() as u64;
+    }
+    let events = plural(events, "event");
+    let line = format!("`{command}` speaks the protocol: {events}, each answered as it must be\n");
+    Screen::Stdout.print(&line)?;
+    Ok(PASSED)
 }
 
-/// Says how the conversation went.
-fn account(command: &str, events: u64, result: &RunResult) -> String {
-    let Some(failure) = result.failure() else {
-        let events = plural(events, "event");
-        return format!("`{command}` speaks the protocol: {events}, each answered as it must be\n");
-    };
+/// Says how `command` has broken the protocol.
+fn account(command: &str, failure: &Failure, result: &RunResult) -> String {
     let first = format!("`{command}` breaks the protocol: {}\n", failure.message);
     let indented = |line: &String| format!("  {}\n", harmless::line(line));
     let printed = result.log.last_lines(LAST_WORDS);

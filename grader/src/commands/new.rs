@@ -7,7 +7,7 @@ use crate::build::rust::RustBuilder;
 use crate::cli::NewArgs;
 use crate::exit::{PASSED, Result, SETUP, Stop};
 use crate::files::absolute;
-use crate::lab::Labs;
+use crate::lab::{Lab, Labs};
 use crate::plan::Base;
 use crate::scaffold::draft::{Draft, File};
 use crate::scaffold::{ci, course, devcontainer, folder, link, lock, name};
@@ -26,9 +26,12 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
         return new_lab(&path, base);
     }
     let labs = Labs::named(&lab)?;
-    if language.is_some() && labs.name() != "raft" {
-        let why = "only Raft has a starter in other languages than Rust: `grader new raft …`";
-        return Err(Stop::usage(why));
+    let in_rust = labs.each().find(|lab| lab.kinds_in_any_language().next().is_none());
+    if let Some(Lab { name, .. }) = language.and(in_rust) {
+        return Err(Stop::usage(format!(
+            "the lab `{name}` needs Rust: it tests threads or processes, which an event loop \
+             lacks; leave out --language"
+        )));
     }
     folder::check(&path)?;
     let name = name::of_package(name.as_deref(), &resolved(&path))?;
@@ -38,9 +41,14 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
         .map_err(|error| Stop::new(SETUP, format!("cannot read {}: {error}", lock.display())))?;
 
     let draft = Draft { labs, name: &name, lock: &lock, language };
-    let mut files = draft.files();
+    let mut files = match language {
+        Some(language) => draft.files_in(language, &examples(labs, base)?),
+        None => draft.files(),
+    };
     files.extend(devcontainer::files(&draft));
-    files.extend(course::for_students(labs)?);
+    // In another language, the API's source serves as the lab's reference.
+    let is_useful = |file: &File| language.is_none() || file.path.starts_with("api/src/");
+    files.extend(course::for_students(labs)?.into_iter().filter(is_useful));
     if !services.is_empty() {
         prove(&draft, base)?;
     }
@@ -59,7 +67,7 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
     })?;
 
     let path = reports::replay::line([path.into_os_string()]);
-    let mut suite = labs.first_suite().to_owned();
+    let mut suite = draft.first_suite().to_owned();
     if let Some(file) =
         base.settings.of_build().filter(|_| labs.each().any(|it| it.folder.is_some()))
     {
@@ -72,6 +80,15 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
         ""
     ))?;
     Ok(PASSED)
+}
+
+/// The example lines of a course's lab. The starters of our own labs have methods for their lines.
+fn examples(labs: Labs, base: &Base) -> Result<Vec<String>> {
+    let Some(lab) = labs.each().find(|lab| lab.folder.is_some()) else { return Ok(Vec::new()) };
+    let interrupt = &Interrupt::listen()?;
+    build::with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
+        build::servers::examples(lab, builder)
+    })
 }
 
 /// Finds what is wrong with the course's own tests and limits now, and not at the first student's

@@ -94,8 +94,8 @@ impl Starters {
                 || Labs::singly().chain([Labs::built_in()]).any(is_ours)
         } else if source.servers().is_some() {
             language::all().iter().any(|language| {
-                let own = |(name, _): &&(&str, &str)| [language.source, "node.toml"].contains(name);
-                language.files.iter().filter(own).all(|(name, text)| has(&folder.join(name), text))
+                let mut starters = Labs::all().each().map(|lab| language.starter(lab));
+                starters.any(|all| all.iter().all(|(name, text)| has(&folder.join(name), text)))
             })
         } else {
             source.is_the_courses()

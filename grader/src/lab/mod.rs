@@ -19,7 +19,7 @@ use crate::suggest::hint;
 
 /// The kind of Raft's contract, which servers in other languages implement.
 pub(crate) const RAFT: &str = "raft";
-/// The kinds of all contracts that servers in other languages can implement.
+/// The kinds of our contracts that servers in other languages can implement.
 pub(crate) const IN_ANY_LANGUAGE: [&str; 3] = [RAFT, "raft-snapshots", "kv"];
 /// The kind of the contract that opens a Raft to tests of single rules.
 pub(crate) const RAFT_INTERNALS: &str = "raft-internals";
@@ -193,6 +193,12 @@ impl Lab {
         })
     }
 
+    /// The kinds of its contracts that servers in other languages can implement.
+    pub(crate) fn kinds_in_any_language(&self) -> impl Iterator<Item = &str> {
+        let kinds = self.contracts.iter().map(String::as_str);
+        kinds.filter(|kind| self.folder.is_some() || IN_ANY_LANGUAGE.contains(kind))
+    }
+
     /// Whether scenarios can be played to it.
     pub(crate) fn is_explorable(&self) -> bool {
         !self.explore_servers.is_empty()
@@ -351,11 +357,6 @@ impl Labs {
         }
     }
 
-    /// The suite to begin with.
-    pub(crate) fn first_suite(self) -> &'static str {
-        self.with_bases().flat_map(|lab| &lab.starter.suites).next().map_or("", String::as_str)
-    }
-
     /// The lines of a package's `[dependencies]`: the toolkit's crates, then the others.
     pub(crate) fn dependencies(self) -> Vec<String> {
         let mut names: BTreeSet<&str> =
@@ -392,7 +393,7 @@ mod tests {
 
     #[test]
     fn a_lab_has_a_name_and_all_of_them_have_one() {
-        assert_eq!(Labs::named("bank").expect("a lab").first_suite(), "bank");
+        assert_eq!(Labs::named("bank").expect("a lab").name(), "bank");
         assert_eq!(Labs::named("all").expect("labs").each().count(), 5);
         let wrong = Labs::named("rafd").expect_err("no lab").message;
         assert_eq!(

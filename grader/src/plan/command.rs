@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 use crate::exit::{MACHINE, Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
-use crate::lab::IN_ANY_LANGUAGE;
+use crate::lab::{IN_ANY_LANGUAGE, Lab, Labs, RAFT};
 use crate::machine::tools::Tool;
 use crate::package::SERVERS;
 use crate::settings;
@@ -35,7 +35,7 @@ pub(crate) struct Servers {
     pub(crate) folder: PathBuf,
     /// Whether the submission says so itself, in its [`SERVERS`].
     pub(crate) is_own: bool,
-    /// Kinds of the contracts that they implement beside Raft's.
+    /// Kinds of the contracts that they implement.
     pub(crate) implements: Vec<String>,
 }
 
@@ -67,7 +67,7 @@ impl Servers {
             build: None,
             folder,
             is_own: false,
-            implements: Vec::new(),
+            implements: vec![RAFT.to_owned()],
         })
     }
 
@@ -85,15 +85,21 @@ impl Servers {
         let shown = file.display();
         let text = files::text(file, SETTINGS_CAP, Links::Refused)
             .map_err(|why| anyhow!("{shown} {why}"))?;
-        let NodeManifest { command, build, implements } =
+        let NodeManifest { command, build, mut implements } =
             settings::parse(&text).map_err(|wrong| anyhow!("{shown}{wrong:#}"))?;
         let folder = folder.canonicalize().with_context(|| shown.to_string())?;
-        if let Some(unknown) = implements.iter().find(|it| !IN_ANY_LANGUAGE.contains(&it.as_str()))
-        {
+        let known: Vec<&str> = Labs::all().each().flat_map(Lab::kinds_in_any_language).collect();
+        if let Some(unknown) = implements.iter().find(|it| !known.contains(&it.as_str())) {
             bail!(
-                "{shown}: `implements` has {unknown:?}; name any of {}",
-                IN_ANY_LANGUAGE.join(", ")
+                "{shown}: `implements` has {unknown:?}; name any of {}, or give the grader.toml of \
+                 the lab's course with --config",
+                known.join(", ")
             );
+        }
+        // Raft goes without saying, unless only a course's own contracts are named.
+        if implements.is_empty() || implements.iter().any(|it| IN_ANY_LANGUAGE.contains(&&**it)) {
+            implements.retain(|kind| kind != RAFT);
+            implements.insert(0, RAFT.to_owned());
         }
         Ok(Self { command, build, folder, is_own: true, implements })
     }

@@ -43,13 +43,42 @@ pub(crate) struct Draft<'a> {
 }
 
 impl Draft<'_> {
-    /// The files of the package.
+    /// The files of a package in `language`. `examples` are the lines of a course's lab.
+    pub(crate) fn files_in(&self, language: &Language, examples: &[String]) -> Vec<File> {
+        let own: Vec<_> = self.labs.each().flat_map(|lab| language.starter(lab)).collect();
+        let names = own.iter().map(|(name, _)| *name);
+        let sources: Vec<&str> = names.filter(|name| language.is_source(name)).collect();
+        let lab = self.labs.each().find(|lab| lab.folder.is_some());
+        let assignment = lab.map(|lab| &*lab.starter.readme);
+        let head = include_str!("../../templates/servers/README.md");
+        let readme = [head, language.about, devcontainer::README].join("\n");
+        let examples = examples.join("\n");
+        let values = context! { sources, assignment, examples, ..self.values() };
+        let mut files = vec![File::new("README.md", template::render(&readme, values))];
+        files.extend(own.into_iter().map(|(name, text)| File::new(name, text)));
+        files.extend(language.library.iter().map(|(name, text)| File::new(*name, *text)));
+        files
+    }
+
+    /// The suite to begin with.
+    pub(crate) fn first_suite(&self) -> &'static str {
+        self.suites().first().copied().unwrap_or_default()
+    }
+
+    /// The suites that the package can pass, in the order in which one works on them.
+    fn suites(&self) -> Vec<&'static str> {
+        let is_rust = self.language.is_none();
+        // In another language, a course's lab comes without the starter that it builds on.
+        let has_bases = is_rust || self.labs.each().all(|lab| lab.folder.is_none());
+        let labs = self.labs.with_bases().filter(|lab| has_bases || lab.folder.is_some());
+        let suites = labs.flat_map(|Lab { starter, .. }| {
+            starter.suites.iter().filter(move |id| is_rust || !starter.only_in_rust.contains(id))
+        });
+        suites.map(String::as_str).collect()
+    }
+
+    /// The files of a package in Rust.
     pub(crate) fn files(&self) -> Vec<File> {
-        if let Some(language) = self.language {
-            let readme = self.readme(include_str!("../../templates/servers/README.md"));
-            let files = language.files.iter().map(|(name, text)| File::new(*name, *text));
-            return files.chain([File::new("README.md", readme)]).collect();
-        }
         let mut files = vec![
             File::new("Cargo.toml", self.render(include_str!("../../templates/common/Cargo.toml"))),
             File::new("Cargo.lock", self.lock),
@@ -87,11 +116,6 @@ impl Draft<'_> {
 
     fn values(&self) -> Value {
         let lab = |lab: &'static Lab| context! { readme => &*lab.starter.readme };
-        let suites = self.labs.with_bases().flat_map(|Lab { starter, .. }| {
-            let runs = |id: &&String| self.language.is_none() || !starter.only_in_rust.contains(id);
-            starter.suites.iter().filter(runs).map(String::as_str)
-        });
-        let suites: Vec<&str> = suites.collect();
         let own_suite = self.labs.with_bases().flat_map(|lab| &lab.crates).find(|own| !own.is_api);
         let mut modules: Vec<String> = self.labs.with_bases().map(Lab::module).collect();
         modules.sort_unstable();
@@ -107,14 +131,13 @@ impl Draft<'_> {
             calls => calls.map(String::as_str).collect::<Vec<&str>>(),
             dependencies => self.labs.dependencies(),
             harness => toolkit_crate("harness"),
-            suite => self.labs.first_suite(),
-            suites,
+            suite => self.first_suite(),
+            suites => self.suites(),
             own_suite => own_suite.map(|own| &*own.name),
             own_library => own_suite.map(|own| own.name.replace('-', "_")),
             packages => self.language.map(|language| language.packages),
             install => self.language.and_then(|language| language.install),
             source => self.language.map(|language| language.source),
-            about => self.language.map(|language| language.about),
             rust_version => env!("CARGO_PKG_RUST_VERSION"),
         }
     }

@@ -56,7 +56,7 @@ import (
 	"runtime"
 )
 
-// NoServer is the sender of a message that comes from a client or from the test.
+// NoServer stands for a sender that is not known, as in the labs raft and kv.
 const NoServer = -1
 
 // A Node is one life of one server: its place in the cluster, its clock, its network and its disk.

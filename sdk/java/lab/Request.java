@@ -20,7 +20,7 @@ public final class Request<A> {
         return args;
     }
 
-    /** Number of the server that sent it; null for a client or the test. */
+    /** Number of the sender; null for the test, and in the labs raft and kv. */
     public Integer from() {
         return from;
     }

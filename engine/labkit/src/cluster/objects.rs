@@ -198,7 +198,8 @@ impl<C: Contract> Servers for Objects<C> {
         };
         let peers = peers.into_iter().map(until_crash).collect();
         let env = Env { peers, storage, events };
-        let instance = ctx.submission().start::<C>(&cluster.name(life.server), &init, env);
+        let instance =
+            ctx.submission().start_as::<C>(life.server, &cluster.name(life.server), &init, env);
         let instance = instance.ok_or_else(|| ctx.failure(format!("no `{}` is there", C::KIND)))?;
         let server = instance.services().into_iter().fold(Server::new(), Server::service);
         let tap = cluster.lab().remarks(life, life.server, observed);

@@ -3,6 +3,7 @@ package main
 
 import (
 	"encoding/json"
+	"log"
 
 	"server/lab"
 )
@@ -28,5 +29,7 @@ func begin(node *lab.Node) {
 // number, a struct, or lab.Variant if there are several kinds.
 func (s *Server) call(call json.RawMessage) any {
 	// Report the lab's events with s.Emit. Return the answer, or nil if it has no data.
-	panic("not written yet: the call " + string(call))
+	log.Println("not written yet, so this call never returns:", string(call))
+	s.Until(func() bool { return false })
+	return nil
 }

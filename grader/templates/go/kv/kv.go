@@ -1,6 +1,10 @@
 package main
 
-import "raft/lab"
+import (
+	"log"
+
+	"raft/lab"
+)
 
 // A key/value service to be written, on your Raft (§8).
 
@@ -53,6 +57,8 @@ func beginClient(node *lab.Node) {
 	lab.OnCall(node, func(call lab.KVCall) string {
 		// Ask one server after the other with node.Call, until one has done it. Return the value of
 		// a get: "" for a key that has none.
-		panic("not written yet: " + call.Op)
+		log.Println("not written yet, so this call never returns:", call.Op)
+		node.Until(func() bool { return false })
+		return ""
 	})
 }

@@ -12,7 +12,7 @@ use labkit::{Context, PropertyCheck};
 use labrpc::Answer;
 use labrpc::tap::{HandleTap, SendTap};
 use raft_api::{APPEND_ENTRIES, INSTALL_SNAPSHOT, REQUEST_VOTE, SERVICE, Update};
-use raft_checkers::Checkers;
+use raft_checkers::{Checkers, Property};
 
 use crate::FORMATTER;
 use crate::observe::Observers;
@@ -80,9 +80,7 @@ impl RaftCheckers {
         safety.note(Checkers::submissions_are_unseen);
         let observers = Arc::new(Observers::under_another_lab(safety, ctx.checkers()));
         let watching = Arc::clone(&observers);
-        // The lab is not about Raft, so messages that hide a property cost no points here.
-        let harmless = |watched| PropertyCheck { avoidable: false, ..watched };
-        ctx.add_monitor(move || watching.watched().into_iter().map(harmless).collect());
+        ctx.add_monitor(move || watching.watched().into_iter().map(excused).collect());
         let applied = Arc::new(Applied::new(ctx, servers.len(), Arc::clone(&observers)));
         Self { ctx: ctx.clone(), servers, observers, applied }
     }
@@ -121,6 +119,16 @@ impl RaftCheckers {
     fn member(&self, life: Incarnation) -> Option<Incarnation> {
         Some(Incarnation { server: self.number(life.server)?, ..life })
     }
+}
+
+/// The lab is not about Raft. So messages that hide a property cost no points, and its servers need
+/// not report their updates.
+fn excused(mut check: PropertyCheck) -> PropertyCheck {
+    let of_updates = [Property::NoGaps, Property::StateMachineSafety].map(Property::name);
+    if check.checks == 0 && of_updates.contains(&check.property) {
+        check.not_observed = Some(protocol::NOT_SHOWN.to_owned());
+    }
+    PropertyCheck { avoidable: false, ..check }
 }
 
 struct Watch<E> {

@@ -1,0 +1,92 @@
+//! Runs of a test that are not about its verdict, for servers in other languages: a check of their
+//! protocol, and the search for a lab's example lines.
+
+use std::convert::identity;
+use std::path::Path;
+use std::sync::Arc;
+use std::{fs, io};
+
+use json_lines::examples::Contracts;
+use json_lines::{Launcher, Lives, Mode};
+use labapi::Submission;
+use protocol::{CONVERSATION, EXAMPLES, Failure, FailureKind, GREETING, Record, Request};
+
+use crate::once::{NoRun, config, failed, in_world};
+use crate::work::Work;
+use crate::{Harness, outcome};
+
+/// Makes the run that `request` asks for; none if it asks for an ordinary one.
+pub(crate) fn run(harness: Harness, request: &Request) -> Option<Result<Record, NoRun>> {
+    let (purpose, test) = request.test.split_once(':')?;
+    let run = Run { harness, request, test };
+    match purpose {
+        CONVERSATION => Some(run.check(Mode::Check)),
+        GREETING => Some(run.check(Mode::Greeting)),
+        EXAMPLES => Some(run.examples()),
+        _ => None,
+    }
+}
+
+struct Run<'a> {
+    harness: Harness,
+    request: &'a Request,
+    test: &'a str,
+}
+
+impl Run<'_> {
+    /// Fails only if a server ends, breaks the protocol or is not deterministic. Any other failure
+    /// of the test is a warning.
+    fn check(&self, mode: Mode) -> Result<Record, NoRun> {
+        let command = self.request.command.as_ref().ok_or_else(|| NoRun("no command".into()))?;
+        let lives = Arc::new(Lives::default());
+        // Here, since it ends with the thread that has started it.
+        lives.template(command).map_err(|why| NoRun(format!("cannot start servers: {why}")))?;
+        let launcher = Launcher { command: command.clone(), lives: Arc::clone(&lives), mode };
+        let ended = self.play(move || json_lines::submission(launcher))?;
+        lives.stop();
+        self.write(|path| lives.write_to(path))?;
+        let mut record = Record::passed(self.request);
+        let failure = match ended {
+            Some(failure) if failure.kind == FailureKind::Crash => Some(failure),
+            _ if mode == Mode::Greeting => None,
+            Some(failure) if failure.kind.says_nothing() => Some(failure),
+            Some(Failure { message, .. }) => {
+                let test = self.test;
+                record.warnings.push(format!("{test} fails, so its rest was not tried: {message}"));
+                lives.unanswered().or_else(|| lives.retell(command, true))
+            }
+            None => lives.retell(command, true),
+        };
+        Ok(failure.into_iter().fold(record, failed))
+    }
+
+    /// Fails only if a contract of the test cannot be implemented in another language.
+    fn examples(&self) -> Result<Record, NoRun> {
+        let (record, contracts) = (Record::passed(self.request), Contracts::default());
+        let noted = contracts.clone();
+        match (self.play(move || noted.submission())?, contracts.lines()) {
+            (Some(failure), _) if failure.kind == FailureKind::Crash => Ok(failed(record, failure)),
+            (_, Err(failure)) => Ok(failed(record, *failure)),
+            (_, Ok(lines)) => {
+                self.write(|path| fs::write(path, serde_json::to_vec(&lines)?)).map(|()| record)
+            }
+        }
+    }
+
+    /// Runs the test on `submission`, and returns its failure.
+    fn play(
+        &self,
+        submission: impl FnOnce() -> Submission + Send + 'static,
+    ) -> Result<Option<Failure>, NoRun> {
+        let request = Request { test: self.test.to_owned(), trace: None, ..self.request.clone() };
+        let work = Work::find(self.harness, &request)?;
+        let config = config(&request, &work, work.own_limits().time_s)?;
+        Ok(outcome::failure(in_world(config, submission, work, identity).0.end))
+    }
+
+    /// Lets `write` fill the request's trace file, if it has one.
+    fn write(&self, write: impl FnOnce(&Path) -> io::Result<()>) -> Result<(), NoRun> {
+        let written = self.request.trace.as_deref().map_or(Ok(()), write);
+        written.map_err(|error| NoRun(format!("cannot write the conversation: {error}")))
+    }
+}

@@ -1,0 +1,56 @@
+"""A key/value service to be written, on your Raft (§8).
+
+First add snapshots to raft.py (§7, Figure 13):
+
+- `on_snapshot(index, data)` saves the snapshot with the term of the entry at `index`, and discards
+  the log up to there, unless the server has a later snapshot.
+- A leader sends "Raft.InstallSnapshot" to a follower that needs discarded entries. Its fields are
+  `term`, `leader_id`, `last_included_index`, `last_included_term` and `data`; the answer has
+  `term`. The follower ignores a snapshot that ends at or before its last applied index.
+- `self.restore` hands a snapshot to the state machine: one that has arrived, and after a restart
+  the saved one.
+"""
+
+from __future__ import annotations
+
+from lab_server import Server, run
+
+from raft import Raft
+
+
+class KvServer(Raft):
+    """A Raft that is its own state machine."""
+
+    def on_begin(self, saved: dict) -> None:
+        # Make the empty state first: Raft's `on_begin` may call `restore`.
+        self.serve("Kv.Execute", self.execute)
+        super().on_begin(saved)
+
+    async def execute(self, _sender: None, request: dict) -> dict:
+        # Give the request to `self.on_start` as a string, which `json.dumps` makes. Wait until it
+        # is applied, but not for ever: a leader that is cut off never commits. Another leader's
+        # entry may come to stand at its index.
+        return {"done": False}
+
+    def apply(self, index: int, command: str) -> None:
+        """Carries out a committed command."""
+        # A request may be in the log twice, and takes effect once. After `self.snapshot_every`
+        # commands, give the whole state to `self.on_snapshot`, including what recognizes a retry.
+
+    def restore(self, index: int, data: str) -> None:
+        """Replaces the state with a snapshot of all commands up to `index`."""
+
+
+class KvClient(Server):
+    """A client. Its number is `self.me`, and it gets one call at a time."""
+
+    async def on_call(self, op: str, key: str, value: str | None) -> str | None:
+        # Ask one server after the other with `self.call`, until one has done the "get", "put" or
+        # "append". Return the value of a get: "" for a key that has none.
+        print("not written yet, so this call never returns:", op)
+        await self.until(lambda: False)
+        return None
+
+
+if __name__ == "__main__":
+    run(Raft, KvServer, KvClient)
