@@ -12,12 +12,14 @@ use runner::shares::Holder;
 
 use runner::shares::Load;
 
+use crate::build::exploration::check_explorer;
 use crate::build::{Harness, exploration};
 use crate::exit::{Defect, Result, Stop};
 use crate::explore::drawn::ExploreWorkers;
 use crate::explore::graded;
 use crate::explore::plan::Search;
 use crate::explore::progress;
+use crate::lab::Labs;
 use crate::plan::submission::Source;
 use crate::plan::world::World;
 use crate::plan::{Base, TestPlan};
@@ -79,6 +81,9 @@ impl<'a> Grading<'a> {
     ) -> Result<Self> {
         plan.world.limits.check(&harness.catalogue)?;
         let suites = plan.selection.apply(&harness.catalogue)?;
+        if suites.iter().any(|suite| suite.kind == SuiteKind::Explores) {
+            check_explorer(Labs::explored(), &harness.catalogue)?;
+        }
         let named = plan.selection.is_named();
         if !named && suites.iter().all(|suite| !suite.implemented) {
             let submission = &harness.catalogue.submission;

@@ -305,6 +305,8 @@ impl Settings {
             self.points.tests.extend(test.points.map(|points| (id.clone(), points)));
             self.hidden.extend(test.hidden.then(|| format!("^{}$", regex_lite::escape(id))));
         }
+        let named = self.suite.iter().chain(self.suites.keys()).chain(self.points.suites.keys());
+        self.build.named = named.cloned().collect();
         self.build.changes.retain(|_, change| *change != Change::default());
         Ok(())
     }

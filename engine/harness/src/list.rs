@@ -44,6 +44,7 @@ pub(crate) fn catalogue(harness: Harness, submission: Option<&Submission>) -> Ca
         }
     }
     let without_run = harness.tests().filter(|(_, test)| !test.has_run());
+    let explorers = harness.labs.iter().filter_map(|lab| lab.explorer);
     Catalogue {
         protocol: PROTOCOL,
         submission: submission.map_or("", Submission::name).into(),
@@ -51,6 +52,7 @@ pub(crate) fn catalogue(harness: Harness, submission: Option<&Submission>) -> Ca
         suites,
         limits,
         without_run: without_run.map(|(suite, test)| full_id(suite, test)).collect(),
+        explorers: Some(explorers.map(|it| it.needs.to_owned()).collect()),
     }
 }
 

@@ -170,6 +170,9 @@ pub struct Catalogue {
     /// Full ids of the tests that have no function to run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without_run: Vec<String>,
+    /// Kinds of the contracts to which scenarios can be played; `None` if the harness does not say.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub explorers: Option<Vec<String>>,
 }
 
 /// A limit inside a test.

@@ -1,15 +1,17 @@
 //! Applies what a course's settings change in the suites: scenarios as tests, and named limits.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Once;
 
 use protocol::{Catalogue, Limits, SuiteInfo, SuiteKind, TestInfo};
 use runner::Adjustment;
 
 use super::exploration;
 use crate::exit::{Result, Stop};
-use crate::lab::{self, Labs, is_name};
+use crate::lab::{self, Lab, Labs, RAFT, is_name};
 use crate::settings::{BuildSettings, FILE};
 use crate::suggest::hint;
+use crate::terminal;
 
 /// The only suite that tests the toolkit itself, and so needs no contract.
 const NETWORK: &str = "labrpc";
@@ -19,11 +21,16 @@ pub(super) fn apply(
     catalogue: &mut Catalogue,
     settings: &BuildSettings,
 ) -> Result<BTreeMap<String, Adjustment>> {
+    // A class applies the changes once for each submission.
+    static WARNED: Once = Once::new();
+    WARNED.call_once(|| warn_of_new_suites(catalogue, settings));
     let mut all = BTreeMap::<String, Adjustment>::new();
     for (id, scenario) in settings.scenarios() {
         let description = settings.changes[id].description.clone();
-        add(catalogue, id, description.unwrap_or_else(|| "A scenario of the course's".to_owned()))
+        let description = description.unwrap_or_else(|| "A scenario of the course's".to_owned());
+        let lab = add(catalogue, id, description)
             .map_err(|why| Stop::usage(format!("[tests.{id:?}] has a scenario, but {why}")))?;
+        exploration::check_explorer(lab, catalogue)?;
         all.entry(id.clone()).or_default().scenario = Some(scenario.to_string());
     }
     for suite in &catalogue.suites {
@@ -48,6 +55,29 @@ pub(super) fn apply(
         }
     }
     Ok(all)
+}
+
+/// Warns of each scenario's suite that is new and may be a typo: its name is close to another, or
+/// the course's labs have no Raft. A new suite is valid, so this cannot be an error.
+fn warn_of_new_suites(catalogue: &Catalogue, settings: &BuildSettings) {
+    let known = || catalogue.suites.iter().map(|suite| &*suite.id);
+    let has_raft = Labs::of_course().is_none_or(|own| own.with_bases().any(|it| it.name == RAFT));
+    let is_new = |name: &&str| !known().any(|it| it == *name) && !settings.named.contains(*name);
+    for name in scenario_suites(settings).into_iter().filter(is_new) {
+        let meant = hint(name, known());
+        if !meant.is_empty() || !has_raft {
+            terminal::warn(&format!(
+                "{FILE}: there is no suite `{name}`{meant}, so its scenarios form a new suite for \
+                 Raft; if you mean that, add the line [suites.{name}]"
+            ));
+        }
+    }
+}
+
+/// The ids of the suites that have a scenario of the course's.
+fn scenario_suites(settings: &BuildSettings) -> BTreeSet<&str> {
+    let names = settings.scenarios().filter_map(|(id, _)| Some(id.split_once('/')?.0));
+    names.filter(|name| is_name(name)).collect()
 }
 
 /// Refuses tests that cannot fail or cannot run, ids that are taken, and a `lab.toml` that names a
@@ -75,18 +105,26 @@ pub(super) fn check_labs(catalogue: &Catalogue, settings: &BuildSettings) -> Res
         )));
     }
     let kinds: Vec<&str> = catalogue.suites.iter().filter_map(|it| it.needs.as_deref()).collect();
-    let suites: Vec<&str> = catalogue.suites.iter().map(|it| &*it.id).collect();
+    let mut suites: Vec<&str> = catalogue.suites.iter().map(|it| &*it.id).collect();
+    // These join the catalogue later.
+    suites.extend(scenario_suites(settings).into_iter().chain(["explore", "style"]));
     for lab in Labs::all().each() {
         let Some(folder) = &lab.folder else { continue };
-        let named =
-            [("contracts", &lab.contracts, &kinds), ("suites", &lab.starter.suites, &suites)];
+        let named = [
+            ("contracts", &lab.contracts[..], &kinds),
+            ("optional", &lab.optional, &kinds),
+            ("explore-snapshots", lab.explore_snapshots.as_slice(), &kinds),
+            ("suites", &lab.starter.suites, &suites),
+            ("only-in-rust", &lab.starter.only_in_rust, &suites),
+        ];
         for (key, names, known) in named {
             if let Some(name) = names.iter().find(|name| !known.contains(&name.as_str())) {
                 return Err(Stop::of_course(format!(
-                    "{}: `{key}` has `{}`, which its suite does not{}",
+                    "{}: `{key}` has `{}`, which its suite does not{}; name the `{}` of a suite",
                     folder.join(lab::FILE).display(),
                     name.escape_debug(),
-                    hint(name, known.iter().copied())
+                    hint(name, known.iter().copied()),
+                    if *known == kinds { "needs" } else { "id" }
                 )));
             }
         }
@@ -115,8 +153,8 @@ fn check_needs(catalogue: &Catalogue, settings: &BuildSettings) -> Result<()> {
     Ok(())
 }
 
-/// Adds a test to its suite, which may be a new one.
-fn add(catalogue: &mut Catalogue, id: &str, description: String) -> Result<(), String> {
+/// Adds a test to its suite, which may be a new one. Returns the lab that plays its scenario.
+fn add(catalogue: &mut Catalogue, id: &str, description: String) -> Result<&'static Lab, String> {
     let Some((name, _)) = id.split_once('/').filter(|(a, b)| is_name(a) && is_name(b)) else {
         return Err("no id like `part2/lost-leader`; use a to z, digits and hyphens".to_owned());
     };
@@ -130,15 +168,15 @@ fn add(catalogue: &mut Catalogue, id: &str, description: String) -> Result<(), S
         place
     });
     let suite = &mut catalogue.suites[place];
-    let mut explored = Labs::explorable();
-    if suite.kind != SuiteKind::Runs || !explored.any(|lab| suite.tests_kind(&lab.contracts[0])) {
+    let lab = Labs::explorable().find(|lab| suite.tests_kind(&lab.contracts[0]));
+    let Some(lab) = lab.filter(|_| suite.kind == SuiteKind::Runs) else {
         return Err(format!("`{name}` cannot play one; name another suite, or a new one"));
-    }
+    };
     if suite.tests.iter().any(|test| test.id == id) {
         return Err("there is a test of that id already; take another".to_owned());
     }
     let (id, course_name, steps) = (id.to_owned(), String::new(), Vec::new());
     let limits = Limits::default();
     suite.tests.push(TestInfo { id, course_name, description, steps, points: 1, limits });
-    Ok(())
+    Ok(lab)
 }

@@ -11,6 +11,7 @@
 //! | [`sources`] | the files of a submission that are taken |
 //! | [`rust`] | compiles a submission in Rust, links it, and keeps the program |
 //! | `rustc` | one call of the compiler |
+//! | [`rustdoc`] | the documentation of the toolkit's crates |
 //! | `code` | references in compiled code, and where they were written |
 //! | `locks` | locks in it that the runtime does not see, for the suite `weather` |
 //! | `cargo` | one call of cargo |
@@ -37,6 +38,7 @@ mod memo;
 pub(crate) mod prebuilt;
 pub(crate) mod rust;
 mod rustc;
+pub(crate) mod rustdoc;
 pub(crate) mod servers;
 pub(crate) mod sources;
 mod style_check;

@@ -43,7 +43,7 @@ pub(super) const REFERENCE: &str = "reference";
 const OWN: &[&str] = &["contracts", "labapi", "labrpc", "labrt"];
 
 /// The libraries, built.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(crate) struct Prebuilt {
     /// The compiler that built them, and must build what is linked to them.
     pub(crate) compiler: Compiler,
@@ -70,6 +70,10 @@ pub(crate) struct Prebuilt {
     pub(crate) library_folder: PathBuf,
     /// Wall time that it took to bring them up to date.
     pub(crate) time: Duration,
+    /// All that cargo built.
+    built: Built,
+    /// The dependencies among that.
+    lock: Lock,
 }
 
 /// The owner of the programs that are to be built.
@@ -218,7 +222,18 @@ impl Prebuilt {
             folder,
             library_folder,
             time: start.elapsed(),
+            built,
+            lock,
         })
+    }
+
+    /// The features and the dependencies that `package` was built with; `None` if it was not built.
+    pub(super) fn inputs_of(
+        &self,
+        package: &str,
+    ) -> Option<(&[String], BTreeMap<String, Library>)> {
+        let features = &self.built.find(package, None)?.features;
+        Some((features, self.lock.dependencies_of(package, &self.built)))
     }
 
     /// A hash of what submissions are linked to and judged by, but no solution and nothing of a
@@ -312,12 +327,12 @@ pub(crate) fn compiler(toolkit: &Toolkit) -> Result<Compiler> {
 }
 
 /// A `Cargo.lock`: which version each package uses of another.
-#[derive(Deserialize)]
+#[derive(Debug, Deserialize)]
 struct Lock {
     package: Vec<Locked>,
 }
 
-#[derive(Deserialize)]
+#[derive(Debug, Deserialize)]
 struct Locked {
     name: String,
     version: String,

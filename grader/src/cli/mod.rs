@@ -9,6 +9,7 @@ mod bench;
 mod check;
 mod class;
 mod cluster;
+mod docs;
 mod explore;
 mod go;
 mod go_test_flags;
@@ -40,6 +41,7 @@ pub(crate) use bench::BenchArgs;
 pub(crate) use check::CheckArgs;
 pub(crate) use class::{ClassArgs, ExportArgs, Gradebook, StarterArgs};
 pub(crate) use cluster::{ClusterArgs, Engine};
+pub(crate) use docs::{DOCUMENTED, DocsArgs};
 pub(crate) use explore::ExploreArgs;
 pub(crate) use go::{GoArgs, GoCommand, GradescopeArgs};
 pub(crate) use linearizable::{LinearizableArgs, Model};
@@ -238,6 +240,8 @@ pub(crate) enum Command {
     New(NewArgs),
     /// Repair a package's link to the toolkit, after a move to another machine or grader
     Link(LinkArgs),
+    /// Open the documentation of the crates that solutions and labs are written with
+    Docs(DocsArgs),
     /// Check what this machine has for grading, and say how to get what is missing
     Doctor,
     /// Install Go, and make autograders for labs in Go
@@ -264,6 +268,7 @@ impl Command {
             | Self::History(_)
             | Self::Show(_)
             | Self::Linearizable(_)
+            | Self::Docs(_)
             | Self::Doctor
             | Self::Go(_)
             | Self::Completions(_)

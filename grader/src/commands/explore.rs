@@ -35,6 +35,7 @@ pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
     let interrupt = Interrupt::listen()?;
     let harness =
         build::harness_for(&plan.source, build::Needs::all(plan.isolation), base, &interrupt)?;
+    build::exploration::check(plan.search.lab, &harness.catalogue)?;
     if plan.no_run {
         return Ok(PASSED);
     }

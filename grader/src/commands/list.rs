@@ -1,43 +1,79 @@
 //! `grader list`.
 
 use anstyle::Style;
-use protocol::{Catalogue, SuiteInfo, TestInfo, harmless};
+use go_labs::plan::course::Course;
+use protocol::{Catalogue, Isolation, Limits, NamedLimit, SuiteInfo, TestInfo, harmless};
 use reports::terminal::labelled;
 
-use crate::build;
-use crate::cli::ListArgs;
-use crate::exit::{PASSED, Result};
+use crate::build::prebuilt::BuildFor;
+use crate::build::{self, Needs};
+use crate::cli::{ListArgs, SubmissionArgs};
+use crate::exit::{Defect, PASSED, Result};
+use crate::files::current_folder;
 use crate::intake;
 use crate::plan::Base;
+use crate::plan::limits::LimitRules;
 use crate::plan::marking::Marking;
 use crate::plan::select::Selection;
+use crate::plan::submission::{self, Source};
+use crate::settings::{BuildSettings, FILE};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Screen};
 
-/// Shows the suites and their tests.
+/// Shows the suites and their tests, with the limits that are in force.
 pub(crate) fn list(args: ListArgs, base: &Base) -> Result<u8> {
-    let source = intake::source(&args.submission, base)?;
+    let source = source(&args.submission, base)?;
     let selection = Selection { names: args.names, ..Selection::new(args.suites, None)? };
-    let harness = build::harness_for(
-        &source,
-        build::Needs { suites: &|_| Vec::new(), isolation: protocol::Isolation::Full },
-        base,
-        &Interrupt::listen()?,
-    )?;
-    Marking::new(&base.settings)?.check(&harness.catalogue)?;
-    harness
-        .notes
-        .iter()
-        .for_each(|note| terminal::tell(&format!("note: {}\n", harmless::line(note))));
-    let suites = selection.apply(&harness.catalogue)?;
-    let catalogue = Catalogue { suites, ..harness.catalogue };
+    let interrupt = &Interrupt::listen()?;
+    let catalogue = match &source {
+        Some(source) => {
+            let needs = Needs { suites: &|_| Vec::new(), isolation: Isolation::Full };
+            let harness = build::harness_for(source, needs, base, interrupt)?;
+            for note in &harness.notes {
+                terminal::tell(&format!("note: {}\n", harmless::line(note)));
+            }
+            harness.catalogue
+        }
+        None => of_course(&args.submission, base, interrupt)?,
+    };
+    Marking::new(&base.settings)?.check(&catalogue)?;
+    let mut limits = LimitRules::new(Limits::default(), &base.settings);
+    limits.limit_suites(base.settings.suite_time_limit);
+    limits.check(&catalogue)?;
+    let suites = selection.apply(&catalogue)?.into_iter().map(|suite| limits.in_force(suite));
+    let catalogue = Catalogue { suites: suites.collect(), ..catalogue };
     let text = if args.json {
         serde_json::to_string_pretty(&catalogue).expect("a catalogue is always JSON") + "\n"
     } else {
-        for_people(&catalogue, args.steps)
+        for_people(&catalogue, source.is_some(), args.steps, &base.settings.build)
     };
     Screen::Stdout.print(&text)?;
     Ok(PASSED)
+}
+
+/// The submission; `None` if none is named, and the current folder is a course's or has none.
+fn source(args: &SubmissionArgs, base: &Base) -> Result<Option<Source>> {
+    let folder = current_folder()?;
+    let is_named =
+        args.reference || args.submission.is_some() || base.settings.submission.is_some();
+    intake::source(args, base).map(Some).or_else(|stop| {
+        let is_missing = !is_named && stop.defect() == Some(Defect::NoPackage);
+        if is_missing && (folder.join(FILE).is_file() || submission::is_absent(&folder)) {
+            terminal::tell("note: there is no submission in this folder; name one with -S DIR\n");
+            return Ok(None);
+        }
+        Err(stop)
+    })
+}
+
+/// The suites by which the course grades any submission.
+fn of_course(args: &SubmissionArgs, base: &Base, interrupt: &Interrupt) -> Result<Catalogue> {
+    let go = &base.settings.go;
+    if let Some(tests) = args.go.tests.as_ref().or(go.tests.as_ref()) {
+        return base.go(false, interrupt, true)?.suites(&Course::read(tests, go, None)?);
+    }
+    #[allow(clippy::redundant_closure_for_method_calls, reason = "it takes any lifetime")]
+    build::with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| builder.suites())
 }
 
 const BOLD: Style = Style::new().bold();
@@ -46,11 +82,16 @@ const BOLD: Style = Style::new().bold();
 const TESTS: usize = 2;
 const STEPS: usize = 6;
 
-fn for_people(catalogue: &Catalogue, steps: bool) -> String {
+fn for_people(
+    catalogue: &Catalogue,
+    has_source: bool,
+    steps: bool,
+    settings: &BuildSettings,
+) -> String {
     let mut text = String::new();
     for (i, suite) in catalogue.suites.iter().enumerate() {
         let gap = if i > 0 { "\n" } else { "" };
-        let missing = if suite.implemented { "" } else { "; not in this package" };
+        let missing = if suite.implemented || !has_source { "" } else { "; not in this package" };
         let limit =
             suite.together.as_ref().map_or_else(String::new, |all| format!(", limit {all}"));
         let SuiteInfo { id, title, course, budget_s, .. } = suite;
@@ -60,11 +101,21 @@ fn for_people(catalogue: &Catalogue, steps: bool) -> String {
         text += &heading.replacen(&**id, &format!("{gap}{BOLD}{id}{BOLD:#}"), 1);
         text += &tests(suite, steps);
         for limit in catalogue.limits.get(id).into_iter().flatten().filter(|_| steps) {
-            let name = format!("limit {} = {}", limit.name, limit.default);
-            text += &labelled(TESTS, 32, &name, &limit.about, Screen::Stdout.options());
+            text += &named_limit(limit, suite, settings);
         }
     }
     text
+}
+
+/// The line of `limit`: its value in `suite`, and its other values where the course sets any.
+fn named_limit(limit: &NamedLimit, suite: &SuiteInfo, settings: &BuildSettings) -> String {
+    let set = |id: &str| Some(settings.changes.get(id)?.limits.get(&limit.name)?.0);
+    let mut about = vec![limit.about.clone()];
+    about.extend(set(&suite.id).map(|_| format!("{} by default", limit.default)));
+    about
+        .extend(suite.tests.iter().filter_map(|it| Some(format!("{} in {}", set(&it.id)?, it.id))));
+    let name = format!("limit {} = {}", limit.name, set(&suite.id).unwrap_or(limit.default));
+    labelled(TESTS, 32, &name, &about.join("; "), Screen::Stdout.options())
 }
 
 fn tests(suite: &SuiteInfo, steps: bool) -> String {

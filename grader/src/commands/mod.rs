@@ -6,6 +6,7 @@ mod check;
 mod class;
 mod cluster;
 mod compare;
+mod docs;
 mod doctor;
 mod explore;
 mod go;
@@ -63,6 +64,7 @@ pub(crate) fn carry_out(cli: Cli) -> Result<u8> {
         Command::New(args) => new::new(args, &base),
         Command::Link(args) => link::link(&args, &base),
         Command::Watch(args) => watch::watch(&args, &base),
+        Command::Docs(args) => docs::docs(&args, &base),
         Command::Doctor => doctor::doctor(&base),
         Command::Go(GoCommand::Install) => go::install(),
         Command::Go(GoCommand::Gradescope(args)) => go::gradescope(&args, &base),

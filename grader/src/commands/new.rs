@@ -49,6 +49,9 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
     // In another language, the API's source serves as the lab's reference.
     let is_useful = |file: &File| language.is_none() || file.path.starts_with("api/src/");
     files.extend(course::for_students(labs)?.into_iter().filter(is_useful));
+    if language.is_none() {
+        proof::autograder::check_starter(labs, base)?;
+    }
     if !services.is_empty() {
         prove(&draft, base)?;
     }

@@ -8,13 +8,14 @@ use std::str::FromStr;
 use std::sync::{LazyLock, OnceLock};
 
 use anyhow::{Context, anyhow, ensure};
-use protocol::{SuiteInfo, SuiteKind};
+use protocol::{Catalogue, SuiteInfo, SuiteKind};
 use scenario::{CommonFault, OptionalFault, Scenario};
 use serde::Deserialize;
 use toml::Table;
 
 use self::course::Crate;
 use crate::exit::{Result, Stop};
+use crate::files::line_at;
 use crate::suggest::hint;
 
 /// The kind of Raft's contract, which servers in other languages implement.
@@ -27,27 +28,29 @@ pub(crate) const RAFT_INTERNALS: &str = "raft-internals";
 /// The file that describes a lab.
 pub(crate) const FILE: &str = "lab.toml";
 
-/// A lab.
+/// A lab. The comments of its keys are the table in `docs/settings.md`.
 #[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Lab {
-    /// Name of the lab and of its module.
+    /// Name of the lab and of the starter's module: a to z, digits and hyphens.
     #[serde(deserialize_with = "name")]
     pub(crate) name: Name,
-    /// Title: what the lab is about.
+    /// One line about the lab, for the starter's README.
     pub(crate) title: String,
-    /// Kinds of the contracts that a solution implements; scenarios are played to the first.
+    /// The `KIND` of each contract that a solution implements. Scenarios are played to the first.
     pub(crate) contracts: Vec<String>,
-    /// Kinds among them whose suites the lab's name does not give points for.
+    /// Kinds in `contracts` that a solution may leave out. `grader class DIR LAB` skips their
+    /// suites; `grader class DIR LAB SUITE` grades one, too.
     #[serde(default)]
     pub(crate) optional: Vec<String>,
-    /// Sizes of the clusters that an exploration draws; none where it is not explored.
+    /// Sizes of the clusters that `grader explore` draws: `[3, 5]`. `LAB` needs an `explorer` then.
     #[serde(default)]
     pub(crate) explore_servers: Vec<usize>,
-    /// Numbers of clients that an exploration draws; none where its scenarios have no clients.
+    /// Numbers of clients that `grader explore` draws: `[2, 4]`.
     #[serde(default)]
     pub(crate) explore_clients: Vec<usize>,
-    /// The optional faults that its solutions must survive.
+    /// The optional faults that solutions must survive: `hold`, `duplicate`, `link`, `pause`,
+    /// `clock`.
     #[serde(default, deserialize_with = "faults")]
     pub(crate) explore_faults: Vec<OptionalFault>,
     /// The faults that its solutions need not survive.
@@ -58,7 +61,7 @@ pub(crate) struct Lab {
     pub(crate) explore_roles: Vec<Name>,
     /// Kind of the contract whose solutions get scenarios with snapshots, too.
     pub(crate) explore_snapshots: Option<String>,
-    /// The package that `grader new` writes.
+    /// The table `[starter]`, about the package that `grader new` writes.
     pub(crate) starter: Starter,
     /// The lab's folder, if it is a course's own.
     #[serde(skip)]
@@ -113,17 +116,20 @@ pub(crate) fn is_name(text: &str) -> bool {
 #[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Starter {
-    /// Our lab whose starter comes with it. Files in a folder of that name join its module.
+    /// The toolkit's lab whose starter comes along: `"raft"`. Files in `starter/raft/` then join
+    /// its module.
     pub(crate) builds_on: Option<String>,
     /// The suites that a student is told of, in the order in which one works on them.
     pub(crate) suites: Vec<String>,
     /// Suites that a server in another language cannot pass.
     #[serde(default)]
     pub(crate) only_in_rust: Vec<String>,
-    /// The calls by which the package says that it implements the lab.
+    /// The calls on `Submission` in the starter's `lib.rs`:
+    /// `[".implement::<my_api::Mine, _>(mine::Server::new)"]`.
     pub(crate) calls: Vec<String>,
-    /// The crates that it depends on: the toolkit's, the lab's API, and keys of [`LIBRARIES`].
-    crates: Vec<String>,
+    /// The starter's dependencies: the lab's API, the toolkit's crates, `csv`, `postcard`, `rand`,
+    /// `serde`, `tempfile` or `tracing`.
+    pub(crate) crates: Vec<String>,
     /// The lab's section of the package's README.
     #[serde(skip)]
     pub(crate) readme: String,
@@ -138,7 +144,10 @@ impl Lab {
         let files = || files.iter().map(|(path, text)| (path.as_ref(), text.as_ref()));
         let (_, text) = files().find(|(path, _)| *path == FILE).context("there is none")?;
         let text = text.trim_start_matches('\u{feff}');
-        let mut lab: Self = toml::from_str(text).map_err(|why| anyhow!("{}", why.message()))?;
+        let mut lab: Self = toml::from_str(text).map_err(|why| {
+            let line = line_at(text, why.span().map_or(0, |span| span.start));
+            anyhow!("line {line}: {}", why.message())
+        })?;
         ensure!(!lab.contracts.is_empty(), "`contracts` is empty; name the kind of its contract");
         let is_size = |servers| (1..=scenario::MAX_SERVERS).contains(servers);
         let most = scenario::MAX_SERVERS;
@@ -202,6 +211,11 @@ impl Lab {
     /// Whether scenarios can be played to it.
     pub(crate) fn is_explorable(&self) -> bool {
         !self.explore_servers.is_empty()
+    }
+
+    /// Whether the submission of `catalogue` implements any of its contracts.
+    pub(crate) fn is_implemented(&self, catalogue: &Catalogue) -> bool {
+        catalogue.suites.iter().any(|suite| self.has(suite) && suite.implemented)
     }
 
     /// Whether the suite runs solutions of it.
@@ -378,6 +392,19 @@ mod tests {
         for (name, line) in LIBRARIES {
             let written: Table = format!("{name} = {line}").parse().expect("a dependency");
             assert_eq!(written[name], workspace["workspace"]["dependencies"][name], "{name}");
+        }
+    }
+
+    #[test]
+    fn the_manual_has_every_key() {
+        let page = include_str!("../../../docs/settings.md");
+        let (_, page) = page.split_once("## `lab.toml`").expect("a section");
+        for table in ["", "starter."] {
+            let error = toml::from_str::<Lab>(&format!("{table}unknown = 1")).expect_err("no key");
+            let (_, keys) = error.message().split_once("expected one of ").expect("all keys");
+            for key in keys.split(", ") {
+                assert!(page.contains(&format!("| `{table}{} |", &key[1..])), "{key}");
+            }
         }
     }
 

@@ -141,6 +141,7 @@ impl Selection {
             .iter()
             .filter(|suite| self.takes_suite(suite))
             .filter(|suite| !self.whole_labs || self.is_limited() || !is_unasked(catalogue, suite))
+            .filter(|suite| self.whole_labs || self.is_limited() || !is_unrelated(catalogue, suite))
             .map(|suite| SuiteInfo {
                 tests: suite
                     .tests
@@ -292,10 +293,16 @@ fn is_unasked(catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
     if is_optional(suite) {
         return !suite.implemented;
     }
-    let all = &catalogue.suites;
-    let is_there = |lab: &Lab| all.iter().any(|suite| lab.has(suite) && suite.implemented);
+    let is_there = |lab: &Lab| lab.is_implemented(catalogue);
     let mut own = Labs::all().each().filter(|lab| lab.has(suite)).peekable();
     own.peek().is_some() && !own.any(is_there) && Labs::all().each().any(is_there)
+}
+
+/// Whether the course has labs of its own, and `suite` is of one of ours that they do not build on
+/// and that the submission does not implement.
+fn is_unrelated(catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
+    Labs::of_course().is_some_and(|own| !own.with_bases().any(|lab| lab.has(suite)))
+        && Labs::built_in().each().any(|lab| lab.has(suite) && !lab.is_implemented(catalogue))
 }
 
 /// The names of the labs to which `suites` belong.

@@ -166,6 +166,13 @@ impl Source {
     }
 }
 
+/// Whether `folder` has nothing that may be meant as a submission.
+pub(crate) fn is_absent(folder: &Path) -> bool {
+    !folder.join("Cargo.toml").exists()
+        && Servers::own(folder).is_none()
+        && among_go_packages(folder).is_none()
+}
+
 /// Folders below the one that was named, and in it, where a Go package may be.
 const GO_DEPTH: usize = 8;
 

@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use protocol::Catalogue;
 
-use super::{Proof, controls, verdict};
+use super::controls::{self, Control};
+use super::{Proof, verdict};
 use crate::build::sources::Sources;
 use crate::cli::TestArgs;
-use crate::exit::{Defect, Result, Stop};
+use crate::exit::{Defect, MACHINE, Result, Stop};
 use crate::lab::Labs;
 use crate::plan::marking::Marking;
 use crate::plan::submission::Source;
@@ -15,7 +16,7 @@ use crate::plan::{Base, TestPlan};
 use crate::settings::Settings;
 use crate::signals::Interrupt;
 use crate::workers::environment::Environment;
-use crate::{build, machine};
+use crate::{build, machine, terminal};
 
 /// Wall time for the tests of a submission in an autograder whose settings name none.
 const AUTOGRADER_TIME: Duration = Duration::from_mins(10);
@@ -50,11 +51,31 @@ pub(crate) fn blame(stop: Stop, source: &Source, base: &Base, interrupt: &Interr
     };
     let uses = |name: &str| sources.manifest.dependencies.iter().any(|it| it.package == name);
     let is_used = |labs: &Labs| labs.each().flat_map(|lab| &lab.crates).any(|own| uses(&own.name));
-    let build_starter = |labs: Labs| {
-        let stage = tempfile::tempdir().map_err(|error| machine::fault("cannot build", error))?;
-        let Some(starter) = controls::starter_of(labs, stage.path())? else { return Ok(()) };
-        let built = build::harness(&starter.source, base, interrupt);
-        built.map(drop).map_err(|stop| verdict::unbuilt(&starter, stop))
-    };
-    Labs::singly().filter(is_used).try_for_each(build_starter).err().unwrap_or(stop)
+    let build = |labs| with_starter(labs, base, interrupt, |_, _| Ok(()));
+    Labs::singly().filter(is_used).try_for_each(build).err().unwrap_or(stop)
+}
+
+/// Refuses the starter of a course's lab that does not build, or implements nothing of the lab. A
+/// machine that cannot build gets a warning, since it can still write the starter.
+pub(crate) fn check_starter(labs: Labs, base: &Base) -> Result<()> {
+    match with_starter(labs, base, &Interrupt::listen()?, verdict::judge_calls) {
+        Err(stop) if stop.code == MACHINE => {
+            terminal::warn(&format!("the starter is not checked: {}", stop.message));
+            Ok(())
+        }
+        checked => checked,
+    }
+}
+
+/// Builds the starter of a course's lab, and lets `judge` see its suites. Ours are not built.
+fn with_starter(
+    labs: Labs,
+    base: &Base,
+    interrupt: &Interrupt,
+    judge: fn(&Control, &Catalogue) -> Result<()>,
+) -> Result<()> {
+    let stage = tempfile::tempdir().map_err(|error| machine::fault("cannot build", error))?;
+    let Some(starter) = controls::starter_of(labs, stage.path())? else { return Ok(()) };
+    let built = build::harness(&starter.source, base, interrupt);
+    judge(&starter, &built.map_err(|stop| verdict::unbuilt(&starter, stop))?.catalogue)
 }

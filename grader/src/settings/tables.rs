@@ -1,6 +1,6 @@
 //! The tables of the file, each about one subject.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::str::FromStr;
 
@@ -35,6 +35,9 @@ pub(crate) struct BuildSettings {
     /// Changes that `[suites]` and `[tests]` make to the suites themselves, by id.
     #[serde(skip)]
     pub(crate) changes: BTreeMap<String, Change>,
+    /// The suites that `suite`, `[suites]` or `[points.suites]` name.
+    #[serde(skip)]
+    pub(crate) named: BTreeSet<String>,
 }
 
 /// A course's changes to a suite or a test.

@@ -26,6 +26,7 @@ fn help_of_every_command() {
         "link",
         "merge",
         "watch",
+        "docs",
         "doctor",
         "go",
         "completions",

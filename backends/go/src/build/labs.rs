@@ -182,6 +182,7 @@ fn joined(parts: &[Part], submission: &str) -> Catalogue {
     Catalogue {
         limits: std::collections::BTreeMap::new(),
         without_run: Vec::new(),
+        explorers: None,
         protocol: PROTOCOL,
         submission: submission.to_owned(),
         sources: Vec::new(),

@@ -63,6 +63,7 @@ pub(super) fn catalogue(
     Ok(Catalogue {
         limits: std::collections::BTreeMap::new(),
         without_run: Vec::new(),
+        explorers: None,
         protocol: PROTOCOL,
         submission,
         sources: Vec::new(),

@@ -30,13 +30,16 @@ fn filled(page: &str, mut text_of: impl FnMut(&str) -> String) -> String {
 
 /// Text in the code under a name.
 fn text_of(name: &str) -> String {
-    assert_eq!(name, "settings", "the code writes no such part");
-    crate::settings::describe()
+    match name {
+        "settings" => crate::settings::describe(),
+        "lab" => crate::settings::describe_lab(),
+        _ => panic!("the code writes no part `{name}`"),
+    }
 }
 
 #[test]
 fn pages_say_what_the_code_says() {
-    let mut missing = vec!["settings"];
+    let mut missing = vec!["settings", "lab"];
     for path in pages(&root().join("docs")) {
         let page = filled(&fs::read_to_string(&path).expect("a page"), |name| {
             missing.retain(|id| *id != name);

@@ -1,5 +1,5 @@
 //! The keys of `grader.toml`, from the structs that read it, and from the help of the flags that
-//! they are named after.
+//! they are named after. Also those of `lab.toml`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,6 +17,7 @@ struct Field {
     key: String,
     kind: String,
     words: String,
+    has_default: bool,
 }
 
 /// A table of the keys at the top of the file, and one for each table in it.
@@ -46,11 +47,26 @@ pub(crate) fn describe() -> String {
     top + &tables.concat()
 }
 
+/// The table of all keys of `lab.toml`.
+pub(crate) fn describe_lab() -> String {
+    let source = fs::read_to_string(root().join("grader/src/lab/mod.rs")).expect("the source");
+    let source = source.replace("pub(crate) ", "pub ");
+    let structs = structs(&source);
+    let mut rows = vec!["| key | required | what it says |\n| --- | --- | --- |\n".to_owned()];
+    for (name, table) in [("Lab", ""), ("Starter", "starter.")] {
+        for Field { key, words, has_default, .. } in &structs[name] {
+            let required = if *has_default { "no" } else { "yes" };
+            rows.push(format!("| `{table}{key}` | {required} | {words} |\n"));
+        }
+    }
+    rows.concat()
+}
+
 /// The fields of each struct in a source that rustfmt has formatted.
 fn structs(source: &str) -> BTreeMap<&str, Vec<Field>> {
     let mut structs = BTreeMap::new();
     let mut name = "";
-    let (mut words, mut is_key) = (Vec::new(), true);
+    let (mut words, mut is_key, mut has_default) = (Vec::new(), true, false);
     for line in source.lines() {
         if let Some(rest) = line.strip_prefix("pub struct ") {
             name = rest.split([' ', '(']).next().unwrap_or_default();
@@ -60,6 +76,8 @@ fn structs(source: &str) -> BTreeMap<&str, Vec<Field>> {
             words.push(text);
         } else if line == "    #[serde(skip)]" && name != "Settings" {
             is_key = false;
+        } else if line.starts_with("    #[serde(default") {
+            has_default = true;
         } else if let Some(field) = line.strip_prefix("    pub ")
             && let Some((key, kind)) = field.strip_suffix(',').and_then(|it| it.split_once(": "))
         {
@@ -67,6 +85,7 @@ fn structs(source: &str) -> BTreeMap<&str, Vec<Field>> {
                 key: key.replace('_', "-"),
                 kind: kind.to_owned(),
                 words: take(&mut words).join(" "),
+                has_default: take(&mut has_default) || kind.starts_with("Option<"),
             };
             if std::mem::replace(&mut is_key, true) {
                 structs.get_mut(name).expect("it began").push(field);
@@ -92,7 +111,7 @@ fn format_row(&Format { name, .. }: &Format) -> String {
     let more =
         if name == "json" { "; in a settings file, `-` is a file like any other" } else { "" };
     let words = format!("See `--{name}`{more}.");
-    row(&Field { key: name.to_owned(), kind: String::new(), words }, "run")
+    row(&Field { key: name.to_owned(), kind: String::new(), words, has_default: true }, "run")
 }
 
 /// How a flag is written on a page of help, and what the page says about it.
