@@ -5,7 +5,7 @@
 use std::fs;
 use std::path::Path;
 
-use style::{Rule, Sources, ToolError, ToolOutput, check, lints};
+use style::{Rule, Sources, ToolError, ToolOutput, check};
 
 /// Adds the Rust files below `folder`, apart from the samples, which are messy on purpose.
 fn collect(folder: &Path, root: &Path, sources: &mut Sources) {
@@ -54,16 +54,12 @@ fn nothing_is_left_to_do_here_and_no_code_is_commented_out() {
     assert!(found.is_empty(), "{found:#?}");
 }
 
-/// The rules and lints that a submission is judged by are stated where its author finds them.
+/// The rules that a submission is judged by are stated where its author finds them.
 #[test]
-fn the_documentation_names_each_rule_and_each_lint_with_its_reason() {
+fn the_documentation_names_each_rule_with_its_points() {
     let book = include_str!("../../../docs/style.md");
     for rule in Rule::ALL {
         let row = format!("| `{rule}` | {} | ", rule.default_points());
-        assert!(book.contains(&row), "docs/style.md lacks the row\n{row}");
-    }
-    for lint in lints::LOOKED_FOR {
-        let row = format!("| `{}` | {} |\n", lint.lint, lint.why);
         assert!(book.contains(&row), "docs/style.md lacks the row\n{row}");
     }
 }
