@@ -1,7 +1,7 @@
 //! One run as a picture shows it: servers as lanes, messages as arrows, what happened in between.
 //!
 //! A [`Timeline`] is made of a run's [`Trace`], kept in a small file, and drawn by the script of
-//! the HTML page. Its file format is documented in `docs/formats.md`.
+//! the HTML page. `docs/formats.md` sends readers of that file to the comments of these types.
 //!
 //! | module | what |
 //! | --- | --- |
