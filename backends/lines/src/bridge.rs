@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use labapi::Persister;
 use labrpc::{ClientEnd, RpcError, Service};
 use labrt::sync::{Condvar, Mutex};
 use labrt::thread::{self, Builder};
@@ -11,11 +10,12 @@ use labrt::time::{Duration, Instant};
 use labrt::{channel, host, machine, world};
 use protocol::{Failure, FailureKind, NodeCommand};
 use rand::RngExt;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use crate::lives::{Lives, shown};
 use crate::message::{self, Action, Direction, Event, EventKind, ProtocolError};
 use crate::program::Program;
+use crate::storage::Storage;
 
 /// The shortest time of a timer. One that fires at once, again and again, would stop the clock.
 const SHORTEST: Duration = Duration::from_micros(100);
@@ -64,7 +64,7 @@ pub(super) struct Setup {
     /// The lab's own fields of `init`.
     pub(super) init: Value,
     pub(super) peers: Vec<ClientEnd>,
-    pub(super) storage: Persister,
+    pub(super) storage: Storage,
     pub(super) rpcs: Rpcs,
 }
 
@@ -98,8 +98,6 @@ struct State {
     program: Program,
     /// Takes the actions that are meant for the test: `emit`, `apply` and `restore`.
     report: Box<dyn Fn(Action) -> Result + Send>,
-    /// Each saved value as `"key":value`, by its key, so that a save encodes only what has changed.
-    saved: BTreeMap<String, String>,
     timers: BTreeMap<String, Instant>,
     /// Events that wait for their `reply`, by their ids.
     waiting: BTreeMap<u64, Waiter>,
@@ -121,11 +119,10 @@ impl Launcher {
             let program = self.command.program.display();
             world::end(Failure::new(FailureKind::Crash, format!("cannot start {program}: {error}")))
         });
-        let saved: Map<_, _> = serde_json::from_slice(&setup.storage.load()).unwrap_or_default();
+        let saved = setup.storage.values();
         let state = Mutex::new(Some(State {
             program,
             report: Box::new(report),
-            saved: saved.iter().map(|(key, value)| (key.clone(), member(key, value))).collect(),
             timers: BTreeMap::new(),
             waiting: BTreeMap::new(),
             next_id: 0,
@@ -143,11 +140,6 @@ impl Launcher {
         Builder::new().name("timers").spawn(move || timers.keep_time());
         bridge
     }
-}
-
-/// Returns a member of a JSON object.
-fn member(key: &str, value: &Value) -> String {
-    format!("{}:{value}", Value::from(key))
 }
 
 impl Bridge {
@@ -214,32 +206,16 @@ impl Bridge {
             state.sent.remove(id);
         }
         let event = Event { now: machine::elapsed().as_secs_f64() * 1e3, what };
-        let actions = host::stand_still(|| state.program.tell(&event)).unwrap_or_else(|why| {
+        let mut actions = host::stand_still(|| state.program.tell(&event)).unwrap_or_else(|why| {
             let any = r#"actions, each as JSON on a line of its own, the last one {"type":"done"}"#;
             self.fail(&state.program, None, ProtocolError::new(why.to_string(), any))
         });
-        self.save(state, &actions);
+        // A crash may follow the write, before any other action.
+        self.setup.storage.save(&mut actions);
         for (line, action) in actions.into_iter().enumerate() {
             if let Err(error) = self.act(state, action, is_init) {
                 self.fail(&state.program, Some(line), error);
             }
-        }
-    }
-
-    /// Makes one write of the saves among `actions`. A crash may follow it, before all the others.
-    fn save(&self, state: &mut State, actions: &[Action]) {
-        let mut has_saved = false;
-        for action in actions {
-            match action {
-                Action::Save { key, value: Value::Null } => state.saved.remove(key),
-                Action::Save { key, value } => state.saved.insert(key.clone(), member(key, value)),
-                _ => continue,
-            };
-            has_saved = true;
-        }
-        if has_saved {
-            let members: Vec<&str> = state.saved.values().map(String::as_str).collect();
-            self.setup.storage.save(["{", &members.join(","), "}"].concat().into_bytes());
         }
     }
 

@@ -11,9 +11,11 @@ use serde_json::json;
 use crate::bridge::{Launcher, Setup};
 use crate::message::EventKind;
 use crate::raft::{RPCS, Server, read, update};
+use crate::storage::{Disks, Storage};
 
 /// Adds the service's servers and clients to `submission`.
 pub(super) fn implement(submission: Submission, launcher: Arc<Launcher>) -> Submission {
+    let disks = Disks::default();
     submission.implement::<Kv, _>(move |init, Env { peers, storage, .. }| {
         let (role, me, init) = match init {
             Init::Server(me, every) | Init::ReportingServer(me, every) => {
@@ -21,6 +23,8 @@ pub(super) fn implement(submission: Submission, launcher: Arc<Launcher>) -> Subm
             }
             Init::Client(id) => ("client", id as usize, json!({ "role": "kv-client" })),
         };
+        let is_measured = !init["snapshot_every"].is_null();
+        let storage = Storage::open(storage, (!is_measured).then_some(&disks));
         let setup = Setup { name: format!("{role} {me}"), me, init, peers, storage, rpcs: RPCS };
         Arc::new(Server(launcher.launch(setup, |action| update(action, true).map(drop))))
     })

@@ -1,7 +1,9 @@
 //! Events for a server, and its actions.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 /// An event for a server, with the time at which it happens.
 #[derive(Debug, Serialize)]
@@ -21,7 +23,7 @@ pub(super) enum EventKind {
         me: usize,
         servers: usize,
         seed: u64,
-        saved: Map<String, Value>,
+        saved: Saved,
         #[serde(flatten)]
         lab: Value,
     },
@@ -77,6 +79,9 @@ pub(super) enum Action {
     /// Nothing more is to be done about the event.
     Done,
 }
+
+/// The values that a server has stored, by their keys.
+pub(super) type Saved = BTreeMap<String, Value>;
 
 /// What a program has done against the protocol, and what would have been right.
 #[derive(Debug)]

@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 
 use crate::bridge::{Bridge, Launcher, Rpcs, Setup};
 use crate::message::{self, Action, EventKind, ProtocolError};
+use crate::storage::Storage;
 
 /// Solutions choose their own RPCs, so any JSON will do.
 pub(super) const RPCS: Rpcs = Rpcs {
@@ -55,6 +56,7 @@ impl Object {
         expect_event_loop(&launch);
         let Launch { name, kind, init, peers, storage, events, .. } = launch;
         let init = json!({ "kind": kind, "init": of_test(codec.init, &init) });
+        let storage = Storage::open(storage, None);
         let setup = Setup { name: name.to_string(), me, init, peers, storage, rpcs: RPCS };
         let report = move |action| {
             let wrong = |why: &str| mismatch(why, "an `emit` whose `event`", codec.event);

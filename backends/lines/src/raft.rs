@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 
 use crate::bridge::{Bridge, Launcher, Mode, Result, Rpcs, Setup};
 use crate::message::{Action, EventKind, ProtocolError};
+use crate::storage::{Disks, Storage};
 use crate::{figure2, object};
 
 pub(super) const RPCS: Rpcs = Rpcs {
@@ -33,18 +34,20 @@ pub(super) struct Server(pub(super) Arc<Bridge>);
 
 /// Adds Raft to `submission`, with and without snapshots.
 pub(super) fn implement(submission: Submission, launcher: Arc<Launcher>) -> Submission {
-    let plain = Arc::clone(&launcher);
+    let (plain, disks) = (Arc::clone(&launcher), Disks::default());
     let plain = move |config: Config| {
-        let raft = launch(&plain, config.into(), false);
+        let raft = launch(&plain, config.into(), Some(&disks));
         RaftInstance { raft, internals: None, process: None }
     };
-    let compacting = move |config| launch(&launcher, config, true) as Arc<dyn Snapshots>;
+    let compacting = move |config| launch(&launcher, config, None) as Arc<dyn Snapshots>;
     let submission = raft_api::object::implement(submission, Arc::new(plain));
     raft_api::compacting::implement(submission, Arc::new(compacting))
 }
 
-fn launch(launcher: &Launcher, config: Config<Updates>, has_snapshots: bool) -> Arc<Server> {
-    let Config { peers, me, apply, persister: storage } = config;
+/// Starts a Raft. One that takes snapshots has no `disks`, since tests measure its storage.
+fn launch(launcher: &Launcher, config: Config<Updates>, disks: Option<&Disks>) -> Arc<Server> {
+    let Config { peers, me, apply, persister } = config;
+    let (storage, has_snapshots) = (Storage::open(persister, disks), disks.is_none());
     let (applied, updates) = channel::unbounded();
     // The state machine may be slow, and the server does not wait for it.
     Builder::new()

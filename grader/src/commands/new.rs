@@ -46,10 +46,13 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
         None => draft.files(),
     };
     files.extend(devcontainer::files(&draft));
-    // In another language, the API's source serves as the lab's reference.
-    let is_useful = |file: &File| language.is_none() || file.path.starts_with("api/src/");
-    files.extend(course::for_students(labs)?.into_iter().filter(is_useful));
-    if language.is_none() {
+    let copies = course::for_students(labs)?.into_iter();
+    if language.is_some() {
+        // The API is only there to be read. A file in Rust could be taken for a solution.
+        let api = copies.filter(|file| file.path.starts_with("api/src/"));
+        files.extend(api.map(|file| File::new(file.path + ".txt", file.contents)));
+    } else {
+        files.extend(copies);
         proof::autograder::check_starter(labs, base)?;
     }
     if !services.is_empty() {
