@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use toml::{Table, Value};
 
 /// The crates that are wanted; those that they depend on come along. A missing one is left out.
-const WANTED: [&str; 3] = ["harness", "grader", "submission-deps"];
+const WANTED: [&str; 4] = ["harness", "labtest", "grader", "submission-deps"];
 
 /// Parts of a crate's folder that are packed besides its manifest, where it has them.
 const PARTS: [&str; 6] = ["assets", "build.rs", "build", "src", "schema", "templates"];

@@ -8,7 +8,9 @@ use labapi::{Contract, Env, Object};
 
 use crate::bank::{self, Answer, Bank, BankError, Call};
 use crate::kv::{self, KvClient, KvServer};
+#[cfg(feature = "mapreduce")]
 pub use crate::mapreduce::process::MapReduce;
+#[cfg(feature = "mapreduce")]
 use crate::mapreduce::{self, Application, Coordinator, Worker};
 use crate::raft::{self, Config, Raft, RaftInternals, Snapshots, State};
 pub use crate::raft::{Process, RaftInstance};
@@ -71,7 +73,9 @@ pub struct Submission {
     raft_internals: Option<raft::object::Build>,
     weather: Option<Weather>,
     bank: Option<MakeBank>,
+    #[cfg(feature = "mapreduce")]
     mapreduce: Option<MapReduce>,
+    #[cfg(feature = "mapreduce")]
     credit: Option<Arc<dyn Application>>,
 }
 
@@ -84,7 +88,9 @@ impl Submission {
             raft_internals: None,
             weather: None,
             bank: None,
+            #[cfg(feature = "mapreduce")]
             mapreduce: None,
+            #[cfg(feature = "mapreduce")]
             credit: None,
         }
     }
@@ -103,6 +109,7 @@ impl Submission {
             kv::object::Kv::KIND,
             weather::object::Weather::KIND,
             bank::object::Accounts::KIND,
+            #[cfg(feature = "mapreduce")]
             mapreduce::process::KIND,
         ];
         assert!(!ours.contains(&C::KIND), "`{}` has a method of its own", C::KIND);
@@ -210,6 +217,7 @@ impl Submission {
 
     /// Implements MapReduce (suite `mapreduce`).
     #[must_use]
+    #[cfg(feature = "mapreduce")]
     pub fn mapreduce<C: Coordinator>(mut self, worker: Worker) -> Self {
         let coordinator =
             |job| C::make(job).map(|coordinator| Box::new(coordinator) as Box<dyn Coordinator>);
@@ -219,6 +227,7 @@ impl Submission {
 
     /// Implements the application `credit` (one test of the suite `mapreduce`).
     #[must_use]
+    #[cfg(feature = "mapreduce")]
     pub fn credit(mut self, app: impl Application) -> Self {
         self.credit = Some(Arc::new(app));
         self
@@ -278,11 +287,13 @@ impl Submission {
     }
 
     /// Returns the submission's MapReduce, if it has one.
+    #[cfg(feature = "mapreduce")]
     pub fn map_reduce(&self) -> Option<MapReduce> {
         self.mapreduce
     }
 
     /// Returns the submission's application `credit`, if it has one.
+    #[cfg(feature = "mapreduce")]
     pub fn credit_app(&self) -> Option<Arc<dyn Application>> {
         self.credit.clone()
     }
@@ -313,6 +324,7 @@ impl From<Submission> for labapi::Submission {
         if let Some(make) = of.bank {
             all = bank::object::implement(all, move || make().bank);
         }
+        #[cfg(feature = "mapreduce")]
         if let Some(job) = of.mapreduce {
             all = mapreduce::process::implement(all, job, of.credit);
         }

@@ -2,19 +2,31 @@
 
 use labkit::{Explorer, Lab, Scenario};
 
+/// The lab, or one without suites if its feature is off.
+macro_rules! lab {
+    ($feature:literal, $lab:path) => {{
+        #[cfg(feature = $feature)]
+        let lab = $lab;
+        #[cfg(not(feature = $feature))]
+        let lab = Lab::of(&[]);
+        lab
+    }};
+}
+
 /// The labs, in the order in which their suites are run.
 pub const BUILT_IN: [Lab; 6] = [
     Lab::of(&[labkit::network::SUITE]),
-    raft_suite::LAB,
-    kv_suite::LAB,
-    weather_suite::LAB,
-    bank_suite::LAB,
-    mapreduce_suite::LAB,
+    lab!("raft", raft_suite::LAB),
+    lab!("kv", kv_suite::LAB),
+    lab!("weather", weather_suite::LAB),
+    lab!("bank", bank_suite::LAB),
+    lab!("mapreduce", mapreduce_suite::LAB),
 ];
 
 /// Whether `explorer` may play a scenario that names no contract. Of ours, the service plays those
 /// with clients, and Raft the others.
 pub(crate) fn fits(explorer: &Explorer, scenario: &Scenario) -> bool {
-    let other = if scenario.clients > 0 { raft_suite::LAB } else { kv_suite::LAB };
+    let [_, raft, kv, ..] = BUILT_IN;
+    let other = if scenario.clients > 0 { raft } else { kv };
     other.explorer.is_none_or(|other| other.needs != explorer.needs)
 }

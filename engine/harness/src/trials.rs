@@ -4,8 +4,10 @@
 //! its id and any part of the course's name is a filter. With `--exact`, the id alone or the
 //! course's name alone will do as well.
 //!
-//! A test that passed says on standard error what its run took: time on the clock in use, servers,
-//! RPCs, bytes and commits.
+//! Only the suites that the submission implements are there, and those that a filter names.
+//!
+//! With `--nocapture` or `--show-output`, a test that passed says on standard error what its run
+//! took: time on the clock in use, servers, RPCs, bytes and commits.
 //!
 //! A test that takes a minute is ignored where no filter is given: students run all others after
 //! each change.
@@ -16,6 +18,9 @@ use std::fmt::Write;
 use std::io;
 use std::process::{Command, ExitCode};
 
+use clap::builder::Resettable;
+use clap::error::ErrorKind;
+use clap::{ArgAction, CommandFactory, FromArgMatches};
 use labkit::{Suite, Test};
 use libtest_mimic::{Arguments, Completion, Failed, Trial};
 use protocol::{Catalogue, Failure, FailureKind, Record, Request};
@@ -38,7 +43,7 @@ const QUIET_LOG_LINES: usize = 20;
 
 /// Runs the tests that the arguments ask for.
 pub(crate) fn main(harness: Harness) -> ExitCode {
-    let mut arguments = Arguments::from_args();
+    let (mut arguments, mut filters) = arguments();
     let settings = match Settings::read(|name| std::env::var(name)) {
         Ok(settings) => settings,
         Err(error) => {
@@ -47,7 +52,7 @@ pub(crate) fn main(harness: Harness) -> ExitCode {
         }
     };
     if arguments.exact {
-        let names = arguments.filter.iter_mut().chain(&mut arguments.skip);
+        let names = filters.iter_mut().chain(&mut arguments.skip);
         names.for_each(|name| complete(harness, name));
     }
     if !arguments.list
@@ -58,21 +63,57 @@ pub(crate) fn main(harness: Harness) -> ExitCode {
     // Each waits until the machine has room for it, so most of those that sleep can do so side by
     // side.
     arguments.test_threads = arguments.test_threads.or(Some(Shares::of_machine().count()));
-    let left_out = if arguments.list { left_out() } else { Vec::new() };
-    let leaves_out_long = arguments.filter.is_none() || arguments.ignored;
+    // nextest starts this program for each test, with its exact name.
+    let is_one = arguments.exact && !filters.is_empty() && !arguments.list;
+    let left_out = if is_one { Vec::new() } else { left_out() };
+    let is_shown = |suite: &Suite| {
+        let is_own = (suite.needs.is_some() || harness.tests_toolkit)
+            && !left_out.iter().any(|id| id == suite.id);
+        is_own || filters.iter().any(|filter| filter.split('/').next() == Some(suite.id))
+    };
+    let leaves_out_long = filters.is_empty() || arguments.ignored;
     // nextest names a test that is ignored in its list, and wants it to run.
     let is_wanted = arguments.ignored && arguments.exact;
-    let trials = harness.tests().map(|(suite, test)| {
-        let is_left_out = left_out.iter().any(|id| id == suite.id);
-        let is_ignored = is_wanted || is_left_out || (test.is_long && leaves_out_long);
-        Trial::ignorable_test(name(suite, test), move || trial(suite, test, settings))
-            .with_ignored_flag(is_ignored)
+    let is_verbose = arguments.nocapture || arguments.show_output;
+    let trials = harness.tests().filter(|(suite, _)| is_shown(suite)).map(|(suite, test)| {
+        Trial::ignorable_test(name(suite, test), move || trial(suite, test, settings, is_verbose))
+            .with_ignored_flag(is_wanted || (test.is_long && leaves_out_long))
     });
-    libtest_mimic::run(&arguments, trials.collect()).exit_code()
+    let trials: Vec<Trial> = trials.collect();
+    libtest_mimic::run(&filtered(arguments, &filters, &trials), trials).exit_code()
 }
 
-/// The suites whose contract the submission leaves out, for a list. nextest goes by the list: a
-/// test that is ignored there is skipped.
+/// Reads the command line as libtest does. Returns the filters apart, since libtest-mimic has only
+/// one.
+fn arguments() -> (Arguments, Vec<String>) {
+    let command = Arguments::command()
+        .mut_arg("filter", |filter| filter.action(ArgAction::Append))
+        .mut_arg("nocapture", |flag| flag.alias("no-capture"))
+        .mut_arg("quiet", |quiet| quiet.conflicts_with(Resettable::Reset))
+        .mut_arg("test_threads", |threads| threads.env("RUST_TEST_THREADS"));
+    let mut matches = command.get_matches();
+    let filters = matches.remove_many("filter").into_iter().flatten().collect();
+    let mut arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    arguments.quiet &= arguments.format.is_none();
+    arguments.nocapture |= std::env::var_os("RUST_TEST_NOCAPTURE").is_some_and(|it| it != "0");
+    if arguments.test_threads == Some(0) {
+        clap::Error::raw(ErrorKind::InvalidValue, "--test-threads must be at least 1\n").exit();
+    }
+    (arguments, filters)
+}
+
+/// Returns `arguments` that also skip those of `trials` that match none of the `filters`.
+fn filtered(arguments: Arguments, filters: &[String], trials: &[Trial]) -> Arguments {
+    let matches = |name: &str| {
+        let is_match = |it: &String| if arguments.exact { name == it } else { name.contains(it) };
+        filters.is_empty() || filters.iter().any(is_match)
+    };
+    let skipped = trials.iter().filter(|it| arguments.is_filtered_out(it) || !matches(it.name()));
+    let skip = skipped.map(|it| it.name().to_owned()).collect();
+    Arguments { skip, exact: true, ..arguments }
+}
+
+/// The suites whose contract the submission leaves out.
 ///
 /// A process of its own asks the submission. Where that fails, each run will say why.
 fn left_out() -> Vec<String> {
@@ -103,7 +144,12 @@ fn complete(harness: Harness, filter: &mut String) {
 }
 
 /// All runs of one test, up to the first that fails.
-fn trial(suite: &Suite, test: &Test, settings: Settings) -> Result<Completion, Failed> {
+fn trial(
+    suite: &Suite,
+    test: &Test,
+    settings: Settings,
+    is_verbose: bool,
+) -> Result<Completion, Failed> {
     let settings = Settings { clock: suite.clock.unwrap_or(settings.clock), ..settings };
     let _taken = Shares::of_machine().take_for(Load::of(settings.clock, suite.effort));
     let first = match settings.seed {
@@ -111,7 +157,9 @@ fn trial(suite: &Suite, test: &Test, settings: Settings) -> Result<Completion, F
         None => runner::secret::seed().map_err(|error| Failed::from(error.to_string()))?,
     };
     let id = full_id(suite, test);
-    announce(&id, first, settings);
+    if is_verbose {
+        announce(&id, first, settings);
+    }
     let mut last = None;
     let mut warned = false;
     for number in 0..settings.count {
@@ -149,7 +197,7 @@ fn trial(suite: &Suite, test: &Test, settings: Settings) -> Result<Completion, F
             }
         }
     }
-    if let Some(figures) = last {
+    if let Some(figures) = last.filter(|_| is_verbose) {
         let which = if settings.count == 1 { "" } else { ", last run" };
         eprintln!("{id}: passed{which}: {figures}");
     }

@@ -20,3 +20,12 @@ fn the_judge_is_built_with_the_features_of_the_whole_workspace() {
     assert!(judge.len() > 50, "{judge:?}");
     assert_eq!(judge.difference(&all).collect::<Vec<_>>(), [""; 0]);
 }
+
+#[test]
+fn adding_a_lab_compiles_no_library_again() {
+    let judge = "--edges normal,build --package harness --package submission-deps";
+    let (least, all) = (crates(&format!("{judge} --no-default-features")), crates(judge));
+    let changed = least.difference(&all).filter_map(|line| line.split(' ').next());
+    assert_eq!(changed.collect::<Vec<_>>(), ["harness", "submission-deps"]);
+    assert!(!least.iter().any(|it| it.contains("-suite") || it.starts_with("regex")), "{least:?}");
+}

@@ -13,7 +13,11 @@ use crate::plan::toolkit::Toolkit;
 
 /// Packages that all submissions may depend on, with their features.
 pub(super) fn common(toolkit: &Toolkit) -> Result<BTreeMap<String, Vec<String>>> {
-    let mut all = needed(&table(&toolkit.package("submission-deps").join(Manifest::FILE))?);
+    let manifest = table(&toolkit.package("submission-deps").join(Manifest::FILE))?;
+    // Its optional dependencies are on by default.
+    let all = manifest.get("dependencies").and_then(Value::as_table).into_iter().flatten();
+    let mut all: BTreeMap<_, _> =
+        all.map(|(name, value)| (name.clone(), strings(value.get("features")))).collect();
     let apis = Labs::all().each().flat_map(|lab| &lab.crates).filter(|own| own.is_api);
     all.extend(apis.map(|api| (api.name.clone(), Vec::new())));
     Ok(all)

@@ -125,6 +125,7 @@ pub(super) fn build_command(
         what: name,
         manifest: toolkit.package(name).join("Cargo.toml"),
         packages: vec![name.to_owned()],
+        features: None,
         target: toolkit.target(),
         folder: toolkit.root().to_owned(),
     };
@@ -142,6 +143,8 @@ pub(super) struct Order<'a> {
     pub(super) manifest: PathBuf,
     /// The packages.
     pub(super) packages: Vec<String>,
+    /// Their only features; `None` for the default ones.
+    pub(super) features: Option<&'a [String]>,
     /// The target folder.
     pub(super) target: PathBuf,
     /// The folder to start in, the toolkit's: cargo, and the proxy in front of it, obey files in
@@ -219,6 +222,9 @@ impl Order<'_> {
         command.current_dir(&self.folder);
         for package in &self.packages {
             command.args(["-p", package]);
+        }
+        if let Some(features) = self.features {
+            command.args(["--no-default-features", "--features", &features.join(",")]);
         }
         command
     }

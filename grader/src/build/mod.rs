@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | [`backends`] | the builder of each kind of submission |
 //! | [`prebuilt`] | the libraries that submissions are linked to, built once by `cargo` |
+//! | [`features`] | the labs and libraries that an installed grader builds of them |
 //! | `extra_libraries` | libraries that a course adds to them |
 //! | `course` | compiles a course's own labs and tests, and links a judge with them |
 //! | `changes` | a course's scenarios and limits, applied to the suites |
@@ -30,6 +31,7 @@ mod code;
 mod course;
 pub(crate) mod exploration;
 mod extra_libraries;
+pub(crate) mod features;
 mod libraries;
 mod list;
 mod locks;
@@ -57,7 +59,7 @@ use protocol::{Catalogue, Isolation, SuiteInfo, harmless};
 use runner::{Judge, Program};
 use sha2::{Digest, Sha256};
 
-use crate::exit::{Result, SETUP, Stop};
+use crate::exit::{Result, SETUP, Stop, USAGE};
 use crate::machine;
 use crate::package::{NoPackage, Package};
 use crate::plan::command::Servers;
@@ -65,7 +67,7 @@ use crate::plan::submission::Source;
 use crate::plan::{Base, embedded};
 use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
-use backends::Tools;
+use backends::{Builder, Tools};
 use prebuilt::{BuildFor, Prebuilt};
 use rust::{Programs, RustBuilder};
 use servers::Ready;
@@ -131,17 +133,47 @@ fn with_exploration(mut catalogue: Catalogue) -> Catalogue {
 /// Builds the submission, unless a harness is given, and asks it for its tests. If that fails in a
 /// way that points at the machine, a [trial] decides who is to blame.
 pub(crate) fn harness(source: &Source, base: &Base, interrupt: &Interrupt) -> Result<Harness> {
-    harness_for(source, Needs::all(Isolation::Full), base, interrupt)
+    harness_with(source, Needs::all(Isolation::Full), base, interrupt, |_| true)
 }
 
-/// Like [`harness`], for the runs that `needs` names.
+/// Like [`harness`], for the runs that `needs` names, and with the suites of all labs.
 pub(crate) fn harness_for(
     source: &Source,
     needs: Needs<'_>,
     base: &Base,
     interrupt: &Interrupt,
 ) -> Result<Harness> {
-    let tools = Tools::new(base, interrupt);
+    build_or_blame(Tools::new(base, interrupt), source, needs)
+}
+
+/// Like [`harness_for`], but an installed grader builds only the labs of `source`, if their
+/// catalogue `is_enough` for the command.
+pub(crate) fn harness_with(
+    source: &Source,
+    needs: Needs<'_>,
+    base: &Base,
+    interrupt: &Interrupt,
+    is_enough: impl Fn(&Catalogue) -> bool,
+) -> Result<Harness> {
+    let settings = &base.settings.build;
+    if let Some(wanted) = features::wanted(source, settings)
+        && let toolkit = base.toolkit()?
+        && toolkit.is_embedded
+    {
+        let prebuilt = Prebuilt::build(BuildFor::One(&wanted), &toolkit, settings, interrupt)?;
+        let builder = RustBuilder::quiet(&toolkit, &prebuilt, base, settings, interrupt);
+        let shared = Some(&Builder::Rust(RustBuilder { shows: true, ..builder }));
+        match build_or_blame(Tools { base, interrupt, shared }, source, needs) {
+            Ok(harness) if !is_enough(&harness.catalogue) => {}
+            // The course's settings may name another lab's suite.
+            Err(stop) if stop.code == USAGE => {}
+            built => return built,
+        }
+    }
+    harness_for(source, needs, base, interrupt)
+}
+
+fn build_or_blame(tools: Tools<'_>, source: &Source, needs: Needs<'_>) -> Result<Harness> {
     tools.build(source, needs).map_err(|stop| {
         if !trial::is_suspect(&stop, source) {
             return stop;
@@ -174,7 +206,10 @@ pub(crate) fn look(
     base: &Base,
     interrupt: &Interrupt,
 ) -> Result<style::Findings> {
-    with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| builder.look(package))
+    let wanted = features::wanted(&Source::Package(package.clone()), &base.settings.build);
+    with_builder(BuildFor::One(&wanted.unwrap_or_default()), base, interrupt, |builder| {
+        builder.look(package)
+    })
 }
 
 /// Does something for which the suites must be built.

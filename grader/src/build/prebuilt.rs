@@ -17,6 +17,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::cargo::{Artifact, Built, Order};
 use super::course::{self, Tools};
 use super::extra_libraries;
+use super::features::{Choice, Wanted};
 use super::libraries::{gather, lend};
 use super::manifest::{Dependency, Manifest, Refusal};
 use crate::exit::{Result, SETUP, Stop};
@@ -82,6 +83,8 @@ pub(crate) enum BuildFor<'a> {
     /// Those of submissions, which may depend on many libraries. Those of an audit may also depend
     /// on these packages of the toolkit.
     Submissions(&'a [String]),
+    /// That of one submission, which needs at most these features.
+    One(&'a Wanted),
     /// That of the reference solutions. Somebody who only tries the toolkit waits for no more than
     /// this.
     Reference,
@@ -128,43 +131,13 @@ impl Prebuilt {
     ) -> Result<Self> {
         let start = Instant::now();
         let compiler = compiler(toolkit)?;
-        let (first, own): (_, &[String]) = match whose {
-            BuildFor::Submissions(own) => (SUBMISSION_DEPS, own),
-            BuildFor::Reference => (REFERENCE, &[]),
-        };
-        let needs_all = whose != BuildFor::Reference || !settings.labs.is_empty();
-        let (more, members) = match extra_libraries::in_workspace(toolkit, settings) {
-            _ if !needs_all => (None, Vec::new()),
-            Some(members) => (None, members),
-            None => (Some(extra_libraries::write(toolkit, settings, own)?), Vec::new()),
-        };
-        let own = [own, &members].concat();
-        let manifest = more.clone().unwrap_or_else(|| toolkit.root().join(Manifest::FILE));
-        let mut packages = vec![first, HARNESS];
-        packages.extend((needs_all && first != SUBMISSION_DEPS).then_some(SUBMISSION_DEPS));
-        packages.extend(more.is_some().then_some(extra_libraries::NAME));
-        packages.extend(own.iter().map(String::as_str));
-        let order = Order {
-            what: "the suites",
-            manifest: manifest.clone(),
-            packages: packages.iter().map(|&name| name.to_owned()).collect(),
-            target: toolkit.target(),
-            folder: toolkit.root().to_owned(),
-        };
-        let built =
-            order.bring_up_to_date(&compiler.tool("rustc"), interrupt, |why| match more {
-                None => machine::fault("the toolkit does not build", why),
-                Some(_) => Stop::usage(format!(
-                    "what grader.toml adds in [build.dependencies] does not build: {why}"
-                )),
-            })?;
+        let (built, lock, own) = run_cargo(whose, toolkit, &compiler, settings, interrupt)?;
         let file = |package: &str| built.find(package, None).map(|library| library.file.clone());
         let missing = |what| Stop::new(SETUP, format!("cargo built no `{what}` in the toolkit"));
         let node = file(NODE).ok_or_else(|| missing(NODE))?;
         let mut harness = file(HARNESS).ok_or_else(|| missing(HARNESS))?;
         let mut judge = built.executable(JUDGE).ok_or_else(|| missing(JUDGE))?.to_owned();
         let toolkit_judge = judge.clone();
-        let lock = Lock::read(&manifest.with_file_name("Cargo.lock"))?;
         let mut libraries = lock.dependencies_of(SUBMISSION_DEPS, &built);
         libraries.extend(lock.dependencies_of(extra_libraries::NAME, &built));
         libraries.extend(own.iter().filter_map(|package| lock.library(package, &built)));
@@ -259,7 +232,10 @@ impl Prebuilt {
         let Dependency { package, line, .. } = dependency;
         let refuse = |why| Refusal { file: Manifest::FILE.into(), line: Some(*line), why };
         let Some(library) = self.libraries.get(package) else {
-            let names: Vec<&str> = self.libraries.keys().map(String::as_str).collect();
+            let built = self.libraries.keys().map(String::as_str);
+            let names: BTreeSet<&str> =
+                built.chain(self.lock.names_below(SUBMISSION_DEPS)).collect();
+            let names = Vec::from_iter(names);
             if package.ends_with("-api") && dependency.origin == Some("path") {
                 let remedy = "if it is a course's own lab, name that grader.toml with --config";
                 return Err(refuse(format!("no lab has the API `{package}`; {remedy}")));
@@ -301,6 +277,55 @@ impl Prebuilt {
             ))),
         }
     }
+}
+
+/// Lets cargo build the libraries. Returns them, their lock file, and the toolkit's further
+/// packages that submissions may depend on.
+fn run_cargo(
+    whose: BuildFor<'_>,
+    toolkit: &Toolkit,
+    compiler: &Compiler,
+    settings: &BuildSettings,
+    interrupt: &Interrupt,
+) -> Result<(Built, Lock, Vec<String>)> {
+    let (first, own): (_, &[String]) = match whose {
+        BuildFor::Submissions(own) => (SUBMISSION_DEPS, own),
+        BuildFor::One(_) => (SUBMISSION_DEPS, &[]),
+        BuildFor::Reference => (REFERENCE, &[]),
+    };
+    let needs_all = whose != BuildFor::Reference || !settings.labs.is_empty();
+    let (more, members) = match extra_libraries::in_workspace(toolkit, settings) {
+        _ if !needs_all => (None, Vec::new()),
+        Some(members) => (None, members),
+        None => (Some(extra_libraries::write(toolkit, settings, own)?), Vec::new()),
+    };
+    let own = [own, &members].concat();
+    let manifest = more.clone().unwrap_or_else(|| toolkit.root().join(Manifest::FILE));
+    let mut packages = vec![first, HARNESS];
+    packages.extend((needs_all && first != SUBMISSION_DEPS).then_some(SUBMISSION_DEPS));
+    packages.extend(more.is_some().then_some(extra_libraries::NAME));
+    packages.extend(own.iter().map(String::as_str));
+    let wanted = match whose {
+        BuildFor::One(wanted) if settings.dependencies.is_empty() => Some(wanted),
+        _ => None,
+    };
+    let choice = toolkit.is_embedded.then(|| Choice::new(wanted, toolkit, interrupt).ok());
+    let choice = choice.flatten().unwrap_or_default();
+    let order = Order {
+        what: "the suites",
+        manifest: manifest.clone(),
+        packages: packages.iter().map(|&name| name.to_owned()).collect(),
+        features: choice.features.as_deref(),
+        target: toolkit.target(),
+        folder: toolkit.root().to_owned(),
+    };
+    let built = order.bring_up_to_date(&compiler.tool("rustc"), interrupt, |why| match more {
+        None => machine::fault("the toolkit does not build", why),
+        Some(_) => Stop::usage(format!(
+            "what grader.toml adds in [build.dependencies] does not build: {why}"
+        )),
+    })?;
+    Ok((built, Lock::read(&manifest.with_file_name("Cargo.lock"))?, own))
 }
 
 /// Asks for the toolchain that cargo uses in the toolkit.
@@ -348,6 +373,12 @@ impl Lock {
             |why: String| Stop::new(SETUP, format!("cannot read {}: {why}", file.display()));
         let text = std::fs::read_to_string(file).map_err(|error| failed(error.to_string()))?;
         toml::from_str(&text).map_err(|error| failed(error.message().to_owned()))
+    }
+
+    /// The names of all dependencies of `package`, built or not.
+    fn names_below(&self, package: &str) -> impl Iterator<Item = &str> {
+        let locked = self.package.iter().filter(move |locked| locked.name == package);
+        locked.flat_map(|locked| &locked.dependencies).filter_map(|it| it.split(' ').next())
     }
 
     /// Dependencies of `package`, as far as they were built.

@@ -251,6 +251,9 @@ pub(crate) enum Command {
     Completions(CompletionsArgs),
     /// Write manual pages
     Man(ManArgs),
+    /// Build the program that a package's `cargo test` runs, and print its path
+    #[command(hide = true)]
+    TestProgram(LinkArgs),
 }
 
 impl Command {
@@ -269,6 +272,7 @@ impl Command {
             | Self::Show(_)
             | Self::Linearizable(_)
             | Self::Docs(_)
+            | Self::TestProgram(_)
             | Self::Doctor
             | Self::Go(_)
             | Self::Completions(_)

@@ -5,8 +5,8 @@ use std::process::{Command, Stdio};
 use std::{env, fs, io};
 
 use crate::build::prebuilt::{BuildFor, Prebuilt};
-use crate::build::rustdoc;
-use crate::cli::DocsArgs;
+use crate::build::{features, rustdoc};
+use crate::cli::{DOCUMENTED, DocsArgs};
 use crate::exit::{PASSED, Result, Stop, WRITE_FAILED};
 use crate::plan::Base;
 use crate::settings::BuildSettings;
@@ -25,7 +25,8 @@ pub(crate) fn docs(args: &DocsArgs, base: &Base) -> Result<u8> {
     let (toolkit, interrupt) = (base.toolkit()?, Interrupt::listen()?);
     // Without the course's crates: their author needs these pages most when they do not compile.
     let settings = BuildSettings::default();
-    let prebuilt = Prebuilt::build(BuildFor::Submissions(&[]), &toolkit, &settings, &interrupt)?;
+    let wanted = features::named_in(&DOCUMENTED.join(" "));
+    let prebuilt = Prebuilt::build(BuildFor::One(&wanted), &toolkit, &settings, &interrupt)?;
     let pages = rustdoc::pages(&toolkit, &prebuilt, &interrupt)?;
     let page = args.out.as_ref().unwrap_or(&pages).join(args.name.replace('-', "_"));
     let page = page.join("index.html");

@@ -33,8 +33,10 @@ pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
     let json = plan.json.as_deref().map(Writer::open).transpose().map_err(exit::write_failed)?;
     let screen = Screen::beside(json.as_ref());
     let interrupt = Interrupt::listen()?;
-    let harness =
-        build::harness_for(&plan.source, build::Needs::all(plan.isolation), base, &interrupt)?;
+    let needs = build::Needs::all(plan.isolation);
+    let harness = build::harness_with(&plan.source, needs, base, &interrupt, |all| {
+        all.suites.iter().any(|suite| plan.search.lab.has(suite))
+    })?;
     build::exploration::check(plan.search.lab, &harness.catalogue)?;
     if plan.no_run {
         return Ok(PASSED);

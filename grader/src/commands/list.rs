@@ -25,10 +25,16 @@ pub(crate) fn list(args: ListArgs, base: &Base) -> Result<u8> {
     let source = source(&args.submission, base)?;
     let selection = Selection { names: args.names, ..Selection::new(args.suites, None)? };
     let interrupt = &Interrupt::listen()?;
+    let marking = Marking::new(&base.settings)?;
+    let mut limits = LimitRules::new(Limits::default(), &base.settings);
+    limits.limit_suites(base.settings.suite_time_limit);
+    let check = |all: &Catalogue| marking.check(all).and(limits.check(all));
     let catalogue = match &source {
         Some(source) => {
             let needs = Needs { suites: &|_| Vec::new(), isolation: Isolation::Full };
-            let harness = build::harness_for(source, needs, base, interrupt)?;
+            let harness = build::harness_with(source, needs, base, interrupt, |all| {
+                selection.is_within(all) && check(all).is_ok()
+            })?;
             for note in &harness.notes {
                 terminal::tell(&format!("note: {}\n", harmless::line(note)));
             }
@@ -36,10 +42,7 @@ pub(crate) fn list(args: ListArgs, base: &Base) -> Result<u8> {
         }
         None => of_course(&args.submission, base, interrupt)?,
     };
-    Marking::new(&base.settings)?.check(&catalogue)?;
-    let mut limits = LimitRules::new(Limits::default(), &base.settings);
-    limits.limit_suites(base.settings.suite_time_limit);
-    limits.check(&catalogue)?;
+    check(&catalogue)?;
     let suites = selection.apply(&catalogue)?.into_iter().map(|suite| limits.in_force(suite));
     let catalogue = Catalogue { suites: suites.collect(), ..catalogue };
     let text = if args.json {

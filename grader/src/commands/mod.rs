@@ -21,6 +21,7 @@ mod replay;
 mod report;
 mod run;
 mod shell;
+mod test_program;
 mod watch;
 
 use crate::cli::{Cli, Command, GoCommand, MergeArgs, RunArgs};
@@ -65,6 +66,7 @@ pub(crate) fn carry_out(cli: Cli) -> Result<u8> {
         Command::Link(args) => link::link(&args, &base),
         Command::Watch(args) => watch::watch(&args, &base),
         Command::Docs(args) => docs::docs(&args, &base),
+        Command::TestProgram(args) => test_program::test_program(&args, base),
         Command::Doctor => doctor::doctor(&base),
         Command::Go(GoCommand::Install) => go::install(),
         Command::Go(GoCommand::Gradescope(args)) => go::gradescope(&args, &base),

@@ -43,13 +43,15 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     }
 
     let interrupt = Interrupt::listen()?;
-    let wanted = |all: &protocol::Catalogue| {
+    let wanted = |all: &protocol::Catalogue| -> Vec<String> {
         let found = find(all, args.test.as_deref().unwrap_or_default());
         found.into_iter().map(|(suite, _)| suite.id.clone()).collect()
     };
     isolation::check(world.isolation, &source)?;
     let needs = build::Needs { suites: &wanted, isolation: world.isolation };
-    let harness = build::harness_for(&source, needs, base, &interrupt)?.checking_determinism();
+    let has_test = |all: &protocol::Catalogue| args.scenario.is_some() || !wanted(all).is_empty();
+    let harness =
+        build::harness_with(&source, needs, base, &interrupt, has_test)?.checking_determinism();
     warn_of_missing_protections(&harness, world.clock);
     fix_addresses();
 

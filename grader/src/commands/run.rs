@@ -86,14 +86,7 @@ impl Call<'_> {
 
         // The runs of a shard are given points when they are merged.
         let is_graded = outputs.gives_points() || plan.part.is_some();
-        let build = if is_graded { build::harness_for_points } else { build::harness_for };
-        let needs = Needs {
-            suites: &|all| plan.tests.selection.ids(all),
-            isolation: plan.tests.world.isolation,
-        };
-        let mut harness = build(&plan.source, needs, base, &interrupt).map_err(|stop| {
-            if is_graded { autograder::blame(stop, &plan.source, base, &interrupt) } else { stop }
-        })?;
+        let mut harness = self.build(is_graded, &interrupt)?;
         if outputs.gives_points() {
             harness = harness.checking_determinism();
         }
@@ -134,6 +127,25 @@ impl Call<'_> {
         }
         self.deliver(&report, part, &harness, &interrupt)?;
         Ok(interrupt.signal().map_or_else(|| self.code(&report), exit::interrupted))
+    }
+
+    /// Builds the submission and its judge.
+    fn build(&self, is_graded: bool, interrupt: &Interrupt) -> Result<Harness> {
+        let Self { plan: Plan { source, tests, marking, .. }, base, .. } = *self;
+        let needs =
+            Needs { suites: &|all| tests.selection.ids(all), isolation: tests.world.isolation };
+        if is_graded {
+            return build::harness_for_points(source, needs, base, interrupt)
+                .map_err(|stop| autograder::blame(stop, source, base, interrupt));
+        }
+        // The points that there are must not depend on what happens to be built.
+        if marking.is_set {
+            return build::harness_for(source, needs, base, interrupt);
+        }
+        build::harness_with(source, needs, base, interrupt, |all| {
+            tests.selection.is_within(all)
+                && tests.world.limits.check(all).and(marking.check(all)).is_ok()
+        })
     }
 
     /// Finds out before anything is built whether points can be given, and the part be written.

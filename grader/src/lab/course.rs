@@ -19,6 +19,12 @@ pub(crate) struct Crate {
     pub(crate) is_api: bool,
 }
 
+/// Whether `folder` is a lab, or a student's package with a copy of a lab's crates.
+pub(crate) fn is_lab(folder: &Path) -> bool {
+    let has = |file: &str| folder.join(file).is_file();
+    has(FILE) || (has("api/Cargo.toml") && has("suite/Cargo.toml"))
+}
+
 /// The crates in `folder`, each before those that depend on it.
 pub(crate) fn crates(folder: &Path) -> Result<Vec<Crate>> {
     let read = |folder: PathBuf, is_api| {
@@ -34,7 +40,7 @@ pub(crate) fn crates(folder: &Path) -> Result<Vec<Crate>> {
         let is_api = is_api || flag.and_then(Value::as_bool) == Some(true);
         Ok(Crate { name: name.to_owned(), folder: folder.clone(), is_api })
     };
-    if folder.join(FILE).is_file() {
+    if is_lab(folder) {
         [read(folder.join("api"), true), read(folder.join("suite"), false)].into_iter().collect()
     } else {
         Ok(vec![read(folder.to_owned(), false)?])
@@ -53,6 +59,8 @@ pub(crate) fn is_library_with(folder: &Path, kind: &str) -> bool {
 pub(crate) fn files(folder: &Path) -> Result<Vec<(String, String)>> {
     let parts: &[&str] = if folder.join(FILE).is_file() {
         &[FILE, "api/Cargo.toml", "api/src", "suite/Cargo.toml", "suite/src", "starter"]
+    } else if is_lab(folder) {
+        &["api/Cargo.toml", "api/src", "suite/Cargo.toml", "suite/src"]
     } else {
         &["Cargo.toml", "src"]
     };

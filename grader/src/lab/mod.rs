@@ -273,11 +273,11 @@ pub(crate) fn toolkit_crate(name: &str) -> String {
 /// Other people's crates that a submission depends on, each as its line in `Cargo.toml`.
 const LIBRARIES: [(&str, &str); 6] = [
     ("csv", r#""1.4""#),
-    ("postcard", r#"{ version = "1.1", features = ["use-std"] }"#),
+    ("postcard", r#"{ version = "1.1", default-features = false, features = ["use-std"] }"#),
     ("rand", r#"{ version = "0.10.4", default-features = false, features = ["std"] }"#),
     ("serde", r#"{ version = "1.0", features = ["derive", "rc"] }"#),
     ("tempfile", r#""3.27""#),
-    ("tracing", r#""0.1.44""#),
+    ("tracing", r#"{ version = "0.1.44", default-features = false, features = ["std"] }"#),
 ];
 
 /// One lab, or several.
@@ -377,7 +377,14 @@ impl Labs {
             self.with_bases().flat_map(|lab| &lab.starter.crates).map(String::as_str).collect();
         let libraries = LIBRARIES.iter().filter(|(name, _)| names.remove(name));
         let libraries: Vec<_> = libraries.map(|(name, line)| format!("{name} = {line}")).collect();
-        let ours = names.into_iter().map(|name| format!("{name} = {}", toolkit_crate(name)));
+        let has_mapreduce = self.with_bases().any(|lab| lab.name == "mapreduce");
+        let ours = names.into_iter().map(|name| {
+            let line = format!("{name} = {}", toolkit_crate(name));
+            if name == "contracts" && !has_mapreduce {
+                return line.replace(" }", ", default-features = false }");
+            }
+            line
+        });
         ours.chain(libraries).collect()
     }
 }
@@ -411,9 +418,9 @@ mod tests {
     #[test]
     fn the_toolkits_crates_come_first() {
         let expected = [
-            r#"contracts = { path = "toolkit/engine/contracts" }"#,
+            r#"contracts = { path = "toolkit/engine/contracts", default-features = false }"#,
             r#"labrt = { path = "toolkit/engine/labrt" }"#,
-            r#"tracing = "0.1.44""#,
+            r#"tracing = { version = "0.1.44", default-features = false, features = ["std"] }"#,
         ];
         assert_eq!(Labs::named("bank").expect("a lab").dependencies(), expected);
     }

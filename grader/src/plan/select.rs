@@ -98,6 +98,12 @@ impl Selection {
         if suites.is_empty() { Err(meant.nothing(catalogue)) } else { Ok(suites) }
     }
 
+    /// Whether `catalogue` has tests for each name, so that no other lab needs to be built.
+    pub(crate) fn is_within(&self, catalogue: &Catalogue) -> bool {
+        self.check_suites(catalogue).and_then(|()| self.check_names(catalogue)).is_ok()
+            && !self.select(catalogue).is_empty()
+    }
+
     /// The ids of the selected suites. What is wrong with the selection shows when it is applied.
     pub(crate) fn ids(&self, catalogue: &Catalogue) -> Vec<String> {
         let suites = self.with_ids(catalogue).map(|meant| meant.select(catalogue));

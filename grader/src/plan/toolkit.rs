@@ -16,6 +16,8 @@ pub(crate) struct Toolkit {
     root: PathBuf,
     /// Where cargo builds unless it is told otherwise.
     target: PathBuf,
+    /// Whether it is the one inside this command.
+    pub(crate) is_embedded: bool,
 }
 
 impl Toolkit {
@@ -23,7 +25,7 @@ impl Toolkit {
     /// as it still stands there; an installed command brings its own.
     pub(crate) fn find(given: Option<&Path>) -> Result<Self> {
         match given.map(Path::to_owned).or_else(workspace_around) {
-            None => embedded::unpacked(),
+            None => Ok(Self { is_embedded: true, ..embedded::unpacked()? }),
             Some(root) => match root.canonicalize() {
                 Ok(found) if is_toolkit(&found) => {
                     let target = found.join("target");
@@ -45,12 +47,21 @@ impl Toolkit {
     /// command. A workspace also holds the reference solutions, which nobody should find behind a
     /// link in a new package.
     pub(crate) fn to_link(given: Option<&Path>) -> Result<Self> {
-        if given.is_some() { Self::find(given) } else { embedded::unpacked() }
+        if given.is_some() {
+            return Self::find(given);
+        }
+        let toolkit = embedded::unpacked()?;
+        if let Ok(command) = std::env::current_exe() {
+            // For the crate `labtest`, which looks in `PATH` without it.
+            let file = toolkit.root.join("grader.path");
+            let _ = files::write_if_changed(&file, command.as_os_str().as_encoded_bytes());
+        }
+        Ok(toolkit)
     }
 
     /// The toolkit in `root`, which builds in `target`.
     pub(crate) fn at(root: PathBuf, target: PathBuf) -> Self {
-        Self { root, target }
+        Self { root, target, is_embedded: false }
     }
 
     /// The toolkit's folder, absolute.

@@ -130,7 +130,7 @@ impl Draft<'_> {
             modules,
             calls => calls.map(String::as_str).collect::<Vec<&str>>(),
             dependencies => self.labs.dependencies(),
-            harness => toolkit_crate("harness"),
+            labtest => toolkit_crate("labtest"),
             suite => self.first_suite(),
             suites => self.suites(),
             own_suite => own_suite.map(|own| &*own.name),

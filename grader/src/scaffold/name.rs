@@ -16,7 +16,7 @@ const CRATES: &str = "bank_api bank_suite confine contracts grader harness input
                       kv_api kv_suite labapi labkit labrpc labrt linearizability mapreduce_api \
                       mapreduce_suite node protocol raft_api raft_checkers raft_suite raft_trace \
                       reports runner scenario shared_features style submission submission_deps \
-                      weather_api weather_suite";
+                      labtest weather_api weather_suite";
 
 /// The name of the package in the folder `path`: the one given, or else made of the folder's.
 ///

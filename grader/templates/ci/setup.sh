@@ -38,10 +38,12 @@ rm -rf /var/lib/apt/lists/*
 mkdir -p "$root/toolkit"
 tar xzf "$root/source/toolkit.tar.gz" -C "$root/toolkit"
 grader=$root/toolkit/target/release/grader
+# This build is made once, for all submissions.
+install -D "$root/toolkit/grader/build/optimized.toml" "$root/toolkit/.cargo/config.toml"
 {% if go %}
 # What the grader is built from would stay in the image, too.
 build=$(mktemp -d)
-cargo build --release --target-dir "$build" \
+cargo build --release --target-dir "$build" --config "$root/toolkit/.cargo/config.toml" \
     --manifest-path "$root/toolkit/Cargo.toml" --package grader
 install -D "$build/release/grader" "$grader"
 rm -rf "$build"

@@ -2,8 +2,8 @@
 
 fn main() -> std::process::ExitCode {
 {% if own_suite %}
-    harness::main_with(&[{{ own_library }}::LAB], {{ library }}::submission)
+    labtest::main_with(&[{{ own_library }}::LAB], {{ library }}::submission)
 {% else %}
-    harness::main({{ library }}::submission)
+    labtest::main({{ library }}::submission)
 {% endif %}
 }

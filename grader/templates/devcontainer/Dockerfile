@@ -10,4 +10,4 @@ RUN {{ install }}
 ADD toolkit.tar.gz /tmp/toolkit/
 RUN cargo install --path /tmp/toolkit/grader && rm -rf /tmp/toolkit
 # Compiles the suites now, so that the first `grader run` takes seconds.
-RUN grader new raft /tmp/warm && grader list -S /tmp/warm && rm -rf /tmp/warm
+RUN cd "$(mktemp -d)" && grader list

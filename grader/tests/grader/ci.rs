@@ -74,6 +74,8 @@ fn an_autograder_is_set_up_where_rust_is_old_and_its_installer_no_package() {
         calls.contains("cargo clean --release --target-dir target --package grader\n"),
         "{calls}"
     );
+    let config = crate::read(&dir.path("autograder/toolkit/.cargo/config.toml"));
+    assert!(config.contains("reports = { opt-level = 2 }"), "{config}");
     let tests = fs::read_to_string(dir.path("autograder/source/tests.txt")).expect("a file");
     assert_eq!(tests, "part1/election\n");
 }

@@ -14,6 +14,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         check("run_refuses_what_is_wrong", run_refuses_what_is_wrong),
         check("nextest_can_list", nextest_can_list),
         check("cargo_test_passes", cargo_test_passes),
+        check("cargo_test_takes_several_filters", cargo_test_takes_several_filters),
         check("cargo_test_fails_with_a_replay", cargo_test_fails),
         check("cargo_test_is_not_fooled", cargo_test_is_not_fooled),
         check("a_long_test_runs_for_those_who_name_one", a_long_test_runs_for_those_who_name_one),
@@ -78,11 +79,19 @@ fn nextest_can_list() {
     let (out, _) = text(&harness(&["--list", "--format", "terse"], &[]));
     assert_eq!(out.lines().next(), Some("tiny/passes::TestTiny: test"));
     assert!(out.lines().all(|line| line.ends_with(": test")), "{out}");
+    assert!(!out.contains("other/"), "{out}");
+}
+
+fn cargo_test_takes_several_filters() {
+    let words = ["tiny/passes", "--skip", "fails", "takes-long", "tiny/fails"];
+    let (out, err) = text(&harness(&words, &[]));
+    assert!(out.contains("2 passed; 0 failed") && !out.contains(" 0 filtered"), "{out}");
+    assert!(err.lines().all(|line| line.contains("warning") || line.starts_with("note")), "{err}");
 }
 
 fn cargo_test_passes() {
     for filter in ["tiny/passes", "tiny/passes::TestTiny"] {
-        let output = harness(&["--exact", filter], &[("LAB_SEED", "3")]);
+        let output = harness(&["--exact", filter, "--no-capture"], &[("LAB_SEED", "3")]);
         let (out, err) = text(&output);
         assert!(output.status.success() && out.contains("1 passed"), "{output:?}");
         assert!(err.contains("tiny/passes: seed 3, simulated clock"), "{err}");
@@ -130,7 +139,7 @@ fn not_implemented_is_ignored() {
 
 fn count_stops_at_a_failure() {
     let env = [("LAB_SEED", "3"), ("LAB_COUNT", "4")];
-    let (out, err) = text(&harness(&["--exact", "tiny/passes"], &env));
+    let (out, err) = text(&harness(&["--exact", "tiny/passes", "--show-output"], &env));
     assert!(out.contains("1 passed"), "{out}");
     assert!(err.contains("4 runs from seed 3"), "{err}");
     let figures = " s, 3 servers, 0 RPCs, 0 bytes, 12 commits\n";
