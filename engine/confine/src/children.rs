@@ -32,25 +32,39 @@ fn ours<T>(of: impl FnOnce(&mut HashSet<Pid>) -> T) -> T {
 
 /// A child that is registered until this is dropped. Wait for it before.
 #[derive(Debug)]
-pub struct Registered(Child);
+pub struct Registered {
+    child: Child,
+    _registration: Registration,
+}
 
 impl Deref for Registered {
     type Target = Child;
 
     fn deref(&self) -> &Child {
-        &self.0
+        &self.child
     }
 }
 
 impl DerefMut for Registered {
     fn deref_mut(&mut self) -> &mut Child {
-        &mut self.0
+        &mut self.child
     }
 }
 
-impl Drop for Registered {
+/// Keeps a child from being taken for an orphan, until this is dropped.
+#[derive(Debug)]
+pub struct Registration(Pid);
+
+impl Registration {
+    /// The child's id.
+    pub fn pid(&self) -> Pid {
+        self.0
+    }
+}
+
+impl Drop for Registration {
     fn drop(&mut self) {
-        ours(|ours| ours.remove(&Pid::from_child(&self.0)));
+        ours(|ours| ours.remove(&self.0));
     }
 }
 
@@ -59,10 +73,20 @@ impl Drop for Registered {
 /// # Errors
 /// Those of [`Command::spawn`].
 pub fn spawn(command: &mut Command) -> io::Result<Registered> {
+    let mut child = None;
+    let registration = register(|| Ok(Pid::from_child(child.insert(command.spawn()?))))?;
+    Ok(Registered { child: child.expect("it has started"), _registration: registration })
+}
+
+/// Like [`spawn`], for a child that `start` makes in any way.
+///
+/// # Errors
+/// Those of `start`.
+pub fn register(start: impl FnOnce() -> io::Result<Pid>) -> io::Result<Registration> {
     let _starting = STARTING.read().unwrap_or_else(PoisonError::into_inner);
-    let child = Registered(command.spawn()?);
-    ours(|ours| ours.insert(Pid::from_child(&child)));
-    Ok(child)
+    let pid = start()?;
+    ours(|ours| ours.insert(pid));
+    Ok(Registration(pid))
 }
 
 /// Starts a child, waits for its end, and gives what it wrote to its standard output.

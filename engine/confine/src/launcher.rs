@@ -51,6 +51,16 @@ pub fn obey(order: &str) {
     }
 }
 
+/// Like [`obey`], in a fork of a process that has obeyed the same order with
+/// [a fork server's rules](crate::Rules::for_fork_server). It gives up what only the server needs.
+pub fn obey_in_fork(order: &str) {
+    let order = read(order.as_bytes());
+    #[cfg(target_os = "linux")]
+    if let Err(why) = crate::linux::confine_fork(&order) {
+        refuse(&order, &why);
+    }
+}
+
 fn read(order: &[u8]) -> Order {
     serde_json::from_slice(order).unwrap_or_else(|error| {
         eprintln!("no order to confine a program: {error}");

@@ -97,6 +97,14 @@ const READ: [&str; 7] = [
 ];
 
 impl Rules {
+    /// Returns the rules for a process whose forks [take on](crate::obey_in_fork) these rules.
+    #[must_use]
+    pub fn for_fork_server(mut self) -> Self {
+        // Rights can only shrink, and each fork has another entry there.
+        self.read.push("/proc".into());
+        Self { processes: true, limits: Limits { cpu_s: None, ..self.limits }, ..self }
+    }
+
     /// Returns the rules that `program` needs to be started, and nothing else: access to its
     /// libraries.
     pub(crate) fn of_libraries(program: &Path) -> Self {

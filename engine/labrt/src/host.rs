@@ -46,6 +46,13 @@ pub fn start_guests<T>(start: impl FnOnce() -> T) -> T {
     started
 }
 
+/// Prepares the heap, and stacks for so many `threads`, in a process that has one thread. Its forks
+/// then need no system calls for them.
+pub fn prepare_memory(threads: usize) {
+    crate::os::memory::grow_heap_in_steps();
+    crate::sim::coroutine::prepare_stacks(threads);
+}
+
 /// Does `work` while nothing else in the world moves and no time passes on its clock. In there the
 /// clock, the locks and the sleep of the standard library are the system's, and nothing of labrt's
 /// may be called. In the real world it is just done.

@@ -3,8 +3,7 @@
 #![expect(clippy::missing_errors_doc, reason = "each fails when the template is gone")]
 
 use std::fs::File;
-use std::io::{self, IoSlice, Read, Write};
-use std::mem::MaybeUninit;
+use std::io::{self, Read, Write};
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::net::UnixStream;
 use std::process::{Child, Command, Stdio};
@@ -16,7 +15,6 @@ use labrt::host;
 use protocol::node::frame::Channel;
 use protocol::{Clock, NodeProgram, ROLE_MARKER};
 use rustix::fs::{OFlags, fcntl_setfl};
-use rustix::net::{SendAncillaryBuffer, SendAncillaryMessage, SendFlags, sendmsg};
 use rustix::pipe::{PipeFlags, pipe_with};
 
 use crate::output_reader::{OutputReader, Printed};
@@ -102,11 +100,7 @@ impl Spawner {
         fcntl_setfl(&printed, OFlags::NONBLOCK)?;
         let mut control = self.control();
         let descriptors = [their_from.as_fd(), their_to.as_fd(), log.as_fd()];
-        let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(3))];
-        let mut ancillary = SendAncillaryBuffer::new(&mut space);
-        ancillary.push(SendAncillaryMessage::ScmRights(&descriptors));
-        let words = [order::BEGIN, 0, 0, 0, 0];
-        sendmsg(&control.stream, &[IoSlice::new(&words)], &mut ancillary, SendFlags::NOSIGNAL)?;
+        confine::streams::send(&control.stream, &[order::BEGIN, 0, 0, 0, 0], descriptors)?;
         let life = Life(control.begun);
         control.begun += 1;
         Ok((life, File::from(our_from), File::from(our_to), Printed::new(File::from(printed))))

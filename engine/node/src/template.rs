@@ -12,16 +12,14 @@
 
 use std::error::Error;
 use std::fs::File;
-use std::io::{self, IoSliceMut, Write};
-use std::mem::MaybeUninit;
-use std::os::fd::{AsFd, OwnedFd};
+use std::io::{self, Write};
+use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::process::ExitCode;
 
 use labrt::exit_now;
 use labrt::guest::Watch;
 use rustix::fs::{Mode, OFlags, open};
-use rustix::net::{RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, recvmsg};
 use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
 use rustix::stdio::{dup2_stderr, dup2_stdin, dup2_stdout};
 
@@ -97,6 +95,31 @@ pub fn serve(
     ExitCode::SUCCESS
 }
 
+/// Makes this process, which must have one thread, a judge's fork server on `control`. It returns
+/// only in each fork, which has its own standard streams and is a child of this process's parent.
+///
+/// # Errors
+/// When the fork cannot take its streams.
+#[cfg(target_os = "linux")]
+pub fn fork_runs(control: UnixStream) -> io::Result<()> {
+    while let Ok(Some([input, output, log])) = confine::streams::receive(&control, &mut [0]) {
+        let (flags, none) = (libc::c_long::from(libc::CLONE_PARENT | libc::SIGCHLD), 0_usize);
+        // SAFETY: without a new stack this is `fork`, and with one thread no lock is held. The C
+        // library keeps the old id for the first thread, which no other thread signals or joins.
+        let fork = unsafe { libc::syscall(libc::SYS_clone, flags, none, none, none, none) } as i32;
+        if fork == 0 {
+            dup2_stdin(input)?;
+            dup2_stdout(output)?;
+            return Ok(dup2_stderr(log)?);
+        }
+        drop((input, output, log));
+        if (&control).write_all(&fork.to_le_bytes()).is_err() {
+            break;
+        }
+    }
+    leave()
+}
+
 /// Gives this life standard streams of its own. Those of the template are the same ones for all
 /// lives: a flag that one sets on them another would see.
 fn take_streams(log: OwnedFd) -> io::Result<()> {
@@ -155,22 +178,7 @@ struct Order {
 /// Returns the next order; none when the judge has gone.
 fn receive(control: &UnixStream) -> Option<Order> {
     let mut order = [0; order::BYTES];
-    let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(3))];
-    let mut ancillary = RecvAncillaryBuffer::new(&mut space);
-    let mut read = 0;
-    while read < order.len() {
-        let mut parts = [IoSliceMut::new(&mut order[read..])];
-        match recvmsg(control.as_fd(), &mut parts, &mut ancillary, RecvFlags::CMSG_CLOEXEC) {
-            Ok(message) if message.bytes > 0 => read += message.bytes,
-            Err(rustix::io::Errno::INTR) => {}
-            Ok(_) | Err(_) => return None,
-        }
-    }
-    let descriptors = ancillary.drain().filter_map(|message| match message {
-        RecvAncillaryMessage::ScmRights(descriptors) => Some(descriptors),
-        _ => None,
-    });
-    let streams = descriptors.flatten().collect::<Vec<_>>().try_into().ok();
+    let streams = confine::streams::receive(control, &mut order).ok()?;
     let [what, number @ ..] = order;
     Some(Order { what, number: u32::from_le_bytes(number) as usize, streams })
 }

@@ -5,13 +5,14 @@ use std::ffi::OsString;
 use std::io;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::sync::Arc;
 
 use confine::{Job, Rules, Sandbox, Seal};
 use protocol::{Locks, NodeCommand, NodeProgram};
 
 use crate::Observer;
+use crate::fork_server::ForkServers;
 
 /// A harness binary without a submission.
 #[derive(Clone, Debug)]
@@ -59,6 +60,8 @@ pub struct Program {
     pub starts: Option<Vec<PathBuf>>,
     /// What checks its runs and writes their traces, where a course's own tests make them.
     pub observer: Option<Arc<dyn Observer>>,
+    /// The processes from which its runs are forked, where its judge obeys.
+    pub fork_servers: ForkServers,
 }
 
 /// A course's changes to one test.
@@ -86,6 +89,7 @@ impl Program {
             network: false,
             starts: None,
             observer: None,
+            fork_servers: ForkServers::default(),
         }
     }
 
@@ -109,8 +113,8 @@ impl Program {
     }
 
     /// A job for one run; none where runs are not confined.
-    pub(crate) fn job(&self) -> io::Result<Option<Job>> {
-        self.sandbox.as_ref().map(Sandbox::job).transpose()
+    pub(crate) fn job(&self) -> io::Result<Option<Arc<Job>>> {
+        self.sandbox.as_ref().map(|it| it.job().map(Arc::new)).transpose()
     }
 
     /// The same as host of a submission's processes.
@@ -130,8 +134,8 @@ impl Program {
         Ok(Some(NodeCommand { seal: seal.transpose()?.unwrap_or_default(), ..command.clone() }))
     }
 
-    /// The command that starts a run: in a process group of its own, all three standard streams
-    /// piped. The order that comes along, if any, belongs into its request.
+    /// The command that starts a run: in a process group of its own. The order that comes along,
+    /// if any, belongs into its request.
     pub(crate) fn command(&self, job: Option<&Job>, rules: &Rules) -> (Command, Option<String>) {
         let obeys = self.judge.as_ref().is_some_and(|judge| judge.obeys);
         let program = self.judge.as_ref().map_or(&self.path, |judge| &judge.path);
@@ -144,12 +148,7 @@ impl Program {
                 (command, None)
             }
         };
-        command
-            .args(&self.args)
-            .process_group(0)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped());
+        command.args(&self.args).process_group(0);
         (command, order)
     }
 }

@@ -45,7 +45,7 @@ const BACKLOG: &str = "/proc/sys/net/core/somaxconn";
 const KEPT: [&str; 1] = ["RUST_BACKTRACE"];
 
 /// Places where a run may leave something.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Places<'a> {
     /// The run's folder for temporary files, if it has one.
     pub(crate) scratch: Option<&'a Path>,

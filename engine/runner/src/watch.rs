@@ -3,18 +3,18 @@
 //! The end of the process is what counts, not the end of its pipes: a grandchild may hold those
 //! open for ever, and the process may close them early.
 
-use std::io::{self, Read};
+use std::io::{self, PipeReader, Read};
 use std::os::fd::{AsFd, OwnedFd};
 use std::process::ExitStatus;
 use std::time::{Duration, Instant};
 
-use confine::children::Registered;
 use protocol::{MAX_RECORD_BYTES, harmless};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, waitid};
 
 use crate::live::Live;
+use crate::process::Process;
 use crate::usage::{Excess, Meter};
 use crate::{Allowance, CancelToken, Log};
 
@@ -57,13 +57,13 @@ pub(crate) struct Finished {
 /// Limits what the kernel grants `child`: CPU time, and no core dumps. Of the process itself this
 /// asks nothing, so it cannot refuse.
 #[cfg(target_os = "linux")]
-pub(crate) fn limit(child: &Registered, allowance: &Allowance) {
+pub(crate) fn limit(child: &Process, allowance: &Allowance) {
     use rustix::process::{Resource, Rlimit, prlimit};
 
     let limit = |resource, soft, hard| {
         let limit = Rlimit { current: Some(soft), maximum: Some(hard) };
         // It fails only for a process that has ended.
-        let _ = prlimit(Some(pid(child)), resource, limit);
+        let _ = prlimit(Some(child.pid()), resource, limit);
     };
     limit(Resource::Core, 0, 0);
     if let Some(cpu) = allowance.cpu {
@@ -76,22 +76,17 @@ pub(crate) fn limit(child: &Registered, allowance: &Allowance) {
 
 /// Elsewhere the limits of the wall have to do.
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn limit(_child: &Registered, _allowance: &Allowance) {}
-
-/// The process id of `child`.
-pub(crate) fn pid(child: &Registered) -> Pid {
-    Pid::from_child(child)
-}
+pub(crate) fn limit(_child: &Process, _allowance: &Allowance) {}
 
 /// Waits for the end of `child`, or ends it with its whole process group when its time is up,
 /// `meter` finds that it uses too much, or `cancel` says so.
 pub(crate) fn watch(
-    mut child: Registered,
+    mut child: Process,
     allowance: &Allowance,
     meter: &Meter<'_>,
     cancel: &CancelToken,
 ) -> io::Result<Finished> {
-    let pid = pid(&child);
+    let pid = child.pid();
     let end = end_of(pid);
     let mut log = Log::new(allowance.log_bytes);
     let mut output = Vec::new();
@@ -183,24 +178,18 @@ fn wait(left: Duration, end: Option<&OwnedFd>, stdout: &Pipe, stderr: &Pipe, can
 
 /// Our end of one of the process's pipes; reading it never blocks.
 struct Pipe {
-    open: Option<Box<dyn ReadFd>>,
+    open: Option<PipeReader>,
     buffer: Vec<u8>,
 }
-
-trait ReadFd: Read + AsFd {}
-impl<T: Read + AsFd> ReadFd for T {}
 
 impl Pipe {
     const PIECE_BYTES: usize = 64 << 10;
 
-    fn new(pipe: Option<impl ReadFd + 'static>) -> Self {
+    fn new(pipe: Option<PipeReader>) -> Self {
         let open = pipe.filter(|pipe| {
             fcntl_getfl(pipe).and_then(|flags| fcntl_setfl(pipe, flags | OFlags::NONBLOCK)).is_ok()
         });
-        Self {
-            open: open.map(|pipe| Box::new(pipe) as Box<dyn ReadFd>),
-            buffer: vec![0; Self::PIECE_BYTES],
-        }
+        Self { open, buffer: vec![0; Self::PIECE_BYTES] }
     }
 
     fn fd(&self) -> Option<std::os::fd::BorrowedFd<'_>> {

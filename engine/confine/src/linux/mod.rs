@@ -53,8 +53,7 @@ pub(crate) fn confine(order: &Order) -> Result<(), Error> {
     if let Some(folder) = &order.rules.temp {
         temp::take_own(folder, &order.rules, order.id.is_some())?;
     }
-    let stays_root = order.id.is_none() && geteuid().is_root();
-    let entry = if stays_root { ENTRY_OF_ROOT } else { ENTRY };
+    let entry = entry_of(order);
     let files = order.landlock.then(|| landlock::prepare(&order.rules, entry)).transpose()?;
     identity::take(order.id)?;
     end_with(order.parent)?;
@@ -65,6 +64,24 @@ pub(crate) fn confine(order: &Order) -> Result<(), Error> {
         seccomp::enforce(&Caller::new(order))?;
     }
     Ok(())
+}
+
+/// Confines the fork of a fork server as `order` says. It has the server's user and filters.
+pub(crate) fn confine_fork(order: &Order) -> Result<(), Error> {
+    limits::set(&order.rules.limits)?;
+    end_with(order.parent)?;
+    if order.landlock {
+        landlock::enforce(landlock::prepare(&order.rules, entry_of(order))?)?;
+    }
+    if order.seccomp && !order.rules.processes {
+        seccomp::enforce_on_fork(&Caller::new(order))?;
+    }
+    Ok(())
+}
+
+fn entry_of(order: &Order) -> &'static [&'static str] {
+    let stays_root = order.id.is_none() && geteuid().is_root();
+    if stays_root { ENTRY_OF_ROOT } else { ENTRY }
 }
 
 /// Makes the kernel end this process when the one that gave the order ends. A change of user undoes

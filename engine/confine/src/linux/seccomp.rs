@@ -95,12 +95,21 @@ pub(super) fn enforce(caller: &Caller) -> Result<(), Error> {
     Ok(())
 }
 
-fn filters(caller: &Caller) -> Result<[BpfProgram; 2], seccompiler::BackendError> {
+/// Adds to the filters of a fork server what its fork `caller` may not do.
+pub(super) fn enforce_on_fork(caller: &Caller) -> Result<(), Error> {
+    let filter = by_arguments(syscalls::of_fork(caller)).map_err(|it| Error::Seccomp(it.into()))?;
+    apply_filter(&filter).map_err(|error| Error::Seccomp(error.into()))
+}
+
+fn by_arguments(conditions: syscalls::Conditions) -> Result<BpfProgram, seccompiler::BackendError> {
     let target: TargetArch = std::env::consts::ARCH.try_into()?;
     let refused = SeccompAction::Errno(libc::EPERM.cast_unsigned());
-    let conditions = syscalls::conditions(caller);
-    let by_arguments = SeccompFilter::new(conditions, SeccompAction::Allow, refused, target)?;
-    let mut filters = [by_number(&syscalls::treatments(caller)), by_arguments.try_into()?];
+    SeccompFilter::new(conditions, SeccompAction::Allow, refused, target)?.try_into()
+}
+
+fn filters(caller: &Caller) -> Result<[BpfProgram; 2], seccompiler::BackendError> {
+    let mut filters =
+        [by_number(&syscalls::treatments(caller)), by_arguments(syscalls::conditions(caller))?];
     if caller.only_computes {
         // The first one lets no other be installed.
         filters.reverse();

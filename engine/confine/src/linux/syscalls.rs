@@ -364,6 +364,15 @@ pub(super) fn conditions(caller: &Caller) -> Conditions {
     calls
 }
 
+/// The calls that a fork server may make, and its fork `caller` may not.
+pub(super) fn of_fork(caller: &Caller) -> Conditions {
+    let mut calls = processes(caller);
+    // Without a rule, a call is always refused.
+    calls.extend(FORKS.iter().map(|call| (*call, Vec::new())));
+    calls.insert(libc::SYS_prlimit64, vec![all([is_not(0, 0)])]);
+    calls
+}
+
 /// Those that a process may make for itself only.
 fn for_others(caller: &Caller) -> Conditions {
     let of_other = || vec![all([is_not(0, 0)])];

@@ -1,7 +1,8 @@
 //! The same test and seed give the same run, whoever starts it and whatever is looked at.
 
 use libtest_mimic::Trial;
-use protocol::{Record, Request};
+use protocol::{Clock, Locks, Record, Request};
+use runner::{Allowance, CancelToken, Judge, Program, run_once};
 
 use crate::check;
 use crate::processes::{harness, request, run, text};
@@ -9,6 +10,7 @@ use crate::processes::{harness, request, run, text};
 pub(crate) fn trials() -> Vec<Trial> {
     vec![
         check("two_processes_run_alike", two_processes_run_alike),
+        check("forks_run_like_a_new_process", forks_run_like_a_new_process),
         check("looking_changes_nothing", looking_changes_nothing),
         check("the_level_only_filters", the_level_only_filters),
         check("cargo_test_runs_alike", cargo_test_runs_alike),
@@ -36,6 +38,20 @@ fn two_processes_run_alike() {
     let other = drawn(&other);
     assert_ne!(once.0, other.0, "another seed gives another hash");
     assert_ne!(once.1, other.1, "another seed gives other draws");
+}
+
+fn forks_run_like_a_new_process() {
+    let path = std::env::current_exe().unwrap();
+    let judge = Judge { path: path.clone(), locks: Locks::default(), anew: false, obeys: true };
+    let program = Program { judge: Some(judge), ..Program::new(path) };
+    let (allowance, cancel) = (Allowance::for_test(Clock::Sim, 60.0), CancelToken::new().unwrap());
+    for _ in 0..3 {
+        // The server outlives the thread that has asked for it.
+        let run = || run_once(&program, &drawing(), &allowance, &cancel).record.unwrap();
+        let record = std::thread::scope(|scope| scope.spawn(run).join().unwrap());
+        assert_eq!((record.trace_hash, record.failure.unwrap().message), drawn(&drawing()));
+        assert_eq!(program.fork_servers.idle(), 1);
+    }
 }
 
 fn looking_changes_nothing() {

@@ -6,6 +6,7 @@
 //! | [`guest`] | the same for a guest, from another process |
 //! | `clocks` | takes the machine's clocks away from a process |
 //! | `processor` | processor time of threads and processes |
+//! | `memory` | stacks and heap, prepared once for many forks |
 //! | [`overflow`] | says so when a lab thread's stack overflows |
 //! | [`frames`] | where a call came from |
 //! | [`symbols`] | what the program's own debugging information says of an address |
@@ -21,6 +22,7 @@ mod frames;
 pub(crate) mod guest;
 #[cfg(target_os = "linux")]
 mod interpose;
+pub(crate) mod memory;
 pub(crate) mod overflow;
 pub(crate) mod places;
 mod processor;

@@ -241,3 +241,21 @@ fn who_is_sealed_asks_about_nobody_else() {
         assert_eq!(answer(&sealed, call, &[libc::AF_UNIX as u64]), REFUSE, "{call}");
     }
 }
+
+#[test]
+fn a_fork_may_do_no_more_than_a_process_that_was_executed() {
+    const SERVER: u32 = 4000;
+    let executed = filters(&caller()).unwrap();
+    let mut forked =
+        filters(&Caller { own: SERVER, processes: true, ..caller() }).unwrap().to_vec();
+    forked.push(by_arguments(syscalls::of_fork(&caller())).unwrap());
+    let flags = [libc::CLONE_THREAD, libc::CLONE_PARENT, libc::SIGCHLD].map(i32::cast_unsigned);
+    let architecture = own_architecture();
+    for call in 0..=i64::from(syscalls::LAST_KNOWN) {
+        for first in [0, 1, OWN, PARENT, SERVER, u32::MAX].into_iter().chain(flags) {
+            let data = shown(call, architecture, &[first.into()]);
+            let allows = |filters: &[BpfProgram]| filters.iter().all(|it| run(it, &data) == ALLOW);
+            assert!(allows(&executed) || !allows(&forked), "call {call} with {first}");
+        }
+    }
+}
