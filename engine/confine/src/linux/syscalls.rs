@@ -359,7 +359,8 @@ pub(super) fn conditions(caller: &Caller) -> Conditions {
         let until = |wait| all([masked(1, operation, wait), Argument(3, Qword, Ne, 0)]);
         calls.entry(libc::SYS_futex).or_default().extend(WAITS.map(until));
         // The rest depends on how much memory others use.
-        calls.insert(libc::SYS_madvise, vec![all([is_not(2, libc::MADV_DONTNEED as u64)])]);
+        let advice = [libc::MADV_DONTNEED as u64, MADV_GUARD_INSTALL];
+        calls.insert(libc::SYS_madvise, vec![all(advice.map(|it| is_not(2, it)))]);
     }
     calls
 }
@@ -456,6 +457,7 @@ fn telling() -> Conditions {
 
 /// Not in every list of names.
 const MAP_DROPPABLE: i32 = 8;
+const MADV_GUARD_INSTALL: u64 = 102;
 
 /// What a file remembers for its next reader; not in every list of names.
 const F_SET_RW_HINT: i32 = 1036;

@@ -2,6 +2,7 @@
 
 use std::io;
 use std::ops::Range;
+use std::sync::OnceLock;
 
 use corosensei::stack::{DefaultStack, Stack, StackPointer};
 
@@ -52,7 +53,8 @@ impl ThreadStack {
             let bottom = area.wrapping_byte_add(number * size);
             // SAFETY: the page is of the new area, which nobody uses yet.
             let is_guarded = unsafe {
-                libc::madvise(bottom, page, MADV_GUARD_INSTALL) == 0 && is_unreadable(bottom.cast())
+                libc::madvise(bottom, page, MADV_GUARD_INSTALL) == 0
+                    && *GUARDS_WORK.get_or_init(|| is_unreadable(bottom.cast()))
                     || libc::mprotect(bottom, page, libc::PROT_NONE) == 0
             };
             let start = StackPointer::new(bottom.expose_provenance()).filter(|_| is_guarded)?;
@@ -64,6 +66,8 @@ impl ThreadStack {
 
 /// Makes guard pages without splitting a mapping, which keeps a fork cheap. Linux 6.13 has it.
 const MADV_GUARD_INSTALL: libc::c_int = 102;
+
+static GUARDS_WORK: OnceLock<bool> = OnceLock::new();
 
 /// Whether the kernel refuses to read at `address`. Emulators accept advice that they ignore.
 fn is_unreadable(address: *const libc::c_char) -> bool {
