@@ -348,6 +348,13 @@ impl Context {
         self.with(|state| (state.tally.commits, state.tally.has_log) = (commits, true));
     }
 
+    /// Adds `commits` to the number of committed entries, for a test with several logs.
+    pub fn add_commits(&self, commits: u64) {
+        self.with(|State { tally, .. }| {
+            (tally.commits, tally.has_log) = (tally.commits + commits, true)
+        });
+    }
+
     /// Sets the function that reports on properties which are checked throughout the run, in place
     /// of an earlier one.
     ///

@@ -51,23 +51,8 @@ impl RaftCheckers {
     /// gets its own.
     ///
     /// A server gives its Raft only the group's part of its `peers`, and as `me` its place in that
-    /// part. Violations number the servers in the same way.
-    ///
-    /// ```
-    /// # use labkit::cluster::{Objects, Topology};
-    /// # use labkit::{Cluster, Context, Result};
-    /// # use raft_suite::RaftCheckers;
-    /// # fn test<C>(ctx: &Context) -> Result
-    /// # where C: labapi::Contract<Init = usize, Event = raft_api::Update> {
-    /// let topology = Topology::new().group("east", 3).group("west", 3);
-    /// let mut objects = Objects::<C>::new(|server| server, |_, _| Ok(()));
-    /// for group in ["east", "west"] {
-    ///     objects = RaftCheckers::for_group(ctx, &topology, group).watch(objects, |it| Some(it));
-    /// }
-    /// let cluster = Cluster::with_topology(ctx, &topology, || objects)?;
-    /// # Ok(())
-    /// # }
-    /// ```
+    /// part. Violations number the servers in the same way. The [crate's page](crate) has
+    /// an example.
     #[track_caller]
     pub fn for_group(ctx: &Context, topology: &Topology, group: &str) -> Self {
         Self::of(ctx, topology.members(group), Some(group))
@@ -75,7 +60,7 @@ impl RaftCheckers {
 
     fn of(ctx: &Context, servers: Range<ServerId>, group: Option<&str>) -> Self {
         let mut safety = Safety::new(ctx, servers.len(), true);
-        safety.group = group.map(|name| (name.to_owned(), servers.start));
+        safety.group = group.map(|name| (name.to_owned(), servers.clone()));
         let safety = Arc::new(safety);
         safety.note(Checkers::submissions_are_unseen);
         let observers = Arc::new(Observers::under_another_lab(safety, ctx.checkers()));

@@ -178,6 +178,7 @@ impl Applied {
             state.log.record(server, message.index, &message.command)
         };
         match recorded {
+            Ok(true) if self.observers.safety.group.is_some() => self.ctx.add_commits(1),
             Ok(true) => self.ctx.set_commits(message.index),
             Ok(false) => {}
             Err(mut violation) => {

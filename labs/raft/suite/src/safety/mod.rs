@@ -4,7 +4,7 @@
 mod inspections;
 
 use std::fmt;
-use std::ops::{DerefMut, RangeInclusive};
+use std::ops::{DerefMut, Range, RangeInclusive};
 
 use inspections::Inspections;
 use labkit::bookkeeping::Lock;
@@ -26,8 +26,8 @@ pub struct Safety {
     ctx: Context,
     checkers: Lock<Checkers>,
     inspections: Inspections,
-    /// The name and the first server of its group, if the cluster has other servers too.
-    pub(super) group: Option<(String, ServerId)>,
+    /// The name and the servers of its group, if the cluster has other servers too.
+    pub(super) group: Option<(String, Range<ServerId>)>,
 }
 
 impl fmt::Debug for Safety {
@@ -46,7 +46,7 @@ impl Safety {
 
     /// The number that the trace has for `server` of this Raft.
     pub(super) fn lane(&self, server: ServerId) -> u32 {
-        (server + self.group.as_ref().map_or(0, |(_, first)| *first)) as u32
+        (server + self.group.as_ref().map_or(0, |(_, servers)| servers.start)) as u32
     }
 
     /// The checkers, at the present time.
@@ -74,9 +74,10 @@ impl Safety {
     /// Ends the test with `violation` and the events that led to it.
     pub(super) fn fail(&self, violation: &Violation) -> ! {
         let mut failure = self.lock().failure(violation);
-        if let Some((name, first)) = &self.group {
-            failure.message = format!("in group {name}, {}", failure.message);
-            failure.details.push(format!("server 0 of group {name} is server {first} in the log"));
+        if let Some((name, servers)) = &self.group {
+            let (first, last) = (servers.start, servers.end - 1);
+            let key = format!("its servers 0 to {} are {first} to {last} in the log", last - first);
+            failure.message = format!("in group {name} ({key}), {}", failure.message);
         }
         self.ctx.fail(failure)
     }
