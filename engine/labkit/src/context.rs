@@ -351,7 +351,7 @@ impl Context {
     /// Adds `commits` to the number of committed entries, for a test with several logs.
     pub fn add_commits(&self, commits: u64) {
         self.with(|State { tally, .. }| {
-            (tally.commits, tally.has_log) = (tally.commits + commits, true)
+            (tally.commits, tally.has_log) = (tally.commits + commits, true);
         });
     }
 

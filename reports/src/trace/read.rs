@@ -180,7 +180,7 @@ impl Reader {
                 self.tell_role(line.ns, leader, role);
             }
             TraceEvent::Roles => {
-                self.push(line.ns, server(line), EventKind::NamedRoles(text.to_owned()))
+                self.push(line.ns, server(line), EventKind::NamedRoles(text.to_owned()));
             }
             TraceEvent::OneWay => self.calls.get_mut(&line.object)?.is_one_way = true,
             TraceEvent::Request => self.tell_request(line)?,
