@@ -18,18 +18,21 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    /// Lets `start` make the process from its three standard streams.
-    pub(crate) fn new(start: impl FnOnce([OwnedFd; 3]) -> io::Result<Pid>) -> io::Result<Self> {
+    /// Lets `start` make and register the process from its three standard streams.
+    pub(crate) fn new(
+        start: impl FnOnce([OwnedFd; 3]) -> io::Result<Registration>,
+    ) -> io::Result<Self> {
         let ((input, stdin), (stdout, output), (stderr, log)) =
             (io::pipe()?, io::pipe()?, io::pipe()?);
-        let registration = children::register(|| start([input.into(), output.into(), log.into()]))?;
+        let registration = start([input.into(), output.into(), log.into()])?;
         Ok(Self { registration, stdin: Some(stdin), stdout: Some(stdout), stderr: Some(stderr) })
     }
 
     /// Executes `command`.
     pub(crate) fn spawn(mut command: Command) -> io::Result<Self> {
         Self::new(|[input, output, log]| {
-            command.stdin(input).stdout(output).stderr(log).spawn().map(|it| Pid::from_child(&it))
+            command.stdin(input).stdout(output).stderr(log);
+            children::register(|| command.spawn().map(|it| Pid::from_child(&it)))
         })
     }
 
