@@ -74,7 +74,7 @@ impl<C: Contract> Objects<C> {
     /// # use labkit::{cluster::*, doctest::*, expect};
     /// # let failure = failure(|ctx| {
     /// let topology = Topology::new().group("data", 2).group("witness", 1);
-    /// let stores_nothing = |_, _| Err(expect::violation("witness", "it stores data"));
+    /// let stores_nothing = |_, _| Err(expect::violation("witness", "it stores data".into()));
     /// let objects = Objects::<Store>::new(|_| (), |_, _| Ok(()))
     ///     .checked_by(topology.members("witness"), stores_nothing);
     /// Cluster::with_topology(ctx, &topology, || objects)?.call(0, &put("x", "1"), SECOND);
