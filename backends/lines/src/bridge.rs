@@ -40,11 +40,11 @@ pub struct Launcher {
     pub command: NodeCommand,
     /// Where they and their lines are kept.
     pub lives: Arc<Lives>,
-    /// What the run is for.
+    /// The purpose of the run.
     pub mode: Mode,
 }
 
-/// What a run is for.
+/// The purpose of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mode {
     /// The test's verdict. Events are delayed as often as threads that are delayed at one
@@ -56,7 +56,7 @@ pub enum Mode {
     Greeting,
 }
 
-/// What a lab's mapping says about one process.
+/// The settings that a lab's mapping gives one process.
 pub(super) struct Setup {
     /// The process's name for people: `server 2`.
     pub(super) name: String,

@@ -83,7 +83,7 @@ pub(super) enum Action {
 /// The values that a server has stored, by their keys.
 pub(super) type Saved = BTreeMap<String, Value>;
 
-/// What a program has done against the protocol, and what would have been right.
+/// A program's violation of the protocol, and what would have been right.
 #[derive(Debug)]
 pub(super) struct ProtocolError {
     pub(super) why: String,

@@ -81,7 +81,7 @@ pub fn spawn(command: &mut Command) -> io::Result<Registered> {
 /// Like [`spawn`], for a child that `start` makes in any way.
 ///
 /// # Errors
-/// Those of `start`.
+/// When `start` fails.
 pub fn register(start: impl FnOnce() -> io::Result<Pid>) -> io::Result<Registration> {
     let _starting = STARTING.read().unwrap_or_else(PoisonError::into_inner);
     let pid = start()?;

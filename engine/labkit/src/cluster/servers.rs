@@ -1,4 +1,4 @@
-//! What a lab implements to put servers of any kind into a cluster.
+//! The trait that a lab implements to put servers of any kind into a cluster.
 
 use labapi::Persister;
 use labrpc::{ClientEnd, Server};
