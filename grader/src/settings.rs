@@ -37,7 +37,7 @@ pub(crate) const FILE: &str = "grader.toml";
 
 /// The file's content. Paths in it are relative to its folder.
 ///
-/// `docs/settings.md` repeats what is said of each field here, and the help of the flags.
+/// `docs/settings.md` repeats what is said of each field here.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 // `report_keys` implements the trait, with the function that is derived here.

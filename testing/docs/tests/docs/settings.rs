@@ -1,5 +1,4 @@
-//! The keys of `grader.toml`, from the structs that read it, and from the help of the flags that
-//! they are named after. Also those of `lab.toml`.
+//! The keys of `grader.toml`, from the structs that read it. Also those of `lab.toml`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -9,10 +8,10 @@ use reports::format::Format;
 
 use crate::files::root;
 
-const HEAD: &str = "| key | flag | what it says |\n| --- | --- | --- |\n";
+const HEAD: &str = "| key | what it says |\n| --- | --- |\n";
 
 /// A field of a struct.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Field {
     key: String,
     kind: String,
@@ -27,7 +26,7 @@ pub(crate) fn describe() -> String {
     let source = sources.map(|file| fs::read_to_string(root().join(file)).expect("the source"));
     let source = source.concat().replace("pub(crate) ", "pub ");
     let structs = structs(&source);
-    let mut top = HEAD.to_owned();
+    let mut top = Vec::new();
     let mut tables = Vec::new();
     // The path of the file is no key in it.
     for field in structs["Settings"].iter().filter(|field| field.kind != "Option<File>") {
@@ -36,15 +35,15 @@ pub(crate) fn describe() -> String {
         match structs.get(kind).filter(|_| kind != "Settings") {
             Some(inner) if !inner.is_empty() => {
                 let of_each = if kind == field.kind { "" } else { ".ID" };
-                let rows: String = inner.iter().map(|field| row(field, command)).collect();
+                let table = table(inner, command);
                 let Field { key, words, .. } = field;
-                tables.push(format!("\n### `[{key}{of_each}]`\n\n{words}\n\n{HEAD}{rows}"));
+                tables.push(format!("\n### `[{key}{of_each}]`\n\n{words}\n\n{table}"));
             }
-            _ if kind == "ReportFiles" => top.extend(reports::format::ALL.iter().map(format_row)),
-            _ => top += &row(field, command),
+            _ if kind == "ReportFiles" => top.extend(reports::format::ALL.iter().map(format_key)),
+            _ => top.push(field.clone()),
         }
     }
-    top + &tables.concat()
+    table(&top, "run") + &tables.concat()
 }
 
 /// The table of all keys of `lab.toml`.
@@ -95,38 +94,30 @@ fn structs(source: &str) -> BTreeMap<&str, Vec<Field>> {
     structs
 }
 
-/// A key's row. Where its documentation leads to a flag, the flag's help stands there.
-fn row(Field { key, words, .. }: &Field, command: &str) -> String {
-    let flag = words.strip_prefix("See `--").and_then(|words| words.split_once('`'));
-    let Some((flag, more)) = flag else { return format!("| `{key}` | | {words} |\n") };
-    let page = root().join(format!("grader/tests/fixtures/help-{command}.txt"));
-    let page = fs::read_to_string(page).expect("a page of help");
-    let (flag, help) = help(&page, &format!("--{flag}"));
-    let more = more.trim_end_matches('.');
-    format!("| `{key}` | `{}` | {help}{more} |\n", flag.replace('|', "\\|"))
-}
-
-/// The row of the key that a format of reports has.
-fn format_row(&Format { name, .. }: &Format) -> String {
-    let more =
-        if name == "json" { "; in a settings file, `-` is a file like any other" } else { "" };
-    let words = format!("See `--{name}`{more}.");
-    row(&Field { key: name.to_owned(), kind: String::new(), words, has_default: true }, "run")
-}
-
-/// How a flag is written on a page of help, and what the page says about it.
-fn help<'a>(page: &'a str, flag: &str) -> (&'a str, String) {
-    let mut lines = page.lines().map(str::trim);
-    let written = lines.find_map(|line| {
-        let written = &line[line.find(flag).filter(|_| line.starts_with('-'))?..];
-        (written.split(' ').next() == Some(flag)).then_some(written)
-    });
-    let mut help = String::new();
-    let is_over = |line: &str| line.starts_with("[env") || line.starts_with("--");
-    for line in lines.take_while(|line| !is_over(line)).filter(|line| !line.is_empty()) {
-        let is_listed = line == "Possible values:" || line.starts_with("- ");
-        help += if is_listed { "<br>" } else { " " };
-        help += line;
+/// The table of `fields`. Keys that only refer to their flag of `command` share a row, since its
+/// help explains them.
+fn table(fields: &[Field], command: &str) -> String {
+    let help = root().join(format!("grader/tests/fixtures/help-{command}.txt"));
+    let help = fs::read_to_string(help).expect("a page of help");
+    let mut flags_by_remark: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    let mut others = Vec::new();
+    for Field { key, words, .. } in fields {
+        let flag = format!("--{key}");
+        if let Some(remark) = words.strip_prefix(&format!("See `{flag}`")) {
+            assert!(help.split_whitespace().any(|word| word == flag), "no help for {flag}");
+            flags_by_remark.entry(remark).or_default().push(key);
+        } else {
+            others.push(format!("| `{key}` | {words} |\n"));
+        }
     }
-    (written.unwrap_or_else(|| panic!("there is no help for {flag}")), help.trim().to_owned())
+    let flags = flags_by_remark.iter().map(|(remark, keys)| {
+        format!("| `{}` | See `grader help {command}`{remark} |\n", keys.join("`, `"))
+    });
+    std::iter::once(HEAD.to_owned()).chain(flags).chain(others).collect()
+}
+
+/// The key that a format of reports has.
+fn format_key(&Format { name, .. }: &Format) -> Field {
+    let words = format!("See `--{name}`.");
+    Field { key: name.to_owned(), kind: String::new(), words, has_default: true }
 }
