@@ -57,9 +57,9 @@ fn nothing_is_left_to_do_here_and_no_code_is_commented_out() {
 /// The rules that a submission is judged by are stated where its author finds them.
 #[test]
 fn the_documentation_names_each_rule_with_its_points() {
-    let book = include_str!("../../../docs/style.md");
+    let book = include_str!("../../../docs/suites.md");
     for rule in Rule::ALL {
         let row = format!("| `{rule}` | {} | ", rule.default_points());
-        assert!(book.contains(&row), "docs/style.md lacks the row\n{row}");
+        assert!(book.contains(&row), "docs/suites.md lacks the row\n{row}");
     }
 }
