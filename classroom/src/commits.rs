@@ -31,7 +31,7 @@ const WRITTEN: &str = "written";
 /// the course says when it was handed in, its files count as they lie. `scheme` is a text that
 /// changes with the points of tests, which may make another commit the best.
 pub fn choose<F: Finder>(
-    entries: &mut [Entry<F::Submission>],
+    entries: &mut [Entry<F::Package>],
     intake: &Intake<F>,
     rules: &Rules,
     graded: &dyn Graded,
@@ -143,11 +143,7 @@ struct Chooser<'a, F> {
 }
 
 impl<F: Finder> Chooser<'_, F> {
-    fn choose(
-        &self,
-        mut entry: Entry<F::Submission>,
-        scheme: &str,
-    ) -> Result<Entry<F::Submission>> {
+    fn choose(&self, mut entry: Entry<F::Package>, scheme: &str) -> Result<Entry<F::Package>> {
         let Some(head) = self.history.head else {
             if self.is_timed {
                 entry
@@ -178,7 +174,7 @@ impl<F: Finder> Chooser<'_, F> {
         let mut first = versions.remove(0);
         if !versions.is_empty() {
             // Other costs or points may make another commit the best, so they are graded again.
-            let terms = |it: &Entry<F::Submission>| {
+            let terms = |it: &Entry<F::Package>| {
                 let off = self.rules.adjustment(&it.id, &it.handed_in).off;
                 (it.digest.clone(), it.handed_in.commit.clone(), off)
             };
@@ -189,7 +185,7 @@ impl<F: Finder> Chooser<'_, F> {
     }
 
     /// Asks `text` about `entry`, which can only be accepted.
-    fn ask(&self, entry: &mut Entry<F::Submission>, commit: &str, text: &str, if_accepted: &str) {
+    fn ask(&self, entry: &mut Entry<F::Package>, commit: &str, text: &str, if_accepted: &str) {
         let asked = doubt(Topic::Commit, &[&entry.id, commit, text], text, if_accepted);
         self.intake.answers.settle(asked, &mut entry.questions);
     }
@@ -234,9 +230,9 @@ impl<F: Finder> Chooser<'_, F> {
     /// files count as they lie.
     fn versions(
         &self,
-        entry: &mut Entry<F::Submission>,
+        entry: &mut Entry<F::Package>,
         tip: usize,
-    ) -> Result<Vec<Entry<F::Submission>>> {
+    ) -> Result<Vec<Entry<F::Package>>> {
         let History { commits, head, is_shallow, .. } = &self.history;
         let mut places = self.candidates(&entry.id, tip);
         let mut notes = Vec::new();
@@ -253,7 +249,7 @@ impl<F: Finder> Chooser<'_, F> {
                         --unshallow` in it?";
             self.ask(entry, &commits[tip].id, text, "the commits that it has count");
         }
-        let mut versions: Vec<Entry<F::Submission>> = Vec::new();
+        let mut versions: Vec<Entry<F::Package>> = Vec::new();
         for at in places {
             let mut version = self.version(entry, &commits[at])?;
             if let Err(why) = &version {
@@ -291,7 +287,7 @@ impl<F: Finder> Chooser<'_, F> {
     }
 
     /// Asks whether files that differ from the last commit count in its place.
-    fn prefers_files(&self, entry: &mut Entry<F::Submission>) -> bool {
+    fn prefers_files(&self, entry: &mut Entry<F::Package>) -> bool {
         let text =
             "Its files have changes that are not committed: do the commits count, or the files?";
         let mut asked =
@@ -309,9 +305,9 @@ impl<F: Finder> Chooser<'_, F> {
     /// name and the end of the branch that the instructor chose.
     fn other_branch(
         &self,
-        entry: &mut Entry<F::Submission>,
+        entry: &mut Entry<F::Package>,
         head: usize,
-        versions: &[Entry<F::Submission>],
+        versions: &[Entry<F::Package>],
     ) -> Result<Option<(&str, usize)>> {
         let History { commits, branches, is_detached, .. } = &self.history;
         let is_merged = self.history.ancestors(head);
@@ -330,7 +326,7 @@ impl<F: Finder> Chooser<'_, F> {
             let fork =
                 fork.map(|at| self.version(entry, &commits[at])).transpose()?.and_then(Result::ok);
             let cost = self.cost(&entry.id, &commits[best]);
-            let is_as_early = |it: &&Entry<F::Submission>| {
+            let is_as_early = |it: &&Entry<F::Package>| {
                 self.rules.adjustment(&it.id, &it.handed_in).off <= cost.0
             };
             let mut known = versions.iter().filter(is_as_early).chain([graded]).chain(&fork);
@@ -369,9 +365,9 @@ impl<F: Finder> Chooser<'_, F> {
     /// cannot be read.
     fn version(
         &self,
-        entry: &Entry<F::Submission>,
+        entry: &Entry<F::Package>,
         commit: &Commit,
-    ) -> Result<Result<Entry<F::Submission>, NoPackage>> {
+    ) -> Result<Result<Entry<F::Package>, NoPackage>> {
         let (folder, inside) = self.places;
         let class = self.intake.path.canonicalize().unwrap_or_default();
         let owner = folder.strip_prefix(class).unwrap_or(folder);
@@ -390,7 +386,7 @@ impl<F: Finder> Chooser<'_, F> {
         handed_in.notes.extend(new);
         handed_in.notes.insert(0, format!("commit {}", short(&commit.id)));
         (handed_in.commit, handed_in.time) = (Some(commit.id.clone()), Some(commit.time));
-        let found: Found<F::Submission> = opened.found.remove(0);
+        let found: Found<F::Package> = opened.found.remove(0);
         let Entry { path, package, digest, .. } = Entry::new(String::new(), found);
         let questions = opened.questions;
         Ok(Ok(Entry { path, package, digest, handed_in, questions, ..entry.clone() }))

@@ -9,7 +9,7 @@ use reports::score::Score;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::files::folder_name;
-use crate::intake::finder::{Found, NoPackage, Submission};
+use crate::intake::finder::{Found, Gradable, NoPackage};
 use crate::{matching, names};
 
 /// The rows that earlier calls have graded.
@@ -63,7 +63,7 @@ pub struct Entry<S> {
     pub is_reassigned: bool,
 }
 
-impl<S: Submission> Entry<S> {
+impl<S: Gradable> Entry<S> {
     /// The submission of `student` that was `found`.
     pub(crate) fn new(student: String, found: Found<S>) -> Self {
         Self {
@@ -151,7 +151,7 @@ impl<S: Submission> Entry<S> {
 
 /// Marks those of `entries` without a submission whose earlier grade was for work that is still
 /// there. It did not go missing: an answer or the list has given it to others.
-pub fn mark_reassigned<S: Submission>(entries: &mut [Entry<S>], graded: &dyn Graded) {
+pub fn mark_reassigned<S: Gradable>(entries: &mut [Entry<S>], graded: &dyn Graded) {
     let paths = entries.iter().filter_map(|entry| entry.package.as_ref().ok());
     let paths: BTreeSet<PathBuf> = paths.map(|package| package.path().to_owned()).collect();
     for entry in entries.iter_mut().filter(|entry| entry.package.is_err()) {

@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use protocol::{Failure, FailureKind, Policy};
 use serde::{Deserialize, Serialize};
 
-use crate::model::{PropertyReport, Seed, Submission, Tool, Warning};
+use crate::model::{PropertyReport, Seed, SubmissionInfo, Tool, Warning};
 use crate::sandbox::Sandbox;
 use crate::shard::Shard;
 use crate::units::plural;
@@ -27,7 +27,7 @@ pub struct Exploration {
     /// The tool that wrote the report.
     pub tool: Tool,
     /// The submission that was explored.
-    pub submission: Submission,
+    pub submission: SubmissionInfo,
     /// The base seed, from which the seed, the scenario and the policy of each run follow.
     pub seed: Seed,
     /// When the first run started, to the second, UTC.

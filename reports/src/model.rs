@@ -45,7 +45,7 @@ pub struct Report {
     /// The scheduling policy; `None` on the real clock.
     pub policy: Option<Policy>,
     /// The submission that was graded.
-    pub submission: Submission,
+    pub submission: SubmissionInfo,
     /// When the first run started, to the second, UTC.
     pub started: Timestamp,
     /// Whether the session ended before every planned run was done.
@@ -80,7 +80,7 @@ pub struct Tool {
 
 /// The submission that was graded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Submission {
+pub struct SubmissionInfo {
     /// Name of the submission, as it calls itself.
     pub name: String,
     /// Folder of its package; `None` for the built-in reference.

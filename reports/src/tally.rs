@@ -19,7 +19,8 @@ use crate::groups::{Groups, shape};
 use crate::interval::Rate;
 use crate::iterations::Iterations;
 use crate::model::{
-    Evidence, Report, Seed, Submission, SuiteReport, TestReport, Tool, Totals, Warning, schema_id,
+    Evidence, Report, Seed, SubmissionInfo, SuiteReport, TestReport, Tool, Totals, Warning,
+    schema_id,
 };
 use crate::outcome::{Noted, RunOutcome};
 use crate::properties::Properties;
@@ -40,7 +41,7 @@ pub struct Session {
     /// The scheduling policy; left out of the report on the real clock.
     pub policy: Policy,
     /// The submission that is graded.
-    pub submission: Submission,
+    pub submission: SubmissionInfo,
     /// When the first run starts.
     pub started: Timestamp,
     /// Folder of the logs of failing runs.
@@ -166,7 +167,7 @@ impl Aggregate {
             seed: Seed(session.seed),
             clock: session.clock,
             policy: (session.clock == Clock::Sim).then_some(session.policy),
-            submission: Submission {
+            submission: SubmissionInfo {
                 name: harmless::line(&session.submission.name),
                 path: session.submission.path.clone(),
             },

@@ -8,7 +8,7 @@ use reports::exploration::{
 use reports::model::{PropertyReport, Reason, Warning};
 use reports::terminal::{self, Options};
 use reports::verdict::PropertyVerdict;
-use reports::{Seed, Submission, Tool};
+use reports::{Seed, SubmissionInfo, Tool};
 
 use crate::schemas::{obeys, schema};
 
@@ -40,7 +40,7 @@ fn clean() -> Exploration {
     Exploration {
         schema: SCHEMA.to_owned(),
         tool: Tool { name: "grader".to_owned(), version: "1.2.3".to_owned() },
-        submission: Submission { name: "my-raft".to_owned(), path: None },
+        submission: SubmissionInfo { name: "my-raft".to_owned(), path: None },
         seed: Seed(7),
         started: "2030-01-02T03:04:05Z".parse().unwrap(),
         outcome: Conclusion::Undetermined,

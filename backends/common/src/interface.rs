@@ -12,8 +12,8 @@ use sha2::{Digest, Sha256};
 use crate::exit::{Result, Stop};
 use crate::harness::{Harness, Needs};
 
-/// A submission of some kind.
-pub trait Submission {
+/// A submission of some kind, as a backend takes it to [`Build`] it.
+pub trait Buildable {
     /// Its folder or file, as replay lines and reports name it.
     fn path(&self) -> &Path;
 

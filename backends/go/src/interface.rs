@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use backend::interface::{Build, Find, List, Submission};
+use backend::interface::{Build, Buildable, Find, List};
 use protocol::Catalogue;
 use reports::model::TestReport;
 use sha2::Sha256;
@@ -18,7 +18,7 @@ use crate::plan::course::Course;
 use crate::plan::package::GoPackage;
 use crate::plan::{handed_in, is_test};
 
-impl Submission for GoPackage {
+impl Buildable for GoPackage {
     fn path(&self) -> &Path {
         &self.folder
     }

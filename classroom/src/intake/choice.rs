@@ -11,7 +11,7 @@ use reports::class::{Question, Topic};
 use reports::remarks;
 
 use super::archive;
-use super::finder::{Finder, Found, Submission};
+use super::finder::{Finder, Found, Gradable};
 use super::folders::{files_below, is_source};
 use super::search::{Candidate, Search, content_hash};
 use super::upload::{Attempt, Part, Upload};
@@ -86,7 +86,7 @@ impl Choice<'_> {
     }
 
     /// The piece of `work` that counts, in an upload whose last attempt is `latest`.
-    pub(super) fn among_work<S: Submission>(
+    pub(super) fn among_work<S: Gradable>(
         &mut self,
         work: &[Candidate<S>],
         latest: Attempt,
@@ -127,7 +127,7 @@ impl Choice<'_> {
         &mut self,
         search: &Search<'_, F>,
         has_left_out: bool,
-    ) -> Option<Candidate<F::Submission>> {
+    ) -> Option<Candidate<F::Package>> {
         let rest = &search.rest;
         let best = rest.iter().rfind(|it| it.finds.has_any()).or(rest.last())?;
         let mut unread = Vec::new();
@@ -190,7 +190,7 @@ impl Choice<'_> {
 
     /// Keeps only the chosen one of the packages `found` side by side in `folder`, and returns the
     /// folders of the others.
-    pub(super) fn among_packages<S: Submission>(
+    pub(super) fn among_packages<S: Gradable>(
         &mut self,
         folder: &Path,
         found: &mut Vec<Found<S>>,

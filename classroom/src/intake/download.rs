@@ -12,7 +12,7 @@ use super::extract::is_clutter;
 use super::file_names::{FileName, without_copy_number};
 use super::finder::Finder;
 use super::folders::is_made_by_tools;
-use super::gradescope::{self, METADATA, Submission};
+use super::gradescope::{self, ExportEntry, METADATA};
 use super::items::{self, Item};
 use super::pattern::{NamePattern, presets};
 use super::upload::{Attempt, Part, Person, Upload};
@@ -140,7 +140,7 @@ impl Download {
     fn sort(
         &mut self,
         items: impl Iterator<Item = (Item, Option<FileName>)>,
-        metadata: &BTreeMap<String, Submission>,
+        metadata: &BTreeMap<String, ExportEntry>,
         finder: &impl Finder,
         calendar: &Calendar,
     ) -> Result<()> {
@@ -175,7 +175,7 @@ impl Download {
 
     /// Says who handed in each folder of Gradescope's export, and when. Of a student's several
     /// submissions, the latest counts.
-    fn add_gradescopes_people(&mut self, metadata: BTreeMap<String, Submission>) {
+    fn add_gradescopes_people(&mut self, metadata: BTreeMap<String, ExportEntry>) {
         let mut latest = BTreeMap::<String, (_, usize)>::new();
         for (folder, submission) in &metadata {
             for person in people(submission) {
@@ -215,7 +215,7 @@ impl Download {
     }
 }
 
-fn people(submission: &Submission) -> Vec<Person> {
+fn people(submission: &ExportEntry) -> Vec<Person> {
     let person = |submitter: &BTreeMap<String, String>| {
         let of = |key: &str| submitter.get(key).map(|text| harmless::line(text));
         let (name, email, number) = (of("name"), of("email"), of("sid"));
@@ -226,7 +226,7 @@ fn people(submission: &Submission) -> Vec<Person> {
 }
 
 /// The submissions that Gradescope's metadata among `items` describes.
-fn metadata(items: &[Item]) -> Result<BTreeMap<String, Submission>> {
+fn metadata(items: &[Item]) -> Result<BTreeMap<String, ExportEntry>> {
     let mut all = BTreeMap::new();
     for item in items.iter().filter(|item| item.name() == METADATA) {
         all.extend(gradescope::read(&item.path).map_err(|why| {

@@ -7,7 +7,7 @@ use super::workspace::Workspace;
 use crate::Result;
 
 /// Work that can be graded: a package, in whichever language.
-pub trait Submission: Clone + Debug + Send + Sync {
+pub trait Gradable: Clone + Debug + Send + Sync {
     /// Its folder.
     fn path(&self) -> &Path;
 
@@ -18,7 +18,7 @@ pub trait Submission: Clone + Debug + Send + Sync {
 /// The rules by which submissions are found in folders.
 pub trait Finder: Sync {
     /// The kind of work that it finds.
-    type Submission: Submission;
+    type Package: Gradable;
 
     /// Whether `folder` is a submission itself.
     fn is_submission(&self, folder: &Path) -> bool;
@@ -28,19 +28,19 @@ pub trait Finder: Sync {
 
     /// The submissions in `folder` and at most `depth` folders down. Links are followed as long as
     /// they stay in `root`.
-    fn all(&self, folder: &Path, root: &Path, depth: usize) -> Finds<Self::Submission>;
+    fn all(&self, folder: &Path, root: &Path, depth: usize) -> Finds<Self::Package>;
 
     /// Whether `folder`, in which `finds` were made, has source files without a package.
-    fn has_single_files(&self, folder: &Path, finds: &Finds<Self::Submission>) -> bool;
+    fn has_single_files(&self, folder: &Path, finds: &Finds<Self::Package>) -> bool;
 
     /// The package that those files make with the starter, written to `workspace`. Returns none if
     /// no file has a place in it.
     fn laid_over_starter(
         &self,
         folder: &Path,
-        finds: &Finds<Self::Submission>,
+        finds: &Finds<Self::Package>,
         workspace: &Workspace,
-    ) -> Result<Option<Finds<Self::Submission>>>;
+    ) -> Result<Option<Finds<Self::Package>>>;
 }
 
 /// The submissions in one folder.
@@ -85,8 +85,8 @@ impl<S> Found<S> {
     }
 }
 
-impl<S: Submission> Found<S> {
-    /// See [`Submission::digest`].
+impl<S: Gradable> Found<S> {
+    /// See [`Gradable::digest`].
     pub(crate) fn digest(&self) -> String {
         S::digest(self.package.as_ref())
     }

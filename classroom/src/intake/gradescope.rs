@@ -25,7 +25,7 @@ const MAX_INDENT: usize = 200;
 
 /// The facts about one submission.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Submission {
+pub(super) struct ExportEntry {
     /// Name, student id and address of each who handed it in, by Gradescope's keys.
     pub(super) submitters: Vec<BTreeMap<String, String>>,
     pub(super) time: Option<Timestamp>,
@@ -41,7 +41,7 @@ struct Level {
 }
 
 /// The submissions in `file`, by the names of their folders.
-pub(super) fn read(file: &Path) -> Result<BTreeMap<String, Submission>> {
+pub(super) fn read(file: &Path) -> Result<BTreeMap<String, ExportEntry>> {
     ensure!(file.is_file(), "it is not a regular file");
     let mut failure = None;
     let lines = BufReader::new(File::open(file)?).split(b'\n');
@@ -57,7 +57,7 @@ pub(super) fn read(file: &Path) -> Result<BTreeMap<String, Submission>> {
     failure.map_or(Ok(all), |error| Err(error.into()))
 }
 
-fn parse(text: impl Iterator<Item = char>) -> Result<BTreeMap<String, Submission>> {
+fn parse(text: impl Iterator<Item = char>) -> Result<BTreeMap<String, ExportEntry>> {
     let (mut all, mut anchors) = (BTreeMap::new(), BTreeMap::new());
     let mut levels: Vec<Level> = Vec::new();
     for event in Parser::new_from_iter(text) {
@@ -66,7 +66,7 @@ fn parse(text: impl Iterator<Item = char>) -> Result<BTreeMap<String, Submission
             Event::MappingStart(..) | Event::SequenceStart(..) => {
                 let is_mapping = matches!(event, Event::MappingStart(..));
                 if let [folder, "submitters", ""] = path(&levels)[..] {
-                    let submission: &mut Submission = all.entry(folder.to_owned()).or_default();
+                    let submission: &mut ExportEntry = all.entry(folder.to_owned()).or_default();
                     submission.submitters.push(BTreeMap::new());
                 }
                 levels.push(Level { is_mapping, key: None });
@@ -109,7 +109,7 @@ fn path(levels: &[Level]) -> Vec<&str> {
     levels.iter().map(|level| level.key.as_deref().unwrap_or_default()).collect()
 }
 
-fn record(all: &mut BTreeMap<String, Submission>, path: &[&str], value: String) -> Result<()> {
+fn record(all: &mut BTreeMap<String, ExportEntry>, path: &[&str], value: String) -> Result<()> {
     let time = || {
         let calendar = Calendar { zone: TimeZone::UTC, order: None };
         anyhow::Ok(calendar.resolve(&value.parse()?, Meaning::Submitted)?.timestamp())

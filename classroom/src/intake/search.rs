@@ -13,7 +13,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::archive::{self, Failure};
 use super::extract::{self, Extraction, Usage, is_clutter};
 use super::file_names::without_copy_number;
-use super::finder::{Finder, Finds, Submission};
+use super::finder::{Finder, Finds, Gradable};
 use super::folders::{below, files_below, is_source};
 use super::upload::{Attempt, Part};
 use super::workspace::{self, Workspace};
@@ -52,7 +52,7 @@ pub(super) struct Candidate<S> {
     pub(super) finds: Finds<S>,
 }
 
-impl<S: Submission> Candidate<S> {
+impl<S: Gradable> Candidate<S> {
     /// A hash of its submissions.
     pub(super) fn digest(&self) -> String {
         self.finds.found.iter().map(super::finder::Found::digest).collect()
@@ -70,9 +70,9 @@ pub(super) struct Search<'a, F: Finder> {
     /// A sentence for each archive that was not unpacked.
     pub(super) failures: Vec<String>,
     /// The different pieces of the student's work, the likeliest first.
-    pub(super) work: Vec<Candidate<F::Submission>>,
+    pub(super) work: Vec<Candidate<F::Package>>,
     /// The places without work, the innermost last.
-    pub(super) rest: Vec<Candidate<F::Submission>>,
+    pub(super) rest: Vec<Candidate<F::Package>>,
 }
 
 impl<'a, F: Finder> Search<'a, F> {
@@ -119,7 +119,7 @@ impl<'a, F: Finder> Search<'a, F> {
     }
 
     /// Whether `candidate` has source files that belong to no package.
-    pub(super) fn has_single_files(&self, candidate: &Candidate<F::Submission>) -> bool {
+    pub(super) fn has_single_files(&self, candidate: &Candidate<F::Package>) -> bool {
         self.finder.has_single_files(&candidate.place.folder, &candidate.finds)
     }
 
@@ -183,7 +183,7 @@ impl<'a, F: Finder> Search<'a, F> {
         &mut self,
         mut places: Vec<Place>,
         mut archives: Vec<Part>,
-    ) -> Result<Vec<Candidate<F::Submission>>> {
+    ) -> Result<Vec<Candidate<F::Package>>> {
         let mut all = Vec::new();
         for nesting in 1.. {
             for place in places {
@@ -220,7 +220,7 @@ impl<'a, F: Finder> Search<'a, F> {
     }
 
     /// The submissions in `place`, and how deep they were looked for.
-    fn look_into(&self, place: &Place) -> (Finds<F::Submission>, usize) {
+    fn look_into(&self, place: &Place) -> (Finds<F::Package>, usize) {
         let finds = self.finder.all(&place.folder, &place.root, USUAL_DEPTH);
         if finds.is_work {
             return (finds, USUAL_DEPTH);
@@ -246,7 +246,7 @@ impl Place {
 }
 
 /// Whether `candidate` has the same submissions as `known`, or only single files out of it.
-fn is_copy<S: Submission>(candidate: &Candidate<S>, known: &Candidate<S>) -> bool {
+fn is_copy<S: Gradable>(candidate: &Candidate<S>, known: &Candidate<S>) -> bool {
     let sources = |it: &Candidate<S>| -> BTreeSet<u64> {
         let files = files_below(&it.place.folder).into_iter().filter(|file| is_source(file));
         files.map(|file| content_hash(&file)).collect()

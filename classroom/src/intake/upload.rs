@@ -133,7 +133,7 @@ impl<F: Finder> Opener<'_, F> {
         upload: &Upload,
         root: &Path,
         workspace: &Workspace,
-    ) -> Result<Opened<F::Submission>> {
+    ) -> Result<Opened<F::Package>> {
         let name = names::of_path(&upload.name);
         let mut choice = Choice { answers: self.answers, name, questions: Vec::new() };
         let mut search = Search::new(self.finder, workspace);

@@ -6,7 +6,7 @@ use std::path::{Component, Path, PathBuf};
 use super::{Intake, Roster, absent, asking, authors, entries, of_author};
 use crate::entry::Entry;
 use crate::intake::download::Download;
-use crate::intake::finder::{Finder, Submission};
+use crate::intake::finder::{Finder, Gradable};
 use crate::intake::upload::{Opened, Upload};
 use crate::list::List;
 use crate::matching::{Author, Matches};
@@ -15,12 +15,12 @@ use crate::table::Row;
 use crate::table::column::Column;
 use crate::{Result, names, parallel};
 
-impl<S: Submission> Roster<S> {
+impl<S: Gradable> Roster<S> {
     /// Adds the submissions that the list names by their paths. Other uploads are added only while
     /// they may be those of a student who has none. Returns the place of each line's entry.
     pub(super) fn add_by_paths(
         &mut self,
-        intake: &Intake<impl Finder<Submission = S>>,
+        intake: &Intake<impl Finder<Package = S>>,
         list: &List,
     ) -> Result<Vec<usize>> {
         let Download { folder, uploads, .. } = &self.download;

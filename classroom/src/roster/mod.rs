@@ -9,7 +9,7 @@ use reports::class::{HandedIn, List as StoredList, Platform, Question, Topic};
 
 use crate::entry::{Entry, Graded, tell_apart};
 use crate::intake::download::{Download, Hints};
-use crate::intake::finder::{Finder, Found, NoPackage, Submission};
+use crate::intake::finder::{Finder, Found, Gradable, NoPackage};
 use crate::intake::pattern::NamePattern;
 use crate::intake::upload::{Opened, Opener, Upload};
 use crate::intake::workspace::Workspace;
@@ -86,7 +86,7 @@ impl<F: Finder> Intake<F> {
 
     /// Opens `upload`, whose links may lead anywhere in the folder around it. One with a `root` of
     /// its own was named by a path, and has one row.
-    fn open(&self, upload: &Upload, root: Option<&Path>) -> Result<Opened<F::Submission>> {
+    fn open(&self, upload: &Upload, root: Option<&Path>) -> Result<Opened<F::Package>> {
         let around = upload.parts.first().and_then(|part| part.path.parent());
         let workspace = self.workspace.part(&names::of_path(&upload.name));
         self.opener(root.is_some()).open(upload, root.or(around).unwrap_or(&self.path), &workspace)
@@ -112,9 +112,9 @@ impl<F: Finder> Intake<F> {
     }
 }
 
-impl<S: Submission> Roster<S> {
+impl<S: Gradable> Roster<S> {
     /// Reads the download, and finds those on the `list` in it.
-    pub fn read(intake: &Intake<impl Finder<Submission = S>>, list: Option<&List>) -> Result<Self> {
+    pub fn read(intake: &Intake<impl Finder<Package = S>>, list: Option<&List>) -> Result<Self> {
         let ids = |list: &List| list.table.rows.iter().filter_map(|row| list.id(row)).collect();
         let hints = Hints {
             own: &intake.own,
@@ -180,7 +180,7 @@ impl<S: Submission> Roster<S> {
     /// each line's first entry.
     fn add_all(
         &mut self,
-        intake: &Intake<impl Finder<Submission = S>>,
+        intake: &Intake<impl Finder<Package = S>>,
         list: Option<&List>,
     ) -> Result<Vec<usize>> {
         let Download { folder, uploads, .. } = &self.download;
@@ -270,7 +270,7 @@ fn asking<S>(mut entry: Entry<S>, question: Option<&Question>) -> Entry<S> {
 }
 
 /// An entry for each submission that was found in `upload`, which lies in the folder `class`.
-fn entries<S: Submission>(upload: &Upload, opened: Opened<S>, class: &Path) -> Vec<Entry<S>> {
+fn entries<S: Gradable>(upload: &Upload, opened: Opened<S>, class: &Path) -> Vec<Entry<S>> {
     let Opened { folder, found, notes, ruled_out, attempt, questions } = opened;
     let student = names::of_path(&upload.name);
     let in_class = |path: &Path| path.strip_prefix(class).ok().map(names::of_path);
@@ -351,7 +351,7 @@ fn of_partner<S: Clone>(
     entry
 }
 
-fn absent<S: Submission>(student: String, class: &Path) -> Entry<S> {
+fn absent<S: Gradable>(student: String, class: &Path) -> Entry<S> {
     let package = Err(NoPackage(ABSENT.to_owned()));
     Entry::new(
         student.clone(),

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
-use backend::interface::{Build, List, Submission, add};
+use backend::interface::{Build, Buildable, List, add};
 use go_labs::CourseTests;
 use protocol::{Catalogue, Isolation};
 use reports::model::TestReport;
@@ -130,7 +130,7 @@ impl Backend for Package {
     }
 }
 
-impl Submission for Package {
+impl Buildable for Package {
     fn path(&self) -> &Path {
         &self.path
     }
@@ -194,7 +194,7 @@ impl Backend for Servers {
     }
 }
 
-impl Submission for Servers {
+impl Buildable for Servers {
     fn path(&self) -> &Path {
         &self.folder
     }
@@ -233,7 +233,7 @@ impl Backend for Executable {
     }
 }
 
-impl Submission for Executable {
+impl Buildable for Executable {
     fn path(&self) -> &Path {
         &self.0
     }

@@ -369,7 +369,7 @@ fn points(plan: &ClassPlan, catalogue: &Catalogue) -> Result<f64> {
         seed: plan.tests.seed,
         clock: plan.tests.world.clock,
         policy: plan.tests.world.policy,
-        submission: reports::Submission { name: catalogue.submission.clone(), path: None },
+        submission: reports::SubmissionInfo { name: catalogue.submission.clone(), path: None },
         started: Timestamp::now(),
         logs: None,
         sandbox: None,

@@ -10,7 +10,7 @@ use reports::exploration::{
 };
 use reports::model::Warning;
 use reports::units::rounded;
-use reports::{Sandbox, Seed, Submission};
+use reports::{Sandbox, Seed, SubmissionInfo};
 use scenario::ParseError;
 
 use super::drawn::DrawnRun;
@@ -23,7 +23,7 @@ use crate::session::{EXPLORE, about};
 
 /// Facts about an exploration besides its runs and its findings.
 pub(crate) struct About<'a> {
-    pub(crate) submission: Submission,
+    pub(crate) submission: SubmissionInfo,
     /// Program and settings that the runs were made with, for replay lines.
     pub(crate) origin: &'a Origin,
     /// All that the runs follow from, each under its name.

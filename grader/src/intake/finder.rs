@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use backend::interface::Find;
-use classroom::intake::finder::{self, Finds, NoPackage, Submission};
+use classroom::intake::finder::{self, Finds, Gradable, NoPackage};
 use classroom::intake::workspace::Workspace;
 use go_labs::plan::course::Course;
 use go_labs::plan::handed_in;
@@ -53,7 +53,7 @@ pub(crate) struct Finder {
     pub(crate) starters: Starters,
 }
 
-impl Submission for Source {
+impl Gradable for Source {
     fn path(&self) -> &Path {
         (**self).path()
     }
@@ -64,7 +64,7 @@ impl Submission for Source {
 }
 
 impl finder::Finder for Finder {
-    type Submission = Source;
+    type Package = Source;
 
     fn is_toolkit(&self, folder: &Path) -> bool {
         toolkit::is_copy(folder)

@@ -5,7 +5,7 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
 use anyhow::Error;
-use backend::interface::Submission;
+use backend::interface::Buildable;
 use go_labs::plan::course::Course;
 pub(crate) use go_labs::plan::package::GoPackage;
 use go_labs::plan::{TEST, handed_in};
@@ -51,7 +51,7 @@ macro_rules! dispatch {
 pub(crate) use dispatch;
 
 impl Deref for Source {
-    type Target = dyn Submission;
+    type Target = dyn Buildable;
 
     fn deref(&self) -> &Self::Target {
         dispatch!(self, it => it)

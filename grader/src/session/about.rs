@@ -68,10 +68,14 @@ pub(crate) fn sandbox(sandbox: &Sandbox, may_run_before_main: bool) -> reports::
 }
 
 /// Name and path of the submission, as reports give them.
-pub(crate) fn submission(source: &Source, harness: &Harness, base: &Base) -> reports::Submission {
+pub(crate) fn submission(
+    source: &Source,
+    harness: &Harness,
+    base: &Base,
+) -> reports::SubmissionInfo {
     let reference = base.toolkit().ok().and_then(|toolkit| toolkit.reference());
     let reference = reference.is_some_and(|reference| reference == source.path());
-    reports::Submission {
+    reports::SubmissionInfo {
         name: harness.catalogue.submission.clone(),
         path: (!reference).then(|| source.path().to_string_lossy().into_owned()),
     }

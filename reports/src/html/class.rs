@@ -5,7 +5,7 @@ use protocol::harmless;
 use serde::Serialize;
 
 use super::bundle::{self, Bundle};
-use super::head::{Count, FailedTests, Head, Remark, Verdict, Written};
+use super::head::{Badge, Count, FailedTests, Head, Remark, Written};
 use crate::account::words;
 use crate::class::survey::{Common, Survey};
 use crate::class::{
@@ -123,7 +123,7 @@ fn head(class: &Class, survey: &Survey) -> Head {
         brand: "class report",
         subject: class.suites().into_iter().map(words).collect::<Vec<_>>().join(", "),
         headline: statuses(rows),
-        verdict: Verdict { class: "none", symbol: "", word: "" },
+        verdict: Badge { class: "none", symbol: "", word: "" },
         failed: FailedTests::default(),
         counts: counts(rows),
         facts,
@@ -133,12 +133,12 @@ fn head(class: &Class, survey: &Survey) -> Head {
 
 fn counts(rows: &[Row]) -> Vec<Count> {
     let all = [
-        (Status::Review, Verdict::unknown("under review")),
-        (Status::Graded, Verdict::pass("graded")),
-        (Status::OutOfTime, Verdict::unknown("out of time")),
-        (Status::DoesNotBuild, Verdict::fail("not built")),
-        (Status::NoSubmission, Verdict::none("no submission")),
-        (Status::NoTests, Verdict::fail("no tests")),
+        (Status::Review, Badge::unknown("under review")),
+        (Status::Graded, Badge::pass("graded")),
+        (Status::OutOfTime, Badge::unknown("out of time")),
+        (Status::DoesNotBuild, Badge::fail("not built")),
+        (Status::NoSubmission, Badge::none("no submission")),
+        (Status::NoTests, Badge::fail("no tests")),
     ];
     let many = |status| rows.iter().filter(|row| row.status == status).count() as u64;
     let some = all.into_iter().filter(|(status, _)| many(*status) > 0);

@@ -15,7 +15,7 @@ pub(super) struct Head {
     /// All verdicts in a line: `5 of 7 tests passed, 1 flaky, 1 fail`.
     pub(super) headline: String,
     /// The worst of them.
-    pub(super) verdict: Verdict,
+    pub(super) verdict: Badge,
     pub(super) failed: FailedTests,
     pub(super) counts: Vec<Count>,
     pub(super) facts: Vec<(&'static str, String)>,
@@ -42,7 +42,7 @@ pub(super) struct FailedTests {
 pub(super) struct FailedTest {
     /// Full id of the test, and of its element.
     pub(super) id: String,
-    pub(super) verdict: Verdict,
+    pub(super) verdict: Badge,
     /// The kind of its most frequent failure.
     pub(super) why: Option<String>,
 }
@@ -59,16 +59,16 @@ impl FailedTests {
     }
 }
 
-/// A verdict in a word, with what the eye takes in.
+/// A verdict or a status as a page shows it: a word, a symbol and a colour.
 #[derive(Clone, Copy, Debug, Serialize)]
-pub(super) struct Verdict {
+pub(super) struct Badge {
     /// `pass`, `flaky`, `fail`, `none` or `unknown`, for styles and filters.
     pub(super) class: &'static str,
     pub(super) symbol: &'static str,
     pub(super) word: &'static str,
 }
 
-impl Verdict {
+impl Badge {
     pub(super) const fn pass(word: &'static str) -> Self {
         Self { class: "pass", symbol: "✓", word }
     }
@@ -94,7 +94,7 @@ impl Verdict {
 #[derive(Debug, Serialize)]
 pub(super) struct Count {
     pub(super) text: String,
-    pub(super) verdict: Verdict,
+    pub(super) verdict: Badge,
 }
 
 /// Something to know of it as a whole.

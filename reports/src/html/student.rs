@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::bundle::{self, Bundle};
-use super::head::{Head, Remark, Verdict};
+use super::head::{Badge, Head, Remark};
 use super::timelines::Timelines;
 use super::view::{Page, all_words};
 use super::{fill, report_page};
@@ -71,7 +71,7 @@ pub fn ungraded(heading: &Heading, details: &str) -> String {
         brand: "report",
         subject: String::new(),
         headline: String::new(),
-        verdict: Verdict::fail("fail"),
+        verdict: Badge::fail("fail"),
         failed: super::head::FailedTests::default(),
         counts: Vec::new(),
         facts: Vec::new(),

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use protocol::{Clock, FailureKind};
 
-use super::head::{Count, FailedTest, FailedTests, Head, Remark, Verdict, Written};
+use super::head::{Badge, Count, FailedTest, FailedTests, Head, Remark, Written};
 use super::rate::RateView;
 use super::strip::{SLOW, Strip};
 use super::timelines::Timelines;
@@ -47,7 +47,7 @@ pub(super) struct Page<'a> {
 #[derive(Debug, Serialize)]
 struct UnbuiltLab {
     id: String,
-    verdict: Verdict,
+    verdict: Badge,
     message: String,
     consequence: String,
     details: String,
@@ -78,7 +78,7 @@ struct Test<'a> {
     course_name: String,
     description: String,
     points: u32,
-    verdict: Verdict,
+    verdict: Badge,
     /// `47 of 50 runs passed`.
     outcome: String,
     rate: Option<RateView>,
@@ -223,7 +223,7 @@ fn headline(report: &Report) -> String {
     [vec![passed], rest].concat().join(", ")
 }
 
-fn worst(report: &Report, over: bool) -> Verdict {
+fn worst(report: &Report, over: bool) -> Badge {
     let totals = &report.totals;
     let worst = if totals.fail > 0 || over {
         TestVerdict::Fail
@@ -239,18 +239,18 @@ fn worst(report: &Report, over: bool) -> Verdict {
     verdict(worst)
 }
 
-fn verdict(of: TestVerdict) -> Verdict {
+fn verdict(of: TestVerdict) -> Badge {
     match of {
-        TestVerdict::Pass => Verdict::pass("pass"),
-        TestVerdict::Flaky => Verdict::flaky("flaky"),
-        TestVerdict::Fail => Verdict::fail("fail"),
-        TestVerdict::NotImplemented => Verdict::none("not implemented"),
-        TestVerdict::Undetermined => Verdict::unknown("undetermined"),
+        TestVerdict::Pass => Badge::pass("pass"),
+        TestVerdict::Flaky => Badge::flaky("flaky"),
+        TestVerdict::Fail => Badge::fail("fail"),
+        TestVerdict::NotImplemented => Badge::none("not implemented"),
+        TestVerdict::Undetermined => Badge::unknown("undetermined"),
     }
 }
 
 fn counted((tests, of, word): (u64, TestVerdict, &'static str)) -> Count {
-    let verdict = Verdict { word, ..verdict(of) };
+    let verdict = Badge { word, ..verdict(of) };
     Count { text: format!("{} {}", count(tests), verdict.word), verdict }
 }
 
@@ -358,7 +358,7 @@ fn test<'a>(
         course_name: words(&test.course_name),
         description: words(&test.description),
         points: test.points,
-        verdict: Verdict { word: test.words(), ..verdict(test.verdict) },
+        verdict: Badge { word: test.words(), ..verdict(test.verdict) },
         outcome: outcome(test, suite.evidence),
         rate: test.failure_rate.map(RateView::from),
         servers: test.servers,

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::super::head::Verdict;
+use super::super::head::Badge;
 use super::super::rate::RateView;
 use super::again::again;
 use crate::account::words;
@@ -13,7 +13,7 @@ use crate::units::{count, duration, plural};
 pub(super) struct BugView {
     id: String,
     name: String,
-    verdict: Verdict,
+    verdict: Badge,
     is_lapse: bool,
     title: String,
     /// Status of the bug, in full.
@@ -62,15 +62,15 @@ pub(super) fn id(bug: &Bug) -> String {
     words(&format!("bug-{}/{}", bug.about.lab, bug.about.name))
 }
 
-pub(super) fn verdict(status: BugStatus) -> Verdict {
+pub(super) fn verdict(status: BugStatus) -> Badge {
     match status {
-        BugStatus::Caught => Verdict::pass("caught"),
-        BugStatus::Explored => Verdict::pass("explored"),
-        BugStatus::NotExplored => Verdict::unknown("not explored"),
-        BugStatus::Elsewhere => Verdict::flaky("elsewhere"),
-        BugStatus::Seldom => Verdict::flaky("too seldom"),
-        BugStatus::Missed => Verdict::fail("missed"),
-        BugStatus::Broken => Verdict::fail("broken"),
+        BugStatus::Caught => Badge::pass("caught"),
+        BugStatus::Explored => Badge::pass("explored"),
+        BugStatus::NotExplored => Badge::unknown("not explored"),
+        BugStatus::Elsewhere => Badge::flaky("elsewhere"),
+        BugStatus::Seldom => Badge::flaky("too seldom"),
+        BugStatus::Missed => Badge::fail("missed"),
+        BugStatus::Broken => Badge::fail("broken"),
     }
 }
 

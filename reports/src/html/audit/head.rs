@@ -1,6 +1,6 @@
 //! The head of an audit's page.
 
-use super::super::head::{Count, FailedTests, Head, Remark, Verdict};
+use super::super::head::{Badge, Count, FailedTests, Head, Remark};
 use super::{bug, variant};
 use crate::account::words;
 use crate::audit::{Audit, BugStatus, VariantStatus};
@@ -48,14 +48,14 @@ fn headline(audit: &Audit) -> String {
     told.collect::<Vec<_>>().join(", ")
 }
 
-fn verdict(audit: &Audit) -> Verdict {
+fn verdict(audit: &Audit) -> Badge {
     let is_bad = audit.lapses().next().is_some() || audit.false_alarms().next().is_some();
     if is_bad {
-        Verdict::fail("needs attention")
+        Badge::fail("needs attention")
     } else if audit.interrupted {
-        Verdict::unknown("stopped early")
+        Badge::unknown("stopped early")
     } else {
-        Verdict::pass("as expected")
+        Badge::pass("as expected")
     }
 }
 

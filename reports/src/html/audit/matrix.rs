@@ -3,7 +3,7 @@
 
 use serde::Serialize;
 
-use super::super::head::Verdict;
+use super::super::head::Badge;
 use super::bug;
 use crate::account::words;
 use crate::audit::{Audit, Bug, Detection, few_iterations, suites_of};
@@ -26,7 +26,7 @@ struct Row {
     /// Id of the element that tells of the bug.
     id: String,
     name: String,
-    verdict: Verdict,
+    verdict: Badge,
     cells: Vec<Cell>,
     iterations: String,
     runs: String,

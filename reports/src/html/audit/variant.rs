@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::super::head::Verdict;
+use super::super::head::Badge;
 use super::again::again;
 use crate::account::words;
 use crate::audit::{Alarm, Audit, Variant, VariantStatus};
@@ -12,7 +12,7 @@ use crate::units::{count, percent, plural};
 pub(super) struct VariantView {
     id: String,
     name: String,
-    verdict: Verdict,
+    verdict: Badge,
     is_lapse: bool,
     title: String,
     /// How often it was run, and what of that counts.
@@ -35,11 +35,11 @@ struct AlarmView {
     seed: Option<String>,
 }
 
-pub(super) fn verdict(status: VariantStatus) -> Verdict {
+pub(super) fn verdict(status: VariantStatus) -> Badge {
     match status {
-        VariantStatus::LeftAlone => Verdict::pass("passed"),
-        VariantStatus::FalseAlarm => Verdict::fail("false alarm"),
-        VariantStatus::Broken => Verdict::fail("broken"),
+        VariantStatus::LeftAlone => Badge::pass("passed"),
+        VariantStatus::FalseAlarm => Badge::fail("false alarm"),
+        VariantStatus::Broken => Badge::fail("broken"),
     }
 }
 
