@@ -76,6 +76,7 @@ fn test_suite(report: &Report, of: &SuiteReport, flaky: Flaky) -> TestSuite {
     suite.timestamp = started(report);
     suite.add_property(("seed", report.seed.to_string().as_str()));
     suite.add_property(("clock", of.clock.unwrap_or(report.clock).to_string().as_str()));
+    suite.add_property(("tool", words(&report.tool.to_string()).as_str()));
     let mut total_s = 0.0;
     for test in &of.tests {
         // Wall seconds of all runs, as far as medians tell.

@@ -124,6 +124,7 @@ fn session_terms(session: &Session) -> Terms {
         ("the seed", session.seed.to_string()),
         ("the clock", session.clock.to_string()),
         ("the scheduling policy", session.policy.to_string()),
+        // Without the commit, which not every build knows. The plan has a hash of the toolkit.
         ("the grader's version", session.tool.version.clone()),
         ("the submission", session.submission.name.clone()),
     ])

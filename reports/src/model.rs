@@ -76,6 +76,25 @@ pub struct Tool {
     pub name: String,
     /// Version of the command.
     pub version: String,
+    /// The commit that the command was built from; `None` where that is not known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub commit: Option<String>,
+}
+
+impl Tool {
+    /// The version, with the first 12 digits of the commit if it is known: `1.0.0 (47d6c30f12ab)`.
+    pub fn long_version(&self) -> String {
+        match &self.commit {
+            Some(commit) => format!("{} ({commit:.12})", self.version),
+            None => self.version.clone(),
+        }
+    }
+}
+
+impl fmt::Display for Tool {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.name, self.long_version())
+    }
 }
 
 /// The submission that was graded.

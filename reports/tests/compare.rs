@@ -38,6 +38,14 @@ fn change(before: &Report, after: &Report) -> Change {
 }
 
 #[test]
+fn graders_of_one_version_are_told_apart_by_their_commits() {
+    let mut after = all_pass();
+    after.tool.commit = Some("47d6c30f12ab34cd".to_owned());
+    let note = "the grader was 0.1.0 and is 0.1.0 (47d6c30f12ab): its tests may differ, too";
+    assert_eq!(compare(&all_pass(), &after).notes, [note]);
+}
+
+#[test]
 fn noise_is_no_regression() {
     for (before, after) in
         [((0, 50), (1, 50)), ((0, 1), (1, 1)), ((3, 50), (7, 50)), ((0, 3), (3, 3))]

@@ -39,7 +39,7 @@ fn property(
 fn clean() -> Exploration {
     Exploration {
         schema: SCHEMA.to_owned(),
-        tool: Tool { name: "grader".to_owned(), version: "1.2.3".to_owned() },
+        tool: Tool { name: "grader".to_owned(), version: "1.2.3".to_owned(), commit: None },
         submission: SubmissionInfo { name: "my-raft".to_owned(), path: None },
         seed: Seed(7),
         started: "2030-01-02T03:04:05Z".parse().unwrap(),

@@ -132,7 +132,7 @@ impl Classes {
         for (label, session) in [("before", &self.before), ("after", &self.after)] {
             let Session { tool, seed, count } = session;
             let runs = plural(*count, "run");
-            let words = format!("{runs} of each test, seed {seed}, {} {}", tool.name, tool.version);
+            let words = format!("{runs} of each test, seed {seed}, {tool}");
             page.labelled(0, 8, (label, TextStyle::Dim), &words);
         }
         let changed: Vec<&Compared> =

@@ -239,8 +239,8 @@ fn differences(before: &Report, after: &Report) -> Vec<String> {
     } else if before.policy != after.policy {
         notes.push("the scheduling policies differ, so costs are not compared".to_owned());
     }
-    if before.tool != after.tool {
-        let (was, is) = (&before.tool.version, &after.tool.version);
+    let (was, is) = (before.tool.long_version(), after.tool.long_version());
+    if was != is {
         notes.push(format!("the grader was {was} and is {is}: its tests may differ, too"));
     }
     for (report, which) in [(before, "earlier"), (after, "later")] {

@@ -124,6 +124,6 @@ pub(super) struct Written {
 
 impl Written {
     pub(super) fn new(tool: &Tool, schema: &str) -> Self {
-        Self { tool: words(&format!("{} {}", tool.name, tool.version)), schema: words(schema) }
+        Self { tool: words(&tool.to_string()), schema: words(schema) }
     }
 }

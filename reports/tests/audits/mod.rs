@@ -89,7 +89,7 @@ pub(crate) fn sample() -> Audit {
     let skipped = vec![LeftOut { what: "p2unit".into(), why: "its internals are others".into() }];
     Audit {
         schema: SCHEMA.into(),
-        tool: Tool { name: "grader".into(), version: "0.1.0".into() },
+        tool: Tool { name: "grader".into(), version: "0.1.0".into(), commit: None },
         toolkit: "toolkit-0.1.0-0123456789abcdef".into(),
         seed: Seed(u64::MAX),
         clock: Clock::Sim,

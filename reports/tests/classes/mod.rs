@@ -60,7 +60,7 @@ pub(crate) fn sample() -> Class {
         assignment: None,
         list: None,
         schema: SCHEMA.into(),
-        tool: Tool { name: "grader".into(), version: "0.1.0".into() },
+        tool: Tool { name: "grader".into(), version: "0.1.0".into(), commit: None },
         seed: Seed(u64::MAX),
         clock: Clock::Sim,
         count: 20,
