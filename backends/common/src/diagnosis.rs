@@ -1,61 +1,16 @@
-//! Messages of the compiler, in the form that it sends to cargo.
+//! The compiler's errors in one build.
 //!
 //! They quote the source, which may contain commands for whatever shows it, and may cause thousands
 //! of errors of megabytes each: what is kept is harmless, and bounded.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use protocol::{cut, harmless};
 use reports::github::Mistake;
-use serde::Deserialize;
-
-/// One message of the compiler.
-#[derive(Clone, Debug, Deserialize)]
-pub struct Diagnostic {
-    level: String,
-    message: String,
-    code: Option<Code>,
-    rendered: Option<String>,
-    #[serde(default)]
-    spans: Vec<Span>,
-}
-
-#[derive(Clone, Debug, Deserialize)]
-struct Code {
-    code: String,
-}
-
-/// A place that an error points to.
-#[derive(Clone, Debug, Deserialize)]
-struct Span {
-    file_name: PathBuf,
-    line_start: usize,
-    is_primary: bool,
-    /// The compiler's note at this place.
-    label: Option<String>,
-}
-
-impl Diagnostic {
-    /// An error without a place, which is shown as `rendered`.
-    pub fn error(message: &str, rendered: &str) -> Self {
-        Self {
-            level: "error".to_owned(),
-            message: message.to_owned(),
-            code: None,
-            rendered: Some(format!("{rendered}\n")),
-            spans: Vec::new(),
-        }
-    }
-
-    /// The same at a line of a file.
-    #[must_use]
-    pub fn at(mut self, file: &str, line_start: usize) -> Self {
-        self.spans.push(Span { file_name: file.into(), line_start, is_primary: true, label: None });
-        self
-    }
-}
+pub use style::rustc::Diagnostic;
+use style::rustc::Span;
 
 /// The errors of one build.
 #[derive(Debug, Default)]
@@ -186,11 +141,11 @@ impl CompileError {
 
 /// An error in a line, at the first place that it points to.
 fn mistake(message: &str, spans: Vec<Span>) -> Option<Mistake> {
-    let Span { file_name: file, line_start, label, .. } =
+    let Span { file_name, line_start, label, .. } =
         spans.into_iter().find(|span| span.is_primary)?;
     let label = label.map_or_else(String::new, |label| format!(": {}", cut(&label)));
     let what = cut(&harmless::line(&format!("{}{label}", cut(message))));
-    Some(Mistake { file, line: Some(line_start), what })
+    Some(Mistake { file: file_name.into(), line: Some(line_start), what })
 }
 
 /// An error as the compiler shows it, harmless and not too long.
@@ -207,6 +162,8 @@ fn shown(rendered: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use style::rustc::Code;
+
     use super::*;
 
     fn error(message: &str, rendered: &str) -> Diagnostic {

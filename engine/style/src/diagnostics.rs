@@ -1,39 +1,10 @@
 //! Messages of clippy, as findings.
 
-use serde::Deserialize;
-
 use crate::lints::UNUSED;
+use crate::rustc::{self, Code, Expansion, Span};
 use crate::{Finding, Rule, ToolError};
 
-/// A line of rustc's `--error-format=json`.
-#[derive(Debug, Deserialize)]
-struct Diagnostic {
-    message: String,
-    code: Option<Code>,
-    level: String,
-    spans: Vec<Span>,
-}
-
-#[derive(Debug, Deserialize)]
-struct Code {
-    /// The lint, `unused_variables` or `clippy::len_zero`; or an error's number.
-    code: String,
-}
-
-#[derive(Debug, Deserialize)]
-struct Span {
-    file_name: String,
-    line_start: usize,
-    column_start: usize,
-    is_primary: bool,
-    /// Where the macro was called that wrote what the span covers.
-    expansion: Option<Box<Expansion>>,
-}
-
-#[derive(Debug, Deserialize)]
-struct Expansion {
-    span: Span,
-}
+type Diagnostic = rustc::Diagnostic<Expansion>;
 
 /// The findings of the rules that clippy judges, from the lines that it wrote.
 ///
@@ -63,8 +34,7 @@ impl Diagnostic {
             return None;
         }
         let span = self.span()?;
-        let (file, line, column) =
-            (span.file_name.clone(), span.line_start, Some(span.column_start));
+        let (file, line, column) = (span.file_name.clone(), span.line_start, span.column_start);
         let rule = match code.as_str() {
             "missing_docs" => Rule::MissingDocs,
             lint if UNUSED.contains(&lint) => Rule::Unused,
@@ -80,7 +50,7 @@ impl Diagnostic {
 
     /// The first place that it is about, in the text that somebody wrote: for what a macro wrote,
     /// the place where that was called.
-    fn span(&self) -> Option<&Span> {
+    fn span(&self) -> Option<&Span<Expansion>> {
         let mut span = self.spans.iter().find(|span| span.is_primary)?;
         while let Some(expansion) = &span.expansion {
             span = &expansion.span;

@@ -11,6 +11,7 @@
 //! | [`tools`] | how rustfmt and clippy-driver are to be called |
 //! | [`lints`] | the lints that are looked for, each with its reason |
 //! | `formatting` | where rustfmt would write something else |
+//! | [`rustc`] | the form in which rustc and clippy write their messages |
 //! | `diagnostics` | messages of clippy, as findings |
 //! | `silenced` | attributes that hide a whole module from a rule |
 //! | `comments` | the comments of a file, by the compiler's own lexer |
@@ -26,6 +27,7 @@ mod formatting;
 pub mod lints;
 mod reminders;
 pub mod rule;
+pub mod rustc;
 mod silenced;
 pub mod suite;
 pub mod tools;
