@@ -5,6 +5,10 @@
 // Bash, sleep and timeout cannot be on the simulated clock, so there an interpreter runs the test.
 // It knows the part of bash that such scripts use, and hands every other run to the real clock,
 // where bash itself runs the same text.
+//
+// The interpreter of mvdan.cc/sh knows more syntax, but has neither `kill` nor `wait -n`, with
+// which these scripts control their jobs. It and the modules that it needs would also have to ship
+// inside the grader, because this package is built on a course's machine, without a network.
 package shell
 
 import (

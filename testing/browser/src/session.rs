@@ -1,5 +1,8 @@
 //! A session with the browser's driver, in the words of the W3C's `WebDriver`: each command is an
 //! HTTP request with JSON, and so is its answer.
+//!
+//! The crates `fantoccini` and `thirtyfour` would replace little more than this file. Both are
+//! asynchronous, and each adds tokio and some 40 to 50 other crates to the build of the tests.
 
 use std::time::Duration;
 
