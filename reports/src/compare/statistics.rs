@@ -1,10 +1,12 @@
 //! Whether two samples differ by more than chance.
 
-use statrs::distribution::{ContinuousCDF, Normal};
-use statrs::function::factorial::ln_binomial;
+use statrs::distribution::{ContinuousCDF, Discrete, Hypergeometric, Normal};
 
 /// Fisher's exact test, two-sided: the chance that two equal rates give counts which are as
 /// unlikely as these or more, when `failed` of `runs` are known on each side.
+///
+/// `fishers_exact` of statrs 0.19 overflows with many runs: for 200 and 100 failures of 1000 each,
+/// it gives 0.48 instead of 4e-10. So the chances are taken from their logarithms here.
 ///
 /// # Panics
 ///
@@ -14,10 +16,8 @@ pub(super) fn fisher((failed_a, runs_a): (u64, u64), (failed_b, runs_b): (u64, u
     const SLACK: f64 = 1e-7;
     assert!(failed_a <= runs_a && failed_b <= runs_b, "more failed than ran");
     let failed = failed_a + failed_b;
-    let all = ln_binomial(runs_a + runs_b, failed);
-    let chance = |failed_a: u64| {
-        (ln_binomial(runs_a, failed_a) + ln_binomial(runs_b, failed - failed_a) - all).exp()
-    };
+    let failures = Hypergeometric::new(runs_a + runs_b, runs_a, failed).expect("parts of all runs");
+    let chance = |failed_a| failures.ln_pmf(failed_a).exp();
     let seen = chance(failed_a) * (1.0 + SLACK);
     let possible = failed.saturating_sub(runs_b)..=failed.min(runs_a);
     possible.map(chance).filter(|chance| *chance <= seen).sum::<f64>().min(1.0)
@@ -84,6 +84,13 @@ mod tests {
         assert!(is_close(fisher((0, 10), (10, 10)), 2.0 / 184_756.0));
         assert!(is_close(fisher((0, 50), (1, 50)), 1.0));
         assert!(is_close(fisher((8, 10), (1, 10)), 0.005_477_494));
+    }
+
+    #[test]
+    fn fisher_holds_for_no_runs_and_for_many() {
+        assert!(is_close(fisher((0, 0), (0, 0)), 1.0));
+        assert!(is_close(fisher((0, 0), (3, 5)), 1.0));
+        assert!(is_close(fisher((200, 1000), (100, 1000)) * 1e10, 4.146_230_6));
     }
 
     #[test]
