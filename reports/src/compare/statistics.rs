@@ -26,6 +26,9 @@ pub(super) fn fisher((failed_a, runs_a): (u64, u64), (failed_b, runs_b): (u64, u
 /// The test of Mann and Whitney, two-sided, in its normal approximation with correction for ties
 /// and continuity: the chance that two samples of the same distribution are as far apart as these
 /// or farther.
+///
+/// `mannwhitneyu` of statrs 0.19 compares every pair of values, which makes it many times slower
+/// for 1000 runs. It also needs the feature `std`, which adds ten crates to `Cargo.lock`.
 pub(super) fn mann_whitney(a: &[f64], b: &[f64]) -> f64 {
     let (count_a, count_b) = (a.len() as f64, b.len() as f64);
     let mut all: Vec<(f64, bool)> =
