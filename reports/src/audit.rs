@@ -34,8 +34,9 @@ pub use worth::{TestCatches, worths};
 /// or changes its meaning.
 pub const SCHEMA: &str = "lab-audit/1";
 
-/// An audit.
+/// An audit of the suites, as `grader audit --json` writes it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Audit {
     /// [`SCHEMA`].
     pub schema: String,
@@ -48,15 +49,19 @@ pub struct Audit {
     /// Base seed of all entries.
     pub seed: Seed,
     /// The clock that the runs were on, but for suites that have one of their own.
+    #[cfg_attr(test, schemars(with = "crate::schema::Names<Clock>"))]
     pub clock: Clock,
     /// Iterations of each suite, at most.
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub count: u64,
     /// Whether all of them were made: otherwise those of a bug end when it is settled that it is
     /// caught.
     pub exhaustive: bool,
     /// Iterations of suites that run on the real clock only, at most.
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub real_count: u64,
     /// Iterations of each suite against a correct solution.
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub variants_count: u64,
     /// Whether a signal ended it before all entries were done.
     pub interrupted: bool,

@@ -43,8 +43,9 @@ pub const SCHEMA: &str = "lab-class/1";
 /// The name of its file in the folder of the class's reports.
 pub const FILE: &str = "summary.json";
 
-/// A class, graded.
+/// A graded class, as `grader class` writes it to `summary.json`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Class {
     /// [`SCHEMA`].
     pub schema: String,
@@ -53,8 +54,10 @@ pub struct Class {
     /// Base seed of all submissions.
     pub seed: Seed,
     /// The clock in use.
+    #[cfg_attr(test, schemars(with = "crate::schema::Names<Clock>"))]
     pub clock: Clock,
     /// Runs of each test.
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub count: u64,
     /// Rule for the points of flaky tests.
     pub flaky: Flaky,
@@ -79,6 +82,7 @@ pub struct Class {
 
 /// Status of a submission: how far its grading came.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Status {
     /// The tests were run.
@@ -117,6 +121,7 @@ impl std::fmt::Display for Status {
 
 /// One submission.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Row {
     /// Id of the submission: its folder, relative to the class's, or what the roster says.
     pub id: String,
@@ -133,6 +138,7 @@ pub struct Row {
     pub status: Status,
     /// The status that a row under review gets when its questions are accepted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(extend("not" = { "const": "review" })))]
     pub provisional: Option<Status>,
     /// The questions that hold it under review.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -179,6 +185,7 @@ pub struct Row {
 
 /// The points of a suite.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SuiteScore {
     /// Id of the suite.
     pub suite: String,
@@ -189,6 +196,7 @@ pub struct SuiteScore {
 
 /// Number of tests, by verdict.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TestCounts {
     /// Tests that passed in every run.
     pub pass: u64,
@@ -204,10 +212,12 @@ pub struct TestCounts {
 
 /// A test that passes now and then.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FlakyTest {
     /// Full id of the test.
     pub test: String,
     /// The part of its runs that failed.
+    #[cfg_attr(test, schemars(range(max = 1)))]
     pub failure_rate: f64,
 }
 

@@ -19,8 +19,9 @@ use crate::verdict::PropertyVerdict;
 /// renamed or changes its meaning.
 pub const SCHEMA: &str = "lab-exploration/1";
 
-/// Report of an exploration.
+/// Report of an exploration, as `grader explore --json` writes it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Exploration {
     /// [`SCHEMA`].
     pub schema: String,
@@ -37,11 +38,13 @@ pub struct Exploration {
     /// Whether a signal ended it.
     pub interrupted: bool,
     /// Sizes of clusters of which each run drew one.
+    #[cfg_attr(test, schemars(inner(range(min = 1, max = 9))))]
     pub servers: Vec<usize>,
     /// The suite that can keep its scenarios as tests; none for Raft, where a new one will do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub suite: Option<String>,
     /// The policy of all runs; none where each drew its own.
+    #[cfg_attr(test, schemars(with = "Option<crate::schema::Policy>"))]
     pub policy: Option<Policy>,
     /// Runs that ended.
     pub runs: u64,
@@ -62,11 +65,13 @@ pub struct Exploration {
     /// Warnings of the runs: each distinct one once, the most frequent first. They are no
     /// violations.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, schemars(length(max = crate::distinct::DISTINCT_CAP)))]
     pub warnings: Vec<Warning>,
     /// Runs about which nothing can be said.
     pub undetermined: Undetermined,
     /// How far the runs were confined; none where a report does not say.
     #[serde(default)]
+    #[cfg_attr(test, schemars(!default))]
     pub sandbox: Option<Sandbox>,
     /// What it takes to join it with other parts of the same exploration; none where it is whole.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -75,6 +80,7 @@ pub struct Exploration {
 
 /// The part of an exploration that one of several machines made.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Part {
     /// The shard whose runs these are.
     pub shard: Shard,
@@ -86,6 +92,7 @@ pub struct Part {
 
 /// Conclusion from the runs of an exploration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Conclusion {
     /// At least one run failed.
@@ -99,8 +106,10 @@ pub enum Conclusion {
 
 /// One distinct violation.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Violation {
     /// Runs that failed in this way.
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub runs: u64,
     /// Number of the earliest of them, from 0.
     pub run: u64,
@@ -119,27 +128,31 @@ pub struct Violation {
 
 /// One run that failed, and all that is needed to have it again.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FailedRun {
     /// How it failed: kind, message, property, the events that led there.
+    #[cfg_attr(test, schemars(with = "crate::schema::Failure"))]
     pub failure: Failure,
     /// The scenario: everything that was done to the cluster, as `--scenario` reads it.
     pub scenario: String,
     /// Events in the scenario: faults and commands.
     pub events: usize,
     /// Servers in the cluster.
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub servers: usize,
     /// Virtual seconds of the scenario's safety phase.
     pub until_s: f64,
     /// Seed of the run.
     pub seed: Seed,
     /// Scheduling policy of the run.
+    #[cfg_attr(test, schemars(with = "crate::schema::Policy"))]
     pub policy: Policy,
     /// Actions on the cluster, with times and the servers that they hit. Empty where the run left
     /// no record.
     pub history: Vec<String>,
     /// Virtual seconds until it failed; none where the run left no record.
     pub virtual_s: Option<f64>,
-    /// The trace hash; none where the run left none.
+    /// The trace hash, 16 hexadecimal digits; none where the run left none.
     pub trace_hash: Option<String>,
     /// The command that repeats it.
     pub replay: String,
@@ -147,6 +160,7 @@ pub struct FailedRun {
 
 /// Runs about which nothing can be said: the toolkit itself failed, or they were killed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Undetermined {
     /// How many.
     pub runs: u64,

@@ -13,14 +13,19 @@ use crate::units::{percent, percent_number};
 /// The chance of a wrong interval that is accepted.
 const ALPHA: f64 = 0.05;
 
-/// A failure rate with its 95 % interval; fractions, 0 to 1.
+/// A failure rate with its exact (Clopper-Pearson) 95 % interval; fractions, 0 to 1. The interval
+/// is two-sided, or one-sided when no run failed or none passed.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Rate {
     /// Failed runs over runs.
+    #[cfg_attr(test, schemars(range(max = 1)))]
     pub point: f64,
     /// Lower end of the interval; 0 when no run failed.
+    #[cfg_attr(test, schemars(range(max = 1)))]
     pub low: f64,
     /// Upper end of the interval; 1 when no run passed.
+    #[cfg_attr(test, schemars(range(max = 1)))]
     pub high: f64,
 }
 

@@ -13,7 +13,7 @@ use crate::outcome::{Overrun, RunOutcome};
 use crate::sample::{Series, in_seconds, micros, seconds};
 
 /// Most iterations over the limit that are listed.
-const OVER_CAP: usize = 10;
+pub(crate) const OVER_CAP: usize = 10;
 
 /// The iterations of suites that are timed together.
 #[derive(Clone, Debug)]

@@ -31,8 +31,10 @@ pub fn schema_id() -> String {
     format!("{SCHEMA_NAME}/{SCHEMA_VERSION}")
 }
 
-/// Report of a grading session.
+/// Report of a grading session. Seconds are rounded to microseconds, and rates to six significant
+/// digits.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Report {
     /// Name and version of the schema: `lab-report/1`.
     pub schema: String,
@@ -41,12 +43,15 @@ pub struct Report {
     /// The base seed, from which the seed of each run is derived.
     pub seed: Seed,
     /// The clock that the runs were on, but for suites that have one of their own.
+    #[cfg_attr(test, schemars(with = "crate::schema::Names<Clock>"))]
     pub clock: Clock,
     /// The scheduling policy; `None` on the real clock.
+    #[cfg_attr(test, schemars(with = "Option<crate::schema::Policy>"))]
     pub policy: Option<Policy>,
     /// The submission that was graded.
     pub submission: SubmissionInfo,
     /// When the first run started, to the second, UTC.
+    #[cfg_attr(test, schemars(extend("pattern" = crate::schema::UTC_SECOND)))]
     pub started: Timestamp,
     /// Whether the session ended before every planned run was done.
     pub interrupted: bool,
@@ -59,9 +64,11 @@ pub struct Report {
     pub suites: Vec<SuiteReport>,
     /// How long the iterations of suites took that have a time limit as a whole.
     #[serde(default)]
+    #[cfg_attr(test, schemars(!default))]
     pub iterations: Vec<IterationReport>,
     /// How far the runs were confined; none where a report does not say.
     #[serde(default)]
+    #[cfg_attr(test, schemars(!default))]
     pub sandbox: Option<Sandbox>,
     /// Remarks on the session as a whole.
     pub notes: Vec<String>,
@@ -71,6 +78,7 @@ pub struct Report {
 
 /// The tool that wrote a report.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Tool {
     /// Name of the command.
     pub name: String,
@@ -97,8 +105,9 @@ impl fmt::Display for Tool {
     }
 }
 
-/// The submission that was graded.
+/// Name and place of the submission that was graded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SubmissionInfo {
     /// Name of the submission, as it calls itself.
     pub name: String,
@@ -109,6 +118,8 @@ pub struct SubmissionInfo {
 /// A seed. In JSON it is a string of decimal digits, because a JSON number keeps only 53 of its 64
 /// bits in most readers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(with = "String", extend("pattern" = "^(0|[1-9][0-9]{0,19})$")))]
 pub struct Seed(pub u64);
 
 impl fmt::Display for Seed {
@@ -135,6 +146,7 @@ impl<'de> Deserialize<'de> for Seed {
 
 /// Sums over all tests of a report.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Totals {
     /// Tests of what the submission has; the sum of the five counts that follow.
     pub tests: u64,
@@ -170,6 +182,7 @@ pub struct Totals {
 
 /// One suite.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SuiteReport {
     /// Short id: `part2`.
     pub id: String,
@@ -179,9 +192,12 @@ pub struct SuiteReport {
     pub course: String,
     /// The clock that its runs were on, where it is another than the session's; `None` otherwise.
     #[serde(default)]
+    #[cfg_attr(test, schemars(!default, with = "Option<crate::schema::Names<Clock>>"))]
     pub clock: Option<Clock>,
-    /// What the verdicts on its tests rest on.
+    /// Whether its tests read the submission's sources and run nothing. Each is then done once,
+    /// which counts as a run; there are no seeds, rates and costs.
     #[serde(default, rename = "reads")]
+    #[cfg_attr(test, schemars(!default))]
     pub evidence: Evidence,
     /// Seconds on the clock in use within which one iteration of all its tests should end.
     pub budget_s: f64,
@@ -196,6 +212,7 @@ pub struct SuiteReport {
 
 /// What the verdicts on a suite's tests rest on. In JSON it is `reads`, true for the sources.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(from = "bool", into = "bool")]
 pub enum Evidence {
     /// Runs of the submission.
@@ -220,6 +237,7 @@ impl From<Evidence> for bool {
 /// How long the iterations took of suites that have a time limit as a whole. An iteration is one
 /// run of each of their selected tests; it takes the sum of what these took.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct IterationReport {
     /// Name of the suites as a whole: `COMP385 Raft`.
     pub name: String,
@@ -237,11 +255,13 @@ pub struct IterationReport {
     /// Seconds on the clock in use that an iteration took; `None` until one was measured.
     pub iteration_s: Option<Spread<f64>>,
     /// The earliest iterations that took longer than the limit; ten at most.
+    #[cfg_attr(test, schemars(length(max = crate::iterations::OVER_CAP)))]
     pub earliest_over: Vec<IterationTime>,
 }
 
 /// Time that one iteration took.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct IterationTime {
     /// Number of the iteration, from 0.
     pub iteration: u64,
@@ -251,6 +271,7 @@ pub struct IterationTime {
 
 /// One test.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TestReport {
     /// Full id, suite included: `part2/consensus-no-failure`.
     pub id: String,
@@ -261,13 +282,15 @@ pub struct TestReport {
     /// Weight in a score.
     pub points: u32,
     /// Limits for one run. A limit that is not set is absent.
+    #[cfg_attr(test, schemars(with = "crate::schema::Limits"))]
     pub limits: Limits,
     /// Verdict on the test, from its runs.
     pub verdict: TestVerdict,
     /// Points of the test, where points are given.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub score: Option<Score>,
-    /// Its runs on the real clock, where most simulated ones failed and points were at stake.
+    /// Its runs on the real clock, where at least half of the simulated ones failed and points were
+    /// at stake. With a pass and no failure, the test is disputed and gets its points.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_opinion: Option<SecondOpinion>,
     /// Runs asked for.
@@ -284,14 +307,15 @@ pub struct TestReport {
     /// Runs that the simulated clock could not judge, and that were made on the real one. They have
     /// no virtual seconds.
     #[serde(default, skip_serializing_if = "is_zero")]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub real_clock_runs: u64,
     /// Failed runs over runs, with its 95 % interval; `None` with no run.
     pub failure_rate: Option<Rate>,
-    /// Seconds on the clock in use, per run.
+    /// Seconds on the clock in use, per run; `None` when no run left a record.
     pub virtual_s: Option<Spread<f64>>,
-    /// Wall seconds per run, start of the process included.
+    /// Wall seconds per run, start of the process included; `None` with no run.
     pub wall_s: Option<Spread<f64>>,
-    /// CPU seconds per run.
+    /// CPU seconds per run; `None` when no run was measured.
     pub cpu_s: Option<Spread<f64>>,
     /// RPCs sent, per run; `None`, as of bytes and commits, where the lab has none to count.
     pub rpcs: Option<Spread<u64>>,
@@ -303,22 +327,24 @@ pub struct TestReport {
     pub servers: u32,
     /// The properties that were watched all the time, and what came of it.
     #[serde(default)]
+    #[cfg_attr(test, schemars(!default, length(max = crate::properties::PROPERTY_CAP)))]
     pub properties: Vec<PropertyReport>,
-    /// Warnings: each distinct one once. A person should know of them although they are no
-    /// failures.
+    /// Warnings, which are no failures: each distinct one once, the most frequent first.
+    #[cfg_attr(test, schemars(length(max = crate::distinct::DISTINCT_CAP)))]
     pub warnings: Vec<Warning>,
     /// Seed of the earliest run that gave a warning.
     #[serde(default)]
     pub warned_seed: Option<Seed>,
     /// Each distinct failure once, the most frequent first.
+    #[cfg_attr(test, schemars(length(max = crate::groups::GROUP_CAP)))]
     pub failures: Vec<FailureGroup>,
     /// Failed runs whose failures are not listed, because there were too many distinct ones.
     pub unlisted_failures: u64,
     /// A run that passed, to compare the failures with; `None` where none was kept.
     #[serde(default)]
     pub passed_run: Option<ComparedRun>,
-    /// Single runs in the order of their iterations: all of them, or, of very many, a fair sample
-    /// ([`SAMPLE_CAP`](crate::sample::SAMPLE_CAP)).
+    /// Single runs in the order of their iterations: all of them, or a fair sample of 1000.
+    #[cfg_attr(test, schemars(length(max = crate::sample::SAMPLE_CAP)))]
     pub sampled_runs: Vec<SampledRun>,
 }
 
@@ -329,10 +355,13 @@ fn is_zero(count: &u64) -> bool {
 
 /// Least, middle and greatest of the runs that measured something.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Spread_of_{T}"))]
 pub struct Spread<T> {
     /// The least, of all runs.
     pub min: T,
-    /// The middle one; of an even number the lower of the two. Of very many runs, that of a sample.
+    /// The middle one; of an even number the lower of the two. Of more than 1000 runs, that of a
+    /// fair sample.
     pub median: T,
     /// The greatest, of all runs.
     pub max: T,
@@ -340,6 +369,7 @@ pub struct Spread<T> {
 
 /// Results of the runs of a test for a property that must hold at every moment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PropertyReport {
     /// Name of the property: `election safety`.
     pub property: String,
@@ -354,6 +384,7 @@ pub struct PropertyReport {
     /// How often something was seen that could have violated it, over all runs.
     pub checks: u64,
     /// Why runs say nothing about it: each distinct reason once, the most frequent first.
+    #[cfg_attr(test, schemars(length(max = crate::distinct::DISTINCT_CAP + 1)))]
     pub reasons: Vec<Reason>,
     /// One of these reasons that is a choice of the submission, with its remedy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -362,19 +393,23 @@ pub struct PropertyReport {
 
 /// Why runs say nothing about a property.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Reason {
     /// The reason, as the earliest of these runs gave it.
     pub reason: String,
     /// Runs that gave it.
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub runs: u64,
 }
 
 /// A warning that runs gave.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Warning {
     /// The warning, as the earliest of these runs gave it.
     pub message: String,
     /// Runs that gave it.
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub runs: u64,
     /// The command that repeats the earliest of them, where that violated a property and passed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -401,11 +436,17 @@ impl From<(String, u64)> for Reason {
 /// differs at most in its numbers. All that is told in detail is told of the earliest of these
 /// runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FailureGroup {
-    /// The kind.
+    /// The kind. With `safety`, a property that must hold at every moment did not. With `liveness`,
+    /// what must happen in the end did not happen in time. Three kinds count as errors, not as
+    /// failed runs: `internal` (the toolkit failed), `needs-real-clock` (the simulated clock cannot
+    /// judge the run) and `undetermined` (a checker had too few steps, or the suite has a mistake).
+    #[cfg_attr(test, schemars(with = "crate::schema::Names<FailureKind>"))]
     pub kind: FailureKind,
     /// The property that was violated, where it is one that is watched all the time.
     #[serde(default)]
+    #[cfg_attr(test, schemars(!default))]
     pub property: Option<Box<str>>,
     /// One line for a person: what was expected and what was seen.
     pub message: String,
@@ -414,13 +455,17 @@ pub struct FailureGroup {
     /// The step of the test during which it failed.
     pub step: Option<String>,
     /// Further lines.
+    #[cfg_attr(test, schemars(length(max = 200)))]
     pub details: Vec<String>,
     /// Runs that failed in this way.
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub runs: u64,
     /// Seeds of the earliest of these runs, in the order of their iterations; ten at most. None
     /// where sources were read.
+    #[cfg_attr(test, schemars(length(max = crate::groups::SEED_CAP)))]
     pub seeds: Vec<Seed>,
-    /// The command that repeats the earliest of these runs.
+    /// The command that repeats the earliest of these runs. It is empty where the lab does not
+    /// build; `step` is then "building the lab".
     pub replay: String,
     /// The last lines that the earliest of these runs printed, its log among them; a few, and cut
     /// where they are long.
@@ -432,6 +477,7 @@ pub struct FailureGroup {
     pub trace_hash: Option<String>,
     /// File with what happened in that run, for a picture of it; `None` where none was kept.
     #[serde(default)]
+    #[cfg_attr(test, schemars(!default))]
     pub timeline: Option<String>,
     /// Another of these runs, to compare that one with; `None` where none was kept.
     #[serde(default)]
@@ -440,6 +486,7 @@ pub struct FailureGroup {
 
 /// A run that the page can draw beside a failure of the same test.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ComparedRun {
     /// Seed of the run.
     pub seed: Seed,
@@ -449,6 +496,7 @@ pub struct ComparedRun {
 
 /// One run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SampledRun {
     /// Number of the run within its test, from 0.
     pub iteration: u64,
@@ -456,7 +504,7 @@ pub struct SampledRun {
     pub seed: Seed,
     /// Whether it passed.
     pub passed: bool,
-    /// Index of its failure in [`TestReport::failures`], from 0; `None` when it passed or when its
+    /// Index of its failure in the test's `failures`, from 0; `None` when it passed or when its
     /// failure is not listed.
     pub failure: Option<usize>,
     /// Seconds on the clock in use; `None`, as all that follows, when the run left no record.

@@ -9,7 +9,7 @@ use crate::model::{PropertyReport, Reason};
 use crate::verdict::PropertyVerdict;
 
 /// Most properties of a test that are kept.
-const PROPERTY_CAP: usize = 50;
+pub(crate) const PROPERTY_CAP: usize = 50;
 
 /// Why runs say nothing that left no record, or one without the property.
 const NO_WORD: &str = "the run ended before it could report this";

@@ -9,12 +9,16 @@ use crate::units::plural;
 
 /// How far the runs were confined.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Sandbox {
     /// The mode that was asked for: `require`, `auto` or `off`.
+    #[cfg_attr(test, schemars(extend("enum" = ["require", "auto", "off"])))]
     pub mode: String,
-    /// Whether servers had processes of their own; none in a report of an earlier version, and
-    /// where there is no choice.
+    /// Whether each server had a process of its own: in all runs (`full`), in no run (`none`), or
+    /// in each test's first (`auto`). It is `None` in a report of an earlier version, and where
+    /// there is no choice.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(with = "Option<crate::schema::Names<Isolation>>"))]
     pub isolation: Option<Isolation>,
     /// Each protection, in force or not.
     pub protections: Vec<Protection>,
@@ -22,6 +26,7 @@ pub struct Sandbox {
 
 /// One protection.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Protection {
     /// Name of the protection, which says what it protects: `network`.
     pub name: String,

@@ -15,6 +15,8 @@ use crate::verdict::TestVerdict;
 
 /// Rule for the points of a test that passed in some of its runs only.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(with = "String", extend("pattern" = crate::schema::FLAKY)))]
 pub enum Flaky {
     /// Nothing: a test passes in all of its runs, or not.
     #[default]
@@ -83,6 +85,7 @@ pub struct Scheme {
 
 /// Points that were reached, of those that there were.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Score {
     /// Points reached.
     pub points: f64,
@@ -116,6 +119,7 @@ impl std::iter::Sum for Score {
 
 /// The points of a report, and by which rule they are given.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Marks {
     /// The points that its tests give.
     #[serde(flatten)]
@@ -132,6 +136,7 @@ pub struct Marks {
 /// The points after a course changed those that tests gave: fewer for late submissions, others by
 /// hand.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Adjusted {
     /// The points that count; none where the reader is not to know the sum.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -10,6 +10,7 @@ use crate::units::plural;
 
 /// The runs of a test on the real clock, which end with the first one that fails.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SecondOpinion {
     /// Runs that passed.
     pub passed: u64,

@@ -11,7 +11,9 @@ use thiserror::Error;
 /// Together they make each run once. Runs of a test are dealt out in turn, and each test begins
 /// with another shard, so that all have about the same work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(try_from = "String", into = "String")]
+#[cfg_attr(test, schemars(extend("pattern" = "^[0-9]+/[0-9]+$")))]
 pub struct Shard {
     /// From 1.
     number: u64,

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 /// Verdict on a test, from its runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum TestVerdict {
     /// At least one run, and none failed.
@@ -92,6 +93,7 @@ impl fmt::Display for TestVerdict {
 /// Verdict on a property that must hold at every moment, from the runs of a test. Where nothing was
 /// seen that could have violated the property, it is not observed; that never counts as held.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum PropertyVerdict {
     /// Observed in every run, and never violated.

@@ -9,6 +9,7 @@ use crate::verdict::TestVerdict;
 
 /// Description of a bug, known beforehand.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct AboutBug {
     /// The lab: `raft`.
     pub lab: String,
@@ -36,6 +37,7 @@ pub struct AboutBug {
 
 /// Status of a bug: whether it was caught, and by what.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum BugStatus {
     /// The bug's suites catch it with 99 % in as many iterations as there were, and so do the tests
@@ -79,6 +81,7 @@ impl std::fmt::Display for BugStatus {
 
 /// A suite against a bug.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SuiteDetection {
     /// Id of the suite.
     pub suite: String,
@@ -88,6 +91,7 @@ pub struct SuiteDetection {
 
 /// A test against a bug.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TestDetection {
     /// Full id of the test.
     pub test: String,
@@ -99,6 +103,7 @@ pub struct TestDetection {
 
 /// A bug, and what the suites say of it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Bug {
     /// Description of the bug, known beforehand.
     #[serde(flatten)]

@@ -18,8 +18,10 @@ pub const SURE: f64 = 0.99;
 
 /// Result of the iterations of some tests: how surely and how soon they catch a bug.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Detection {
     /// Iterations in which every test ran.
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub iterations: u64,
     /// Those of them in which some test failed.
     pub caught: u64,
@@ -27,6 +29,7 @@ pub struct Detection {
     pub rate: Rate,
     /// Iterations after which the bug is found with a probability of 99 %; `None` where no
     /// iteration found it.
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub runs_99: Option<u64>,
     /// Wall seconds that an iteration takes on average, its runs one after the other.
     pub iteration_s: f64,

@@ -7,6 +7,7 @@ use crate::units::{duration, plural};
 
 /// Result of exploring for a bug.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Explored {
     /// Runs that ended.
     pub runs: u64,

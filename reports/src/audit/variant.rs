@@ -7,6 +7,7 @@ use crate::verdict::TestVerdict;
 
 /// Description of a variant, known beforehand.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct AboutVariant {
     /// The lab: `raft`.
     pub lab: String,
@@ -24,6 +25,7 @@ pub struct AboutVariant {
 
 /// A suite or a test that is not meant for a variant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LeftOut {
     /// The id of a suite, or the full id of a test.
     pub what: String,
@@ -33,6 +35,7 @@ pub struct LeftOut {
 
 /// Status of a variant: whether the suites left it alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum VariantStatus {
     /// No run failed.
@@ -45,12 +48,14 @@ pub enum VariantStatus {
 
 /// A test that failed a correct solution.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Alarm {
     /// Full id of the test.
     pub test: String,
     /// Runs of the test.
     pub runs: u64,
     /// Those of them that failed.
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub failed: u64,
     /// The most frequent of its failures, in one line.
     pub message: String,
@@ -60,6 +65,7 @@ pub struct Alarm {
 
 /// A variant, and what the suites say of it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Variant {
     /// Description of the variant, known beforehand.
     #[serde(flatten)]

@@ -6,6 +6,7 @@ use super::bug::Bug;
 
 /// A test, and the bugs that it catches with 99 % in as many iterations as there were.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TestCatches {
     /// Full id of the test.
     pub test: String,

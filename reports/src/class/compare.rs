@@ -20,6 +20,7 @@ pub const SCHEMA: &str = "lab-class-comparison/1";
 
 /// Two gradings, compared.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Classes {
     /// [`SCHEMA`].
     pub schema: String,
@@ -28,6 +29,7 @@ pub struct Classes {
     /// The later one.
     pub after: Session,
     /// The chance that is accepted of calling noise a change in some test of the class.
+    #[cfg_attr(test, schemars(extend("exclusiveMinimum" = 0, "exclusiveMaximum" = 1)))]
     pub alpha: f64,
     /// All submissions of both, in the order of the later one; those that are gone come last.
     pub submissions: Vec<Compared>,
@@ -35,17 +37,20 @@ pub struct Classes {
 
 /// Tool and settings with which a class was graded.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Session {
     /// The tool that graded it.
     pub tool: Tool,
     /// The base seed.
     pub seed: Seed,
     /// Runs of each test.
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub count: u64,
 }
 
 /// A submission in both gradings.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Compared {
     /// Id of the submission.
     pub id: String,
@@ -61,6 +66,7 @@ pub struct Compared {
 
 /// How a submission stood.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Grade {
     /// How far its grading came.
     pub status: Status,
@@ -70,10 +76,12 @@ pub struct Grade {
 
 /// A test that is not as it was.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ChangedTest {
     /// Full id of the test.
     pub test: String,
     /// How the test changed.
+    #[cfg_attr(test, schemars(extend("not" = { "const": "same" })))]
     pub change: Change,
 }
 

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 /// A platform to which students hand in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Platform {
     /// Canvas.
@@ -27,6 +28,7 @@ impl fmt::Display for Platform {
 
 /// How a submission was handed in, as far as the download says it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct HandedIn {
     /// The platform.
@@ -56,6 +58,7 @@ impl HandedIn {
 
 /// The list of a class, as it was given.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct List {
     /// Its headings.
     pub headings: Vec<String>,
@@ -67,6 +70,7 @@ pub struct List {
 
 /// One student of a [`List`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Line {
     /// The id of the student's row, or the part before the `/` in the ids of several.
     pub id: String,

@@ -6,6 +6,7 @@ use super::{Class, Row, Status};
 
 /// A doubt about a grade, with the answers that settle it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Question {
     /// A hash of the facts that raised it, so that an answer does not outlive them.
     pub id: String,
@@ -19,6 +20,7 @@ pub struct Question {
 
 /// The kind of doubt that a [`Question`] is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Topic {
     /// Whose work an upload is.
@@ -37,6 +39,7 @@ pub enum Topic {
 
 /// One way to settle a [`Question`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Answer {
     /// The word behind the `=` of `--answer`.
     pub choice: String,
@@ -44,6 +47,7 @@ pub struct Answer {
     pub meaning: String,
     /// The command that gives this answer; only a summary has it.
     #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[cfg_attr(test, schemars(!default, !skip_serializing_if))]
     pub line: String,
 }
 

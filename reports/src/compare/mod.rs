@@ -38,6 +38,7 @@ const FEWEST: usize = 8;
 
 /// Two reports, compared.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Comparison {
     /// [`SCHEMA`].
     pub schema: String,
@@ -46,6 +47,7 @@ pub struct Comparison {
     /// The later one.
     pub after: Side,
     /// The chance of calling noise a change that is accepted in each of the two families.
+    #[cfg_attr(test, schemars(extend("exclusiveMinimum" = 0, "exclusiveMaximum" = 1)))]
     pub alpha: f64,
     /// Notes on differences between the two sessions, such as why costs are not compared.
     pub notes: Vec<String>,
@@ -59,6 +61,7 @@ pub struct Comparison {
 
 /// Origin of a report: the submission, and when and how it was graded.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Side {
     /// Name of the submission.
     pub submission: String,
@@ -72,6 +75,7 @@ pub struct Side {
 
 /// A test, or a time limit, in both reports.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Compared {
     /// Full id of the test; or the name of the suites whose time is limited as a whole.
     pub test: String,
@@ -83,6 +87,7 @@ pub struct Compared {
     pub after: Option<Counts>,
     /// Chance of a difference in failures like this or greater between equal rates; none where
     /// there is nothing to compare.
+    #[cfg_attr(test, schemars(range(max = 1)))]
     pub p_value: Option<f64>,
     /// Costs that have changed.
     pub costs: Vec<CostChange>,
@@ -92,6 +97,7 @@ pub struct Compared {
 
 /// How a test came out.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Counts {
     /// Verdict on the test.
     pub verdict: TestVerdict,
@@ -103,6 +109,7 @@ pub struct Counts {
 
 /// How a test changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Change {
     /// It fails in every run, and did not, or is no longer implemented.
@@ -127,6 +134,7 @@ pub enum Change {
 
 /// A cost that has changed.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct CostChange {
     /// The figure that has changed.
     pub figure: Figure,
@@ -135,11 +143,13 @@ pub struct CostChange {
     /// Median after.
     pub after: f64,
     /// Chance of a difference like this or greater between runs that cost the same.
+    #[cfg_attr(test, schemars(range(max = 1)))]
     pub p_value: f64,
 }
 
 /// A cost of a run that does not depend on the machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Figure {
     /// Seconds on the simulated clock.
