@@ -122,7 +122,10 @@ impl Node {
                 if inbox.is_over {
                     return;
                 }
-                std::mem::take(&mut inbox.events)
+                inbox.wakes = None;
+                let mut events = std::mem::take(&mut inbox.events);
+                events.splice(..0, inbox.deferred.drain(..));
+                events
             };
             let now = nanos(machine::elapsed());
             let next = host::next_event().map_or(now + nanos(ALONE), nanos);
@@ -147,6 +150,7 @@ impl Node {
                 host::pass(Duration::from_nanos(took), Duration::from_nanos(worked));
             }
             wakes = wants.map(|at| Duration::from_nanos(at.max(now + took)));
+            self.inbox().wakes = wakes;
             for output in events {
                 self.take(output, launch);
             }

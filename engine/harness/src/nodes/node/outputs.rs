@@ -12,7 +12,7 @@ use labrt::thread::Builder;
 use labrt::time::Duration;
 use labrt::trace;
 use labrt::world::{self, Busy};
-use labrt::{exit_by, exit_now, host};
+use labrt::{exit_by, exit_now, host, machine};
 use protocol::node::frame::Broken;
 use protocol::node::{Event, MAKING, Output};
 use protocol::trace::TraceEvent;
@@ -23,6 +23,12 @@ use crate::outcome;
 
 /// The most busy threads that a run tells of.
 const MOST_BUSY: usize = 20;
+
+/// A call that fails after so long has waited for a time that the network drew at random.
+const LONG_TIMEOUT: Duration = Duration::from_secs(1);
+/// Such a failure waits up to so long for the node's next turn. A leader with unreachable peers
+/// would otherwise get an extra turn for each heartbeat, and do nothing in it.
+const TIMEOUT_SLACK: Duration = Duration::from_millis(100);
 
 impl Node {
     /// Handles an output of the node.
@@ -99,8 +105,14 @@ impl Node {
         let thread = Builder::new().name("call");
         let thread = caller.into_iter().fold(thread, Builder::works_for);
         thread.spawn(move || {
+            let sent = machine::elapsed();
             let result = answer::encoded(peer.exchange(&method, body));
-            node.post(|_, _| Event::Reply { id, result });
+            let now = machine::elapsed();
+            if result.is_err() && now >= sent + LONG_TIMEOUT {
+                node.post_by(now + TIMEOUT_SLACK, Event::Reply { id, result });
+            } else {
+                node.post(|_, _| Event::Reply { id, result });
+            }
         });
     }
 
