@@ -6,20 +6,20 @@
 //! ```
 //! use std::sync::Arc;
 //!
-//! use labrpc::intercept::{Interceptor, Request, Verdict};
+//! use labrpc::intercept::{Interceptor, Request, Decision};
 //! use labrpc::{Network, Server, Service};
 //!
 //! /// Delivers every request twice.
 //! struct Twice;
 //!
 //! impl Interceptor for Twice {
-//!     fn request(&self, request: &Request<'_>) -> Verdict {
+//!     fn request(&self, request: &Request<'_>) -> Decision {
 //!         request.duplicate().deliver();
-//!         Verdict::Deliver
+//!         Decision::Deliver
 //!     }
 //!
-//!     fn reply(&self, _: &Request<'_>, _: &[u8]) -> Verdict {
-//!         Verdict::Deliver
+//!     fn reply(&self, _: &Request<'_>, _: &[u8]) -> Decision {
+//!         Decision::Deliver
 //!     }
 //! }
 //!
@@ -46,15 +46,15 @@ use crate::exchange::Recipient;
 /// Decides about the messages of one client end. It runs on the thread of the call.
 pub trait Interceptor: Send + Sync {
     /// Decides about a request whose handler is about to run.
-    fn request(&self, request: &Request<'_>) -> Verdict;
+    fn request(&self, request: &Request<'_>) -> Decision;
 
     /// Decides about the encoded `reply` to `request`. To hold the reply, it waits.
-    fn reply(&self, request: &Request<'_>, reply: &[u8]) -> Verdict;
+    fn reply(&self, request: &Request<'_>, reply: &[u8]) -> Decision;
 }
 
 /// An interceptor's decision about a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum Decision {
     /// The message arrives.
     Deliver,
     /// The message does not arrive now. Its call fails after
@@ -81,7 +81,7 @@ impl Request<'_> {
         self.message
     }
 
-    /// Keeps a request that is [withheld](Verdict::Withhold), to deliver it later.
+    /// Keeps a request that is [withheld](Decision::Withhold), to deliver it later.
     pub fn hold(&self) -> Packet {
         self.packet(TraceEvent::Released)
     }

@@ -11,7 +11,7 @@ use crate::error::RpcError;
 use crate::event::record;
 use crate::exchange::Recipient;
 use crate::fault::{Fate, ReplyFate};
-use crate::intercept::{Request, Verdict};
+use crate::intercept::{Decision, Request};
 
 impl NetworkEnd {
     /// Sends an encoded message, and returns at once.
@@ -46,7 +46,7 @@ impl NetworkEnd {
 
     fn arrive(&self, call: u32, method: &str, message: Arc<Vec<u8>>) {
         let request = Request { end: self, call, method, message: &message };
-        if self.interceptor.as_ref().is_some_and(|it| it.request(&request) == Verdict::Withhold) {
+        if self.interceptor.as_ref().is_some_and(|it| it.request(&request) == Decision::Withhold) {
             return lose(call, TraceEvent::RequestHeld);
         }
         let route = self.network.board().arrive_one_way(self.id);

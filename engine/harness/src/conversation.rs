@@ -1,5 +1,5 @@
-//! Runs of a test that are not about its verdict, for servers in other languages: a check of their
-//! protocol, and the search for a lab's example lines.
+//! Runs with servers in other languages: ordinary ones, a check of their protocol, and the search
+//! for a lab's example lines.
 
 use std::convert::identity;
 use std::path::Path;
@@ -9,11 +9,53 @@ use std::{fs, io};
 use json_lines::examples::Contracts;
 use json_lines::{Launcher, Lives, Mode};
 use labapi::Submission;
-use protocol::{CONVERSATION, EXAMPLES, Failure, FailureKind, GREETING, Record, Request};
+use protocol::{
+    CONVERSATION, Clock, EXAMPLES, Failure, FailureKind, GREETING, Policy, Record, Request,
+};
 
 use crate::once::{NoRun, config, failed, in_world};
 use crate::work::Work;
 use crate::{Harness, outcome};
+
+/// Returns the lives of the servers of `request`, and what makes a submission of them. For a
+/// request without a command, that is `other`.
+pub(crate) fn servers_or<F: FnOnce() -> Submission + Send>(
+    request: &Request,
+    other: F,
+) -> Result<(Arc<Lives>, impl FnOnce() -> Submission + Send + use<F>), NoRun> {
+    let lives = Arc::new(Lives::default());
+    // Here, since it ends with the thread that has started it.
+    if let Some(Err(error)) = request.command.as_ref().map(|command| lives.template(command)) {
+        return Err(NoRun(format!("cannot start the submission's servers: {error}")));
+    }
+    let mode = Mode::Test(match (request.clock, request.policy) {
+        (Clock::Sim, Policy::Random { delay_one_in }) => delay_one_in,
+        _ => 0,
+    });
+    let launcher =
+        request.command.clone().map(|command| Launcher { command, lives: lives.clone(), mode });
+    Ok((lives, move || launcher.map_or_else(other, json_lines::submission)))
+}
+
+/// Replays each server's events to a new process, and adds any difference to `failure`. That is
+/// done after a failure, to say whether it can be repeated, and where `request` asks for it.
+pub(crate) fn check_determinism(
+    failure: Option<Failure>,
+    request: &Request,
+    lives: &Lives,
+) -> Option<Failure> {
+    let command = request.command.as_ref().filter(|_| request.clock == Clock::Sim);
+    let command = command.filter(|it| failure.is_some() || it.check_determinism);
+    let differs = command.and_then(|command| lives.retell(command, failure.is_none()));
+    match (failure, differs) {
+        (Some(mut failure), Some(differs)) => {
+            failure.details.push(differs.message);
+            failure.details.extend(differs.details);
+            Some(failure)
+        }
+        (failure, differs) => failure.or(differs),
+    }
+}
 
 /// Makes the run that `request` asks for; none if it asks for an ordinary one.
 pub(crate) fn run(harness: Harness, request: &Request) -> Option<Result<Record, NoRun>> {

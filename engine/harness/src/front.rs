@@ -18,6 +18,7 @@ pub(crate) fn main(harness: Harness) -> ExitCode {
         if role == bench::round_trip::ROLE {
             return bench::round_trip::answer();
         }
+        #[cfg(feature = "json-lines")]
         if role == json_lines::sealed::ROLE {
             return json_lines::sealed::split_off();
         }

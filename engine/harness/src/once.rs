@@ -4,7 +4,6 @@ use std::fs::File;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use json_lines::{Launcher, Mode};
 use labapi::Submission;
 use labkit::{Context, Tally};
 use labrpc::Network;
@@ -15,13 +14,11 @@ use labrt::world::{self, Config, End, Outcome};
 use nix::sys::resource::{UsageWho, getrusage};
 use node::program::NODE;
 use protocol::trace::TraceEvent;
-use protocol::{
-    Clock, Failure, FailureKind, NodeCommand, Policy, Record, Request, Verdict, Watched,
-};
+use protocol::{Clock, Failure, FailureKind, Policy, Record, Request, Verdict, Watched};
 
 use crate::nodes::{self, Nodes, affinity};
 use crate::work::Work;
-use crate::{Harness, blame, busy, conversation, outcome};
+use crate::{Harness, blame, busy, outcome};
 
 /// Answer of the work's function; the submission may lack what the function needs.
 pub(crate) type Answer = Result<(), Unmet>;
@@ -48,7 +45,11 @@ pub(crate) struct NoRun(pub(crate) String);
 
 fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Record, NoRun> {
     let blank = Record::passed(request);
-    if let Some(result) = conversation::run(harness, request) {
+    if request.command.is_some() && !cfg!(feature = "json-lines") {
+        return Err(NoRun("this judge was built without the feature `json-lines`".into()));
+    }
+    #[cfg(feature = "json-lines")]
+    if let Some(result) = crate::conversation::run(harness, request) {
         return result;
     }
     labkit::limit::set(request.named_limits.clone());
@@ -78,23 +79,9 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
         }
     };
     let harness = if work.has_processes() { harness.without_submission() } else { harness };
-    let (command, hosts) = (request.command.clone(), nodes.clone());
-    let lives = Arc::new(json_lines::Lives::default());
-    // Here, since it ends with the thread that has started it.
-    if let Some(Err(error)) = command.as_ref().map(|command| lives.template(command)) {
-        return Err(NoRun(format!("cannot start the submission's servers: {error}")));
-    }
-    let begun = Arc::clone(&lives);
-    let delays = match (request.clock, request.policy) {
-        (Clock::Sim, Policy::Random { delay_one_in }) => delay_one_in,
-        _ => 0,
-    };
-    let submission = move || match command {
-        Some(command) => {
-            json_lines::submission(Launcher { command, lives: begun, mode: Mode::Test(delays) })
-        }
-        None => submission(harness, hosts)(),
-    };
+    let submission = submission(harness, nodes.clone());
+    #[cfg(feature = "json-lines")]
+    let (lives, submission) = crate::conversation::servers_or(request, submission)?;
     let (outcome, context) = in_world(config, submission, work, adapt);
     let tally = context.map(Context::tally).unwrap_or_default();
     let network = context.map(Context::network);
@@ -113,6 +100,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     if let Some(nodes) = nodes {
         nodes.stop();
     }
+    #[cfg(feature = "json-lines")]
     lives.stop();
     let record = Record {
         watched: tally.watched.iter().map(watched).collect(),
@@ -137,10 +125,8 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     let failure = failure
         .or_else(|| limits.exceeded(record.virtual_s, record.rpcs, record.bytes))
         .or_else(|| busy::over(limits.busy, &busy));
-    let failure = match &request.command {
-        Some(command) if request.clock == Clock::Sim => check_determinism(failure, command, &lives),
-        _ => failure,
-    };
+    #[cfg(feature = "json-lines")]
+    let failure = crate::conversation::check_determinism(failure, request, &lives);
     let notes = busy.iter().map(busy::words).chain(stats.notes);
     Ok(conclude(record, failure, tally, notes.collect()))
 }
@@ -246,27 +232,6 @@ pub(crate) fn in_world(
         work.run(context).map_err(Unmet::Failed)
     });
     (outcome, left.get())
-}
-
-/// How a run ended whose servers are processes of `command`, when they were told everything again.
-/// That is done after a failure, to say whether it can be repeated, and where it is asked for.
-fn check_determinism(
-    failure: Option<Failure>,
-    command: &NodeCommand,
-    lives: &json_lines::Lives,
-) -> Option<Failure> {
-    if failure.is_none() && !command.check_determinism {
-        return None;
-    }
-    let differs = lives.retell(command, failure.is_none());
-    match (failure, differs) {
-        (Some(mut failure), Some(differs)) => {
-            failure.details.push(differs.message);
-            failure.details.extend(differs.details);
-            Some(failure)
-        }
-        (failure, differs) => failure.or(differs),
-    }
 }
 
 fn watched(of: &labkit::PropertyCheck) -> Watched {

@@ -2,7 +2,7 @@
 
 use std::any::Any;
 
-use labrt::world::{End, Verdict, VerdictKind};
+use labrt::world::{End, RuntimeFailure, VerdictKind};
 use protocol::{Failure, FailureKind};
 
 use crate::once::{Answer, Unmet};
@@ -41,8 +41,8 @@ fn of_payload(payload: Box<dyn Any + Send>) -> Failure {
         })
 }
 
-fn of_verdict(verdict: Verdict) -> Failure {
-    let Verdict { kind, message, location, details, .. } = verdict.looked_up();
+fn of_verdict(verdict: RuntimeFailure) -> Failure {
+    let RuntimeFailure { kind, message, location, details, .. } = verdict.looked_up();
     found_by_runtime(Some(kind), message, location, details)
 }
 

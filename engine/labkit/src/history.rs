@@ -37,7 +37,7 @@
 use std::fmt;
 
 use labrt::{trace, world};
-use linearizability::{History, Unit, Verdict};
+use linearizability::{CheckResult, History, Unit};
 use protocol::trace::TraceEvent;
 
 use crate::bookkeeping::Lock;
@@ -227,7 +227,7 @@ impl<M: Model> Recorder<M> {
             let history = self.0.lock();
             (history.check(STEPS.count()), history.len())
         };
-        if let Verdict::Undetermined(limit) = verdict {
+        if let CheckResult::Undetermined(limit) = verdict {
             let message = match limit {
                 linearizability::Limit::Steps => format!(
                     "checking {operations} operations takes more than {} steps; raise the limit \
@@ -242,7 +242,7 @@ impl<M: Model> Recorder<M> {
             return Err(Failure::new(FailureKind::Undetermined, message));
         }
         ctx.record_check(PropertyCheck::new(PROPERTY, 1, None));
-        let Verdict::Violated(violation) = verdict else { return Ok(()) };
+        let CheckResult::Violated(violation) = verdict else { return Ok(()) };
         for number in violation.operations {
             trace::remark(TraceEvent::Blame, 0, number as u64, format_args!(""));
         }

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use labapi::Submission;
 use labrpc::Network;
 use labrt::time::Duration;
-use labrt::world::{self, Config, End, Verdict};
+use labrt::world::{self, Config, End, RuntimeFailure};
 
 use crate::{Context, Failure, Result, Test};
 
@@ -55,7 +55,7 @@ fn run(seed: u64, submission: fn() -> Submission, test: Function) -> Result {
             |failure| *failure,
         ),
         End::Verdict(verdict) => {
-            let Verdict { kind, message, location, details, .. } = verdict.looked_up();
+            let RuntimeFailure { kind, message, location, details, .. } = verdict.looked_up();
             Failure { location, details, ..Failure::new(kind.into(), message) }
         }
     };

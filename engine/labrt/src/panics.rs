@@ -10,7 +10,7 @@ use protocol::trace::stderr;
 use crate::context;
 use crate::os::{self, Frames};
 use crate::thread;
-use crate::verdict::{Verdict, VerdictKind, unwritten};
+use crate::verdict::{RuntimeFailure, VerdictKind, unwritten};
 use crate::world::{self, Ending};
 
 /// A panic that left a lab thread's own code.
@@ -30,16 +30,19 @@ thread_local! {
 
 thread_local! {
     /// The verdict on the panic for which the standard library is about to abort.
-    static FATAL: RefCell<Option<Verdict>> = const { RefCell::new(None) };
+    static FATAL: RefCell<Option<RuntimeFailure>> = const { RefCell::new(None) };
 }
 
 impl Panic {
     /// The verdict on a panic of the thread called `label`.
-    pub(crate) fn into_verdict(self, label: &str) -> Verdict {
+    pub(crate) fn into_verdict(self, label: &str) -> RuntimeFailure {
         let verdict = match unwritten(&self.message) {
             // Who was there first says nothing about what is missing.
-            Some(message) => Verdict::new(VerdictKind::NotImplemented, message),
-            None => Verdict::new(VerdictKind::Panic, format!("{label} panicked: {}", self.message)),
+            Some(message) => RuntimeFailure::new(VerdictKind::NotImplemented, message),
+            None => RuntimeFailure::new(
+                VerdictKind::Panic,
+                format!("{label} panicked: {}", self.message),
+            ),
         };
         let verdict = match &self.frames {
             Some(frames) => verdict.on_stack(frames),
@@ -65,7 +68,10 @@ pub(crate) fn catch(job: impl FnOnce()) -> Result<(), Panic> {
 }
 
 /// The verdict on a thread that waits in a destructor while it is panicking.
-pub(crate) fn blocked_while_panicking(label: &str, at: &'static Location<'static>) -> Verdict {
+pub(crate) fn blocked_while_panicking(
+    label: &str,
+    at: &'static Location<'static>,
+) -> RuntimeFailure {
     let detail = format!("while it unwound, a destructor waited at {at}");
     last_panic().into_verdict(label).with_details(vec![detail])
 }

@@ -23,7 +23,7 @@ use crate::os::Frames;
 /// assert_eq!(verdict.message, "server 2/applier panicked: a gap in the log");
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Verdict {
+pub struct RuntimeFailure {
     /// The kind.
     pub kind: VerdictKind,
     /// One line: which thread, what it did.
@@ -38,7 +38,11 @@ pub struct Verdict {
     tells_calls: bool,
 }
 
-impl Verdict {
+// Version 0.3 has this name.
+#[doc(hidden)]
+pub use RuntimeFailure as Verdict;
+
+impl RuntimeFailure {
     pub(crate) fn new(kind: VerdictKind, message: impl Into<String>) -> Self {
         let message = message.into();
         Self { kind, message, location: None, details: Vec::new(), frames: None, tells_calls: true }
@@ -120,7 +124,7 @@ pub fn unwritten(message: &str) -> Option<String> {
     })
 }
 
-impl fmt::Display for Verdict {
+impl fmt::Display for RuntimeFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.kind, self.message)?;
         if let Some(location) = &self.location {

@@ -17,16 +17,16 @@ use labrt::sync::atomic::{AtomicBool, Ordering};
 use labrt::sync::{Condvar, Mutex, MutexGuard, RwLock, Slot};
 use labrt::thread::{self, Builder, JoinHandle};
 use labrt::time::Duration;
-use labrt::world::{self, Config, Policy, Verdict, VerdictKind};
+use labrt::world::{self, Config, Policy, RuntimeFailure, VerdictKind};
 
 #[track_caller]
-fn assert_at(verdict: &Verdict, place: &str) {
+fn assert_at(verdict: &RuntimeFailure, place: &str) {
     let location = verdict.location.as_deref().unwrap_or("no place");
     assert!(location.contains(&format!("{place}:")), "{location} instead of {place}");
 }
 
 #[track_caller]
-fn assert_says(verdict: &Verdict, parts: &[&str]) {
+fn assert_says(verdict: &RuntimeFailure, parts: &[&str]) {
     let text = verdict.to_string();
     for part in parts {
         assert!(text.contains(part), "no `{part}` in: {text}");

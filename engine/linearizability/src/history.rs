@@ -35,7 +35,7 @@ impl Unit {
 
 /// The result of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum CheckResult {
     /// An order of the operations explains every answer.
     Linearizable,
     /// None does.
@@ -143,7 +143,7 @@ impl<M: Model> History<M> {
 
     /// Checks the history in at most `steps` steps, each about one call of [`Model::step`].
     /// Explaining a violation may take as many again.
-    pub fn check(&self, steps: u64) -> Verdict {
+    pub fn check(&self, steps: u64) -> CheckResult {
         let mut keys = BTreeMap::<&str, Vec<usize>>::new();
         for (number, operation) in self.operations.iter().enumerate() {
             if !operation.is_void {
@@ -151,20 +151,20 @@ impl<M: Model> History<M> {
             }
         }
         let mut queue: VecDeque<_> = keys.values().map(|numbers| (numbers, None)).collect();
-        let (mut left, mut verdict) = (steps, Verdict::Linearizable);
+        let (mut left, mut verdict) = (steps, CheckResult::Linearizable);
         while let Some((numbers, search)) = queue.pop_front() {
             if left == 0 {
                 // More steps would not help a key with too many calls at once.
-                let is_open = verdict == Verdict::Linearizable;
-                return if is_open { Verdict::Undetermined(Limit::Steps) } else { verdict };
+                let is_open = verdict == CheckResult::Linearizable;
+                return if is_open { CheckResult::Undetermined(Limit::Steps) } else { verdict };
             }
             let spans = || numbers.iter().map(|number| self.operations[*number].span()).collect();
             let new = || Search::new(spans(), self.initial.clone(), usize::MAX, &mut left);
             let mut search = match search.map_or_else(new, Ok) {
                 Ok(search) => search,
                 Err(limit) => {
-                    if verdict != Verdict::Undetermined(Limit::Overlap) {
-                        verdict = Verdict::Undetermined(limit);
+                    if verdict != CheckResult::Undetermined(Limit::Overlap) {
+                        verdict = CheckResult::Undetermined(limit);
                     }
                     continue;
                 }
@@ -173,7 +173,7 @@ impl<M: Model> History<M> {
                 Some(Outcome::Linearizable) => {}
                 Some(Outcome::Stuck(last)) => {
                     drop((search, queue));
-                    return Verdict::Violated(explain(self, numbers, numbers[last], steps));
+                    return CheckResult::Violated(explain(self, numbers, numbers[last], steps));
                 }
                 None => queue.push_back((numbers, Some(search))),
             }

@@ -2,7 +2,7 @@
 
 use linearizability::kv::{self, Kv};
 use linearizability::register::{self, Action, Answer, Register, Value};
-use linearizability::{History, Limit, Model, Unit, Verdict};
+use linearizability::{CheckResult, History, Limit, Model, Unit};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
@@ -129,9 +129,9 @@ fn agrees<M: Model>(
         has_order(ops, &answers, spec, &all, &Default::default())
     };
     match history.check(STEPS) {
-        Verdict::Linearizable => assert!(fits(&ops, &all)),
-        Verdict::Undetermined(_) => panic!("undetermined"),
-        Verdict::Violated(violation) => {
+        CheckResult::Linearizable => assert!(fits(&ops, &all)),
+        CheckResult::Undetermined(_) => panic!("undetermined"),
+        CheckResult::Violated(violation) => {
             assert!(!fits(&ops, &all) && !fits(&ops, &violation.operations), "{violation:?}");
             let is_irreducible = |ops: &[Op]| {
                 violation.operations.iter().all(|spared| {
@@ -198,6 +198,6 @@ fn too_few_steps_leave_a_history_undetermined() {
     for put in puts {
         history.complete(put, "".into(), 0);
     }
-    assert_eq!(history.check(100), Verdict::Undetermined(Limit::Steps));
-    assert_eq!(history.check(STEPS), Verdict::Linearizable);
+    assert_eq!(history.check(100), CheckResult::Undetermined(Limit::Steps));
+    assert_eq!(history.check(STEPS), CheckResult::Linearizable);
 }

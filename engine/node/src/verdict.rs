@@ -1,12 +1,12 @@
 //! Faults that the runtime finds, as the protocol writes them.
 
-use labrt::world::Verdict;
+use labrt::world::RuntimeFailure;
 use protocol::node::frame::MOST_BYTES;
 use protocol::node::{Output, Report};
 
 /// Returns the last output of a life.
-pub(crate) fn told(verdict: Verdict) -> Output {
-    let Verdict { kind, message, location, details, .. } = verdict.looked_up();
+pub(crate) fn told(verdict: RuntimeFailure) -> Output {
+    let RuntimeFailure { kind, message, location, details, .. } = verdict.looked_up();
     Output::Verdict { kind: Some(kind), message, location, details }
 }
 

@@ -41,7 +41,8 @@ pub(crate) fn wanted(source: &Source, settings: &BuildSettings) -> Option<Wanted
     if settings.scenarios().any(|(id, _)| !is_of_own_lab(id)) {
         texts.extend(Labs::explorable().map(|lab| lab.name.to_owned()));
     }
-    Some(texts.iter().flat_map(|text| named_in(text)).collect())
+    let bridge = source.servers().map(|_| format!("{HARNESS}/json-lines"));
+    Some(texts.iter().flat_map(|text| named_in(text)).chain(bridge).collect())
 }
 
 /// Whether the test with this full `id` is in a suite of the course's own labs.

@@ -241,6 +241,8 @@ impl RustBuilder<'_> {
             let found = file.metadata()?;
             let changed =
                 found.modified()?.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+            // Programs stay valid in a copy of the whole folder.
+            let file = file.strip_prefix(self.toolkit.target()).unwrap_or(file);
             add(file.as_os_str().as_encoded_bytes());
             add(&found.len().to_le_bytes());
             add(&changed.as_nanos().to_le_bytes());

@@ -242,6 +242,7 @@ pub(super) fn flags(edition: &str) -> Vec<OsString> {
     let flags = [
         ["-C", "opt-level=2"],
         ["-C", "lto=off"],
+        ["-C", "embed-bitcode=no"],
         ["-C", "codegen-units=2"],
         ["-C", "debuginfo=line-tables-only"],
         ["-C", "overflow-checks=on"],

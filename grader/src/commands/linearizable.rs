@@ -3,7 +3,7 @@
 use std::io::Read;
 
 use flate2::read::MultiGzDecoder;
-use jepsen::{Checked, Limit, Registers, Shown, Verdict};
+use jepsen::{CheckResult, Checked, Limit, Registers, Shown};
 use protocol::harmless;
 use reports::timeline::OperationSpan;
 use reports::units::plural;
@@ -40,11 +40,11 @@ pub(crate) fn linearizable(args: &LinearizableArgs) -> Result<u8> {
         return Err(Stop::usage(format!("{name} has no operations; name a Jepsen history")));
     }
     let (code, outcome, mut story) = match &checked.verdict {
-        Verdict::Linearizable => (PASSED, "linearizable".to_owned(), Vec::new()),
-        Verdict::Violated(it) => {
+        CheckResult::Linearizable => (PASSED, "linearizable".to_owned(), Vec::new()),
+        CheckResult::Violated(it) => {
             (TESTS_FAILED, format!("not linearizable: {}", it.sentence), it.lines.clone())
         }
-        Verdict::Undetermined(limit) => {
+        CheckResult::Undetermined(limit) => {
             let why = match limit {
                 Limit::Steps => format!("it takes more than {steps} steps; raise --steps"),
                 Limit::Overlap => {
@@ -56,7 +56,8 @@ pub(crate) fn linearizable(args: &LinearizableArgs) -> Result<u8> {
         }
     };
     // No other operation has a part in it, so it may be the first value that is different.
-    let is_alone = matches!(&checked.verdict, Verdict::Violated(it) if it.operations.len() == 1);
+    let is_alone =
+        matches!(&checked.verdict, CheckResult::Violated(it) if it.operations.len() == 1);
     if is_alone && matches!(args.model, Model::Register) && args.initial.is_none() {
         story.push("registers were taken to start as nil; --initial names another value".into());
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
-use labrpc::intercept::{Interceptor, Request, Verdict};
+use labrpc::intercept::{Decision, Interceptor, Request};
 use labrt::group::Group;
 use labrt::thread::{self, Builder};
 use labrt::time::Duration;
@@ -117,7 +117,7 @@ pub(super) struct Link {
 
 impl Link {
     /// The verdict of the first hold that takes `message`.
-    fn held(&self, message: &Message<'_>) -> Option<Verdict> {
+    fn held(&self, message: &Message<'_>) -> Option<Decision> {
         let holds = self.faults.lock().holds.clone();
         holds.iter().find_map(|hold| hold.take(message))
     }
@@ -139,19 +139,19 @@ impl Link {
 }
 
 impl Interceptor for Link {
-    fn request(&self, request: &Request<'_>) -> Verdict {
+    fn request(&self, request: &Request<'_>) -> Decision {
         let message = Message { from: self.caller, to: self.server, request, reply: None };
         self.held(&message).unwrap_or_else(|| {
             self.maybe_duplicate(request);
-            Verdict::Deliver
+            Decision::Deliver
         })
     }
 
-    fn reply(&self, request: &Request<'_>, reply: &[u8]) -> Verdict {
+    fn reply(&self, request: &Request<'_>, reply: &[u8]) -> Decision {
         let (from, to) = (self.server, self.caller);
         if self.faults.lock().cut_replies.contains(&(from, to)) {
-            return Verdict::Withhold;
+            return Decision::Withhold;
         }
-        self.held(&Message { from, to, request, reply: Some(reply) }).unwrap_or(Verdict::Deliver)
+        self.held(&Message { from, to, request, reply: Some(reply) }).unwrap_or(Decision::Deliver)
     }
 }

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::sync::Arc;
 
-use labrpc::intercept::{Packet, Request, Verdict};
+use labrpc::intercept::{Decision, Packet, Request};
 use labrt::sync::Slot;
 use labrt::time::Duration;
 use labrt::world;
@@ -172,13 +172,13 @@ struct State {
 enum Held {
     Request(Packet),
     /// The thread that carries the reply waits here.
-    Reply(Slot<Verdict>),
+    Reply(Slot<Decision>),
 }
 
 impl Held {
-    fn end(self, verdict: Verdict) {
+    fn end(self, verdict: Decision) {
         match self {
-            Self::Request(packet) if verdict == Verdict::Deliver => packet.deliver(),
+            Self::Request(packet) if verdict == Decision::Deliver => packet.deliver(),
             Self::Request(_) => {}
             Self::Reply(carrier) => drop(carrier.set(verdict)),
         }
@@ -223,21 +223,21 @@ impl Hold {
 
     /// Ends the hold, and delivers its messages.
     pub fn release(&self) {
-        self.end("release", Verdict::Deliver);
+        self.end("release", Decision::Deliver);
     }
 
     /// Ends the hold, and loses its messages. The calls of held replies fail.
     pub fn discard(&self) {
-        self.end("discard", Verdict::Withhold);
+        self.end("discard", Decision::Withhold);
     }
 
     /// Delivers the message that it has had longest, and says whether there was one.
     pub fn release_oldest(&self) -> bool {
         let oldest = self.0.state.lock().held.pop_front();
-        oldest.map(|held| held.end(Verdict::Deliver)).is_some()
+        oldest.map(|held| held.end(Decision::Deliver)).is_some()
     }
 
-    fn end(&self, verb: &str, verdict: Verdict) {
+    fn end(&self, verb: &str, verdict: Decision) {
         let over = State { is_over: true, ..State::default() };
         let State { held, is_over, .. } = std::mem::replace(&mut *self.0.state.lock(), over);
         if !is_over {
@@ -250,7 +250,7 @@ impl Hold {
 
     /// Holds `message` if it is a chosen one, and returns its verdict: for a reply, once the hold
     /// lets it go.
-    pub(super) fn take(&self, message: &Message<'_>) -> Option<Verdict> {
+    pub(super) fn take(&self, message: &Message<'_>) -> Option<Decision> {
         if world::elapsed() > self.0.until || !self.0.messages.has(message) {
             return None;
         }
@@ -265,6 +265,6 @@ impl Hold {
                 reached.set(());
             }
         }
-        Some(carrier.map_or(Verdict::Withhold, |carrier| carrier.wait()))
+        Some(carrier.map_or(Decision::Withhold, |carrier| carrier.wait()))
     }
 }

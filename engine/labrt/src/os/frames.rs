@@ -1,5 +1,6 @@
 //! Where a call came from, by walking the stack.
 
+use std::ffi::{c_int, c_void};
 use std::panic::Location;
 use std::path::Path;
 
@@ -13,9 +14,28 @@ use super::symbols::{crate_of, look_up};
 /// Taking them is quick, needs little stack and allocates nothing, so a lab thread or a signal
 /// handler can do it. Looking them up reads debug information and belongs elsewhere.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(C)]
 pub(crate) struct Frames {
     addresses: [usize; Self::MOST],
     count: usize,
+}
+
+// The unwinder that std links. The crate `backtrace` wraps the same two functions, but compiles
+// readers for five formats of executables, and a second copy of what `symbols` does.
+unsafe extern "C" {
+    fn _Unwind_Backtrace(
+        each: unsafe extern "C" fn(*mut c_void, &mut Frames) -> c_int,
+        frames: &mut Frames,
+    ) -> c_int;
+    fn _Unwind_GetIP(frame: *mut c_void) -> usize;
+}
+
+/// Adds the unwinder's `frame` to `frames`. Any result but 0 ends the walk.
+unsafe extern "C" fn take(frame: *mut c_void, frames: &mut Frames) -> c_int {
+    // SAFETY: the unwinder passes the frame that it is at.
+    frames.addresses[frames.count] = unsafe { _Unwind_GetIP(frame) };
+    frames.count += 1;
+    c_int::from(frames.count == Frames::MOST)
 }
 
 /// A call outside the runtime and the standard library.
@@ -44,17 +64,11 @@ impl Frames {
     /// call. Where a signal came there was no call: one byte back may be another line.
     pub(crate) fn capture_interrupted(interrupted: Option<usize>) -> Self {
         let mut frames = Self { addresses: [0; Self::MOST], count: 0 };
-        let take = |frame: &backtrace::Frame| {
-            let address = frame.ip().addr();
-            let was_no_call = interrupted == Some(address);
-            frames.addresses[frames.count] = address + usize::from(was_no_call);
-            frames.count += 1;
-            frames.count < Self::MOST
-        };
-        // SAFETY: the lock that this goes without is there for Windows, whose library for debugging
-        // serves one thread at a time; the unwinder that is used elsewhere needs none. A lab thread
-        // must not wait for one: it may be panicking, or hold what the scheduler needs.
-        unsafe { backtrace::trace_unsynchronized(take) };
+        // SAFETY: only `take` uses the reference, and only during this call.
+        unsafe { _Unwind_Backtrace(take, &mut frames) };
+        for address in &mut frames.addresses[..frames.count] {
+            *address += usize::from(interrupted == Some(*address));
+        }
         frames
     }
 

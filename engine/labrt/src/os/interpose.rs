@@ -21,7 +21,7 @@ use crate::panics;
 use crate::sim::Sim;
 use crate::thread;
 use crate::trace;
-use crate::verdict::{Verdict, VerdictKind};
+use crate::verdict::{RuntimeFailure, VerdictKind};
 use crate::world::Ending;
 
 /// Virtual time begins at this second of the epoch, for programs that ask for the date:
@@ -260,7 +260,7 @@ extern "C" fn exit(status: c_int) -> ! {
         sim.verdict(VerdictKind::Exit, &text, &Frames::capture());
     }
     if let Some(world) = context::real() {
-        let verdict = Verdict::new(VerdictKind::Exit, format!("{} {text}", thread::label()));
+        let verdict = RuntimeFailure::new(VerdictKind::Exit, format!("{} {text}", thread::label()));
         world.end(Ending::Verdict(verdict.on_stack(&Frames::capture())));
     }
     original!(c"exit": fn(c_int) -> !; status)

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use super::{Frames, overflow, processor, signals};
 use crate::sim::Progress;
-use crate::verdict::{Verdict, VerdictKind};
+use crate::verdict::{RuntimeFailure, VerdictKind};
 use crate::{context, foreign};
 
 /// How often the world is looked at, in wall time.
@@ -78,7 +78,7 @@ pub(crate) fn start<T: Send + 'static>(body: impl FnOnce() -> T + Send + 'static
 
 impl<T> World<T> {
     /// Waits for the world to end; a verdict when it is stuck.
-    pub(crate) fn watch(self, progress: &Progress) -> Result<T, Verdict> {
+    pub(crate) fn watch(self, progress: &Progress) -> Result<T, RuntimeFailure> {
         let mut steps = progress.steps();
         let mut processor = processor_time(self.thread).unwrap_or_default();
         let mut worked = processor;
@@ -89,7 +89,7 @@ impl<T> World<T> {
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => {
                     let message = "the world's own thread ended: a mistake in the runtime";
-                    return Err(Verdict::new(VerdictKind::Panic, message));
+                    return Err(RuntimeFailure::new(VerdictKind::Panic, message));
                 }
             }
             if let Some(frames) = foreign::seen() {
@@ -122,10 +122,10 @@ impl<T> World<T> {
     }
 }
 
-fn foreign_call(frames: &Frames) -> Verdict {
+fn foreign_call(frames: &Frames) -> RuntimeFailure {
     let message = "labrt was called from an OS thread that the simulated world does not know; \
                    start threads with labrt::thread::spawn";
-    Verdict::new(VerdictKind::ForeignThread, message).on_stack(frames)
+    RuntimeFailure::new(VerdictKind::ForeignThread, message).on_stack(frames)
 }
 
 /// What a thread in an endless loop does.
@@ -139,9 +139,9 @@ pub(super) const BLOCKED_OUTSIDE: &str = "waits for something that the simulated
 
 impl Place {
     /// The verdict on the thread that was there, and did this.
-    fn verdict(self, kind: VerdictKind, what: &str) -> Verdict {
+    fn verdict(self, kind: VerdictKind, what: &str) -> RuntimeFailure {
         let label = self.label.as_deref().unwrap_or("a thread");
-        let verdict = Verdict::new(kind, format!("{label} {what}"));
+        let verdict = RuntimeFailure::new(kind, format!("{label} {what}"));
         let verdict = match self.caller {
             Some(caller) => verdict.at(caller),
             None => verdict,

@@ -31,7 +31,7 @@ pub struct Symbol<'a> {
 impl Symbol<'_> {
     /// Returns the name as it stands in the source.
     pub fn readable_name(&self) -> Option<String> {
-        Some(backtrace::SymbolName::new(self.name?.as_bytes()).to_string())
+        Some(rustc_demangle::demangle(self.name?).to_string())
     }
 }
 
@@ -46,16 +46,6 @@ pub fn open() {
 pub fn look_up(address: usize, mut each: impl FnMut(Symbol<'_>)) {
     #[cfg(target_os = "linux")]
     program::look_up(address, &mut each);
-    #[cfg(not(target_os = "linux"))]
-    backtrace::resolve(std::ptr::with_exposed_provenance_mut(address), |symbol| {
-        let name = symbol.name();
-        each(Symbol {
-            file: symbol.filename(),
-            line: symbol.lineno().unwrap_or_default(),
-            column: symbol.colno().unwrap_or_default(),
-            name: name.as_ref().and_then(backtrace::SymbolName::as_str),
-        });
-    });
 }
 
 /// The first source file of the crate whose code this return address is in: `src/lib.rs`, below the

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use crate::panics;
 use crate::sim::task::ThreadIdentity;
-use crate::verdict::{Verdict, VerdictKind};
+use crate::verdict::{RuntimeFailure, VerdictKind};
 use crate::world::{Config, Ending, Stats};
 
 /// A real world.
@@ -83,9 +83,12 @@ impl RealWorld {
     }
 }
 
-fn out_of_time(limit: Option<Duration>) -> Verdict {
+fn out_of_time(limit: Option<Duration>) -> RuntimeFailure {
     let limit = limit.unwrap_or_default().as_secs_f64();
-    Verdict::new(VerdictKind::TimeLimit, format!("the test had not ended after {limit} seconds"))
+    RuntimeFailure::new(
+        VerdictKind::TimeLimit,
+        format!("the test had not ended after {limit} seconds"),
+    )
 }
 
 /// Runs `main` and every thread it starts until the world ends.

@@ -10,7 +10,7 @@ use super::locks::Hold;
 use super::task::{Slot, Status, Task, WaitFor};
 use crate::group::Group;
 use crate::os::{Frames, places};
-use crate::verdict::{Verdict, VerdictKind};
+use crate::verdict::{RuntimeFailure, VerdictKind};
 use crate::waits::{Thread, explained, told};
 use crate::world::Ending;
 
@@ -23,10 +23,10 @@ impl Core {
     }
 
     /// A verdict that tells what all threads wait for, by cause.
-    fn standstill(&self, kind: VerdictKind, message: String) -> Verdict {
+    fn standstill(&self, kind: VerdictKind, message: String) -> RuntimeFailure {
         let now = Duration::from_nanos(self.now);
         let (message, details) = explained(message, &[self.threads(None)], now);
-        Verdict::new(kind, message).with_details(details)
+        RuntimeFailure::new(kind, message).with_details(details)
     }
 
     /// The threads and what each is doing, in order of creation; only those of `group`, if given.
@@ -50,13 +50,13 @@ impl Core {
         })
     }
 
-    pub(super) fn out_of_time(&self) -> Verdict {
+    pub(super) fn out_of_time(&self) -> RuntimeFailure {
         let limit = self.limit as f64 / 1e9;
         let message = format!("the test had not ended after {limit} virtual seconds");
         self.standstill(VerdictKind::TimeLimit, message)
     }
 
-    pub(super) fn nothing_can_run(&self) -> Verdict {
+    pub(super) fn nothing_can_run(&self) -> RuntimeFailure {
         let who = match self.tasks.live() {
             1 => String::from("the only thread waits"),
             _ => String::from("all threads wait"),
@@ -67,10 +67,11 @@ impl Core {
 
     /// A verdict when the running thread, which has just blocked, closes a cycle of waits, or waits
     /// for a lock whose holder has ended.
-    pub(super) fn deadlocked(&self) -> Option<Verdict> {
+    pub(super) fn deadlocked(&self) -> Option<RuntimeFailure> {
         let me = self.running();
         let task = self.tasks.get(me.slot);
-        let deadlock = |message: String| Verdict::new(VerdictKind::Deadlock, message).at(task.at);
+        let deadlock =
+            |message: String| RuntimeFailure::new(VerdictKind::Deadlock, message).at(task.at);
         if let Status::Blocked(WaitFor::Lock(lock)) = task.status {
             let lock = self.locks.get(lock);
             let holds = lock.holds();
@@ -161,22 +162,22 @@ impl Core {
 }
 
 /// The verdict on a thread that waits for a lock whose holder has ended.
-fn abandoned(waiting: &Task, hold: &Hold) -> Verdict {
+fn abandoned(waiting: &Task, hold: &Hold) -> RuntimeFailure {
     let message = format!(
         "{} waits for a lock whose holder ended without releasing it, taken at {}",
         waiting.label(),
         hold.at
     );
-    Verdict::new(VerdictKind::Deadlock, message).at(waiting.at)
+    RuntimeFailure::new(VerdictKind::Deadlock, message).at(waiting.at)
 }
 
 /// The verdict on the running thread, which never waits.
 #[cold]
-pub(super) fn busy_wait(label: &str, at: &'static Location<'static>) -> Verdict {
+pub(super) fn busy_wait(label: &str, at: &'static Location<'static>) -> RuntimeFailure {
     let message = format!(
         "{label} has run {TOO_MANY_STEPS} steps without ever waiting; \
          let it sleep, or wait on a condition variable or a channel"
     );
-    let verdict = Verdict::new(VerdictKind::BusyWait, message).on_stack(&Frames::capture());
+    let verdict = RuntimeFailure::new(VerdictKind::BusyWait, message).on_stack(&Frames::capture());
     if places::of_call(at).is_some() { verdict.at(at) } else { verdict }
 }

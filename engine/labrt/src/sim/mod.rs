@@ -53,7 +53,7 @@ use crate::guest::Host;
 use crate::os::{self, Frames};
 use crate::time::nanos;
 use crate::trace::{self, Kind, Recorder};
-use crate::verdict::{Verdict, VerdictKind};
+use crate::verdict::{RuntimeFailure, VerdictKind};
 use crate::waits::{self, Call};
 use crate::world::{Config, Ending};
 
@@ -329,7 +329,7 @@ impl Sim {
     /// Ends the world with a verdict on the running thread, which called from `frames`.
     #[cold]
     pub(crate) fn verdict(&self, kind: VerdictKind, text: &str, frames: &Frames) -> ! {
-        let verdict = Verdict::new(kind, format!("{} {text}", self.label()));
+        let verdict = RuntimeFailure::new(kind, format!("{} {text}", self.label()));
         self.end(Ending::Verdict(verdict.on_stack(frames)))
     }
 

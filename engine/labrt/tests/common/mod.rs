@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::{Command, Output};
 
 use labrt::time::Duration;
-use labrt::world::{self, Config, End, Outcome, Policy, Verdict, VerdictKind};
+use labrt::world::{self, Config, End, Outcome, Policy, RuntimeFailure, VerdictKind};
 
 /// Every policy, and one that delays very often.
 pub(crate) const POLICIES: [Policy; 4] = [
@@ -64,7 +64,7 @@ pub(crate) fn in_a_real_world(body: fn()) {
 pub(crate) fn verdict_of<T: Send + 'static>(
     kind: VerdictKind,
     body: impl FnOnce() -> T + Send + 'static,
-) -> Verdict {
+) -> RuntimeFailure {
     verdict_with(Config::sim(1), kind, body).0
 }
 
@@ -74,7 +74,7 @@ pub(crate) fn verdict_with<T: Send + 'static>(
     config: Config,
     kind: VerdictKind,
     body: impl FnOnce() -> T + Send + 'static,
-) -> (Verdict, Vec<String>) {
+) -> (RuntimeFailure, Vec<String>) {
     let config =
         Config { time_limit: config.time_limit.or(Some(Duration::from_hours(1))), ..config };
     let Outcome { end, stats } = world::run(config, body);

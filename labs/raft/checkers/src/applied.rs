@@ -5,7 +5,7 @@ use std::fmt::Display;
 
 use raft_trace::Property;
 
-use crate::violation::{Verdict, Violation};
+use crate::violation::{SafetyResult, Violation};
 use crate::{LogIndex, ServerId};
 
 /// Everything that any server has applied, with commands of the type `C`.
@@ -55,7 +55,7 @@ impl<C: Clone + Display + PartialEq> AppliedLog<C> {
     }
 
     /// Takes in that `server` applies `command`. Returns whether it is the first to apply `index`.
-    pub fn record(&mut self, server: ServerId, index: LogIndex, command: &C) -> Verdict<bool> {
+    pub fn record(&mut self, server: ServerId, index: LogIndex, command: &C) -> SafetyResult<bool> {
         let expected = self.last[server] + 1;
         if index != expected {
             return Err(gap(server, index, expected, command));

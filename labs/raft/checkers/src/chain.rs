@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use crate::{LogIndex, ServerId, Term};
 use raft_trace::Property::LogMatching;
 
-use super::violation::{Verdict, Violation};
+use super::violation::{SafetyResult, Violation};
 use crate::traffic::{EntrySeen, Position};
 
 /// An entry, by its index and term.
@@ -44,8 +44,8 @@ impl Chain {
         server: ServerId,
         prev: Position,
         entries: &[EntrySeen],
-        mut on_new: impl FnMut(Position, u64) -> Verdict,
-    ) -> Verdict {
+        mut on_new: impl FnMut(Position, u64) -> SafetyResult,
+    ) -> SafetyResult {
         let mut before = prev;
         for entry in entries {
             let place = Position { index: before.index + 1, term: entry.term };
@@ -176,7 +176,7 @@ mod tests {
         terms.iter().map(|&term| EntrySeen { term, command: 7 }).collect()
     }
 
-    fn learn(chain: &mut Chain, server: ServerId, prev: Position, terms: &[Term]) -> Verdict {
+    fn learn(chain: &mut Chain, server: ServerId, prev: Position, terms: &[Term]) -> SafetyResult {
         chain.learn(server, prev, &entries(terms), |_, _| Ok(()))
     }
 

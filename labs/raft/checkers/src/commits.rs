@@ -11,7 +11,7 @@ use raft_trace::Property::{CommitRule, NoGaps, StateMachineSafety};
 use super::Checkers;
 use super::history::{EventKind, Moment};
 use super::server::{Leader, Shown};
-use super::violation::{Verdict, Violation};
+use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, Position};
 use protocol::cluster::name_servers;
 
@@ -213,7 +213,7 @@ impl Checkers {
     }
 
     /// A leader says in an AppendEntries up to where the log is committed.
-    pub(crate) fn claims(&mut self, server: ServerId, append: &Append) -> Verdict {
+    pub(crate) fn claims(&mut self, server: ServerId, append: &Append) -> SafetyResult {
         if !self.sees_entries() || append.commit == 0 || self.is_hidden_commit(append.commit) {
             return Ok(());
         }
@@ -244,7 +244,7 @@ impl Checkers {
         server: ServerId,
         index: LogIndex,
         command: Command<'_>,
-    ) -> Verdict {
+    ) -> SafetyResult {
         self.coverage.count(NoGaps);
         self.coverage.count(StateMachineSafety);
         self.history.add(server, EventKind::Applies { index });

@@ -9,7 +9,7 @@ use super::Checkers;
 use super::chain::Chain;
 use super::history::EventKind;
 use super::server::{Handling, Held};
-use super::violation::{Verdict, Violation};
+use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, Position};
 
 impl Checkers {
@@ -49,7 +49,7 @@ impl Checkers {
         ticket: u64,
         append: &Append,
         reply: &AppendEntriesReply,
-    ) -> Verdict {
+    ) -> SafetyResult {
         let seen = &mut self.servers[server];
         let Some(at) = seen.handling.iter().position(|handling| handling.ticket == ticket) else {
             return Ok(());
@@ -75,7 +75,12 @@ impl Checkers {
         }
     }
 
-    fn is_not_stale(&mut self, server: ServerId, handling: Handling, append: &Append) -> Verdict {
+    fn is_not_stale(
+        &mut self,
+        server: ServerId,
+        handling: Handling,
+        append: &Append,
+    ) -> SafetyResult {
         self.coverage.count(StaleTermsAreRefused);
         let Append { term, leader, .. } = *append;
         if term >= handling.term {
@@ -91,7 +96,7 @@ impl Checkers {
             .terms([term, handling.term]))
     }
 
-    fn accepts(&mut self, server: ServerId, handling: Handling, append: &Append) -> Verdict {
+    fn accepts(&mut self, server: ServerId, handling: Handling, append: &Append) -> SafetyResult {
         let Append { term, leader, .. } = *append;
         self.servers[server].shows(term);
         self.holds_prev(server, handling, append)?;
@@ -113,7 +118,12 @@ impl Checkers {
     }
 
     /// A server that accepts entries after `prev` must hold that.
-    fn holds_prev(&mut self, server: ServerId, handling: Handling, append: &Append) -> Verdict {
+    fn holds_prev(
+        &mut self,
+        server: ServerId,
+        handling: Handling,
+        append: &Append,
+    ) -> SafetyResult {
         if !self.sees_entries() {
             return Ok(());
         }
@@ -153,7 +163,7 @@ impl Checkers {
         handling: Handling,
         append: &Append,
         reply: &AppendEntriesReply,
-    ) -> Verdict {
+    ) -> SafetyResult {
         let Append { term, leader, prev, .. } = *append;
         self.history.add(server, EventKind::Refuses { term, leader, prev });
         let held = handling.held;

@@ -9,7 +9,7 @@ use protocol::cluster::Incarnation;
 use raft_trace::Property::{self, CommitRule, ElectionSafety, NothingButMessages};
 
 use super::Checkers;
-use super::violation::{Verdict, Violation};
+use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, Position};
 use protocol::cluster::name_servers;
 
@@ -42,7 +42,7 @@ impl Checkers {
     }
 
     /// The votes by which `server` leads `term` have come to it; that they were given was seen.
-    pub(crate) fn has_heard_of_it(&mut self, server: ServerId, term: Term) -> Verdict {
+    pub(crate) fn has_heard_of_it(&mut self, server: ServerId, term: Term) -> SafetyResult {
         let heard = self.servers[server].votes_heard.get(&term);
         let voters: Vec<ServerId> = heard.into_iter().flatten().copied().collect();
         if voters.len() + 1 >= self.majority() || self.excuses_votes(server) {
@@ -60,7 +60,7 @@ impl Checkers {
     }
 
     /// Checks that the entries of earlier terms that a leader sends were brought to it.
-    pub(crate) fn passes_on(&mut self, server: ServerId, append: &Append) -> Verdict {
+    pub(crate) fn passes_on(&mut self, server: ServerId, append: &Append) -> SafetyResult {
         if !self.sees_all() {
             return Ok(());
         }
@@ -83,7 +83,7 @@ impl Checkers {
         server: ServerId,
         place: Position,
         does: impl FnOnce() -> String,
-    ) -> Verdict {
+    ) -> SafetyResult {
         if !self.sees_all() || place.index == 0 {
             return Ok(());
         }
@@ -112,7 +112,7 @@ impl Checkers {
         server: ServerId,
         place: Position,
         command: Command<'_>,
-    ) -> Verdict {
+    ) -> SafetyResult {
         let index = place.index;
         self.coverage.count(NothingButMessages);
         let hash = command.hash;
@@ -130,7 +130,11 @@ impl Checkers {
     }
 
     /// A server that applies `index` was told that it is committed, or has found out as leader.
-    pub(crate) fn has_heard_of_commit(&mut self, server: ServerId, index: LogIndex) -> Verdict {
+    pub(crate) fn has_heard_of_commit(
+        &mut self,
+        server: ServerId,
+        index: LogIndex,
+    ) -> SafetyResult {
         if !self.sees_entries() || index <= self.servers[server].commit_heard {
             return Ok(());
         }

@@ -16,7 +16,7 @@ use raft_trace::Property::{
 use super::Checkers;
 use super::leaders::keeps_promise;
 use super::server::Held;
-use super::violation::{Verdict, Violation};
+use super::violation::{SafetyResult, Violation};
 use crate::traffic::{EntrySeen, Position};
 
 /// Entries that one message pays for.
@@ -89,7 +89,7 @@ impl Checkers {
         before: KnownState,
         base: Position,
         inner: &Inner,
-    ) -> Verdict {
+    ) -> SafetyResult {
         let server = life.server;
         if let Some(inside) = &mut self.servers[server].inside {
             inside.entries = inner.log.len();
@@ -107,7 +107,12 @@ impl Checkers {
         self.commits_inside(server, end, inner)
     }
 
-    fn vote_inside(&mut self, server: ServerId, before: &KnownState, inner: &Inner) -> Verdict {
+    fn vote_inside(
+        &mut self,
+        server: ServerId,
+        before: &KnownState,
+        inner: &Inner,
+    ) -> SafetyResult {
         self.coverage.count(OneVoteATerm);
         let term = inner.current_term;
         let seen = &self.servers[server];
@@ -141,7 +146,7 @@ impl Checkers {
         before: &KnownState,
         log: RangeInclusive<Position>,
         inner: &Inner,
-    ) -> Verdict {
+    ) -> SafetyResult {
         let (base, end) = log.into_inner();
         if !inner.log.is_empty() {
             self.coverage.count(LogMatching);
@@ -180,7 +185,7 @@ impl Checkers {
         before: &KnownState,
         term: Term,
         end: Position,
-    ) -> Verdict {
+    ) -> SafetyResult {
         self.leads(server, term)?;
         if let Some(led) = before.led.filter(|led| term == before.term && end.index < led.index) {
             let message = format!(
@@ -202,7 +207,7 @@ impl Checkers {
         server: ServerId,
         before: &KnownState,
         inner: &Inner,
-    ) -> Verdict {
+    ) -> SafetyResult {
         if !self.sees_entries() {
             return Ok(());
         }
@@ -235,7 +240,7 @@ impl Checkers {
         Ok(())
     }
 
-    fn commits_inside(&mut self, server: ServerId, end: Position, inner: &Inner) -> Verdict {
+    fn commits_inside(&mut self, server: ServerId, end: Position, inner: &Inner) -> SafetyResult {
         let (commit, applied) = (inner.commit_index, inner.last_applied);
         if !self.sees_entries() || commit.max(applied) == 0 || self.is_hidden_commit(commit) {
             return Ok(());

@@ -10,13 +10,13 @@ use raft_trace::Property::{
 use super::Checkers;
 use super::history::EventKind;
 use super::server::Leader;
-use super::violation::{Verdict, Violation};
+use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, Position};
 use protocol::cluster::name_servers;
 
 impl Checkers {
     /// Something shows that `server` leads `term`.
-    pub(crate) fn leads(&mut self, server: ServerId, term: Term) -> Verdict {
+    pub(crate) fn leads(&mut self, server: ServerId, term: Term) -> SafetyResult {
         self.coverage.count(ElectionSafety);
         match self.leaders.get(&term) {
             Some(leader) if leader.server == server => Ok(()),
@@ -32,7 +32,7 @@ impl Checkers {
         }
     }
 
-    fn new_leader(&mut self, server: ServerId, term: Term) -> Verdict {
+    fn new_leader(&mut self, server: ServerId, term: Term) -> SafetyResult {
         self.history.add(server, EventKind::Leads { term });
         self.servers[server].transfer = None;
         self.elected.push((server, term));
@@ -44,7 +44,7 @@ impl Checkers {
     }
 
     /// Every vote was seen before the candidate got it.
-    fn has_a_majority(&mut self, server: ServerId, term: Term) -> Verdict {
+    fn has_a_majority(&mut self, server: ServerId, term: Term) -> SafetyResult {
         if !self.sees_votes() {
             return Ok(());
         }
@@ -90,7 +90,7 @@ impl Checkers {
     }
 
     /// A server says, when it is asked, that it leads `term`.
-    pub(crate) fn says_it_leads(&mut self, server: ServerId, term: Term) -> Verdict {
+    pub(crate) fn says_it_leads(&mut self, server: ServerId, term: Term) -> SafetyResult {
         self.leads(server, term).map_err(|wrong| match self.acts_in_another_term(server, term) {
             Some(acts) => {
                 let message = format!(
@@ -104,7 +104,7 @@ impl Checkers {
     }
 
     /// A leader sends entries or a heartbeat.
-    pub(crate) fn leader_sends(&mut self, server: ServerId, append: &Append) -> Verdict {
+    pub(crate) fn leader_sends(&mut self, server: ServerId, append: &Append) -> SafetyResult {
         let term = append.term;
         let claim = self.acts_in_term(server, term).and_then(|()| self.leads(server, term));
         claim.map_err(|wrong| match self.acts_in_another_term(server, term) {
@@ -136,7 +136,7 @@ impl Checkers {
     }
 
     /// The leader of `term` has a log that ends in, or goes through, `last`.
-    pub(crate) fn shows_log(&mut self, term: Term, last: Position) -> Verdict {
+    pub(crate) fn shows_log(&mut self, term: Term, last: Position) -> SafetyResult {
         let Some(leader) = self.leaders.get_mut(&term) else { return Ok(()) };
         if leader.log.end.index > 0 {
             self.coverage.count(LeaderAppendOnly);
@@ -157,7 +157,7 @@ impl Checkers {
     }
 
     /// A leader that shows a part of its log, up to `last`, has in it what it acknowledged before.
-    fn held_as_leader(&mut self, server: ServerId, term: Term, last: Position) -> Verdict {
+    fn held_as_leader(&mut self, server: ServerId, term: Term, last: Position) -> SafetyResult {
         match self.servers[server].held_before(term) {
             Some(held) if held.index <= last.index => self.still_holds(server, term, last),
             _ => Ok(()),
@@ -170,7 +170,7 @@ impl Checkers {
         server: ServerId,
         place: Position,
         command: u64,
-    ) -> Verdict {
+    ) -> SafetyResult {
         let Position { index, term } = place;
         self.leads(server, term)?;
         self.history.add(server, EventKind::Accepts { term, index });
@@ -197,7 +197,7 @@ impl Checkers {
     /// Whose messages are not understood may count client commands only, and have other indices on
     /// its log than those that clients are told: what the messages showed of the log says nothing
     /// then.
-    fn appends(&mut self, server: ServerId, place: Position, command: u64) -> Verdict {
+    fn appends(&mut self, server: ServerId, place: Position, command: u64) -> SafetyResult {
         let Position { index, term } = place;
         let overwrites = |what: String| {
             let message = format!("server {server}, leader of term {term}, {what}");
@@ -225,7 +225,7 @@ impl Checkers {
     }
 
     /// The leader of `term` has everything that was committed in earlier terms.
-    pub(crate) fn is_complete(&mut self, term: Term) -> Verdict {
+    pub(crate) fn is_complete(&mut self, term: Term) -> SafetyResult {
         if !self.sees_entries() {
             return Ok(());
         }
@@ -261,7 +261,7 @@ pub(crate) fn keeps_promise(
     promises: &BTreeMap<(LogIndex, Term), (ServerId, u64)>,
     place: Position,
     command: u64,
-) -> Verdict {
+) -> SafetyResult {
     let Position { index, term } = place;
     match promises.get(&(index, term)) {
         Some((server, promised)) if *promised != command => {

@@ -10,7 +10,7 @@ use crate::history::EventKind;
 use crate::messages::Unread;
 use crate::server::LastInspection;
 use crate::traffic::{PendingRequest, Position, Reply, Request};
-use crate::violation::Verdict;
+use crate::violation::SafetyResult;
 use crate::{Checkers, Command, LogIndex, ServerId, Term, hashes};
 
 impl Checkers {
@@ -52,7 +52,7 @@ impl Checkers {
     }
 
     /// A request leaves; it may reach nobody.
-    pub fn sent(&mut self, from: Incarnation, to: ServerId, request: &Request<'_>) -> Verdict {
+    pub fn sent(&mut self, from: Incarnation, to: ServerId, request: &Request<'_>) -> SafetyResult {
         match request {
             _ if !self.lives(from) => {}
             Request::Vote(args) => {
@@ -116,7 +116,7 @@ impl Checkers {
         ticket: u64,
         request: &Request<'_>,
         reply: &Reply,
-    ) -> Verdict {
+    ) -> SafetyResult {
         match (request, reply) {
             _ if !self.lives(at) => Ok(()),
             (Request::Vote(args), Reply::Vote(reply)) => self.ballot(at, ticket, args, reply),
@@ -177,7 +177,13 @@ impl Checkers {
     }
 
     /// The life has said its term and whether it leads it.
-    pub fn state(&mut self, life: Incarnation, asked: Term, term: Term, leads: bool) -> Verdict {
+    pub fn state(
+        &mut self,
+        life: Incarnation,
+        asked: Term,
+        term: Term,
+        leads: bool,
+    ) -> SafetyResult {
         if !self.lives(life) {
             return Ok(());
         }
@@ -209,7 +215,7 @@ impl Checkers {
         asked: Term,
         place: Position,
         command: u64,
-    ) -> Verdict {
+    ) -> SafetyResult {
         if !self.lives(life) {
             return Ok(());
         }
@@ -218,7 +224,12 @@ impl Checkers {
     }
 
     /// The life has applied `command`, and an [`AppliedLog`](crate::AppliedLog) has taken it.
-    pub fn applied(&mut self, life: Incarnation, index: LogIndex, command: Command<'_>) -> Verdict {
+    pub fn applied(
+        &mut self,
+        life: Incarnation,
+        index: LogIndex,
+        command: Command<'_>,
+    ) -> SafetyResult {
         if self.lives(life) { self.applies(life.server, index, command) } else { Ok(()) }
     }
 
@@ -228,7 +239,7 @@ impl Checkers {
     }
 
     /// A state machine skips to a snapshot at `index`.
-    pub fn restored(&mut self, life: Incarnation, index: LogIndex) -> Verdict {
+    pub fn restored(&mut self, life: Incarnation, index: LogIndex) -> SafetyResult {
         if self.lives(life) { self.restores(life.server, index) } else { Ok(()) }
     }
 }

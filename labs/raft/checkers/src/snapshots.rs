@@ -12,7 +12,7 @@ use raft_trace::Property::{CommitRule, LogMatching};
 
 use super::Checkers;
 use super::history::EventKind;
-use super::violation::{Verdict, Violation};
+use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, AppendEntriesReply, EntrySeen, Install, Position};
 
 impl Checkers {
@@ -33,7 +33,7 @@ impl Checkers {
         server: ServerId,
         to: ServerId,
         install: Install,
-    ) -> Verdict {
+    ) -> SafetyResult {
         self.has_snapshot(server, install.last)?;
         let append = self.as_append(install);
         self.leader_sends(server, &append)?;
@@ -54,7 +54,7 @@ impl Checkers {
         ticket: u64,
         install: Install,
         reply: &AppendEntriesReply,
-    ) -> Verdict {
+    ) -> SafetyResult {
         if install.is_whole {
             return self.append_ends(server, ticket, &self.as_append(install), reply);
         }
@@ -66,7 +66,7 @@ impl Checkers {
     }
 
     /// `server` shows a snapshot that ends with `last`, which must be a committed entry.
-    pub(crate) fn has_snapshot(&mut self, server: ServerId, last: Position) -> Verdict {
+    pub(crate) fn has_snapshot(&mut self, server: ServerId, last: Position) -> SafetyResult {
         if last.index == 0 || !self.sees_entries() || self.is_hidden_commit(last.index) {
             return Ok(());
         }
@@ -83,7 +83,7 @@ impl Checkers {
     }
 
     /// A state machine skips to a snapshot at `index`.
-    pub(crate) fn restores(&mut self, server: ServerId, index: LogIndex) -> Verdict {
+    pub(crate) fn restores(&mut self, server: ServerId, index: LogIndex) -> SafetyResult {
         self.history.add(server, EventKind::Applies { index });
         self.coverage.count(CommitRule);
         if self.is_hidden_commit(index) { Ok(()) } else { self.has_heard_of_commit(server, index) }

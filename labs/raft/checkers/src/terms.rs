@@ -4,12 +4,12 @@ use crate::{ServerId, Term};
 use raft_trace::Property::TermsNeverGoBack;
 
 use super::Checkers;
-use super::violation::{Verdict, Violation};
+use super::violation::{SafetyResult, Violation};
 
 impl Checkers {
     /// `server` has said that it is in `term`, when asked at a moment at which it had shown `asked`
     /// or a later one already.
-    pub(crate) fn says_term(&mut self, server: ServerId, asked: Term, term: Term) -> Verdict {
+    pub(crate) fn says_term(&mut self, server: ServerId, asked: Term, term: Term) -> SafetyResult {
         self.coverage.count(TermsNeverGoBack);
         let seen = &mut self.servers[server];
         seen.shows(term);
@@ -26,7 +26,7 @@ impl Checkers {
 
     /// `server` acts in `term`, as candidate or leader. Within a life such a message may be late;
     /// over a restart nothing survives that could be.
-    pub(crate) fn acts_in_term(&mut self, server: ServerId, term: Term) -> Verdict {
+    pub(crate) fn acts_in_term(&mut self, server: ServerId, term: Term) -> SafetyResult {
         self.coverage.count(TermsNeverGoBack);
         let seen = &mut self.servers[server];
         seen.shows(term);

@@ -55,4 +55,4 @@ impl Violation {
 }
 
 /// Whether something is as it must be.
-pub type Verdict<T = ()> = Result<T, Violation>;
+pub type SafetyResult<T = ()> = Result<T, Violation>;

@@ -10,12 +10,16 @@ use raft_trace::Property::{
 use super::Checkers;
 use super::history::EventKind;
 use super::server::{Candidate, Vote};
-use super::violation::{Verdict, Violation};
+use super::violation::{SafetyResult, Violation};
 use crate::traffic::Position;
 
 impl Checkers {
     /// A candidate asks for a vote, and so has voted for itself.
-    pub(crate) fn asks_for_votes(&mut self, from: Incarnation, args: &RequestVoteArgs) -> Verdict {
+    pub(crate) fn asks_for_votes(
+        &mut self,
+        from: Incarnation,
+        args: &RequestVoteArgs,
+    ) -> SafetyResult {
         let (server, term) = (from.server, args.term);
         let last = Position { index: args.last_log_index, term: args.last_log_term };
         self.acts_in_term(server, term)?;
@@ -48,7 +52,7 @@ impl Checkers {
         before: Term,
         args: &RequestVoteArgs,
         reply: &RequestVoteReply,
-    ) -> Verdict {
+    ) -> SafetyResult {
         let voter = at.server;
         let (term, candidate) = (args.term, args.candidate_id);
         self.coverage.count(StaleTermsAreRefused);
@@ -79,7 +83,12 @@ impl Checkers {
     }
 
     /// A vote, also one for itself, and also one that a look inside shows.
-    pub(crate) fn votes(&mut self, voter: Incarnation, term: Term, candidate: ServerId) -> Verdict {
+    pub(crate) fn votes(
+        &mut self,
+        voter: Incarnation,
+        term: Term,
+        candidate: ServerId,
+    ) -> SafetyResult {
         self.coverage.count(OneVoteATerm);
         let Incarnation { server, number } = voter;
         let votes = &mut self.servers[server].votes;
@@ -111,7 +120,7 @@ impl Checkers {
         term: Term,
         candidate: ServerId,
         last: Position,
-    ) -> Verdict {
+    ) -> SafetyResult {
         let Some(held) = self.servers[voter].held_before(term).filter(|_| self.sees_all()) else {
             return Ok(());
         };
@@ -135,7 +144,12 @@ impl Checkers {
 
     /// A server that becomes candidate or leader of `term` with a log that ends in `last` holds
     /// what it acknowledged in earlier terms.
-    pub(crate) fn still_holds(&mut self, server: ServerId, term: Term, last: Position) -> Verdict {
+    pub(crate) fn still_holds(
+        &mut self,
+        server: ServerId,
+        term: Term,
+        last: Position,
+    ) -> SafetyResult {
         let Some(held) = self.servers[server].held_before(term).filter(|_| self.sees_all()) else {
             return Ok(());
         };

@@ -14,7 +14,7 @@ use labrt::time::Duration;
 use protocol::trace::TraceEvent;
 use raft_api::compacting::{Digest, Event};
 use raft_api::{ApplyMsg, Command, LogIndex, ServerId, Update};
-use raft_checkers::{AppliedLog, Property, Verdict, Violation};
+use raft_checkers::{AppliedLog, Property, SafetyResult, Violation};
 
 use super::blank;
 use super::observe::Observers;
@@ -199,7 +199,7 @@ impl Applied {
 impl State {
     /// Takes in a snapshot, with its `data` if that should be a [`Digest`]'s. The error says what
     /// is wrong with it.
-    fn restore(&mut self, server: ServerId, index: LogIndex, data: Option<&[u8]>) -> Verdict {
+    fn restore(&mut self, server: ServerId, index: LogIndex, data: Option<&[u8]>) -> SafetyResult {
         let last = self.log.progress()[server];
         let wrong = |property, why: String| {
             let message = format!("server {server} restores a snapshot of index {index}{why} (§7)");

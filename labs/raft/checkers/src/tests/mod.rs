@@ -14,7 +14,7 @@ use raft_trace::Property::{self, *};
 use std::time::Duration;
 
 use super::server::{Held, Leader, Shown};
-use super::violation::Verdict;
+use super::violation::SafetyResult;
 use crate::hashes::{int_hash, text_hash};
 use crate::traffic::{Append, EntrySeen, Position, Request};
 use crate::{
@@ -65,7 +65,7 @@ impl Cluster {
         self.0.starts(Incarnation { number: life.number + 1, ..life });
     }
 
-    fn asks(&mut self, candidate: ServerId, term: Term, last: Position) -> Verdict {
+    fn asks(&mut self, candidate: ServerId, term: Term, last: Position) -> SafetyResult {
         let args = ballot(candidate, term, last);
         self.0.asks_for_votes(self.life(candidate), &args)?;
         (0..3).for_each(|voter| self.0.asks(candidate, voter, term));
@@ -78,7 +78,7 @@ impl Cluster {
         candidate: ServerId,
         term: Term,
         last: Position,
-    ) -> Verdict {
+    ) -> SafetyResult {
         let before = self.0.servers[voter].term;
         let reply = RequestVoteReply { term, vote_granted: true };
         self.0.ballot(self.life(voter), before, &ballot(candidate, term, last), &reply)
@@ -91,7 +91,7 @@ impl Cluster {
         voter: ServerId,
         term: Term,
         last: Position,
-    ) -> Verdict {
+    ) -> SafetyResult {
         self.asks(candidate, term, last)?;
         self.votes(voter, candidate, term, last)?;
         self.0.vote_comes(self.life(candidate), voter, term);
@@ -99,7 +99,7 @@ impl Cluster {
     }
 
     /// `append` is sent, and comes to `to`, which answers in its term; the leader gets the answer.
-    fn answer(&mut self, to: ServerId, append: &Append, success: bool) -> Verdict {
+    fn answer(&mut self, to: ServerId, append: &Append, success: bool) -> SafetyResult {
         self.answer_is_lost(to, append, success)?;
         if success {
             let leader = self.life(append.leader);
@@ -109,20 +109,20 @@ impl Cluster {
     }
 
     /// The same, and the leader does not get the answer.
-    fn answer_is_lost(&mut self, to: ServerId, append: &Append, success: bool) -> Verdict {
+    fn answer_is_lost(&mut self, to: ServerId, append: &Append, success: bool) -> SafetyResult {
         self.0.leader_sends(append.leader, append)?;
         self.0.tells(to, append);
         let ticket = self.0.append_comes(to, append);
         self.end(to, ticket, append, success)
     }
 
-    fn end(&mut self, at: ServerId, ticket: u64, append: &Append, success: bool) -> Verdict {
+    fn end(&mut self, at: ServerId, ticket: u64, append: &Append, success: bool) -> SafetyResult {
         let term = append.term.max(self.0.servers[at].term);
         let reply = AppendEntriesReply { term, success, next_index: 0 };
         self.0.append_ends(at, ticket, append, &reply)
     }
 
-    fn applies(&mut self, server: ServerId, index: LogIndex) -> Verdict {
+    fn applies(&mut self, server: ServerId, index: LogIndex) -> SafetyResult {
         self.0.applies(
             server,
             index,
@@ -147,7 +147,7 @@ fn replicated() -> Cluster {
 }
 
 #[track_caller]
-fn violates(verdict: Verdict, property: Property, words: &str) {
+fn violates(verdict: SafetyResult, property: Property, words: &str) {
     let violation = verdict.expect_err("it is wrong");
     assert_eq!(violation.property, property, "{}", violation.message);
     assert!(violation.message.contains(words), "{words:?} is not in {:?}", violation.message);

@@ -7,7 +7,7 @@ use crate::{Encoded, INSTALL_SNAPSHOT, Reply};
 
 /// Server 0 has committed two entries with server 1, and sends server 2 a snapshot of them with the
 /// `extra` fields. Server 2 answers it, and then refuses what follows it.
-fn refusal_after_snapshot(extra: Value) -> (Cluster, Verdict) {
+fn refusal_after_snapshot(extra: Value) -> (Cluster, SafetyResult) {
     let mut cluster = Cluster::new();
     cluster.0.compacts = true;
     cluster.elect(0, 1, 1, NOTHING).unwrap();

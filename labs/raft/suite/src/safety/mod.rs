@@ -14,7 +14,7 @@ use labrt::world;
 use protocol::trace::TraceEvent;
 use raft_api::{Command, Compacted, LogIndex, Role, ServerId, Term};
 pub use raft_checkers::Property;
-use raft_checkers::{Checkers, EntrySeen, Inner, Position, Verdict, Violation};
+use raft_checkers::{Checkers, EntrySeen, Inner, Position, SafetyResult, Violation};
 
 use crate::hashes::command_hash;
 
@@ -62,7 +62,7 @@ impl Safety {
     }
 
     /// Tells the checkers something; a violation ends the test.
-    pub(super) fn with(&self, f: impl FnOnce(&mut Checkers) -> Verdict) {
+    pub(super) fn with(&self, f: impl FnOnce(&mut Checkers) -> SafetyResult) {
         let (verdict, elected) = self.note(|it| (f(it), it.take_elected()));
         for (server, term) in elected {
             let text = format_args!("server {server} leads term {term}");
