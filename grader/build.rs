@@ -1,5 +1,7 @@
 //! Packs the toolkit into the command, so that the command works where there is no clone of it.
 
+#[path = "build/commit.rs"]
+mod commit;
 #[path = "build/pack.rs"]
 mod pack;
 
@@ -10,7 +12,9 @@ use flate2::{Compression, GzBuilder};
 
 fn main() -> io::Result<()> {
     let root = Path::new(&env::var("CARGO_MANIFEST_DIR").map_err(io::Error::other)?).join("..");
-    let pack = pack::Pack::of(&root)?;
+    let mut pack = pack::Pack::of(&root)?;
+    let commit = commit::of(&root, &mut pack.sources).unwrap_or_default();
+    println!("cargo::rustc-env=TOOLKIT_COMMIT={commit}");
     for source in &pack.sources {
         println!("cargo::rerun-if-changed={}", source.display());
     }

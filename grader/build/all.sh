@@ -4,6 +4,13 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
+# A packaged grader sends itself along. It does not start on another kind of processor.
+if bin/grader --version 2>/dev/null; then
+    cargo build --release --target-dir target --package submission-deps --package harness
+    mv bin/grader target/release/grader
+    exit
+fi
+
 cargo build --release --target-dir target \
     --package grader --package submission-deps --package harness
 

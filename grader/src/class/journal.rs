@@ -115,7 +115,10 @@ impl Terms {
     /// selection of tests.
     fn adopt_grader_of(&mut self, earlier: &Self) {
         self.other_grader = if earlier.schema == self.schema {
-            difference(&of_the_grader(&earlier.settings), &of_the_grader(&self.settings))
+            let [was, is] = [earlier, self].map(|terms| of_the_grader(&terms.settings));
+            // The version says what to install, which a hash does not.
+            let other = was.get("version").filter(|old| is.get("version") != Some(old));
+            other.map(|version| format!("version {version}")).or_else(|| difference(&was, &is))
         } else {
             Some(format!("its journal is {}", earlier.schema))
         };

@@ -56,10 +56,19 @@ pub(crate) use shell::{CompletionsArgs, ManArgs};
 pub(crate) use typed::Typed;
 use values::{Count, Extent, Seconds};
 
+/// The commit that this command was built from, if its sources said so.
+pub(crate) fn commit() -> Option<&'static str> {
+    Some(env!("TOOLKIT_COMMIT")).filter(|commit| !commit.is_empty())
+}
+
+fn version() -> String {
+    format!("{} ({})", env!("CARGO_PKG_VERSION"), commit().unwrap_or("unknown commit"))
+}
+
 /// Grades distributed-systems labs: builds a submission, runs every test many times, and reports
 /// which tests pass, which fail, and which are flaky, and how often.
 #[derive(Debug, Parser)]
-#[command(name = "grader", version, max_term_width = 100)]
+#[command(name = "grader", version = version(), max_term_width = 100)]
 #[command(
     after_help = "Exit codes, settings and examples are in toolkit/docs/grader.md of each package \
                   that `grader new` made."

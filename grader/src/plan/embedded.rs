@@ -18,7 +18,7 @@ use crate::exit::{Result, SETUP, Stop};
 use crate::files::write_if_changed;
 
 /// A workspace as a compressed archive; `build.rs` packs it.
-pub(crate) const ARCHIVE: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/toolkit.tar.gz"));
+const ARCHIVE: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/toolkit.tar.gz"));
 
 /// The toolkit, unpacked.
 ///
@@ -96,6 +96,9 @@ pub(crate) fn files() -> io::Result<Vec<(PathBuf, Vec<u8>)>> {
     archive.entries()?.map(read).collect()
 }
 
+#[cfg(test)]
+#[path = "../../build/commit.rs"]
+mod commit;
 #[cfg(test)]
 #[path = "../../build/pack.rs"]
 mod pack;

@@ -24,7 +24,7 @@ impl Toolkit {
     /// The toolkit at `given`. Without that, the workspace that this command was built in, as long
     /// as it still stands there; an installed command brings its own.
     pub(crate) fn find(given: Option<&Path>) -> Result<Self> {
-        match given.map(Path::to_owned).or_else(workspace_around) {
+        match given.map(Path::to_owned).or_else(workspace_around).or_else(bundle_around) {
             None => Ok(Self { is_embedded: true, ..embedded::unpacked()? }),
             Some(root) => match root.canonicalize() {
                 Ok(found) if is_toolkit(&found) => {
@@ -149,4 +149,11 @@ fn workspace_around() -> Option<PathBuf> {
     };
     let is_here = is_inside(std::env::current_exe()) || is_inside(std::env::current_dir());
     is_here.then_some(root)
+}
+
+/// The toolkit into which `grader/build/all.sh` has put this command, which was built elsewhere.
+fn bundle_around() -> Option<PathBuf> {
+    let command =
+        std::env::current_exe().ok().filter(|it| it.ends_with("target/release/grader"))?;
+    command.ancestors().nth(3).filter(|root| is_toolkit(root)).map(Path::to_owned)
 }

@@ -1,11 +1,9 @@
-//! Files for a course's machines, where nobody has installed the grader: it is built there, from
-//! the toolkit in it.
+//! Files for a course's machines, where nobody has installed the grader.
 
 use super::draft::{Draft, File};
-use super::{course, gradescope};
+use super::{bundle, course, gradescope};
 use crate::cli::Ci;
 use crate::exit::Result;
-use crate::plan::embedded::ARCHIVE;
 use crate::settings::{FILE, ProofSettings, Settings};
 
 /// Where the workflows of GitHub and GitLab look for the grader's sources.
@@ -25,7 +23,7 @@ pub(super) fn with_grader(text: &str, setup: &str) -> String {
 
 /// The sources of the grader, for the workflows of GitHub and GitLab.
 pub(super) fn sources() -> File {
-    File::new(SOURCES, ARCHIVE)
+    bundle::with_command(SOURCES)
 }
 
 /// The settings by which services grade packages like `draft`. `None` where the course has neither
@@ -69,7 +67,7 @@ pub(crate) fn files(service: Ci, draft: &Draft<'_>, settings: &Settings) -> Resu
         Ci::Classroom50 => {
             let script = draft.render(include_str!("../../templates/ci/autograder.py"));
             let script = File::new("classroom50/autograder.py", script);
-            let toolkit = File::new("classroom50/toolkit.tar.gz", ARCHIVE);
+            let toolkit = bundle::with_command("classroom50/toolkit.tar.gz");
             [vec![script, toolkit], within("classroom50")].concat()
         }
     })

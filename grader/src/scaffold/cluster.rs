@@ -9,6 +9,7 @@ use protocol::harmless;
 use reports::replay;
 use serde::Serialize;
 
+use super::bundle;
 use super::ci;
 use super::draft::File;
 use super::template::render;
@@ -16,7 +17,6 @@ use crate::cli::values::Seed;
 use crate::cli::{Engine, Typed};
 use crate::exit::{Result, SETUP, Stop};
 use crate::files::{self, Links, current_folder};
-use crate::plan::embedded::ARCHIVE;
 
 /// The work that is shared.
 #[derive(Debug)]
@@ -148,7 +148,7 @@ impl Work {
                     ..self.values(IN_IMAGE, str::to_owned)
                 };
                 let files = KUBERNETES.iter().map(|file| rendered(file, &values));
-                files.chain([File::new(ARCHIVE_FILE, ARCHIVE)]).collect()
+                files.chain([bundle::with_command(ARCHIVE_FILE)]).collect()
             }
             Engine::Github => {
                 let workflow = include_str!("../../templates/cluster/github.yml");

@@ -1,7 +1,7 @@
 //! The dev container of a new package, in which students on macOS and Windows work.
 
+use super::bundle;
 use super::draft::{Draft, File};
-use crate::plan::embedded::ARCHIVE;
 
 /// The section of the package's README.
 pub(super) const README: &str = include_str!("../../templates/devcontainer/README.md");
@@ -13,6 +13,6 @@ pub(crate) fn files(draft: &Draft<'_>) -> [File; 3] {
     [
         File::new(".devcontainer/devcontainer.json", draft.render(settings)),
         File::new(".devcontainer/Dockerfile", draft.render(image)),
-        File::new(".devcontainer/toolkit.tar.gz", ARCHIVE),
+        bundle::sources(".devcontainer/toolkit.tar.gz"),
     ]
 }

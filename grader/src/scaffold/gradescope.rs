@@ -13,9 +13,9 @@ use minijinja::context;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
+use super::bundle;
 use super::draft::{Draft, File};
 use super::template::render;
-use crate::plan::embedded::ARCHIVE;
 use crate::settings::{FILE, GoSettings, Settings};
 
 const SETUP: &str = include_str!("../../templates/ci/setup.sh");
@@ -60,7 +60,7 @@ pub(super) fn for_drafts(draft: &Draft<'_>, graded_by: Vec<File>) -> Vec<u8> {
         File::program("run_autograder", render(RUN, context! { go => false })),
     ];
     files.extend(graded_by);
-    files.push(File::new("toolkit.tar.gz", ARCHIVE));
+    files.push(bundle::with_command("toolkit.tar.gz"));
     zipped(&files).expect("memory takes what is written to it")
 }
 
@@ -87,7 +87,7 @@ pub(crate) fn for_go(
         File::program("setup.sh", render(SETUP, about)),
         File::program("run_autograder", render(RUN, context! { go => true })),
         File::new(FILE, own),
-        File::new("toolkit.tar.gz", ARCHIVE),
+        bundle::with_command("toolkit.tar.gz"),
         File::new(format!("check/{FILE}"), as_in(&settings.go)),
     ];
     files.extend(CHECK.map(|(path, text)| File::new(path, text)));

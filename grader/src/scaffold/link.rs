@@ -51,7 +51,8 @@ pub(crate) fn add(package: &Path, toolkit: &Toolkit) -> io::Result<()> {
 }
 
 /// Corrects the paths in the `Cargo.toml` of `package` that lead to where an earlier toolkit had
-/// its crates, and keeps all other text. Returns each old path with its new one.
+/// its crates, and removes versions beside them. Keeps all other text. Returns each old text with
+/// its new one.
 ///
 /// Links at the old places would not do: cargo takes two paths to a crate for two crates.
 pub(crate) fn update_paths(package: &Path) -> Result<Vec<(String, String)>> {
@@ -66,6 +67,15 @@ pub(crate) fn update_paths(package: &Path) -> Result<Vec<(String, String)>> {
     for (key, dependency) in tables.into_iter().filter_map(|table| table?.as_table()).flatten() {
         let field = |name| dependency.get(name).and_then(Value::as_str);
         let Some(old) = field("path") else { continue };
+        // `cargo add` writes the version beside the path, and cargo then refuses any later one.
+        if let Some(version) = field("version").filter(|_| Path::new(old).starts_with(LINK)) {
+            let path = format!("path = \"{old}\"");
+            let pinned = format!("version = \"{version}\", {path}");
+            if text.contains(&pinned) {
+                text = text.replace(&pinned, &path);
+                moves.push((pinned, path));
+            }
+        }
         let Some(new) = moved_to(package, old, field("package").unwrap_or(key)) else { continue };
         let updated = ['"', '\''].iter().fold(text.clone(), |text, quote| {
             text.replace(&format!("{quote}{old}{quote}"), &format!("{quote}{new}{quote}"))

@@ -9,6 +9,7 @@
 //! | [`draft`] | all files of a package, from the templates |
 //! | [`devcontainer`] | a Linux for students on other systems |
 //! | [`ci`] | files for a course's machines |
+//! | [`bundle`] | the archive from which those machines get the grader |
 //! | [`course`] | a new lab, and copies of a course's own labs and tests |
 //! | [`gradescope`] | the archive for Gradescope |
 //! | [`cluster`] | files for several machines that share the work of one command |
@@ -17,6 +18,7 @@
 //! | [`lock`] | the versions of the crates that the package needs |
 //! | [`folder`] | a folder that is there as a whole, or not at all |
 
+mod bundle;
 pub(crate) mod ci;
 pub(crate) mod cluster;
 pub(crate) mod course;

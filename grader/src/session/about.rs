@@ -14,7 +14,7 @@ pub(crate) fn tool() -> reports::Tool {
     reports::Tool {
         name: env!("CARGO_PKG_NAME").to_owned(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
-        commit: None,
+        commit: crate::cli::commit().map(str::to_owned),
     }
 }
 

@@ -1,5 +1,5 @@
-# Grades every push, and pull requests from forks, whose pushes are elsewhere. The grader is built
-# from ci/grader.tar.gz, and kept until that changes.
+# Grades every push, and pull requests from forks, whose pushes are elsewhere. The grader comes
+# from ci/grader.tar.gz, and is kept until that changes.
 name: grade
 on: [push, pull_request, workflow_dispatch]
 permissions:

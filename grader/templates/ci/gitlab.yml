@@ -1,4 +1,4 @@
-# Grades every push. The grader is built from ci/grader.tar.gz, and kept until that changes.
+# Grades every push. The grader comes from ci/grader.tar.gz, and is kept until that changes.
 grade:
 {{ setup }}
   timeout: 1 hour

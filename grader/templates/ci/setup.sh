@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Makes the image of the autograder: installs Rust and builds the grader, once. The base image is an
-# Ubuntu or a Debian.
+# Makes the image of the autograder: installs the grader and what it needs, once. The base image is
+# an Ubuntu or a Debian.
 set -euo pipefail
 
 root=${AUTOGRADER_ROOT:-/autograder}
@@ -19,7 +19,19 @@ apt-get install -y --no-install-recommends \
 {{ install }}
 {% endif %}
 
-if ! is_new_enough; then
+mkdir -p "$root/toolkit"
+tar xzf "$root/source/toolkit.tar.gz" -C "$root/toolkit"
+grader=$root/toolkit/target/release/grader
+needs_rust=true
+{% if go %}
+# A packaged grader sends itself along. It does not start on another kind of processor.
+if "$root/toolkit/bin/grader" --version 2>/dev/null; then
+    install -D "$root/toolkit/bin/grader" "$grader"
+    needs_rust=false
+fi
+{% endif %}
+
+if $needs_rust && ! is_new_enough; then
     # Older distributions do not have Rust's installer; there it comes from its makers.
     if ! command -v rustup && ! apt-get install -y --no-install-recommends rustup; then
         curl --proto '=https' --tlsv1.2 -sSf https://sh.rustup.rs |
@@ -35,18 +47,17 @@ fi
 apt-get clean
 rm -rf /var/lib/apt/lists/*
 
-mkdir -p "$root/toolkit"
-tar xzf "$root/source/toolkit.tar.gz" -C "$root/toolkit"
-grader=$root/toolkit/target/release/grader
 # This build is made once, for all submissions.
 install -D "$root/toolkit/grader/build/optimized.toml" "$root/toolkit/.cargo/config.toml"
 {% if go %}
-# What the grader is built from would stay in the image, too.
-build=$(mktemp -d)
-cargo build --release --target-dir "$build" --config "$root/toolkit/.cargo/config.toml" \
-    --manifest-path "$root/toolkit/Cargo.toml" --package grader
-install -D "$build/release/grader" "$grader"
-rm -rf "$build"
+if $needs_rust; then
+    # What the grader is built from would stay in the image, too.
+    build=$(mktemp -d)
+    cargo build --release --target-dir "$build" --config "$root/toolkit/.cargo/config.toml" \
+        --manifest-path "$root/toolkit/Cargo.toml" --package grader
+    install -D "$build/release/grader" "$grader"
+    rm -rf "$build"
+fi
 
 # Whether it works here shows now, and not with the first submission.
 export XDG_DATA_HOME=$root/data

@@ -41,9 +41,8 @@ fn program(dir: &TestDir, folder: &str, name: &str, script: &str) {
     dir.write_program(&format!("{folder}/{name}"), &script);
 }
 
-#[test]
-fn an_autograder_is_set_up_where_rust_is_old_and_its_installer_no_package() {
-    let dir = TestDir::new();
+/// Runs the setup of an autograder on [`MACHINE`], and returns the calls that it made.
+fn set_up(dir: &TestDir) -> String {
     dir.bare("new raft mine --ci gradescope").assert().success();
     let zip = fs::File::open(dir.path("mine/autograder.zip")).expect("a file");
     let mut zip = zip::ZipArchive::new(zip).expect("a zip");
@@ -51,9 +50,9 @@ fn an_autograder_is_set_up_where_rust_is_old_and_its_installer_no_package() {
 
     let (bin, parts, calls) = (dir.path("bin"), dir.path("parts"), dir.path("calls"));
     for (name, script) in MACHINE {
-        program(&dir, if name == "rustup" { "parts" } else { "bin" }, name, script);
+        program(dir, if name == "rustup" { "parts" } else { "bin" }, name, script);
     }
-    program(&dir, "parts", "grader", "echo part1/election");
+    program(dir, "parts", "grader", "echo part1/election");
     for name in COMMON {
         let places = ["/usr/bin", "/bin"].map(|folder| Path::new(folder).join(name));
         let place = places.iter().find(|place| place.exists()).expect("a usual program");
@@ -68,6 +67,29 @@ fn an_autograder_is_set_up_where_rust_is_old_and_its_installer_no_package() {
         .expect("a shell");
     let calls = fs::read_to_string(calls).expect("calls");
     assert!(done.status.success(), "{calls}\n{done:?}");
+    calls
+}
+
+#[test]
+fn a_command_that_came_along_is_not_compiled_unless_it_does_not_start() {
+    for (script, is_compiled) in [("echo came/along", false), ("exit 126", true)] {
+        let dir = TestDir::new();
+        program(&dir, "autograder/toolkit/bin", "grader", script);
+        let calls = set_up(&dir);
+        assert_eq!(calls.contains("--package grader"), is_compiled, "{calls}");
+        let tests = crate::read(&dir.path("autograder/source/tests.txt"));
+        assert_eq!(tests, if is_compiled { "part1/election\n" } else { "came/along\n" });
+    }
+}
+
+#[test]
+fn an_autograder_is_set_up_where_rust_is_old_and_its_installer_no_package() {
+    let dir = TestDir::new();
+    let calls = set_up(&dir);
+    let commit = fs::read_to_string(dir.path("autograder/toolkit/grader/COMMIT"));
+    let commit = commit.as_deref().unwrap_or("unknown commit");
+    let version = format!("grader {} ({commit})\n", env!("CARGO_PKG_VERSION"));
+    dir.bare("--version").assert().stdout_eq(version);
     assert!(calls.contains("\nrustup toolchain install 1."), "{calls}");
     assert!(calls.contains("--package submission-deps --package harness"), "{calls}");
     assert!(
