@@ -1,13 +1,24 @@
 # For a tag: the command as a static binary and as a container image for each processor, with
-# checksums; see .ci/release and .ci/image.
+# checksums; see .ci/release and .ci/image. Nothing is uploaded before the tests have passed.
 name: release
 on:
   push:
     tags: ["v*"]
 permissions:
-  contents: write
+  contents: read
 jobs:
+  tests:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - name: the tag is the workspace's version
+        run: grep -Fx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      - run: .ci/run
   binary:
+    needs: tests
+    permissions:
+      contents: write
     strategy:
       matrix:
         include:
@@ -17,7 +28,14 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with: {go-version: "1.25", cache: false}
+      - name: install the Rust that the tests had, and musl's notice
+        run: |
+          rustup default "$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)"
+          sudo apt-get update && sudo apt-get install -y musl
       - run: .ci/release ${{ matrix.processor }}-unknown-linux-musl
+      - run: .ci/test-package dist/grader-*-linux.tar.gz
       - name: attach the command to the release
         env:
           GH_TOKEN: ${{ github.token }}
