@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
-"""Usage: api.py FOLDER
+"""Usage: api.py FOLDER [CRATE...]
 
-Prints Rust code that uses every public item of the crates for submissions, one item a line, from
+Prints Rust code that uses every public item of the CRATEs, by default those for submissions, from
 rustdoc's JSON in FOLDER. The code stops compiling when an item is removed or changes its type.
+
+cargo-semver-checks (0.51) does not notice a changed type of a field or parameter. Such a change
+breaks a submission, so the compiler does the check here.
 """
 
 import json
@@ -10,12 +13,13 @@ import re
 import sys
 from pathlib import Path
 
-PUBLIC = ["labrt", "labrpc", "contracts"]
+PUBLIC = sys.argv[2:] or ["labrt", "labrpc", "contracts"]
 # Traits that the compiler implements and that stable Rust cannot name.
 UNSTABLE = {"Freeze", "StructuralPartialEq", "UnsafeUnpin", "TrivialClone", "Drop"}
 
 crates = {file.stem: json.loads(file.read_text()) for file in Path(sys.argv[1]).glob("*.json")}
-PRIVATE = crates.keys() - PUBLIC
+# A course's suite can name all of the toolkit's crates.
+PRIVATE = set() if sys.argv[2:] else crates.keys() - PUBLIC
 # The public name of each item, by the path at which it is defined.
 names = {}
 
@@ -198,14 +202,18 @@ def uses_of_type(path, crate, kind, inner):
 
 def uses_of_trait(path, crate, trait):
     """Implements the trait with its required methods only, and calls each method."""
-    required = []
-    for item in members(crate, trait["items"]):
+    required, items = [], members(crate, trait["items"])
+    for item in (item for item in items if "function" in item["inner"]):
         function = item["inner"]["function"]
         if not function["has_body"]:
             signature = Writer(crate).signature(item["name"], function, has_receiver=True)
             required.append(f"{signature} {{ loop {{}} }}")
         call = Writer(crate, "S").call(f"S::{item['name']}", function)
         yield f"struct W<S>(S); impl<S: {path}> W<S> {{ {call} }}"
+    # No type is known that fits an associated type. The recorded lab implements such traits.
+    if any("function" not in item["inner"] for item in items):
+        yield f"use {path};"
+        return
     above = Writer(crate).bounds(trait["bounds"])
     yield f"struct W<S>(S); impl<S> {path} for W<S> where Self: {above} {{ {' '.join(required)} }}"
 
@@ -232,12 +240,14 @@ def is_first_name(path, crate, item):
 
 items = [
     found
-    for name in PUBLIC
+    for name in crates.keys() - PRIVATE
     for found in walk(crates[name], crates[name]["index"][str(crates[name]["root"])], name)
 ]
-for path, crate, item in sorted(items, key=lambda found: (len(found[0]), found[0])):
+items.sort(key=lambda found: (found[0].split("::")[0] not in PUBLIC, len(found[0]), found[0]))
+for path, crate, item in items:
     if item:
         is_first_name(path, crate, item)
+items = [found for found in items if found[0].split("::")[0] in PUBLIC]
 for line in sorted({line for found in items for line in uses(*found)}):
     # The prelude's names keep the file short.
     line = re.sub(r"std::(boxed|clone|default|marker|option|result|string|vec)::", "", line)
