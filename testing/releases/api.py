@@ -14,6 +14,8 @@ import sys
 from pathlib import Path
 
 PUBLIC = sys.argv[2:] or ["labrt", "labrpc", "contracts"]
+# The reader of `grader linearizable`, which was public only for that command.
+NOT_PROMISED = "linearizability::jepsen"
 # Traits that the compiler implements and that stable Rust cannot name.
 UNSTABLE = {"Freeze", "StructuralPartialEq", "UnsafeUnpin", "TrivialClone", "Drop"}
 
@@ -43,6 +45,8 @@ def walk(crate, module, path):
         name = item["name"]
         if use := item["inner"].get("use"):
             name, (home, item) = use["name"], find(crate, use["id"])
+        if f"{path}::{name}" == NOT_PROMISED:
+            continue
         yield f"{path}::{name}", home, item
         if item and "module" in item["inner"]:
             yield from walk(home, item, f"{path}::{name}")
@@ -194,7 +198,7 @@ def uses_of_type(path, crate, kind, inner):
             is_kept = name in ("Send", "Sync") or not block["is_synthetic"]
             is_own = block["for"].get("resolved_path", {}).get("path") == path.split("::")[-1]
             if is_kept and is_own and name not in UNSTABLE and not generic:
-                traits.append(writer.path(block["trait"]).replace("<&str>", "<&'static str>"))
+                traits.append(writer.path(block["trait"]).replace("<&", "<&'static "))
     # Submissions cannot name the types of the toolkit's other crates.
     if traits := [name for name in traits if not any(f"{one}::" in name for one in PRIVATE)]:
         yield f"fn f() where {own}: {' + '.join(sorted(traits))} {{}}"
@@ -203,6 +207,10 @@ def uses_of_type(path, crate, kind, inner):
 def uses_of_trait(path, crate, trait):
     """Implements the trait with its required methods only, and calls each method."""
     required, items = [], members(crate, trait["items"])
+    # The recorded lab uses the generic traits, and those that only name a set of bounds.
+    if trait["generics"]["params"] or not items:
+        yield f"use {path};"
+        return
     for item in (item for item in items if "function" in item["inner"]):
         function = item["inner"]["function"]
         if not function["has_body"]:
@@ -223,7 +231,7 @@ def uses(path, crate, item):
     if kind == "function":
         yield Writer(crate).call(path, inner)
     elif kind == "constant":
-        type = Writer(crate).type(inner["type"]).replace("&str", "&'static str")
+        type = re.sub(r"&(?!')", "&'static ", Writer(crate).type(inner["type"]))
         yield f"fn f() -> {type} {{ {path} }}"
     elif kind in ("struct", "enum") and is_first_name(path, crate, item):
         yield f"use {path};"

@@ -7,3 +7,7 @@ pub const USUAL: labkit::Suite = crate::DEFAULT;
 #[doc(hidden)]
 #[deprecated = "renamed to `FORMATTER`"]
 pub const WORDS: labkit::cluster::MessageFormatter = crate::FORMATTER;
+
+#[doc(hidden)]
+#[deprecated = "renamed to `Incarnation`"]
+pub type Life = crate::Incarnation;
