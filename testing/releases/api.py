@@ -20,8 +20,10 @@ NOT_PROMISED = "linearizability::jepsen"
 UNSTABLE = {"Freeze", "StructuralPartialEq", "UnsafeUnpin", "TrivialClone", "Drop"}
 
 crates = {file.stem: json.loads(file.read_text()) for file in Path(sys.argv[1]).glob("*.json")}
-# A course's suite can name all of the toolkit's crates.
-PRIVATE = set() if sys.argv[2:] else crates.keys() - PUBLIC
+PRIVATE = crates.keys() - PUBLIC
+if sys.argv[2:]:
+    # A course's suite can name more crates than a submission.
+    PRIVATE -= {"labrt", "labrpc", "contracts", "protocol", "scenario"}
 # The public name of each item, by the path at which it is defined.
 names = {}
 
