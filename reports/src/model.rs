@@ -289,7 +289,7 @@ pub struct TestReport {
     /// Points of the test, where points are given.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub score: Option<Score>,
-    /// Its runs on the real clock, where at least half of the simulated ones failed and points were
+    /// Reruns on the real clock, where at least half of the simulated ones failed and points were
     /// at stake. With a pass and no failure, the test is disputed and gets its points.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_opinion: Option<SecondOpinion>,

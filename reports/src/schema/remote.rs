@@ -50,7 +50,7 @@ pub(crate) enum Policy {
     },
 }
 
-/// What a run may use.
+/// The limits of a run.
 #[derive(Deserialize, JsonSchema)]
 #[serde(remote = "protocol::Limits")]
 pub(crate) struct Limits {
