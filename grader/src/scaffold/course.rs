@@ -18,20 +18,22 @@ macro_rules! templates {
     };
 }
 
+/// `cargo install --git` reads every `Cargo.toml` of a repository, and prints an error for each
+/// that is a template. So those have the suffix `.jinja`.
 const LAB: &[(&str, &str)] = templates![
-    "Cargo.toml",
+    "Cargo.toml.jinja",
     "README.md",
-    "api/Cargo.toml",
+    "api/Cargo.toml.jinja",
     "api/src/lib.rs",
     "bugs/forgets-in-a-crash/bug.toml",
     "bugs/forgets-in-a-crash/changes.toml",
     "grader.toml",
     "lab.toml",
-    "reference/Cargo.toml",
+    "reference/Cargo.toml.jinja",
     "reference/src/lib.rs",
     "starter/README.md",
     "starter/mod.rs",
-    "suite/Cargo.toml",
+    "suite/Cargo.toml.jinja",
     "suite/src/lib.rs",
 ];
 
@@ -46,7 +48,9 @@ pub(crate) fn new_lab(name: &str) -> Result<Vec<File>> {
         )));
     }
     let values = || context! { name, library => name.replace('-', "_") };
-    let files = LAB.iter().map(|(path, text)| File::new(*path, template::render(text, values())));
+    let files = LAB.iter().map(|(path, text)| {
+        File::new(path.trim_end_matches(".jinja"), template::render(text, values()))
+    });
     Ok(files.chain([File::new(".gitignore", "/target\n/toolkit\n")]).collect())
 }
 

@@ -80,7 +80,10 @@ impl Draft<'_> {
     /// The files of a package in Rust.
     pub(crate) fn files(&self) -> Vec<File> {
         let mut files = vec![
-            File::new("Cargo.toml", self.render(include_str!("../../templates/common/Cargo.toml"))),
+            File::new(
+                "Cargo.toml",
+                self.render(include_str!("../../templates/common/Cargo.toml.jinja")),
+            ),
             File::new("Cargo.lock", self.lock),
             File::new("README.md", self.readme(include_str!("../../templates/common/README.md"))),
             File::new(".gitignore", include_str!("../../templates/common/gitignore")),

@@ -106,9 +106,7 @@ mod tests {
         let crates: BTreeSet<String> = crate::plan::embedded::files()
             .expect("an archive")
             .into_iter()
-            .filter(|(path, _)| {
-                path.ends_with("Cargo.toml") && !path.starts_with("grader/templates")
-            })
+            .filter(|(path, _)| path.ends_with("Cargo.toml"))
             .filter_map(|(_, text)| {
                 let manifest: toml::Table = str::from_utf8(&text).ok()?.parse().ok()?;
                 Some(manifest.get("package")?.get("name")?.as_str()?.to_owned())
