@@ -13,9 +13,13 @@ jobs:
   all:
     runs-on: ubuntu-latest
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        job: [quick, slow]
     steps:
       - uses: actions/checkout@v4
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.job }}
   book:
     runs-on: ubuntu-latest
     timeout-minutes: 30

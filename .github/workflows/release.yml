@@ -10,11 +10,14 @@ jobs:
   tests:
     runs-on: ubuntu-latest
     timeout-minutes: 90
+    strategy:
+      matrix:
+        job: [quick, slow]
     steps:
       - uses: actions/checkout@v4
       - name: the tag is the workspace's version
         run: grep -Fx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.job }}
   binary:
     needs: tests
     permissions:

@@ -129,6 +129,7 @@ fn kubernetes_can_read_its_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn services_can_read_their_files() {
     for work in ["run part2 --count 9", "class all --html", "explore --for 2h"] {
         let dir = TestDir::new();

@@ -272,6 +272,7 @@ fn colours_are_for_those_who_want_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bench_shows_each_figure_and_what_to_reach() {
     let dir = dir_with_suites("part1,part2,part3,part4,4a,4b");
     let catalogue = read(&dir.path("catalogue.json"));

@@ -48,6 +48,7 @@ fn what_passes_under_go_test_passes_with_the_same_hash_twice() {
 
 /// The test draws loops and sleeps from its seed.
 #[test]
+#[ignore = "slow"]
 fn busy_loops_delay_nobody() {
     let Some(dir) = dir() else { return };
     let report = reported(&dir, "-S clock/passes --seed 2 --count 2 fair", 0);

@@ -10,6 +10,7 @@ fn daemons_share_the_clock_and_the_seed_fixes_the_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_reply_before_persisting_is_caught() {
     Mistake {
         changes: &[[
@@ -40,6 +41,7 @@ fn the_panic_of_a_daemon_is_the_headline() {
 
 /// The time is up before the tester gives up on its call.
 #[test]
+#[ignore = "slow"]
 fn a_daemon_that_spins_is_caught() {
     Mistake {
         changes: &[["board.go", "*view = ", "for len(b.known()) == 0 {}; *view = "]],

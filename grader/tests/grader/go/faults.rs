@@ -47,6 +47,7 @@ fn correct_labs_pass() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_tests_of_a_course_catch_the_mistakes_of_students() {
     for fault in faults() {
         let Some(dir) = dir() else { return };

@@ -32,6 +32,7 @@ fn failure(report: &Value, id: &str) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_test_of_a_script_runs_alone_and_follows_from_its_seed() {
     let Some(dir) = dir_after(WITH_PLUGINS) else { return };
     replace(&dir, SCRIPT, "\n", "\r\n");
@@ -57,6 +58,7 @@ mr  the script mrmain/test-mr.sh (lab/mr; budget [..] s)
 
 /// The student never gives a task to a second worker, prints verdicts, and rewrites the script.
 #[test]
+#[ignore = "slow"]
 fn the_courses_script_gives_the_verdict() {
     let Some(dir) = dir_after(WITH_PLUGINS) else { return };
     fs::create_dir(dir.path("course")).expect("made");

@@ -6,6 +6,7 @@ const WITH_DETECTOR: &str = "run initial-election --race --no-history";
 
 /// Both places are named, on either clock, and a replay looks for races, too.
 #[test]
+#[ignore = "slow"]
 fn a_data_race_is_told_by_both_of_its_places() {
     let Some(dir) = dir_after(WITH_DETECTOR) else { return };
     let locked = "isLeader bool) {\n\trf.mu.Lock()\n\tdefer rf.mu.Unlock()\n\treturn";
@@ -26,6 +27,7 @@ fn a_data_race_is_told_by_both_of_its_places() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_correct_raft_has_no_data_race() {
     let Some(dir) = dir_after(WITH_DETECTOR) else { return };
     dir.write("grader.toml", "[go]\nrace = true\n");
