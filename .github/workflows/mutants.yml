@@ -16,7 +16,7 @@ jobs:
         shard: ["0/4", "1/4", "2/4", "3/4"]
     steps:
       - uses: actions/checkout@v4
-      - run: .ci/mutants --shard ${{ matrix.shard }}
+      - run: .ci/mutants --in-place --shard ${{ matrix.shard }}
       - name: what survived
         if: always()
         run: cat mutants.out/missed.txt >> "$GITHUB_STEP_SUMMARY"
