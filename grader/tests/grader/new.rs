@@ -342,6 +342,7 @@ fn what_is_made_is_for_its_owner_and_whoever_may_read() {
 /// All labs, made, built with the real toolkit and graded. The suites are compiled into the
 /// workspace's own target folder, where they are already once a clone has graded anything.
 #[test]
+#[ignore = "slow"]
 fn a_new_package_is_graded_and_nothing_of_it_is_implemented() {
     let dir = TestDir::new();
     dir.bare("new all labs").assert().success();

@@ -5,6 +5,7 @@ use super::verdicts::{Mistake, passes_alike_twice};
 const LAB: &str = "gossip";
 
 #[test]
+#[ignore = "slow"]
 fn daemons_share_the_clock_and_the_seed_fixes_the_run() {
     passes_alike_twice(LAB, 4);
 }

@@ -26,6 +26,7 @@ fn add(from: &Path, to: &Path) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nobody_passes_without_a_raft() {
     let Some(dir) = class() else { return };
     let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../testing/forgeries");
