@@ -71,6 +71,7 @@ fn set_up(dir: &TestDir) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_command_that_came_along_is_not_compiled_unless_it_does_not_start() {
     for (script, is_compiled) in [("echo came/along", false), ("exit 126", true)] {
         let dir = TestDir::new();

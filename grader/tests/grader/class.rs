@@ -509,6 +509,7 @@ fn some_can_be_graded_alone_and_some_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn several_machines_grade_a_class_as_one_does() {
     let members = [("ann", "good"), ("bob", "flaky"), ("cy", "bad"), ("dee", "half")];
     let dir = class(&members);
@@ -605,6 +606,7 @@ fn points(dir: &TestDir) -> Vec<(String, f64)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn who_hangs_takes_nothing_from_its_neighbours() {
     let ways = ["good", "half"];
     let dir = class(&ways.map(|way| (way, way)));

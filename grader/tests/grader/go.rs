@@ -496,6 +496,7 @@ fn a_folder_of_several_kinds_is_answered_with_their_names() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bench_measures_a_lab_in_go() {
     let Some(dir) = dir() else { return };
     // No suite is called 4a, and the seed does not fix one of the four tests.

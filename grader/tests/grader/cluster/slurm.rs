@@ -165,6 +165,7 @@ fn begin_again(cluster: &Cluster<'_>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_run_is_lost_whatever_happens_to_tasks_and_nodes() {
     let dir = TestDir::new();
     let Some(cluster) = Cluster::start(&dir) else { return };

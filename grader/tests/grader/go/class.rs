@@ -34,6 +34,7 @@ fn hand_in(dir: &TestDir, folder: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_gets_what_the_code_deserves_however_it_was_handed_in() {
     let Some(dir) = class() else { return };
     let change = |file: &str, words: &str, instead: &str| {

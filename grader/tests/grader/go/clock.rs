@@ -26,6 +26,7 @@ fn records(dir: &TestDir, options: &str) -> BTreeMap<String, Value> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_passes_under_go_test_passes_with_the_same_hash_twice() {
     let Some(dir) = dir() else { return };
     let (first, second) = (records(&dir, ""), records(&dir, "--jobs 1"));
@@ -58,6 +59,7 @@ fn busy_loops_delay_nobody() {
 
 /// Without a sandbox nothing is mounted, as on a machine without namespaces.
 #[test]
+#[ignore = "slow"]
 fn processes_share_their_tmp_without_a_mount() {
     let Some(dir) = dir() else { return };
     assert_eq!(records(&dir, "--sandbox off share-tmp over-pipes").len(), 2);

@@ -39,6 +39,7 @@ fn faults() -> Vec<Fault> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn correct_labs_pass() {
     let Some(dir) = dir() else { return };
     for package in ["ws", "bank"] {

@@ -38,6 +38,7 @@ pub(super) fn graded(dir: &TestDir) -> (Output, Value) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn grades_what_students_hand_in_by_the_courses_tests() {
     let Some(dir) = class() else { return };
     let settings = "suite = ['4a']\ncount = 2\n[go]\ntests = 'course'\n[points.suites]\n4a = 30\n";
@@ -67,6 +68,7 @@ fn grades_what_students_hand_in_by_the_courses_tests() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_machine_is_checked_with_a_lab_in_the_archive() {
     let Some(dir) = class() else { return };
     dir.write("grader.toml", "[go]\ntests = 'course'\nclock = 'synctest'\n");

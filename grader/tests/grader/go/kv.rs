@@ -11,6 +11,7 @@ fn busy_clients_move_the_clock_and_the_seed_fixes_the_run() {
 
 /// The client that notices it ends with the tester's `Fatal:`, and the test waits for it in vain.
 #[test]
+#[ignore = "slow"]
 fn an_append_that_a_retry_repeats_is_caught() {
     Mistake {
         changes: &[

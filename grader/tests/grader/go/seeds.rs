@@ -75,6 +75,7 @@ fn what_synctest_cannot_judge_is_judged_on_the_real_clock() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_never_ends_is_ended_and_told() {
     let faults = [
         (

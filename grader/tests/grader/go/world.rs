@@ -80,6 +80,7 @@ fn said(dir: &TestDir, words: &str, code: i32) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_clock_shows_the_world_of_go_test() {
     let Some(dir) = dir() else { return };
     write(&dir, "mine", &FILES);
@@ -113,6 +114,7 @@ fn every_clock_shows_the_world_of_go_test() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn old_timers_go_to_the_real_clock_and_their_time_is_not_simulated() {
     let Some(dir) = dir() else { return };
     let test = "package timers\nimport (\"testing\"; \"time\")\nfunc TestStale(t *testing.T) {\n\

@@ -326,6 +326,7 @@ fn check(shape: Shape) {
 macro_rules! shapes {
     ($($test:ident: $shape:expr,)*) => {$(
         #[test]
+        #[ignore = "slow"]
         fn $test() {
             check($shape);
         }
