@@ -1,5 +1,4 @@
-//! How many runs see a bug with the checkers that watch a cluster, and without them: the table in
-//! `docs/figures.md`.
+//! How many runs see a bug with the checkers that watch a cluster, and without them, as a table.
 //!
 //! ```text
 //! cargo build --release -p broken-raft --example checkers

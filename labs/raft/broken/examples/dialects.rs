@@ -1,5 +1,4 @@
-//! How many faulty Rafts the suites still catch when these speak in messages of their own: the
-//! figures in `docs/figures.md`.
+//! How many faulty Rafts the suites still catch when these speak in messages of their own.
 //!
 //! ```text
 //! cargo run --release -p broken-raft --example dialects [RUNS]
