@@ -116,7 +116,10 @@ const NEVER_HERE: &[c_long] = &[
     libc::SYS_kexec_file_load,
 ];
 #[cfg(not(target_arch = "x86_64"))]
-const NEVER_HERE: &[c_long] = &[libc::SYS_kexec_file_load];
+const NEVER_HERE: &[c_long] = &[KEXEC_FILE_LOAD];
+/// Its number in the kernel's generic table. `libc` lacks the name for musl on ARM.
+#[cfg(not(target_arch = "x86_64"))]
+const KEXEC_FILE_LOAD: c_long = 294;
 
 /// Modes, owners, attributes and times of files by path. Landlock does not watch over them.
 const MODES: &[c_long] = &[
