@@ -269,8 +269,7 @@ impl RustBuilder<'_> {
     pub(crate) fn judge_of(&self, servers: &Servers) -> Result<Harness> {
         // Those of a whole class would fill a disk.
         let kept = self.shows.then(|| self.toolkit.target().join("grader/servers"));
-        let Ready { command, reads, stage } =
-            servers::prepare(servers, kept.as_deref(), self.sandbox, self.interrupt)?;
+        let Ready { command, reads, stage } = servers::prepare(servers, kept.as_deref(), self)?;
         let placed = place(&self.prebuilt.judge, self.sandbox)?;
         adopt_orphans();
         let mut catalogue = list::alone(placed.path(), self.sandbox, self.interrupt)?;

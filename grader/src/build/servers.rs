@@ -11,6 +11,7 @@ use std::time::Duration;
 use confine::place::{is_public, open_folder};
 use confine::protection::Kind;
 use confine::{Job, Protection, Rules, Sandbox, children};
+use go_labs::build::library;
 use protocol::{
     Catalogue, Clock, EXAMPLES, GREETING, NodeCommand, Request, SuiteInfo, SuiteKind, harmless,
 };
@@ -56,9 +57,9 @@ pub(super) struct Ready {
 pub(super) fn prepare(
     servers: &Servers,
     kept: Option<&Path>,
-    sandbox: &Sandbox,
-    interrupt: &Interrupt,
+    builder: &RustBuilder<'_>,
 ) -> Result<Ready> {
+    let sandbox = builder.sandbox;
     let in_folder = |folder: &Path, stage: Option<TempDir>| {
         let text = &servers.command;
         let command = command::resolved(text, folder, sandbox);
@@ -86,7 +87,7 @@ pub(super) fn prepare(
         touch(built);
         copy(built, &folder)?;
     } else {
-        build(text, servers, stage.path(), kept, sandbox, interrupt)?;
+        build(text, servers, stage.path(), kept, builder)?;
         // What was built belongs to the build's user, and may be links. The servers get a copy.
         copy(&stage.path().join(PLACE), &folder)?;
         for left in [PLACE, TEMP] {
@@ -136,9 +137,9 @@ fn build(
     servers: &Servers,
     stage: &Path,
     kept: Option<&Path>,
-    sandbox: &Sandbox,
-    interrupt: &Interrupt,
+    builder: &RustBuilder<'_>,
 ) -> Result<()> {
+    let RustBuilder { sandbox, interrupt, .. } = *builder;
     let [place, temp] = [PLACE, TEMP].map(|name| stage.join(name));
     copy(&servers.folder, &place)?;
     let command = command::resolved(text, &place, sandbox).map_err(|why| wrong(servers, why))?;
@@ -147,10 +148,22 @@ fn build(
     let own = format!("cache-{:016x}", xxh3_64(servers.folder.as_os_str().as_encoded_bytes()));
     let cache = kept.filter(|_| !sandbox.has_ids()).map(|kept| kept.join(own));
     let cache = cache.unwrap_or_else(|| temp.clone());
+    // In a cache that a build has used, links could lead our copy anywhere.
+    if let Some(go) = go_for(&command, sandbox).filter(|_| !cache.exists()) {
+        library::fill(&cache, &go, &builder.toolkit.target().join("grader"), sandbox, interrupt)?;
+    }
     let folders = [Some(&*temp), Some(&*cache), kept];
     folders.into_iter().flatten().try_for_each(fs::create_dir_all).map_err(no_room)?;
     touch(&cache);
     Build { text, command: &command, cache: &cache, temp: &temp }.run(sandbox, interrupt)
+}
+
+/// The machine's `go`, if the build `command` is likely to call it. A path that a submission names
+/// does not count: this one compiles the library for all.
+fn go_for(command: &NodeCommand, sandbox: &Sandbox) -> Option<PathBuf> {
+    let uses_go = command.program.ends_with("go") || command.folder.join("go.mod").is_file();
+    let go = uses_go.then(|| command::resolved("go", &command.folder, sandbox))?.ok()?;
+    Some(go.program).filter(|program| program.is_absolute())
 }
 
 /// Lets everybody start the program in `folder` that the command `text` names. Linkers do that by
@@ -245,20 +258,12 @@ fn give(job: &Job, folder: &Path) -> io::Result<()> {
 
 /// Nothing is fetched, sources are in UTF-8, and whatever a tool keeps for itself goes to `cache`.
 fn environment(cache: &Path, temp: &Path) -> Vec<(OsString, OsString)> {
-    let words = [
-        ("LANG", "C.UTF-8"),
-        ("GOPROXY", "off"),
-        ("GOTOOLCHAIN", "local"),
-        // A build often compiles Go's library, too, which is faster with these, as for labs in Go.
-        ("GOFLAGS", "-gcflags=all=-dwarf=false -buildvcs=false"),
-        ("GOGC", "400"),
-        ("GOMEMLIMIT", "512MiB"),
-    ];
+    let words = [("LANG", "C.UTF-8")].into_iter().chain(library::VARIABLES);
     let folders = ["HOME", "GOCACHE", "GOPATH", "XDG_CACHE_HOME"];
     let path = std::env::var_os("PATH").unwrap_or_default();
     let words = words.map(|(name, value)| (name, OsString::from(value)));
     let folders = folders.map(|name| (name, cache.into()));
-    let all = words.into_iter().chain(folders).chain([("PATH", path), ("TMPDIR", temp.into())]);
+    let all = words.chain(folders).chain([("PATH", path), ("TMPDIR", temp.into())]);
     all.map(|(name, value)| (name.into(), value)).collect()
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use confine::Rules;
 
-use super::GoBuilder;
+use super::{GoBuilder, library};
 use crate::exit::Result;
 use crate::harness::TOOL_LIMITS;
 use crate::machine;
@@ -29,6 +29,8 @@ pub(super) struct Go<'a> {
     pub(super) reads: &'a [&'a Path],
     /// The module cache, where it is needed.
     pub(super) modules: Option<&'a Path>,
+    /// A build cache in `stage`, instead of the one that all packages share.
+    pub(super) cache: Option<&'a Path>,
     /// Whether a C compiler links the program, as the race detector and plugins need it.
     pub(super) uses_c: bool,
     /// The folder that it starts in.
@@ -56,7 +58,7 @@ impl<'a> Go<'a> {
     /// A call in `folder` that needs nothing but `stage`.
     pub(super) fn new(builder: &'a GoBuilder<'a>, folder: &'a Path, stage: &'a Path) -> Self {
         let (uses_c, timeout) = (builder.race, TIMEOUT);
-        Self { builder, reads: &[], modules: None, uses_c, folder, stage, timeout }
+        Self { builder, reads: &[], modules: None, cache: None, uses_c, folder, stage, timeout }
     }
 
     /// Calls `go` with these arguments.
@@ -95,8 +97,7 @@ impl<'a> Go<'a> {
     }
 
     fn rules(&self) -> Result<Rules> {
-        // What is compiled is shared by all packages.
-        let cache = self.builder.target.join("go");
+        let cache = self.cache.map_or_else(|| self.builder.shared_cache(), Path::to_owned);
         std::fs::create_dir_all(&cache).map_err(|error| self.builder.failed(&error))?;
         let root = &self.builder.toolchain.root;
         let mut rules = Rules::of_system();
@@ -117,7 +118,7 @@ impl<'a> Go<'a> {
         let modules = self.modules.map_or_else(|| packages.join("pkg/mod"), Path::to_owned);
         let folders = [
             ("GOROOT", root.into()),
-            ("GOCACHE", cache.join("build").into()),
+            ("GOCACHE", cache.into()),
             ("GOMODCACHE", modules.into()),
             ("GOPATH", packages.into()),
             ("TMPDIR", self.stage.into()),
@@ -128,14 +129,8 @@ impl<'a> Go<'a> {
             ("GOWORK", "off"),
             ("GOSUMDB", "off"),
             ("GOENV", "off"),
-            ("GOPROXY", "off"),
-            ("GOTOOLCHAIN", "local"),
-            // Without data for debuggers and with fewer collections, it compiles a third faster.
-            // Our folder may lie in a repository, which the sandbox hides from git.
-            ("GOFLAGS", "-gcflags=all=-dwarf=false -buildvcs=false"),
-            ("GOGC", "400"),
-            ("GOMEMLIMIT", "512MiB"),
         ];
+        let words = words.into_iter().chain(library::VARIABLES);
         let words = words.map(|(name, value)| (name, OsString::from(value)));
         let compiler = std::env::var_os("CC").map(|named| ("CC", named));
         let all = folders.into_iter().chain(words).chain(compiler);

@@ -76,7 +76,7 @@ impl GoBuilder<'_> {
         let mut command = Command::new(self.toolchain.program());
         command.current_dir(folder).env("GOROOT", &self.toolchain.root);
         command.envs([("GO111MODULE", "on"), ("GOTOOLCHAIN", "local"), ("GOWORK", "off")]);
-        command.env("GOCACHE", self.target.join("go/build"));
+        command.env("GOCACHE", self.shared_cache());
         if ["HOME", "GOPATH", "GOMODCACHE"].iter().all(|name| std::env::var_os(name).is_none()) {
             command.env("GOMODCACHE", self.target.join(CACHE));
         }

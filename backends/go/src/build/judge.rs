@@ -62,8 +62,9 @@ impl GoBuilder<'_> {
         let folder = all.join(format!("judge-{}", self.key()));
         let is_there = || folder.join(PROGRAM).is_file();
         if !is_there() {
-            let _lock = self.wait_for_others(activity)?;
+            let _lock = self.wait_for_others("go.lock", activity)?;
             if !is_there() {
+                self.fill(&self.shared_cache(), activity)?;
                 activity.at("compiling Go's own library");
                 keep(self.build_judge()?, &folder).map_err(|error| self.failed(&error))?;
             }
@@ -72,12 +73,16 @@ impl GoBuilder<'_> {
         Ok(folder)
     }
 
-    /// Waits until nobody else builds a judge, and keeps others from it until the file is closed.
+    /// Waits until nobody else holds the lock `name`, and holds it until the file is closed.
     /// Otherwise each would compile Go's own library, and none would be faster.
-    fn wait_for_others(&self, activity: &mut Activity) -> Result<Option<File>> {
+    pub(super) fn wait_for_others(
+        &self,
+        name: &str,
+        activity: &mut Activity,
+    ) -> Result<Option<File>> {
         // It may be another user's, and some file systems have no locks. Then each compiles for
         // itself.
-        let lock = File::create(self.target.join("go.lock")).ok();
+        let lock = File::create(self.target.join(name)).ok();
         let is_taken = |lock: &File| matches!(lock.try_lock(), Err(TryLockError::WouldBlock));
         let mut is_told = false;
         while lock.as_ref().is_some_and(is_taken) {

@@ -29,6 +29,7 @@
 //! | `layout` | puts them where runs reach them |
 //! | `network` | the network that its runs get |
 //! | `command` | one call of `go` |
+//! | `library` | Go's standard library, compiled once |
 //! | `errors` | what it says of a package that does not build |
 //! | `runtime` | changes Go's runtime, so that a run follows from its seed |
 //! | `judge` | the program that judges runs |
@@ -56,6 +57,7 @@ mod judge;
 mod lab;
 mod labs;
 mod layout;
+pub mod library;
 mod loops;
 mod module;
 pub mod network;
@@ -304,6 +306,11 @@ impl<'a> GoBuilder<'a> {
         let all = self.target.join("programs");
         std::fs::create_dir_all(&all).map_err(|error| self.failed(&error))?;
         Ok(all)
+    }
+
+    /// The build cache that all packages share. Only Go's own tools write to it.
+    fn shared_cache(&self) -> PathBuf {
+        self.target.join("go/build")
     }
 
     /// A new folder among them, in which something is built.

@@ -49,6 +49,17 @@ impl Toolchain {
 
     /// Asks the command `program` which toolchain it is.
     fn ask(program: &Path) -> Result<Self> {
+        Self::read(&Self::answer(program)?)
+            .map_err(|why| Stop::new(MACHINE, format!("{} {why:#}; {ADVICE}", program.display())))
+    }
+
+    /// Like [`ask`](Self::ask), but a version that is too old for labs will do.
+    pub(super) fn of_any_version(program: &Path) -> Result<Self> {
+        Ok(Self::split(&Self::answer(program)?))
+    }
+
+    /// The answer of `go env`: version and folder, a line each.
+    fn answer(program: &Path) -> Result<String> {
         // From the root, since a `go.mod` around the current folder could ask for another version.
         let answer = Command::new(program)
             .args(["env", "GOVERSION", "GOROOT"])
@@ -63,16 +74,20 @@ impl Toolchain {
             let said = String::from_utf8_lossy(&answer.stderr);
             return Err(missing(cut(&harmless::line(said.trim()))));
         }
-        Self::read(&String::from_utf8_lossy(&answer.stdout))
-            .map_err(|why| Stop::new(MACHINE, format!("{} {why:#}; {ADVICE}", program.display())))
+        Ok(String::from_utf8_lossy(&answer.stdout).into_owned())
     }
 
-    /// Reads the answer of `go env`: version and folder, a line each.
-    fn read(answer: &str) -> anyhow::Result<Self> {
+    fn split(answer: &str) -> Self {
         let (version, root) = answer.trim().split_once('\n').unwrap_or_default();
-        match minor(version) {
-            Some(LEAST_MINOR..) => Ok(Self { version: version.to_owned(), root: root.into() }),
-            Some(_) => bail!("is {version}, which is too old"),
+        Self { version: version.to_owned(), root: root.into() }
+    }
+
+    /// Reads that answer, which must name a version for labs.
+    fn read(answer: &str) -> anyhow::Result<Self> {
+        let toolchain = Self::split(answer);
+        match toolchain.minor() {
+            Some(LEAST_MINOR..) => Ok(toolchain),
+            Some(_) => bail!("is {}, which is too old", toolchain.version),
             None => bail!("does not say which version it is"),
         }
     }
