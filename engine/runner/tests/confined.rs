@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 use confine::place::open_folder;
 use confine::{Mode, Rules, Sandbox, children};
-use libtest_mimic::{Arguments, Trial};
+use libtest_mimic::{Arguments, Completion, Trial};
 use protocol::{Clock, FailureKind, Request};
 use runner::{Allowance, CancelToken, Program, RunResult, run_once};
 
@@ -33,9 +33,13 @@ fn main() -> ExitCode {
         trial("a_failed_allocation_is_recognised", a_failed_allocation_is_recognised),
         trial("disk_is_limited", disk_is_limited),
         trial("a_long_file_is_cut_off", a_long_file_is_cut_off),
-        // Nothing is closed to root.
-        trial("files_that_cannot_be_counted_are_too_many", files_that_cannot_be_counted)
-            .with_ignored_flag(rustix::process::geteuid().is_root()),
+        Trial::ignorable_test("files_that_cannot_be_counted_are_too_many", || {
+            if rustix::process::geteuid().is_root() {
+                return Ok(Completion::ignored_with("nothing is closed to root"));
+            }
+            files_that_cannot_be_counted();
+            Ok(Completion::Completed)
+        }),
         trial("a_folder_is_taken_away_whatever_it_holds", a_folder_is_taken_away_whatever_it_holds),
         trial("a_trace_reaches_the_file_that_was_named", a_trace_reaches_the_file_that_was_named),
         trial("what_cannot_be_started_says_so", what_cannot_be_started_says_so),

@@ -3,6 +3,7 @@
 
 use std::fs;
 
+use needs::needs;
 use snapbox::cmd::Command;
 use snapbox::data::Inline;
 use snapbox::str;
@@ -298,21 +299,17 @@ fn sources_elsewhere_are_out_of_reach() {
     assert!(said.contains("couldn't read"), "{said}");
 }
 
+#[needs(landlock)]
 #[test]
 fn the_compiler_is_confined_and_includes_no_other_file() {
     let secret = tempfile::NamedTempFile::new().expect("a file");
     let dir = dir(&format!("pub const SECRET: &str = include_str!({:?});\n{MINE}", secret.path()));
     // The attempt is a real one.
     grader(&dir, "list -S mine --sandbox off").assert().success();
-    let done = grader(&dir, "list -S mine --sandbox require").output().expect("ended");
+    let done = grader(&dir, "list -S mine").output().expect("ended");
     let said = String::from_utf8_lossy(&done.stderr);
-    match done.status.code() {
-        Some(123) => eprintln!("not tried: {said}"),
-        code => {
-            assert_eq!(code, Some(101), "{said}");
-            assert!(said.contains("couldn't read"), "{said}");
-        }
-    }
+    assert_eq!(done.status.code(), Some(101), "{said}");
+    assert!(said.contains("couldn't read"), "{said}");
 }
 
 #[test]
@@ -427,6 +424,7 @@ fn a_source_is_no_script_of_the_linker() {
     }
 }
 
+#[needs(landlock)]
 #[test]
 fn a_compiler_reads_what_is_lent_and_not_the_reference() {
     let dir = dir(MINE);
@@ -455,15 +453,10 @@ fn a_compiler_reads_what_is_lent_and_not_the_reference() {
         includes(&library(name));
         // The attempt is a real one.
         grader(&dir, "list -S mine --sandbox off").assert().success();
-        let done = grader(&dir, "list -S mine --sandbox require").output().expect("ended");
+        let done = grader(&dir, "list -S mine").output().expect("ended");
         let said = String::from_utf8_lossy(&done.stderr);
-        match done.status.code() {
-            Some(123) => eprintln!("not tried: {said}"),
-            code => {
-                assert_eq!(code, Some(101), "{said}");
-                assert!(said.contains("couldn't read"), "{said}");
-            }
-        }
+        assert_eq!(done.status.code(), Some(101), "{said}");
+        assert!(said.contains("couldn't read"), "{said}");
     }
 }
 

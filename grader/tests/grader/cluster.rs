@@ -6,6 +6,7 @@ mod slurm;
 use std::fs;
 use std::process::Command;
 
+use needs::needs;
 use snapbox::str;
 
 use crate::{TestDir, read};
@@ -97,29 +98,17 @@ fn what_cannot_be_shared_is_refused() {
     assert!(!dir.path("slurm").exists() && !dir.path(".github").exists());
 }
 
-/// A program that compares files with the schemas that it brings. Without it its test is skipped,
-/// and says so; `LAB_SCHEMAS=require` makes that an error.
-fn checker(program: &str) -> Option<Command> {
-    if Command::new(program).arg("--version").output().is_ok() {
-        return Some(Command::new(program));
-    }
-    let is_required = std::env::var_os("LAB_SCHEMAS").is_some_and(|value| value == "require");
-    let why = format!("there is no {program}; `pip install {program}` brings it");
-    assert!(!is_required, "{why}");
-    eprintln!("skipped: {why}");
-    None
-}
-
 /// Runs `check` in `dir`; it must have nothing to say against the files.
 fn accepted(dir: &TestDir, mut check: Command) {
-    let said = check.current_dir(dir.path("")).output().expect("it was there");
+    let said = check.current_dir(dir.path("")).output().expect("it is installed");
     assert!(said.status.success(), "{}", String::from_utf8_lossy(&said.stdout));
 }
 
+#[needs(schemas)]
 #[test]
 fn kubernetes_can_read_its_file() {
     for work in ["run part2 --count 9", "class all --html --deadline 2h", "explore --for 2h"] {
-        let Some(mut check) = checker("kubernetes-validate") else { return };
+        let mut check = Command::new("kubernetes-validate");
         let dir = TestDir::new();
         fs::create_dir(dir.path("all")).expect("made");
         dir.bare(&format!("cluster kubernetes {work}")).assert().success();
@@ -128,6 +117,7 @@ fn kubernetes_can_read_its_file() {
     }
 }
 
+#[needs(schemas)]
 #[test]
 #[ignore = "slow"]
 fn services_can_read_their_files() {
@@ -145,7 +135,7 @@ fn services_can_read_their_files() {
             ),
             ("gitlab-ci", [".gitlab-ci.yml", "mine/.gitlab-ci.yml"]),
         ] {
-            let Some(mut check) = checker("check-jsonschema") else { return };
+            let mut check = Command::new("check-jsonschema");
             check.args(["--builtin-schema", &format!("vendor.{schema}")]).args(files);
             accepted(&dir, check);
         }

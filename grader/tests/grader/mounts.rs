@@ -1,40 +1,24 @@
 //! Machines of a cluster whose file systems are not like those at home. What is mounted here is
 //! seen by the processes of the test alone, and goes with them.
-//!
-//! It needs root, and Debian's `sshfs` and `openssh-sftp-server`. Without them these tests are
-//! skipped, and say so; `LAB_MOUNTS=require` makes that an error.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::Command;
 
+use needs::needs;
+
 use crate::toolkit::{dir_with_toolkit, library, variables, write_submission};
 use crate::{TestDir, fixture, program, read_json};
 
-/// A folder that other users can enter, with a toolkit and a class of two; none where nothing can
-/// be mounted.
-fn dir() -> Option<TestDir> {
-    let is_root = rustix::process::geteuid().is_root();
-    let mut attempt = Command::new("unshare");
-    let mut mounts = || attempt.args(["--mount", "true"]).status().is_ok_and(|end| end.success());
-    let servers = ["/usr/lib/openssh/sftp-server", "/usr/libexec/openssh/sftp-server"];
-    let is_there = |path: &str| Path::new(path).exists();
-    let has_all = ["/dev/fuse", "/usr/bin/sshfs"].into_iter().all(is_there)
-        && servers.into_iter().any(is_there);
-    if !is_root || !has_all || !mounts() {
-        let why = "to mount file systems takes root with /dev/fuse, and the packages sshfs and \
-                   openssh-sftp-server";
-        assert!(std::env::var_os("LAB_MOUNTS").is_none_or(|value| value != "require"), "{why}");
-        eprintln!("skipped: {why}");
-        return None;
-    }
+/// A folder that other users can enter, with a toolkit and a class of two.
+fn dir() -> TestDir {
     let dir = dir_with_toolkit();
     fs::set_permissions(dir.path(""), Permissions::from_mode(0o755)).expect("its owner");
     for (id, way) in [("ann", "good"), ("bob", "half")] {
         write_submission(&dir.path("class").join(id), "raft", &library(way));
     }
-    Some(dir)
+    dir
 }
 
 /// `unshare`, about to start a program that may mount what it likes.
@@ -59,9 +43,10 @@ fn points(dir: &TestDir, grades: &str) -> Vec<f64> {
     submissions.map(|one| one["score"]["points"].as_f64().expect("points")).collect()
 }
 
+#[needs(mounts)]
 #[test]
 fn a_read_only_root_takes_a_few_folders_that_are_not() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     // All but the test's folder.
     let mount = "mount --bind \"$0\" \"$0\" && mount -o remount,bind,ro / && exec \"$@\"";
     let grader = |words: &str| {
@@ -87,9 +72,10 @@ fn a_read_only_root_takes_a_few_folders_that_are_not() {
     }
 }
 
+#[needs(mounts)]
 #[test]
 fn on_a_network_mount_that_only_root_enters_all_is_as_at_home() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     for folder in ["server", "net"] {
         fs::create_dir(dir.path(folder)).expect("a folder");
     }

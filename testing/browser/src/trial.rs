@@ -3,9 +3,9 @@
 use std::process::ExitCode;
 use std::thread::available_parallelism;
 
-use libtest_mimic::{Arguments, Trial};
+use libtest_mimic::{Arguments, Completion, Trial};
 
-use crate::tools::{BrowserTools, VARIABLE};
+use crate::tools::BrowserTools;
 
 /// A test: its name, and what it does with the programs that were found.
 pub type Test = (&'static str, fn(&BrowserTools));
@@ -19,25 +19,19 @@ pub fn run(tests: &[Test]) -> ExitCode {
     libtest_mimic::run(&arguments, trials(tests)).exit_code()
 }
 
-/// The tests as trials. Without a browser they count as ignored and one line on standard error says
-/// so and how to get one; where it is required, they fail with that line.
+/// The tests as trials. Without a browser they are ignored, and say how to get one; where it is
+/// required, they fail with those words.
 pub fn trials(tests: &[Test]) -> Vec<Trial> {
     let tools = BrowserTools::find();
-    let is_required = BrowserTools::is_required();
-    if let (Err(missing), false) = (&tools, is_required) {
-        let many = tests.len();
-        eprintln!(
-            "skipped: {many} tests in a browser: {missing}; {VARIABLE}=require makes it an error"
-        );
-    }
     let trial = |&(name, check): &Test| {
         let tools = tools.clone();
-        let is_skipped = tools.is_err() && !is_required;
-        let trial = Trial::test(name, move || {
-            check(&tools?);
-            Ok(())
-        });
-        trial.with_ignored_flag(is_skipped)
+        Trial::ignorable_test(name, move || match tools {
+            Err(missing) if !BrowserTools::is_required() => Ok(Completion::ignored_with(missing)),
+            tools => {
+                check(&tools?);
+                Ok(Completion::Completed)
+            }
+        })
     };
     tests.iter().map(trial).collect()
 }

@@ -1,7 +1,4 @@
 //! A session on a real Slurm: one node on this machine, started by the test and ended by it.
-//!
-//! It needs Debian's `slurmctld`, `slurmd`, `slurm-client` and `munge`, and root. Without them this
-//! test is skipped, and says so; `LAB_SLURM=require` makes that an error.
 
 use std::fs::{self, Permissions};
 use std::net::TcpListener;
@@ -11,6 +8,7 @@ use std::process::{Child, Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+use needs::needs;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::shards::without_times;
@@ -24,18 +22,8 @@ struct Cluster<'a> {
 }
 
 impl<'a> Cluster<'a> {
-    /// Starts one that works in a folder of `dir`; none where there is no Slurm.
-    fn start(dir: &'a TestDir) -> Option<Self> {
-        let is_there = |name: &str| Path::new("/usr/sbin").join(name).exists();
-        let is_root = rustix::process::geteuid().is_root();
-        if !is_root || !["munged", "slurmctld", "slurmd"].into_iter().all(is_there) {
-            let is_required = std::env::var_os("LAB_SLURM").is_some_and(|value| value == "require");
-            let why =
-                "a cluster needs root, and the packages slurmctld, slurmd, slurm-client, munge";
-            assert!(!is_required, "{why}");
-            eprintln!("skipped: {why}");
-            return None;
-        }
+    /// Starts one that works in a folder of `dir`.
+    fn start(dir: &'a TestDir) -> Self {
         let mut cluster = Self { dir, daemons: Vec::new() };
         fs::create_dir(cluster.file("")).expect("a new folder");
         let key = dir.write("cluster/key", &"not a secret ".repeat(10));
@@ -54,7 +42,7 @@ impl<'a> Cluster<'a> {
         cluster.daemon("slurmctld", &["-D"], &[]);
         cluster.daemon("slurmd", &["-D", "-N", "localhost"], &[]);
         wait_until("the node is there", || cluster.ask("sinfo --noheader -o %T") == "idle");
-        Some(cluster)
+        cluster
     }
 
     fn file(&self, name: &str) -> PathBuf {
@@ -164,11 +152,12 @@ fn begin_again(cluster: &Cluster<'_>) {
     }
 }
 
+#[needs(slurm)]
 #[test]
 #[ignore = "slow"]
 fn no_run_is_lost_whatever_happens_to_tasks_and_nodes() {
     let dir = TestDir::new();
-    let Some(cluster) = Cluster::start(&dir) else { return };
+    let cluster = Cluster::start(&dir);
     let whole = dir.report(WHOLE, 100);
 
     // Runs wait for the end of this file.

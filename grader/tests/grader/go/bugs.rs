@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
+use needs::needs;
 use serde::Deserialize;
 
 use super::{TESTS_FAILED, dir, reported};
@@ -109,9 +110,10 @@ fn replace_each_once(text: &str, pieces: &BTreeMap<String, String>) -> String {
     text
 }
 
+#[needs(go)]
 #[test]
 fn the_checkers_name_the_property_that_each_bug_violates() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let bugs = plant_all(&dir);
     let report = reported(&dir, "--suite go --count 2 --seed 1", TESTS_FAILED);
     let tests = report["suites"][0]["tests"].as_array().expect("tests");

@@ -3,6 +3,7 @@
 use std::fs;
 use std::os::unix::fs::symlink;
 
+use needs::needs;
 use snapbox::str;
 
 use super::{copy, dir, fixture, grader};
@@ -13,8 +14,8 @@ use crate::{TestDir, read};
 const SETTINGS: &str = "test = \"InitialElection\"\n[go]\ntests = \"course\"\n";
 
 /// A folder with a course, and a class without students.
-pub(super) fn class() -> Option<TestDir> {
-    let dir = dir()?;
+pub(super) fn class() -> TestDir {
+    let dir = dir();
     dir.write("grader.toml", SETTINGS);
     for folder in ["course", "course/raft", "course/network", "class"] {
         fs::create_dir(dir.path(folder)).expect("made");
@@ -23,7 +24,7 @@ pub(super) fn class() -> Option<TestDir> {
     for file in tester.into_iter().chain(["go.mod", "network/network.go"]) {
         fs::copy(fixture("go").join(file), dir.path("course").join(file)).expect("copied");
     }
-    Some(dir)
+    dir
 }
 
 /// Hands in a correct Raft, in a folder of the class.
@@ -33,10 +34,11 @@ fn hand_in(dir: &TestDir, folder: &str) {
     copy(&fixture("go"), &folder);
 }
 
+#[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn each_gets_what_the_code_deserves_however_it_was_handed_in() {
-    let Some(dir) = class() else { return };
+    let dir = class();
     let change = |file: &str, words: &str, instead: &str| {
         let file = dir.path("class").join(file);
         let text = read(&file);
@@ -107,9 +109,10 @@ gus||no submission|0|1||0|0|0|0|0|0|0||…|reports/gus|no submission in class/gu
     assert!(summary(&dir).contains("\nfay||graded|1|1|"), "{}", summary(&dir));
 }
 
+#[needs(go)]
 #[test]
 fn a_course_says_which_suites_there_are_and_what_they_are_worth() {
-    let Some(dir) = class() else { return };
+    let dir = class();
     hand_in(&dir, "ann");
     let settings = "[go]\ntests = \"course\"\nsuites = { vote = \"Election\" }\n\
                     [points]\nsuites = { vote = 10, 4b = 0 }\n\
@@ -128,9 +131,10 @@ ann||graded|0|10|0|0|0|2|0|0|2|2||…|reports/ann|
     assert!(student.contains("still running after 1 s on the simulated clock"), "{student}");
 }
 
+#[needs(go)]
 #[test]
 fn a_course_names_a_reference_and_is_shown_the_test_that_it_fails() {
-    let Some(dir) = class() else { return };
+    let dir = class();
     hand_in(&dir, "ann");
     copy(&fixture("go"), &dir.path("solution"));
     dir.write("grader.toml", &format!("{SETTINGS}[proof]\nreference = 'solution'\n"));

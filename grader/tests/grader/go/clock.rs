@@ -2,16 +2,16 @@
 
 use std::collections::BTreeMap;
 
+use needs::needs;
 use serde_json::Value;
 
-use super::seeds::seeded_dir;
 use super::{TESTS_FAILED, copy, grader, reported};
 use crate::{TestDir, fixture, read};
 
-fn dir() -> Option<TestDir> {
-    let dir = seeded_dir()?;
+fn dir() -> TestDir {
+    let dir = super::dir();
     copy(&fixture("go-clock"), &dir.path("clock"));
-    Some(dir)
+    dir
 }
 
 /// The record of one run of each test that passes, by the tests' ids.
@@ -25,10 +25,11 @@ fn records(dir: &TestDir, options: &str) -> BTreeMap<String, Value> {
     records.filter_map(|record| Some((record["test"].as_str()?.to_owned(), record))).collect()
 }
 
+#[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
 fn what_passes_under_go_test_passes_with_the_same_hash_twice() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let (first, second) = (records(&dir, ""), records(&dir, "--jobs 1"));
     assert_eq!(first.len(), 18, "{first:#?}");
     for (test, record) in &first {
@@ -48,27 +49,30 @@ fn what_passes_under_go_test_passes_with_the_same_hash_twice() {
 }
 
 /// The test draws loops and sleeps from its seed.
+#[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
 fn busy_loops_delay_nobody() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let report = reported(&dir, "-S clock/passes --seed 2 --count 2 fair", 0);
     assert_eq!(report["totals"]["pass"], 2, "{report:#}");
     assert!(!report.to_string().contains("on the real clock"), "{report:#}");
 }
 
 /// Without a sandbox nothing is mounted, as on a machine without namespaces.
+#[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
 fn processes_share_their_tmp_without_a_mount() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     assert_eq!(records(&dir, "--sandbox off share-tmp over-pipes").len(), 2);
     assert_eq!(records(&dir, "--sandbox off --clock real share-tmp").len(), 1);
 }
 
+#[needs(seeded_go)]
 #[test]
 fn the_first_thing_that_went_wrong_is_the_headline() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let report = reported(&dir, "-S clock/fails --time-limit 1", TESTS_FAILED);
     let tests = report["suites"][0]["tests"].as_array().expect("tests");
     let told = |test: &Value| {
@@ -97,9 +101,10 @@ fn the_first_thing_that_went_wrong_is_the_headline() {
     assert_eq!(report["totals"]["undetermined"], 1, "{report:#}");
 }
 
+#[needs(seeded_go)]
 #[test]
 fn a_log_has_no_registers() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let words = "replay -S clock/fails --test go/spins --seed 1 --clock real --time-limit 0.5";
     let replayed = grader(&dir, words).assert().code(TESTS_FAILED);
     let output = replayed.get_output();

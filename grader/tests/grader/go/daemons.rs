@@ -1,15 +1,19 @@
 //! The lab `gossip` of `fixtures/go`: each life of a server is a process.
 
+use needs::needs;
+
 use super::verdicts::{Mistake, passes_alike_twice};
 
 const LAB: &str = "gossip";
 
+#[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn daemons_share_the_clock_and_the_seed_fixes_the_run() {
     passes_alike_twice(LAB, 4);
 }
 
+#[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn a_reply_before_persisting_is_caught() {
@@ -28,6 +32,7 @@ fn a_reply_before_persisting_is_caught() {
 }
 
 /// The tester sees only a closed connection.
+#[needs(go)]
 #[test]
 fn the_panic_of_a_daemon_is_the_headline() {
     Mistake {
@@ -41,6 +46,7 @@ fn the_panic_of_a_daemon_is_the_headline() {
 }
 
 /// The time is up before the tester gives up on its call.
+#[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn a_daemon_that_spins_is_caught() {

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use needs::needs;
 use serde::Deserialize;
 
 use super::{FLAKY, TESTS_FAILED, dir, grader};
@@ -38,20 +39,22 @@ fn faults() -> Vec<Fault> {
     toml::from_str::<Faults>(&text).expect("valid").fault
 }
 
+#[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn correct_labs_pass() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     for package in ["ws", "bank"] {
         grader(&dir, &format!("run -S lab/{package} --count 10")).assert().success();
     }
 }
 
+#[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn the_tests_of_a_course_catch_the_mistakes_of_students() {
     for fault in faults() {
-        let Some(dir) = dir() else { return };
+        let dir = dir();
         let package = fault.make(&dir);
         let words =
             format!("run -S {package} --test {} --count 30 --seed 1 --failfast", fault.test);
@@ -66,11 +69,12 @@ fn the_tests_of_a_course_catch_the_mistakes_of_students() {
 /// often: the two faults of the bank are found in nearly every run there, and in one of forty here.
 ///
 /// Runs on the real clock sleep most of the time, so many run at once.
+#[needs(go)]
 #[test]
 #[ignore = "it takes a quarter of an hour on the real clock"]
 fn both_clocks_fail_as_often() {
     for fault in faults() {
-        let Some(dir) = dir() else { return };
+        let dir = dir();
         let package = fault.make(&dir);
         for words in ["--json sim.json", "--json real.json --clock real --jobs 40"] {
             let test = &fault.test;

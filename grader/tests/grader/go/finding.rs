@@ -1,5 +1,6 @@
 //! Each package with tests and each test script is graded, or named as left out.
 
+use needs::needs;
 use serde_json::{Value, json};
 use snapbox::str;
 
@@ -30,9 +31,10 @@ fn listed(dir: &TestDir, words: &str) -> String {
     ids.filter_map(|test| test["id"].as_str()).chain(notes).collect::<Vec<_>>().join("\n")
 }
 
+#[needs(go)]
 #[test]
 fn further_labs_are_graded_and_change_no_id() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let second = [("extra/go.mod", "module extra\n"), ("extra/second/a_test.go", FAILS)];
     write(&dir, "top", &[&[("src/first/a_test.go", PASSES)], &second[..]].concat());
     assert_eq!(listed(&dir, "-S top"), "go/one\nsecond/one");
@@ -43,9 +45,10 @@ fn further_labs_are_graded_and_change_no_id() {
     assert_eq!(listed(&dir, "-S top"), "second/one\nfirst/one\nextra-second/one");
 }
 
+#[needs(go)]
 #[test]
 fn each_assignment_has_its_own_module_or_gopath() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let (of_module, of_gopath) = (importing("a.org/first/sum"), importing("b.org/util/sum"));
     let tests = [
         ("hw1/go.mod", "module a.org/first\n"),
@@ -80,9 +83,10 @@ fn each_assignment_has_its_own_module_or_gopath() {
     assert_eq!(report["notes"], notes);
 }
 
+#[needs(go)]
 #[test]
 fn what_is_left_out_is_named_with_the_reason() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let files = [
         ("src/go.mod", "module lab\n"),
         ("src/one/a_test.go", PASSES),

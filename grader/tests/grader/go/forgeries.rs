@@ -5,6 +5,7 @@ use std::fmt::Write;
 use std::fs;
 use std::path::Path;
 
+use needs::needs;
 use snapbox::str;
 
 use super::class::class;
@@ -25,10 +26,11 @@ fn add(from: &Path, to: &Path) {
     }
 }
 
+#[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn nobody_passes_without_a_raft() {
-    let Some(dir) = class() else { return };
+    let dir = class();
     let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../testing/forgeries");
     let mut names = files(&corpus);
     names.retain(|name| name != "common");

@@ -4,6 +4,7 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::process::Output;
 
+use needs::needs;
 use serde_json::Value;
 use snapbox::cmd::Command;
 
@@ -37,10 +38,11 @@ pub(super) fn graded(dir: &TestDir) -> (Output, Value) {
     (ended, read_json(&dir.path("autograder/results/results.json")))
 }
 
+#[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn grades_what_students_hand_in_by_the_courses_tests() {
-    let Some(dir) = class() else { return };
+    let dir = class();
     let settings = "suite = ['4a']\ncount = 2\n[go]\ntests = 'course'\n[points.suites]\n4a = 30\n";
     dir.write("grader.toml", settings);
     autograder(&dir, "");
@@ -67,10 +69,11 @@ fn grades_what_students_hand_in_by_the_courses_tests() {
     assert_eq!(graded(&dir).1["score"], 0.0);
 }
 
+#[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn the_machine_is_checked_with_a_lab_in_the_archive() {
-    let Some(dir) = class() else { return };
+    let dir = class();
     dir.write("grader.toml", "[go]\ntests = 'course'\nclock = 'synctest'\n");
     autograder(&dir, "");
     let check = dir.path("autograder/source/check");
@@ -83,9 +86,10 @@ fn the_machine_is_checked_with_a_lab_in_the_archive() {
     assert!(said.contains("passed: go (1 test)"), "{said}");
 }
 
+#[needs(go)]
 #[test]
 fn what_cannot_work_there_is_refused_here() {
-    let Some(dir) = class() else { return };
+    let dir = class();
     let refused = |settings: &str, why: &str| {
         dir.write("grader.toml", settings);
         let done = grader(&dir, "go gradescope").assert().code(super::USAGE);

@@ -1,5 +1,6 @@
 //! `grader go install`. A script stands in for pip, so that nothing is downloaded.
 
+use needs::needs;
 use snapbox::cmd::Command;
 
 use super::{MACHINE, dir, grader};
@@ -15,18 +16,20 @@ fn install(dir: &TestDir, script: &str) -> Command {
     Command::from_std(command).env("PATH", path).args(["go", "install"])
 }
 
+#[needs(go)]
 #[test]
 fn labs_use_it_where_there_is_no_other() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     install(&dir, r#"ln -s "$(go env GOROOT)" "$target/go""#).assert().success();
     // Once it is there, pip is not needed any more.
     install(&dir, "exit 1").assert().success();
     grader(&dir, "run initial-election").env("PATH", "/usr/bin:/bin").assert().success();
 }
 
+#[needs(go)]
 #[test]
 fn a_failure_has_pips_words_and_leaves_nothing() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let script = "echo 'WARNING: old' >&2; echo 'ERROR: no such host' >&2; touch $target/x; exit 1";
     let failed = install(&dir, script).assert().code(MACHINE);
     let said = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();

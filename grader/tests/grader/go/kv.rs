@@ -1,15 +1,19 @@
 //! The key/value lab of `fixtures/go`: clients that never sleep, on a network without latency.
 
+use needs::needs;
+
 use super::verdicts::{Mistake, passes_alike_twice};
 
 const LAB: &str = "kv";
 
+#[needs(go)]
 #[test]
 fn busy_clients_move_the_clock_and_the_seed_fixes_the_run() {
     passes_alike_twice(LAB, 6);
 }
 
 /// The client that notices it ends with the tester's `Fatal:`, and the test waits for it in vain.
+#[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn an_append_that_a_retry_repeats_is_caught() {
@@ -31,6 +35,7 @@ fn an_append_that_a_retry_repeats_is_caught() {
     .is_caught_in(LAB);
 }
 
+#[needs(go)]
 #[test]
 fn a_stale_read_from_a_deposed_leader_is_caught() {
     Mistake {
@@ -47,6 +52,7 @@ fn a_stale_read_from_a_deposed_leader_is_caught() {
     .is_caught_in(LAB);
 }
 
+#[needs(go)]
 #[test]
 fn a_request_that_waits_for_a_heartbeat_is_too_slow() {
     Mistake {

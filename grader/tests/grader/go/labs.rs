@@ -1,5 +1,6 @@
 //! A whole course in one command.
 
+use needs::needs;
 use serde_json::Value;
 use snapbox::str;
 
@@ -44,15 +45,16 @@ fn ids(report: &Value) -> Vec<&str> {
 }
 
 /// A folder with the solved course in `mine/src`.
-fn solved() -> Option<TestDir> {
-    let dir = dir()?;
+fn solved() -> TestDir {
+    let dir = dir();
     write(&dir, "mine/src", &[&COURSE[..], &[VOTE, LOCK]].concat());
-    Some(dir)
+    dir
 }
 
+#[needs(go)]
 #[test]
 fn the_top_folder_stands_for_all_labs() {
-    let Some(dir) = solved() else { return };
+    let dir = solved();
     let done = grader(&dir, "list").env_remove("GRADER_SUBMISSION").current_dir(dir.path("mine"));
     let toolkit = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
     done.env("GRADER_TOOLKIT", toolkit).assert().success().stdout_eq(str![[r#"
@@ -93,9 +95,10 @@ wire  the package's tests (lab/wire; budget 120 s)
     assert!(said.contains("several labs have a suite `1b`: vote-1b, wire-1b"), "{said}");
 }
 
+#[needs(go)]
 #[test]
 fn a_class_and_gradescope_grade_all_labs_that_students_write() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     write(&dir, "course", &COURSE);
     dir.write("grader.toml", "count = 1\n[go]\ntests = 'course'\n");
     // The helper is the course's, whatever a student adds to it.

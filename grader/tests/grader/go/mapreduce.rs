@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use needs::needs;
 use serde_json::{Value, json};
 use snapbox::str;
 
@@ -31,10 +32,11 @@ fn failure(report: &Value, id: &str) -> Value {
     json!([failure["message"], failure["location"]])
 }
 
+#[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn each_test_of_a_script_runs_alone_and_follows_from_its_seed() {
-    let Some(dir) = dir_after(WITH_PLUGINS) else { return };
+    let dir = dir_after(WITH_PLUGINS);
     replace(&dir, SCRIPT, "\n", "\r\n");
     grader(&dir, "list -S lab/mr").assert().success().stdout_eq(str![[r#"
 mr  the script mrmain/test-mr.sh (lab/mr; budget [..] s)
@@ -57,10 +59,11 @@ mr  the script mrmain/test-mr.sh (lab/mr; budget [..] s)
 }
 
 /// The student never gives a task to a second worker, prints verdicts, and rewrites the script.
+#[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn the_courses_script_gives_the_verdict() {
-    let Some(dir) = dir_after(WITH_PLUGINS) else { return };
+    let dir = dir_after(WITH_PLUGINS);
     fs::create_dir(dir.path("course")).expect("made");
     fs::copy(dir.path("lab/go.mod"), dir.path("course/go.mod")).expect("copied");
     copy(&dir.path("lab/mrmain"), &dir.path("course/mrmain"));
@@ -113,9 +116,10 @@ bin/missing || exit 3
 echo "--- early test: PASS"
 "#;
 
+#[needs(go)]
 #[test]
 fn the_interpreter_and_bash_agree() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     fs::create_dir_all(dir.path("other/main")).expect("made");
     dir.write("other/go.mod", "module other\n\ngo 1.21\n");
     dir.write("other/main/nothing.go", PROGRAM);
@@ -143,9 +147,10 @@ fn the_interpreter_and_bash_agree() {
     }
 }
 
+#[needs(go)]
 #[test]
 fn a_script_that_cannot_be_run_is_refused_with_its_line() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let script = read(&dir.path(SCRIPT));
     for (words, instead, why) in [
         ("../node work", "go run ../node.go work", "line 21: a run has no compiler"),

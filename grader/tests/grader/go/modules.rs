@@ -4,6 +4,7 @@ use std::fs;
 use std::io::Write;
 use std::process;
 
+use needs::needs;
 use snapbox::cmd::Command;
 use zip::write::SimpleFileOptions;
 
@@ -47,9 +48,10 @@ fn said(dir: &TestDir, words: &str, proxy: &str, code: i32) -> String {
     String::from_utf8_lossy(&done.get_output().stderr).into_owned()
 }
 
+#[needs(go)]
 #[test]
 fn a_module_may_be_a_folder_of_the_lab() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     reported(&dir, "-S lab/causal", 0);
     // The last executable is not taken for that of other sources.
     let file = "lab/modules/vclock/vclock.go";
@@ -57,9 +59,10 @@ fn a_module_may_be_a_folder_of_the_lab() {
     reported(&dir, "-S lab/causal", TESTS_FAILED);
 }
 
+#[needs(go)]
 #[test]
 fn required_modules_are_downloaded_once_and_checked() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     publish(&dir);
     let offline = said(&dir, "run -S lab/causal", "nowhere", MACHINE);
     assert!(offline.contains("run `go mod download` in "), "{offline}");
@@ -74,9 +77,10 @@ fn required_modules_are_downloaded_once_and_checked() {
     said(&dir, "run -S lab/causal", "nowhere", 0);
 }
 
+#[needs(go)]
 #[test]
 fn only_the_courses_modules_count_and_gradescope_gets_them() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     publish(&dir);
     let copy = |from: &str, to: &str, file: &str| {
         write(&dir, to, &[(file, &read(&dir.path(from).join(file)))]);
@@ -126,9 +130,10 @@ func TestWay(t *testing.T) {
 }
 "#;
 
+#[needs(go)]
 #[test]
 fn tests_find_the_labs_data_and_the_programs_that_they_name() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let show = "package main\nimport \"os\"\n\
                 func main() { text, _ := os.ReadFile(os.Args[1]); os.Stdout.Write(text) }\n";
     let files = [

@@ -2,6 +2,7 @@
 
 use std::net::TcpListener;
 
+use needs::needs;
 use rustix::io::Errno;
 use serde_json::Value;
 
@@ -24,19 +25,20 @@ func TestCalls(t *testing.T) {
 }
 "#;
 
-/// A folder with that test; none where there is no Go.
-fn with_test() -> Option<(TestDir, TcpListener)> {
-    let dir = dir()?;
+/// A folder with that test.
+fn with_test() -> (TestDir, TcpListener) {
+    let dir = dir();
     let outside = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = outside.local_addr().expect("an address").to_string();
     dir.write("lab/raft/calls_test.go", &TEST.replace("{}", &address));
-    Some((dir, outside))
+    (dir, outside)
 }
 
 /// All of them listen at the same port.
+#[needs(go)]
 #[test]
 fn runs_reach_themselves_and_nobody_else() {
-    let Some((dir, _outside)) = with_test() else { return };
+    let (dir, _outside) = with_test();
     reported(&dir, "calls --count 10", 0);
     reported(&dir, "calls --count 4 --clock real", 0);
 }
@@ -81,17 +83,19 @@ fn said(dir: &TestDir, words: &str, code: i32) -> String {
     String::from_utf8_lossy(&output).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
+#[needs(go)]
 #[test]
 fn without_namespaces_unix_sockets_need_no_network() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     refuse_namespaces();
     dir.write("lab/raft/listens_test.go", &listening("unix", "/tmp/grader-test-socket"));
     assert!(is_network_confined(&reported(&dir, "listens --count 4", 0)));
 }
 
+#[needs(go)]
 #[test]
 fn without_namespaces_runs_take_turns_at_the_machines_ports() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     refuse_namespaces();
     let (_holder, address) = reserved();
     dir.write("lab/raft/listens_test.go", &listening("tcp", &address));
@@ -105,9 +109,10 @@ fn without_namespaces_runs_take_turns_at_the_machines_ports() {
     assert!(required.contains("use another machine, or --sandbox auto"), "{required}");
 }
 
+#[needs(go)]
 #[test]
 fn without_namespaces_only_the_course_opens_the_machines_network() {
-    let Some(dir) = class() else { return };
+    let dir = class();
     refuse_namespaces();
     let (_holder, address) = reserved();
     let listens = listening("tcp", &address);

@@ -1,8 +1,8 @@
 //! Failures that only the simulated clock shows.
 
+use needs::needs;
 use serde_json::Value;
 
-use super::seeds::seeded_dir;
 use super::{TESTS_FAILED, grader, reported};
 use crate::{TestDir, read, read_json};
 
@@ -23,8 +23,8 @@ func TestFour(t *testing.T)  { if !IsRight() { t.Fatal("wrong") } }
 "#;
 
 /// A course and a class. The simulated date is fixed, so `IsToday` holds on the real clock only.
-fn dir() -> Option<TestDir> {
-    let dir = seeded_dir()?;
+fn dir() -> TestDir {
+    let dir = super::dir();
     for folder in ["course", "class/ann", "class/bob"] {
         std::fs::create_dir_all(dir.path(folder).join("lab")).expect("made");
     }
@@ -39,7 +39,7 @@ fn dir() -> Option<TestDir> {
         );
         dir.write(&format!("class/{student}/lab/lab.go"), &text);
     }
-    Some(dir)
+    dir
 }
 
 /// For each test: nothing, or the runs that passed on the real clock and the failure there.
@@ -49,9 +49,10 @@ fn opinions(report: &Value) -> Vec<String> {
     tests.map(|test| test.get("second_opinion").map(told).unwrap_or_default()).collect()
 }
 
+#[needs(seeded_go)]
 #[test]
 fn a_failure_that_the_real_clock_does_not_show_costs_no_points() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     assert_eq!(opinions(&reported(&dir, "-S class/ann/lab", TESTS_FAILED)), [""; 4]);
     let report = reported(&dir, "-S class/ann/lab --gradescope results.json", 122);
     assert_eq!(opinions(&report), ["3 null", "3 null", "", ""]);
@@ -71,9 +72,10 @@ fn a_failure_that_the_real_clock_does_not_show_costs_no_points() {
     assert_eq!(real.concat(), "0 \"it is not so\"");
 }
 
+#[needs(seeded_go)]
 #[test]
 fn a_disputed_row_waits_for_the_instructor() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let done = grader(&dir, "class class").assert().code(124);
     let summary = || read(&dir.path("class-grades/summary.csv"));
     assert!(summary().contains("\nann,,review,4,4,") && summary().contains("\nbob,,graded,0,4,"));

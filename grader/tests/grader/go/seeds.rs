@@ -1,22 +1,10 @@
 //! The clock with seeds, which fits one version of Go: what it can judge, and that a run can
 //! be made again.
 
-use std::process;
+use needs::needs;
 
 use super::{TESTS_FAILED, UNDETERMINED, change, dir, failure, grader, reported};
 use crate::TestDir;
-
-/// A folder with the course; none where Go is another version.
-pub(super) fn seeded_dir() -> Option<TestDir> {
-    let dir = dir()?;
-    let version = process::Command::new("go").arg("version").output().expect("it is there").stdout;
-    let version = String::from_utf8_lossy(&version);
-    let fits = (25..=27).any(|minor| version.contains(&format!("go1.{minor}.")));
-    if !fits {
-        eprintln!("skipped: the clock with seeds needs Go 1.25 to 1.27");
-    }
-    fits.then_some(dir)
-}
 
 /// Gives the package another test, with this body and these imports.
 fn add_test(dir: &TestDir, name: &str, imports: &str, body: &str) {
@@ -34,9 +22,10 @@ const BEHIND_A_SLEEPER: &str = "
     time.AfterFunc(time.Minute, mu.Unlock)
     mu.Lock()";
 
+#[needs(seeded_go)]
 #[test]
 fn whoever_waits_or_looks_again_and_again_sees_time_pass() {
-    let Some(dir) = seeded_dir() else { return };
+    let dir = dir();
     add_test(&dir, "Lock", "sync time", BEHIND_A_SLEEPER);
     dir.write("lab/raft/global.go", "package raft\n\nvar global = make(chan int)\n");
     let global = "go func() { time.Sleep(time.Minute); global <- 1 }(); <-global";
@@ -55,9 +44,10 @@ fn whoever_waits_or_looks_again_and_again_sees_time_pass() {
 }
 
 /// Synctest takes the sleeper for one that never wakes up. The real clock knows better.
+#[needs(go)]
 #[test]
 fn what_synctest_cannot_judge_is_judged_on_the_real_clock() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     dir.write("grader.toml", "[go]\nclock = \"synctest\"\n");
     add_test(&dir, "Lock", "sync time", &BEHIND_A_SLEEPER.replace("Minute", "Millisecond"));
     add_test(&dir, "Year", "time", "if time.Now().UTC().Year() != 2027 { t.Fatal(time.Now()) }");
@@ -74,6 +64,7 @@ fn what_synctest_cannot_judge_is_judged_on_the_real_clock() {
     assert!(said.contains("there is a verdict with --clock real"), "{said}");
 }
 
+#[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
 fn what_never_ends_is_ended_and_told() {
@@ -93,7 +84,7 @@ fn what_never_ends_is_ended_and_told() {
         ),
     ];
     for (imports, body, kind, message) in faults {
-        let Some(dir) = seeded_dir() else { return };
+        let dir = dir();
         add_test(&dir, "Fault", imports, body);
         let failure = failure(&reported(&dir, "go --time-limit 1", TESTS_FAILED));
         assert_eq!((&failure["kind"], &failure["message"]), (&kind.into(), &message.into()));
@@ -101,9 +92,10 @@ fn what_never_ends_is_ended_and_told() {
 }
 
 /// One goroutine runs at a time, and is interrupted in the middle of what it does.
+#[needs(seeded_go)]
 #[test]
 fn two_goroutines_that_write_at_once_are_caught() {
-    let Some(dir) = seeded_dir() else { return };
+    let dir = dir();
     let writers = "
     all, done := map[int][]byte{}, make(chan bool)
     for writer := 0; writer < 2; writer++ {
@@ -116,9 +108,10 @@ fn two_goroutines_that_write_at_once_are_caught() {
 }
 
 /// Without a turn between two locks, this would never fail.
+#[needs(seeded_go)]
 #[test]
 fn locks_that_are_taken_in_two_orders_are_caught() {
-    let Some(dir) = seeded_dir() else { return };
+    let dir = dir();
     let movers = "
     var a, b sync.Mutex
     done := make(chan bool)
@@ -134,9 +127,10 @@ fn locks_that_are_taken_in_two_orders_are_caught() {
     assert_eq!(failure["message"], "all goroutines wait for each other", "{failure:#}");
 }
 
+#[needs(seeded_go)]
 #[test]
 fn what_many_solutions_do_is_no_fault() {
-    let Some(dir) = seeded_dir() else { return };
+    let dir = dir();
     let random = "
     seen := map[int64]bool{}
     for i := 0; i < 100; i++ { seen[time.Now().UnixNano()] = true }
@@ -155,9 +149,10 @@ fn replayed(dir: &TestDir) -> String {
 }
 
 /// Random numbers, maps, `select`, goroutines and the garbage collector all follow from the seed.
+#[needs(seeded_go)]
 #[test]
 fn a_failure_can_be_replayed() {
-    let Some(dir) = seeded_dir() else { return };
+    let dir = dir();
     let collector = "func init() { debug.SetGCPercent(20) }\n\n// elect";
     let changes = [
         ["package raft", "package raft; import (\"math/rand\"; \"runtime/debug\")"],
@@ -171,9 +166,10 @@ fn a_failure_can_be_replayed() {
 }
 
 /// The report stands for one of a version whose clock began on another day.
+#[needs(seeded_go)]
 #[test]
 fn a_replay_has_the_date_of_its_run() {
-    let Some(dir) = seeded_dir() else { return };
+    let dir = dir();
     add_test(&dir, "Date", "time", "t.Fatal(time.Now().UTC().Format(time.DateTime))");
     let report = reported(&dir, "go", TESTS_FAILED);
     assert_eq!(failure(&report)["message"], "2027-01-01 00:00:00");
@@ -185,9 +181,10 @@ fn a_replay_has_the_date_of_its_run() {
     grader(&dir, "replay report.json --date 1970-01-01").assert().code(super::USAGE);
 }
 
+#[needs(seeded_go)]
 #[test]
 fn a_run_that_takes_another_course_is_not_called_the_same() {
-    let Some(dir) = seeded_dir() else { return };
+    let dir = dir();
     let body = "
     var now syscall.Timeval
     syscall.Gettimeofday(&now)

@@ -2,6 +2,8 @@
 
 use std::fs;
 
+use needs::needs;
+
 use super::{TESTS_FAILED, change, dir, failure, grader, reported};
 use crate::{TestDir, files, read};
 
@@ -21,9 +23,10 @@ fn has(text: &str, all: &[&str]) {
     }
 }
 
+#[needs(go)]
 #[test]
 fn a_failure_has_its_cause_a_log_a_picture_and_the_testers_page() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let print = "println := func() { fmt.Println(\"I lead\", rf.me) }; println(); rf.role = leader";
     let import = "package raft; import \"fmt\"";
     change(
@@ -61,9 +64,10 @@ fn a_failure_has_its_cause_a_log_a_picture_and_the_testers_page() {
     assert_eq!((&plain["kind"], &plain["trace_hash"]), (&"check".into(), &failure["trace_hash"]));
 }
 
+#[needs(go)]
 #[test]
 fn a_violation_in_a_passing_run_is_a_warning_unless_the_course_says_otherwise() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     super::bugs::plant_all(&dir);
     let words = "--test go/forgets_its_term --count 1 --seed 1";
     let ended = grader(&dir, &format!("run {words}")).assert().success();
@@ -76,16 +80,18 @@ fn a_violation_in_a_passing_run_is_a_warning_unless_the_course_says_otherwise() 
     assert_eq!(failure(&report)["details"][0], "the course's test itself passes");
 }
 
+#[needs(go)]
 #[test]
 fn calls_between_processes_are_recorded() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let (log, _) = replayed(&dir, "-S lab/gossip --test 6b/persist --log", 0);
     has(&log, &["server 2", "clients", ": Post ", "answers ", "crash "]);
 }
 
+#[needs(go)]
 #[test]
 fn without_a_trace_one_line_says_so_and_a_course_can_name_its_calls() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let words = "-S lab/kv --test 5b/deposed-leader --log --html run.html";
     let (log, errors) = replayed(&dir, words, 0);
     has(&errors, &["there is no trace", "`calls` in [go]"]);

@@ -9,7 +9,7 @@ use crate::read;
 
 /// Asserts that all `tests` of `lab` pass on the simulated clock, twice with the same trace hash.
 pub(super) fn passes_alike_twice(lab: &str, tests: usize) {
-    let Some(dir) = dir_after(&format!("list -S lab/{lab}")) else { return };
+    let dir = dir_after(&format!("list -S lab/{lab}"));
     let hashes = |part: &str| -> BTreeMap<String, String> {
         let words = format!("run -S lab/{lab} --seed 1 --shard 1/1 --part {part}");
         grader(&dir, &words).assert().success();
@@ -43,7 +43,7 @@ pub(super) struct Mistake {
 impl Mistake {
     /// Asserts that the test of `lab` fails as expected, and that the failure replays.
     pub(super) fn is_caught_in(&self, lab: &str) {
-        let Some(dir) = dir_after(&format!("list -S lab/{lab}")) else { return };
+        let dir = dir_after(&format!("list -S lab/{lab}"));
         for [file, words, instead] in self.changes {
             let file = format!("lab/{lab}/{file}");
             let text = read(&dir.path(&file));

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use needs::needs;
 use serde_json::Value;
 
 use super::written::write;
@@ -79,10 +80,11 @@ fn said(dir: &TestDir, words: &str, code: i32) -> String {
     String::from_utf8_lossy(&[&*output.stderr, &*output.stdout].concat()).into_owned()
 }
 
+#[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn every_clock_shows_the_world_of_go_test() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     write(&dir, "mine", &FILES);
     let expected = [
         "go/caller",
@@ -113,10 +115,11 @@ fn every_clock_shows_the_world_of_go_test() {
     }
 }
 
+#[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn old_timers_go_to_the_real_clock_and_their_time_is_not_simulated() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     let test = "package timers\nimport (\"testing\"; \"time\")\nfunc TestStale(t *testing.T) {\n\
                 timer := time.NewTimer(0); time.Sleep(time.Millisecond)\n\
                 if !timer.Stop() { <-timer.C }\n}\n";
@@ -154,9 +157,10 @@ const HANDED_OUT: [(&str, &str); 7] = [
     ("vote/vote_test.go", "package vote\nimport \"testing\"\nfunc TestA(*testing.T) { Votes() }\n"),
 ];
 
+#[needs(go)]
 #[test]
 fn a_build_error_is_one_failure_of_its_lab() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     write(&dir, "mine", &HANDED_OUT);
     dir.write("mine/echo/util.go", "package echo\n\nvar x = unknown\n");
     let words = "run -S mine --count 3 --html page.html --markdown page.md";
@@ -173,9 +177,10 @@ fn a_build_error_is_one_failure_of_its_lab() {
     }
 }
 
+#[needs(go)]
 #[test]
 fn a_course_is_told_what_to_do_about_its_hand_out() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     write(&dir, "course", &HANDED_OUT);
     write(&dir, "class/ann", &HANDED_OUT);
     let refusal = said(&dir, "class class --tests course", USAGE);

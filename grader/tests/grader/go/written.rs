@@ -2,6 +2,8 @@
 
 use std::fs;
 
+use needs::needs;
+
 use super::{USAGE, dir, grader, reported};
 use crate::TestDir;
 
@@ -31,9 +33,10 @@ pub(super) fn write(dir: &TestDir, folder: &str, files: &[(&str, &str)]) {
     }
 }
 
+#[needs(go)]
 #[test]
 fn students_may_write_several_packages() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     write(&dir, "course", &COURSE);
     write(&dir, "mine", &SUBMISSION);
     // The course's `raft` lacks `Make`, so students write that package, too.
@@ -60,9 +63,10 @@ fn students_may_write_several_packages() {
 }
 
 /// People name the folder with the tests, as with `-S`.
+#[needs(go)]
 #[test]
 fn tests_without_the_packages_that_they_import_are_refused() {
-    let Some(dir) = dir() else { return };
+    let dir = dir();
     write(&dir, "course", &COURSE);
     write(&dir, "mine", &SUBMISSION);
     let failed = grader(&dir, "class . --tests course/kv --out grades").assert().code(USAGE);
