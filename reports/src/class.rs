@@ -28,6 +28,9 @@ use crate::json::READ_CAP;
 use crate::model::{Report, Seed, Tool};
 use crate::sandbox::Sandbox;
 use crate::score::{Flaky, Scheme, Score};
+// Versions before 0.3 have this name.
+#[doc(hidden)]
+pub use crate::stored::ReadError as SummaryError;
 use crate::stored::{ReadError, Stored};
 use crate::verdict::TestVerdict;
 

@@ -14,7 +14,10 @@ use serde::{Deserialize, Serialize};
 use crate::exploration;
 use crate::format::Format;
 use crate::model::{PropertyReport, Report, SCHEMA_NAME, SCHEMA_VERSION, TestReport, schema_id};
-use crate::stored::{ReadError, Stored};
+// Versions before 0.3 have it here.
+#[doc(hidden)]
+pub use crate::stored::ReadError;
+use crate::stored::Stored;
 use crate::verdict::PropertyVerdict;
 
 /// The format `--json`.

@@ -146,6 +146,10 @@ impl fmt::Display for Tool {
     }
 }
 
+// Versions before 1.0 have this name.
+#[doc(hidden)]
+pub use SubmissionInfo as Submission;
+
 /// Name and place of the submission that was graded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

@@ -114,7 +114,7 @@ impl SuiteKind {
 
 /// How much of the machine a run takes on the real clock. It decides how many runs are made at a
 /// time.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, Eq, Serialize, Deserialize)]
 pub enum Weight {
     /// The run sleeps for nearly all of its time, and being woken late does it no harm.
     #[serde(rename = "least")]
@@ -126,7 +126,21 @@ pub enum Weight {
     /// The run keeps more than one core busy, so it has the machine to itself.
     #[serde(rename = "most")]
     Heavy,
+    // The names of version 0.3. Unlike constants, variants can be imported. Each is equal to its
+    // successor, and is read back as that.
+    #[doc(hidden)]
+    #[serde(rename(serialize = "least"), skip_deserializing)]
+    Least,
+    #[doc(hidden)]
+    #[serde(rename(serialize = "usual"), skip_deserializing)]
+    Usual,
+    #[doc(hidden)]
+    #[serde(rename(serialize = "most"), skip_deserializing)]
+    Most,
 }
+
+#[doc(hidden)]
+pub use Weight as Effort;
 
 impl Weight {
     #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]

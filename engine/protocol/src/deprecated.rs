@@ -1,21 +1,31 @@
 //! Earlier names of public items, which courses' suites may still use.
 
-#![allow(non_upper_case_globals, reason = "the constants stand in for variants")]
-
 use crate::Weight;
 
-#[doc(hidden)]
-#[deprecated = "renamed to `labkit::Weight`"]
-pub type Effort = Weight;
+/// A weight is the same under either of its names.
+impl PartialEq for Weight {
+    fn eq(&self, other: &Self) -> bool {
+        let rank = |weight: &Self| match weight {
+            Self::Light | Self::Least => 0,
+            Self::Normal | Self::Usual => 1,
+            Self::Heavy | Self::Most => 2,
+        };
+        rank(self) == rank(other)
+    }
+}
 
-impl Weight {
-    #[doc(hidden)]
-    #[deprecated = "renamed to `Light`"]
-    pub const Least: Self = Self::Light;
-    #[doc(hidden)]
-    #[deprecated = "renamed to `Normal`"]
-    pub const Usual: Self = Self::Normal;
-    #[doc(hidden)]
-    #[deprecated = "renamed to `Heavy`"]
-    pub const Most: Self = Self::Heavy;
+#[cfg(test)]
+mod tests {
+    use crate::Effort::{Least, Most, Usual};
+    use crate::Weight::{self, Heavy, Light, Normal};
+
+    #[test]
+    fn an_earlier_weight_equals_its_successor_and_is_read_back_as_that() {
+        for (earlier, now) in [(Least, Light), (Usual, Normal), (Most, Heavy)] {
+            assert_eq!(earlier, now);
+            let read: Weight = serde_json::from_value(serde_json::json!(earlier)).unwrap();
+            assert_eq!(format!("{read:?}"), format!("{now:?}"));
+        }
+        assert_ne!(Least, Heavy);
+    }
 }

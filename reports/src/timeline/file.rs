@@ -13,7 +13,10 @@ use flate2::write::GzEncoder;
 use serde::Deserialize;
 
 use super::{SCHEMA_NAME, SCHEMA_VERSION, Timeline};
-use crate::stored::{ReadError, Stored};
+// Versions before 0.3 have it here.
+#[doc(hidden)]
+pub use crate::stored::ReadError;
+use crate::stored::Stored;
 
 /// Most bytes that a file unpacks to. A full timeline of the longest words stays under it.
 const UNPACKED_CAP: u64 = 256 << 20;
