@@ -63,6 +63,9 @@ import java.util.function.Supplier;
  * or an {@code Object} for any value.
  *
  * <p>What you print is in the log of the run.
+ *
+ * <p>Pass nothing for a parameter {@code Void... none}. It marks the methods that earlier versions
+ * lack, so that they do not clash with a server's own methods of the same name.
  */
 public abstract class Node {
     /** The code that gets the messages of one method, or the test's calls. */
@@ -115,12 +118,12 @@ public abstract class Node {
     }
 
     /** Name of the contract that this server is to fulfil, for a lab that has several. */
-    public final String contract() {
+    public final String contract(Void... none) {
         return (String) known(init).get("kind");
     }
 
     /** The value that the test starts this server with; null if the lab has none. */
-    public final <T> T init(Class<T> type) {
+    public final <T> T init(Class<T> type, Void... none) {
         return Shape.as(type, known(init).get("init"), "init");
     }
 
@@ -151,7 +154,8 @@ public abstract class Node {
      *
      * @param type the class of the arguments
      */
-    public final <A> void receive(String method, Class<A> type, Consumer<Request<A>> handle) {
+    public final <A> void receive(
+            String method, Class<A> type, Consumer<Request<A>> handle, Void... none) {
         methods.put(method, new Handler<>(method, type, handle));
         act("serve", "method", method);
     }
@@ -161,17 +165,17 @@ public abstract class Node {
      *
      * @param type the class of the lab's calls; {@link Variant} if it has several kinds
      */
-    public final <C> void receiveCalls(Class<C> type, Consumer<Request<C>> handle) {
+    public final <C> void receiveCalls(Class<C> type, Consumer<Request<C>> handle, Void... none) {
         callHandler = new Handler<>("a call", type, handle);
     }
 
     /** Tells the test of one of the lab's events, such as the delivery of a message. */
-    public final void emit(Object event) {
+    public final void emit(Object event, Void... none) {
         act("emit", "event", event);
     }
 
     /** Sends a one-way message to another server. No answer comes, and it may get lost. */
-    public final void send(int to, String method, Object args) {
+    public final void send(int to, String method, Object args, Void... none) {
         act("send", "to", to, "method", method, "args", args);
     }
 

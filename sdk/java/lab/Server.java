@@ -56,7 +56,7 @@ public abstract class Server extends Node {
     }
 
     /** Hands a snapshot to the state machine, in place of all commands up to {@code index}. */
-    public final void restore(int index, String data) {
+    public final void restore(int index, String data, Void... none) {
         if (machine == null) {
             act("restore", "index", index, "data", data);
         } else {
