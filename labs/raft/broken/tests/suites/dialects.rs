@@ -44,10 +44,18 @@ fn nineteen_of_twenty_bugs_are_still_caught_with_an_rpc_or_a_reply_of_their_own(
         let sees = |test: &Found, seed| about.is_seen_in(&run(spoken(), *test, seed));
         (0..8).any(|seed| tests.clone().any(|test| sees(test, seed)))
     };
-    let caught: Vec<&str> = bugs().filter(|bug| is_caught(bug, None)).collect();
+    let (mut caught, mut with_hello, mut with_reply) = (Vec::new(), Vec::new(), Vec::new());
+    for bug in bugs() {
+        // Only a bug that the first dialect misses is also run without one, to see if it is hidden.
+        let is_missed = !is_caught(bug, Some(Dialect::Hello));
+        if !is_missed || is_caught(bug, None) {
+            caught.push(bug);
+            with_hello.extend(is_missed.then_some(bug));
+            with_reply.extend((!is_caught(bug, Some(Dialect::OwnReply))).then_some(bug));
+        }
+    }
     assert!(caught.len() > 70, "{caught:?}");
-    for dialect in [Dialect::Hello, Dialect::OwnReply] {
-        let missed: Vec<_> = caught.iter().filter(|bug| !is_caught(bug, Some(dialect))).collect();
+    for (dialect, missed) in [(Dialect::Hello, with_hello), (Dialect::OwnReply, with_reply)] {
         assert!(20 * missed.len() <= caught.len(), "{dialect:?} hides {missed:?}");
     }
 }
