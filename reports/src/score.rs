@@ -70,7 +70,7 @@ impl<'de> Deserialize<'de> for Flaky {
 }
 
 /// How points are given.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Scheme {
     /// Rule for the points of flaky tests.
     pub flaky: Flaky,

@@ -1,7 +1,7 @@
 //! Properties that went unobserved because of a submission's own choices: one line for its readers,
 //! and the course's rule for the points.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::model::{PropertyReport, Report, TestReport};
 use crate::units::plural;
@@ -10,7 +10,7 @@ use crate::units::plural;
 const NAMED: usize = 3;
 
 /// The points of a test in which a submission's own choices left a property unobserved.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Unobserved {
     /// It gets them, and the report says what was not checked.

@@ -44,7 +44,7 @@ use crate::terminal::{self, Activity};
 use crate::workers::environment::{Environment, GradeOptions};
 use crate::workers::{self, Message, Turn, WorkerPool};
 use controls::{Control, Role};
-use record::Record;
+use record::{Record, Runs};
 
 /// The conditions under which submissions are going to be graded.
 pub(crate) struct Proof<'a> {
@@ -70,30 +70,18 @@ impl Proof<'_> {
         let suites = self.suites()?;
         let stage = tempfile::tempdir().map_err(|error| machine::fault("cannot prove", error))?;
         let controls = controls::find(self.environment, &suites, stage.path())?;
-        let warning = self.without_reference(&suites, &controls);
-        if controls.is_empty() && warning.is_none() {
+        if let Some(warning) = self.without_reference(&suites, &controls) {
+            terminal::warn(&warning);
+        }
+        if controls.is_empty() {
             return Ok(());
         }
         let record = Record::open(self, &suites, &controls)?;
-        // A warning alone is given once, whatever the number of runs.
-        let count = if controls.is_empty() { 1 } else { self.tests.count };
-        if record.is_proven(count) {
-            return Ok(());
-        }
-        if let Some(warning) = warning {
-            terminal::warn(&warning);
-        }
-        if !controls.is_empty() {
-            // A reference that fails now and then must not get through by a second try.
-            let seed = record.failed_seed().unwrap_or(self.tests.seed);
-            self.run_all(&controls, &suites, seed, stage.path()).inspect_err(|stop| {
-                if verdict::is_failure(stop) {
-                    record.keep_failure(seed);
-                }
-            })?;
-        }
-        record.keep_success(count);
-        Ok(())
+        let prove = |runs| self.run_all(&controls, &suites, runs, &record, stage.path());
+        // A reference that fails now and then must not get through by a second try.
+        record.failures().into_iter().try_for_each(prove)?;
+        let TestPlan { seed, count, .. } = *self.tests;
+        if record.is_proven(count) { Ok(()) } else { prove(Runs { seed, count }) }
     }
 
     fn settings(&self) -> &Settings {
@@ -168,12 +156,14 @@ impl Proof<'_> {
             || self.tests.world.limits.overrides(test) != protocol::Limits::default()
     }
 
-    /// Grades all `controls` side by side. Their logs go below `stage`.
+    /// Grades all `controls` side by side, and keeps the result in `record`. Their logs go below
+    /// `stage`.
     fn run_all(
         &self,
         controls: &[Control],
         suites: &[SuiteInfo],
-        seed: u64,
+        runs: Runs,
+        record: &Record,
         stage: &Path,
     ) -> Result<()> {
         let mut activity = Activity::new("proving the course".to_owned());
@@ -184,7 +174,7 @@ impl Proof<'_> {
         let workers = WorkerPool { interrupt, shares, time, at_once, deadline: None };
         let numbered: Vec<_> = controls.iter().enumerate().collect();
         let run = |(number, control): &(usize, &Control), turn: Turn<'_>| {
-            self.run(control, suites, seed, &stage.join(format!("logs-{number}")), turn)
+            self.run(control, suites, runs, &stage.join(format!("logs-{number}")), turn)
         };
         let mut outcomes = Vec::new();
         workers.each(&numbered, run, |message| {
@@ -197,23 +187,30 @@ impl Proof<'_> {
             return Err(interrupt.stop());
         }
         outcomes.sort_by_key(|(number, _)| *number);
-        let passed =
-            outcomes.into_iter().map(|(_, outcome)| outcome).collect::<Result<Vec<_>>>()?;
+        let passed: Result<Vec<_>> = outcomes.into_iter().map(|(_, outcome)| outcome).collect();
+        if passed.as_ref().is_err_and(verdict::is_failure) {
+            record.keep_failure(runs);
+        }
+        // A lack of time is not kept, since a lower count is its remedy.
+        let finished =
+            |(passed, control): (Option<_>, _)| passed.ok_or_else(|| self.out_of_time(control));
+        let passed = passed?.into_iter().zip(controls).map(finished).collect::<Result<Vec<_>>>()?;
         self.judge_coverage(controls, suites, &passed.into_iter().flatten().collect())?;
+        record.keep_success(runs);
         terminal::tell(&verdict::success(controls));
         Ok(())
     }
 
     /// Grades and judges one `control` on its part of `suites`. Returns the ids of the suites that
-    /// it has passed as a reference.
+    /// it has passed as a reference, or `None` if it ran out of time before any run failed.
     fn run(
         &self,
         control: &Control,
         suites: &[SuiteInfo],
-        seed: u64,
+        runs: Runs,
         logs: &Path,
         turn: Turn<'_>,
-    ) -> Result<BTreeSet<String>> {
+    ) -> Result<Option<BTreeSet<String>>> {
         let core = turn.holder.take_untimed(Load::Core);
         let harness =
             self.build(control, suites).map_err(|stop| verdict::unbuilt(control, stop))?;
@@ -231,25 +228,28 @@ impl Proof<'_> {
         let tests = tests.filter(|(suite, test)| !is_starter || self.gives_points(suite, test));
         let tests: BTreeSet<String> = tests.map(|(_, test)| test.id.clone()).collect();
         if tests.is_empty() || (is_starter && own.len() < meant.len()) {
-            return Ok(BTreeSet::new());
+            return Ok(Some(BTreeSet::new()));
         }
         let selection = Selection {
             suites: own.iter().map(|suite| suite.id.clone()).collect(),
             only: Some(tests),
             ..Selection::default()
         };
+        let Runs { seed, count } = runs;
         // One failure of the starter is all that is asked.
-        let plan = TestPlan { selection, seed, fail_fast: is_starter, ..self.tests.clone() };
+        let plan = TestPlan { selection, seed, count, fail_fast: is_starter, ..self.tests.clone() };
         let order = if is_starter { Order::InTurns } else { Order::TestByTest };
         let options = GradeOptions { order, ..GradeOptions::default() };
         let (source, logs) = (&control.source, logs.to_owned());
         let mut report = self.environment.run(source, &harness, &plan, options, logs, turn)?;
         self.scheme.mark(&mut report);
         if is_starter {
-            verdict::judge_starter(control, &report).map(|()| BTreeSet::new())
+            verdict::judge_starter(control, &report).map(|()| Some(BTreeSet::new()))
+        } else if verdict::is_unfinished(&report) {
+            Ok(None)
         } else {
             self.judge_reference(control, &report)?;
-            Ok(plan.selection.suites.into_iter().collect())
+            Ok(Some(plan.selection.suites.into_iter().collect()))
         }
     }
 

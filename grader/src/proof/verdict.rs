@@ -26,13 +26,6 @@ impl Proof<'_> {
         // Tests that were not reached say nothing of the cause.
         let (seen, unseen): (Vec<_>, Vec<_>) =
             failed.into_iter().partition(|test| !test.failures.is_empty());
-        if report.interrupted && seen.is_empty() {
-            let time = humantime::format_duration(self.time);
-            return Err(failure(&format!(
-                "its reference in {folder} has not finished the tests after {time}; lower `count`, \
-                 or raise the time for a submission, in {settings}"
-            )));
-        }
         let failed = if seen.is_empty() { unseen } else { seen };
         let ids: Vec<&str> = failed.iter().map(|test| test.id.as_str()).collect();
         if let Some(all) = listed(&ids) {
@@ -51,6 +44,17 @@ impl Proof<'_> {
                  {settings}"
             ))),
         }
+    }
+
+    /// The error for a `reference` whose report [`is_unfinished`].
+    pub(super) fn out_of_time(&self, reference: &Control) -> Stop {
+        failure(&format!(
+            "its reference in {} has not finished the tests after {}; lower `count`, or raise the \
+             time for a submission, in {}",
+            shown(&reference.folder),
+            humantime::format_duration(self.time),
+            self.settings_file()
+        ))
     }
 
     /// Refuses `suites` that have a reference among `controls`, but that none of them implements.
@@ -80,6 +84,11 @@ impl Proof<'_> {
     fn how_to_excuse(&self, id: &str) -> String {
         format!("add {id:?} to `excused` below [proof] in {}", self.settings_file())
     }
+}
+
+/// Whether the time for a marked `report` ran out before a failure cost any points.
+pub(super) fn is_unfinished(report: &Report) -> bool {
+    report.interrupted && report.tests().all(|test| is_passed(test) || test.failures.is_empty())
 }
 
 /// Whether a marked `test` has earned all of its points, without an error of the suite in any run.

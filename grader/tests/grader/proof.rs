@@ -86,21 +86,27 @@ fn a_proof_is_kept_until_the_course_changes_or_more_runs_are_asked_for() {
 }
 
 #[test]
-fn a_flaky_reference_does_not_get_through_with_another_seed() {
+fn a_flaky_reference_does_not_get_through_with_another_seed_count_or_points() {
     let dir = course("flaky", "bad", "");
     let passes = |seed: &u64| {
         let run = grader(&dir, &format!("run --reference --seed {seed}"));
         run.output().expect("ended").status.success()
     };
-    let unlucky = (1..100).find(|seed| !passes(seed)).expect("a seed");
-    let lucky = (1..100).find(passes).expect("a seed");
-    for seed in [unlucky, lucky] {
-        said(&dir, &format!("class class --seed {seed}"), 119);
-    }
+    let mut lucky = (1..100).filter(passes);
+    let (seed, other) = (lucky.next().expect("a seed"), lucky.next().expect("a seed"));
+    let grade = |words: &str, code| said(&dir, &format!("class class {words}"), code);
+    grade(&format!("--count 1 --seed {seed} --out trial"), 0);
+    grade(&format!("--count 12 --seed {seed}"), 119);
+    grade(&format!("--count 1 --seed {seed}"), 119);
+    grade(&format!("--count 1 --seed {other} --test one"), 119);
+    settings(&dir, "[points.suites]\ns = 8");
+    grade(&format!("--count 1 --seed {other}"), 119);
+    write_submission(&dir.path("solution"), "mine", &library("good"));
+    grade("--count 1", 0);
 }
 
 #[test]
-fn a_course_without_a_reference_is_told_once_and_only_if_it_changes_something() {
+fn a_course_without_a_reference_is_told_in_every_grading_if_it_changes_something() {
     let dir = dir_with_toolkit();
     write_submission(&dir.path("class/ann"), "mine", &library("good"));
     let unchanged = said(&dir, "class class --out plain", 0);
@@ -109,5 +115,5 @@ fn a_course_without_a_reference_is_told_once_and_only_if_it_changes_something() 
     let is_told = |out: &str| {
         said(&dir, &format!("class class --out {out}"), 0).contains("has no reference for s, so ")
     };
-    assert_eq!([is_told("first"), is_told("second")], [true, false]);
+    assert_eq!([is_told("first"), is_told("second")], [true, true]);
 }
