@@ -68,7 +68,7 @@ fn cells(report: &Report, suite: &SuiteReport, test: &TestReport) -> [String; 25
         safe(test.short_id()),
         safe(&test.course_name),
         test.words().to_owned(),
-        test.points.to_string(),
+        test.worth().to_string(),
         test.planned.to_string(),
         test.runs.to_string(),
         test.passed().to_string(),

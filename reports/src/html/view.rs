@@ -77,7 +77,7 @@ struct Test<'a> {
     is_open: bool,
     course_name: String,
     description: String,
-    points: u32,
+    points: String,
     verdict: Badge,
     /// `47 of 50 runs passed`.
     outcome: String,
@@ -357,7 +357,7 @@ fn test<'a>(
         is_open: false,
         course_name: words(&test.course_name),
         description: words(&test.description),
-        points: test.points,
+        points: test.worth().to_string(),
         verdict: Badge { word: test.words(), ..verdict(test.verdict) },
         outcome: outcome(test, suite.evidence),
         rate: test.failure_rate.map(RateView::from),

@@ -192,6 +192,11 @@ impl TestReport {
     pub fn short_id(&self) -> &str {
         self.id.split_once('/').map_or(&self.id, |(_, test)| test)
     }
+
+    /// The points that the test is worth, to hundredths. Where none are given, its weight.
+    pub fn worth(&self) -> f64 {
+        self.score.map_or(f64::from(self.points), |score| score.rounded().of)
+    }
 }
 
 /// Least, middle and greatest of the runs that measured something.

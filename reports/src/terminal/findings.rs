@@ -11,6 +11,7 @@ use super::unwritten::is_unwritten;
 use crate::account;
 use crate::groups::shape;
 use crate::model::{FailureGroup, Report, TestReport, Warning};
+use crate::score::Score;
 use crate::units::{count, plural};
 
 /// Most distinct failures of a test that are shown; the report has them all.
@@ -79,11 +80,14 @@ fn others(page: &mut Page, test: &TestReport, shown: usize) {
     page.wrapped(4, &format!("and {more}{number} in {}{place}", plural(runs, "run")));
 }
 
-/// `part2/reconcile-long-logs: flaky`; `in_full` also how often it failed and what it tests.
+/// `part2/reconcile-long-logs: flaky`, with its points where they are given; `in_full` also how
+/// often it failed and what it tests.
 fn heading(page: &mut Page, test: &TestReport, in_full: bool) {
     let name = page.painter.paint(TextStyle::Bold, &plain(&test.id));
     let verdict = page.painter.paint(style(test.verdict), test.words());
-    page.line(&format!("{name}: {verdict}"));
+    let score = test.score.map(Score::rounded).filter(|score| score.of > 0.0);
+    let points = score.map(|Score { points, of }| format!(" ({points} of {of} points)"));
+    page.line(&format!("{name}: {verdict}{}", points.unwrap_or_default()));
     if !in_full {
         return;
     }

@@ -169,7 +169,7 @@ fn check_cells(test: &TestReport) -> Vec<Cell> {
         _ => NOTHING.to_owned(),
     };
     vec![
-        count(test.points.into()).into(),
+        test.worth().to_string().into(),
         Cell::new(test.words(), style(test.verdict)),
         found.into(),
     ]
