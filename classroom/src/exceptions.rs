@@ -8,12 +8,12 @@ use jiff::Zoned;
 use protocol::{cut, harmless};
 
 use crate::entry::Entry;
-use crate::matching::{key, name_keys};
+use crate::lookup::{Index, Name};
+use crate::matching::{key, participant};
 use crate::table::column::{self, Column};
 use crate::table::{Points, Row, Table};
 use crate::time::{Calendar, Meaning};
-use crate::{Error, Result};
-use crate::{list, names};
+use crate::{Error, Result, names};
 use reports::suggest::hint;
 
 /// The exception for one submission.
@@ -43,10 +43,12 @@ pub struct Exceptions {
 #[derive(Debug)]
 struct Line {
     number: u64,
-    /// The first cell that says whose it is.
-    name: String,
-    /// The keys by which it names its student.
-    keys: Vec<String>,
+    /// The cells with ids, logins and addresses, the column `id` first.
+    ids: Vec<String>,
+    /// Whether the first of them is in the column `id`.
+    has_id: bool,
+    /// The person's name. Beside an id, it only must not be somebody else's.
+    person: Option<String>,
     exception: Exception,
 }
 
@@ -106,9 +108,9 @@ impl Exceptions {
             };
             let reason =
                 Some(harmless::line(cell(table, row, reason).1)).filter(|it| !it.is_empty());
-            let (name, keys) = whose(table, row);
+            let (ids, has_id) = (ids(table, row), table.cell(row, Column::Id).is_some());
             let exception = Exception { submitted, due, points, bonus, reason };
-            Ok(Line { number: row.line, name, keys, exception })
+            Ok(Line { number: row.line, ids, has_id, person: table.name(row), exception })
         };
         let lines = table.rows.iter().zip(times).map(line).collect::<anyhow::Result<_>>()?;
         Ok(Self { file: PathBuf::new(), lines, remarks })
@@ -118,52 +120,143 @@ impl Exceptions {
     /// those of all rows, `entries` or not.
     ///
     /// # Errors
-    /// When one is for nobody, for several, or for somebody who has one already.
+    /// When one is for nobody, for several, or for somebody who has one already, or when its
+    /// columns name two students.
     pub fn by_id<S>(
         &self,
         entries: &[Entry<S>],
         ids: &[String],
     ) -> Result<BTreeMap<String, Exception>> {
-        let mut known = BTreeMap::<String, Vec<&Entry<S>>>::new();
-        for entry in entries.iter().filter(|_| !self.lines.is_empty()) {
-            for alias in entry.aliases.iter().cloned().chain([key(&entry.student)]) {
-                known.entry(alias).or_default().push(entry);
-            }
-        }
-        let has_addresses = known.keys().any(|alias| alias.contains('@'));
         let mut all = BTreeMap::new();
-        for Line { number, name, keys, exception } in &self.lines {
-            let wrong = |why: String| Error::input(format!("an exception is for `{name}`: {why}"));
-            // An address means its mailbox only where the class has no addresses.
-            let keys =
-                if has_addresses && name.contains('@') { &keys[..keys.len().min(1)] } else { keys };
-            let meant = keys.iter().find_map(|key| known.get(key)).map_or(&[][..], Vec::as_slice);
-            let students: BTreeSet<&String> = meant.iter().map(|entry| &entry.student).collect();
-            let students = match meant {
-                _ if ids.iter().any(|id| names::means(name, id)) => [name].into(),
-                [] => {
-                    let hint = hint(name, ids.iter().map(String::as_str));
-                    let why = "the class has no such submission";
-                    return Err(wrong(format!("{why}{hint}; use an id from the summary")));
-                }
-                [first, ..]
-                    if students.len() > 1 && meant.iter().any(|it| it.path != first.path) =>
-                {
-                    return Err(wrong("that fits several; use an id from the summary".to_owned()));
-                }
-                _ => students,
-            };
-            for student in students {
-                if all.insert(student.clone(), exception.clone()).is_some() {
-                    let (file, why) =
-                        (self.file.display(), format!("line {number} names `{name}` again"));
+        if self.lines.is_empty() {
+            return Ok(all);
+        }
+        let students = Students::of(entries, ids);
+        for line in &self.lines {
+            for student in students.meant_by(line)? {
+                if all.insert(student.to_owned(), line.exception.clone()).is_some() {
+                    let (file, number, name) = (self.file.display(), line.number, line.name());
                     return Err(Error::input(format!(
-                        "cannot read the exceptions in {file}: {why}"
+                        "cannot read the exceptions in {file}: line {number} names `{name}` again"
                     )));
                 }
             }
         }
         Ok(all)
+    }
+}
+
+impl Line {
+    /// The first cell that says whose it is.
+    fn name(&self) -> &str {
+        self.ids.first().or(self.person.as_ref()).map_or("", String::as_str)
+    }
+}
+
+/// The students of a class, by all that a line may call them.
+struct Students<'a, S> {
+    entries: &'a [Entry<S>],
+    /// The ids of all rows, also of those that are no longer among the entries.
+    rows: &'a [String],
+    /// The places of the entries, by everything that they are known by.
+    by_any: Index,
+    /// The places of the entries, by their persons' names alone.
+    by_name: Index,
+    has_addresses: bool,
+}
+
+impl<'a, S> Students<'a, S> {
+    fn of(entries: &'a [Entry<S>], rows: &'a [String]) -> Self {
+        let mut by_any = Index::default();
+        for (at, entry) in entries.iter().enumerate() {
+            let aliases = entry.aliases.iter().cloned().chain([key(&entry.student)]);
+            by_any.add(at, Name::new(&entry.student, aliases.collect()));
+            let columns = entry.columns.iter();
+            let ids = columns.filter(|(name, _)| Column::of(name).is_some_and(is_id));
+            let own = [&entry.name, &entry.handed_in.email, &entry.handed_in.user];
+            for text in ids.map(|(_, cell)| cell).chain(own.into_iter().flatten()) {
+                by_any.add(at, Name::new(text, Vec::new()));
+            }
+        }
+        let name = |entry: &Entry<S>| Name::person(entry.name.as_ref().unwrap_or(&entry.student));
+        let by_name = Index::of(entries.iter().map(name));
+        let mut aliases =
+            entries.iter().flat_map(|entry| entry.aliases.iter().chain([&entry.student]));
+        let has_addresses = aliases.any(|alias| alias.contains('@'));
+        Self { entries, rows, by_any, by_name, has_addresses }
+    }
+
+    /// The students whom `names` fit in `index`; none if they fit nobody.
+    fn find(&self, index: &Index, names: &[Name]) -> BTreeSet<&'a str> {
+        let places = index.find(names).into_iter().flat_map(|fit| fit.places);
+        places.map(|at| self.entries[at].student.as_str()).collect()
+    }
+
+    /// The students whom `cell` fits.
+    fn called(&self, cell: &str) -> BTreeSet<&'a str> {
+        let mut names = vec![Name::id(cell)];
+        // An address means its mailbox only where the class has no addresses.
+        if !(self.has_addresses && cell.contains('@')) {
+            let number = cell.starts_with("Participant ").then(|| participant(cell));
+            let number = Name::new("", number.into_iter().collect());
+            names.extend([Name::mailbox(cell), number, Name::person(cell)]);
+        }
+        self.find(&self.by_any, &names)
+    }
+
+    /// The id of the row, or those of the students, that `line` is for.
+    fn meant_by(&self, line: &'a Line) -> Result<BTreeSet<&'a str>> {
+        let name = line.name();
+        let wrong = |why: &str| Error::input(format!("an exception is for `{name}`: {why}"));
+        let is_row = self.rows.iter().any(|id| names::means(name, id));
+        let of_row = self.entries.iter().filter(|entry| is_row && names::means(name, &entry.id));
+        let mut of_row: BTreeSet<&str> = of_row.map(|entry| entry.student.as_str()).collect();
+        if is_row && of_row.is_empty() {
+            of_row.insert(name);
+        }
+        let mut meant = self.called(name);
+        // In another column than `id`, a row's id may be another student's number.
+        if is_row && (line.has_id || meant.is_disjoint(&of_row)) {
+            meant.clone_from(&of_row);
+        }
+        let mut first = name;
+        let ids = line.ids.iter().skip(1).map(|cell| (cell, self.called(cell)));
+        let mut others: Vec<_> = ids.collect();
+        let has_fit = !meant.is_empty() || others.iter().any(|(_, fit)| !fit.is_empty());
+        if let Some(person) = line.person.as_ref().filter(|_| has_fit && !line.ids.is_empty()) {
+            others.push((person, self.find(&self.by_name, &[Name::person(person)])));
+        }
+        for (cell, fit) in others.into_iter().filter(|(_, fit)| !fit.is_empty()) {
+            if meant.is_empty() {
+                (first, meant) = (cell, fit);
+            } else if meant.is_disjoint(&fit) {
+                return Err(wrong(&format!(
+                    "line {} names two students, `{first}` and `{cell}`; correct or empty one cell",
+                    line.number
+                )));
+            } else {
+                meant.retain(|student| fit.contains(student));
+            }
+        }
+        if meant.is_empty() {
+            let hint = hint(name, self.rows.iter().map(String::as_str));
+            let why = "the class has no such submission";
+            return Err(wrong(&format!("{why}{hint}; use an id from the summary")));
+        }
+        if meant.is_subset(&of_row) {
+            return Ok([name].into());
+        }
+        // The name of a group's upload stands for all members, but a member's own name does not.
+        let is_group = || {
+            let members = self.entries.iter().filter(|entry| meant.contains(&*entry.student));
+            members.map(|entry| &entry.path).collect::<BTreeSet<_>>().len() == 1
+                && self.find(&self.by_name, &[Name::person(name)]).is_empty()
+                && meant.iter().all(|student| key(student) != key(name))
+        };
+        if meant.len() > 1 && !is_group() {
+            return Err(wrong("that fits several; use an id from the summary"));
+        }
+        Ok(meant)
     }
 }
 
@@ -218,18 +311,18 @@ fn number((place, text): (String, &str)) -> anyhow::Result<Option<(f64, bool)>> 
     Ok(Some((if is_negative { -points } else { points }, signed.starts_with('+'))))
 }
 
-/// The name by which `row` calls its student, and its keys. A person's name counts only where
-/// there is no id.
-fn whose(table: &Table, row: &Row) -> (String, Vec<String>) {
-    let person = table.name(row).unwrap_or_default();
-    let (mut keys, of_name) = (list::aliases(table, row), name_keys(&person));
-    keys.truncate(keys.len() - of_name.iter().filter(|key| !key.is_empty()).count());
-    let ids = table.exactly(Column::Id).into_iter().chain(table.identifying());
-    let id = ids.map(|at| &row.cells[at]).find(|cell| !cell.is_empty() && !person.contains(*cell));
-    let name = id.map_or(person.clone(), |id| names::plain(id));
-    // An `id` may hold a name as well.
-    keys.extend(if keys.is_empty() { of_name } else { name_keys(&name) });
-    (table.cell(row, Column::Id).map_or(name, names::plain), keys)
+/// Whether `column` says whose a line is, by something else than the person's name.
+fn is_id(column: Column) -> bool {
+    column.identifies() && !matches!(column, Column::Name | Column::FirstName | Column::LastName)
+}
+
+/// The filled cells of `row` in such columns, the column `id` first.
+fn ids(table: &Table, row: &Row) -> Vec<String> {
+    let first = table.first(Column::Id);
+    let is_other =
+        |at: &usize| Some(*at) != first && Column::of(&table.headings[*at]).is_some_and(is_id);
+    let cells = first.into_iter().chain(table.identifying().filter(is_other));
+    cells.map(|at| names::plain(&row.cells[at])).filter(|cell| !cell.is_empty()).collect()
 }
 
 /// The exception for the submission `id`: its own, or else that for the nearest folder around it.

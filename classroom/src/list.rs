@@ -60,7 +60,7 @@ impl List {
         let ids: Vec<usize> = table.identifying().filter(is_id).collect();
         let (mut seen, mut remarks) = (BTreeSet::new(), Vec::new());
         table.rows.retain(|row| {
-            let keys: Vec<String> = ids.iter().map(|at| key(&row.cells[*at])).collect();
+            let keys: Vec<String> = ids.iter().map(|at| names::plain(&row.cells[*at])).collect();
             let is_new = keys.iter().all(String::is_empty) || seen.insert(keys);
             if !is_new {
                 remarks.push(format!("line {} repeats a student, and is not used", row.line));

@@ -1,7 +1,8 @@
 //! Finds the line of the list that belongs to each upload, where the list has no paths.
 //!
-//! Columns are tried whole, the one with most matches first, so that a number in the wrong column
-//! matches by accident as rarely as it can. Names come last, and only where they are unique.
+//! Names are compared by the rule of [`lookup`](crate::lookup). Among equally close matches, the
+//! column with most of them comes first, so that a number in the wrong column matches by accident
+//! as rarely as it can. Persons' names come last.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,6 +10,7 @@ use reports::class::Platform;
 use unicode_normalization::UnicodeNormalization;
 
 use crate::intake::upload::{Person, Upload};
+use crate::lookup::{Index, Name, Pair};
 use crate::names;
 use crate::table::column::Column::{self, Email, Group, Id, Identifier, Login, Number};
 use crate::table::{Row, Table};
@@ -41,7 +43,17 @@ impl Match {
     }
 }
 
-impl Author<'_> {
+impl<'a> Author<'a> {
+    /// The names by which the author may be a listed person or group, the likeliest first.
+    fn names(&self, folders: &'a [String]) -> Vec<&'a str> {
+        let name = self.person.and_then(|person| person.name.as_ref());
+        // Brightspace writes "Group - Member", and Blackboard a group in place of the login.
+        let group = name.and_then(|name| Some(name.split_once(" - ")?.0));
+        let is_other = self.upload.handed_in.platform == Some(Platform::Other);
+        let login = self.person.and_then(|person| person.number.as_deref()).filter(|_| is_other);
+        name.into_iter().chain(folders).map(String::as_str).chain(group).chain(login).collect()
+    }
+
     /// The author's id, with the name where the platform has one.
     pub(crate) fn shown(&self) -> String {
         let Some(person) = self.person else { return names::of_path(&self.upload.name) };
@@ -66,11 +78,10 @@ pub(crate) struct Matches {
     replaced: BTreeSet<usize>,
 }
 
-/// A key for each line, and for each author the keys to try.
-struct Pass<'a> {
+/// The certain matches of lines and authors by one column.
+struct Pass {
     by: String,
-    lines: Vec<Vec<String>>,
-    authors: &'a [Vec<String>],
+    pairs: Vec<Pair>,
 }
 
 /// An id as it is compared: spreadsheets drop zeros in front, and people change capitals.
@@ -121,94 +132,97 @@ impl Matches {
     /// Matches the lines of `table` with `authors`.
     pub(crate) fn of(table: &Table, authors: &[Author<'_>]) -> Self {
         let mut this = Self { lines: vec![None; table.rows.len()], ..Self::default() };
-        let folders = folder_names(authors);
-        let name = |(author, folders): (&Author<'_>, &Vec<String>)| {
-            let name = author.person.and_then(|person| person.name.as_ref());
-            // Brightspace writes "Group - Member", and Blackboard a group in place of the login.
-            let group = name.and_then(|name| Some(name.split_once(" - ")?.0));
-            let is_other = author.upload.handed_in.platform == Some(Platform::Other);
-            let login = author.person.and_then(|it| it.number.as_deref()).filter(|_| is_other);
-            let names = name.into_iter().chain(folders).map(String::as_str);
-            names.chain(group).chain(login).map(letters).collect()
-        };
-        let names: Vec<Vec<String>> = authors.iter().zip(&folders).map(name).collect();
         let groups = groups(table);
+        let listed = table.rows.iter().filter_map(|row| table.name(row));
+        let listed: BTreeSet<String> = listed.flat_map(|name| name_keys(&name)).collect();
+        let mut folders = folder_names(authors);
+        for names in &mut folders {
+            // `team-1` is that group, and not the student with the id 1.
+            let whole = names.first().map(|name| letters(name));
+            if whole.is_some_and(|whole| groups.contains_key(&whole) || listed.contains(&whole)) {
+                names.truncate(1);
+            }
+        }
+        let names: Vec<Vec<&str>> =
+            authors.iter().zip(&folders).map(|(author, folders)| author.names(folders)).collect();
         let mut users = BTreeMap::<&str, usize>::new();
         for person in authors.iter().filter_map(|author| author.person) {
             *users.entry(&person.id).or_default() += 1;
         }
-        let listed = table.rows.iter().filter_map(|row| table.name(row));
-        let listed: BTreeSet<String> = listed.flat_map(|name| name_keys(&name)).collect();
-        let of = |platform, key: &dyn Fn(&Person) -> Option<String>| -> Vec<Vec<String>> {
-            let keys = |(author, names): (&Author<'_>, &Vec<String>)| {
+        let of = |platform, name: &dyn Fn(&Person) -> Option<Name>| -> Vec<Vec<Name>> {
+            let own = |(author, names): (&Author<'_>, &Vec<&str>)| {
                 // Moodle numbers its groups apart from its participants, so two may share a number.
                 let is_shared = author.person.is_some_and(|person| users[&*person.id] > 1);
-                let is_of_a_group = |name: &String| {
-                    groups.contains_key(name) || (is_shared && !listed.contains(name))
+                let is_of_a_group = |name: &&str| {
+                    let name = letters(name);
+                    groups.contains_key(&name) || (is_shared && !listed.contains(&name))
                 };
-                let is_group = platform == Platform::Moodle && names.iter().any(is_of_a_group);
-                let is_meant = author.upload.handed_in.platform == Some(platform) && !is_group;
-                author.person.filter(|_| is_meant).and_then(key).into_iter().collect()
+                let is_meant = author.upload.handed_in.platform == Some(platform)
+                    && !(platform == Platform::Moodle && names.iter().any(is_of_a_group));
+                author.person.filter(|_| is_meant).and_then(name).into_iter().collect()
             };
-            authors.iter().zip(&names).map(keys).collect()
+            authors.iter().zip(&names).map(own).collect()
         };
-        let id = |person: &Person| Some(key(&person.id));
+        let id = |person: &Person| Some(Name::id(&person.id));
         let (canvas, moodle) = (of(Platform::Canvas, &id), of(Platform::Moodle, &id));
-        let emails = of(Platform::Gradescope, &|it| it.email.as_deref().map(key));
-        let numbers = of(Platform::Gradescope, &|it| it.number.as_deref().map(key));
-        let folders: Vec<Vec<String>> =
-            folders.iter().map(|names| names.iter().map(|name| key(name)).collect()).collect();
+        let emails = of(Platform::Gradescope, &|person| person.email.as_deref().map(Name::id));
+        let numbers = of(Platform::Gradescope, &|person| person.number.as_deref().map(Name::id));
+        let folders: Vec<Vec<Name>> =
+            folders.iter().map(|names| names.iter().map(|name| Name::id(name)).collect()).collect();
         let any = [Id, Identifier, Number, Login, Email];
-        this.apply(passes(table, &[Id], key, &canvas));
-        this.apply(passes(table, &[Identifier], participant, &moodle));
-        this.apply(passes(table, &any, key, &emails));
+        this.apply(passes(table, &[Id], Name::id, &canvas));
+        let number = |cell: &str| Name::new("", vec![participant(cell)]);
+        this.apply(passes(table, &[Identifier], number, &moodle));
+        this.apply(passes(table, &any, Name::id, &emails));
         let is_canvas = table.all(Number).next().is_some() && table.all(Id).next().is_some();
         let before = this.taken.len();
-        this.apply(passes(table, &any[usize::from(is_canvas)..4], key, &numbers));
+        this.apply(passes(table, &any[usize::from(is_canvas)..4], Name::id, &numbers));
         // A login is the mailbox only at the school, and not against another student id.
         let (has_numbers, school) = (this.taken.len() > before, usual_domain(authors));
-        let mailboxes = of(Platform::Gradescope, &|it| {
-            let email = it.email.as_deref().filter(|email| domain(email) == school);
-            email.filter(|_| !has_numbers || it.number.is_none()).map(mailbox)
+        let mailboxes = of(Platform::Gradescope, &|person| {
+            let email = person.email.as_deref().filter(|email| domain(email) == school);
+            email.filter(|_| !has_numbers || person.number.is_none()).map(Name::mailbox)
         });
-        this.apply(passes(table, &[Id, Identifier, Login], key, &mailboxes));
+        this.apply(passes(table, &[Id, Identifier, Login], Name::id, &mailboxes));
         // A platform's ids are complete: whoever is left has dropped the course.
         let has_ids = !this.taken.is_empty();
         this.by_mailbox_and_name(table, authors);
-        let others: Vec<Vec<String>> = authors.iter().map(other_keys).collect();
-        this.apply(passes(table, &any, key, &others));
-        this.apply(passes(table, &[Email, Login], mailbox, &others));
-        this.apply(passes(table, &any, key, &folders));
-        this.apply(passes(table, &[Email, Login, Identifier], mailbox, &folders));
-        this.add_groups(&groups, authors, &names);
-        let unknown = |(author, names): (&Author<'_>, Vec<String>)| {
-            if has_ids && author.person.is_some() { Vec::new() } else { names }
+        let others: Vec<Vec<Name>> = authors.iter().map(other_ids).collect();
+        this.apply(passes(table, &any, Name::id, &others));
+        this.apply(passes(table, &[Email, Login], Name::mailbox, &others));
+        this.apply(passes(table, &any, Name::id, &folders));
+        this.apply(passes(table, &[Email, Login, Identifier], Name::mailbox, &folders));
+        this.add_groups(table, authors, &names);
+        let unknown = |(author, names): (&Author<'_>, Vec<&str>)| {
+            let is_known = has_ids && author.person.is_some();
+            names.into_iter().filter(|_| !is_known).map(Name::words).collect()
         };
-        let names: Vec<Vec<String>> = authors.iter().zip(names).map(unknown).collect();
-        let lines = table.rows.iter().map(|row| name_keys(&table.name(row).unwrap_or_default()));
-        this.apply(vec![Pass { by: "name".to_owned(), lines: lines.collect(), authors: &names }]);
+        let names: Vec<Vec<Name>> = authors.iter().zip(names).map(unknown).collect();
+        let lines = table.rows.iter().map(|row| Name::person(&table.name(row).unwrap_or_default()));
+        this.apply(vec![Pass { by: "name".to_owned(), pairs: Index::of(lines).pairs(&names) }]);
         this
     }
 
     /// Matches where a login is the mailbox and the names agree, too. Together they outweigh a
     /// student id that was typed in another form.
     fn by_mailbox_and_name(&mut self, table: &Table, authors: &[Author<'_>]) {
-        let keys = |author: &Author<'_>| {
+        let both = |author: &Author<'_>| {
             let person = author.person?;
-            Some(format!("{} {}", mailbox(person.email.as_ref()?), letters(person.name.as_ref()?)))
+            let (login, name) = (mailbox(person.email.as_ref()?), letters(person.name.as_ref()?));
+            Some(Name::new("", vec![format!("{login} {name}")]))
         };
-        let authors: Vec<Vec<String>> =
-            authors.iter().map(|it| keys(it).into_iter().collect()).collect();
+        let authors: Vec<Vec<Name>> =
+            authors.iter().map(|author| both(author).into_iter().collect()).collect();
         let pass = |at: usize| {
-            let keys = |row: &Row| {
+            let both = |row: &Row| {
                 let login = row.cells[at].split('@').next().map(key).unwrap_or_default();
                 let names = name_keys(&table.name(row).unwrap_or_default());
-                names.iter().map(|name| format!("{login} {name}")).collect()
+                Name::new("", names.iter().map(|name| format!("{login} {name}")).collect())
             };
             let by = format!("`{}` and name", table.headings[at]);
-            Pass { by, lines: table.rows.iter().map(keys).collect(), authors: &authors }
+            Pass { by, pairs: Index::of(table.rows.iter().map(both)).pairs(&authors) }
         };
-        if authors.iter().any(|keys| !keys.is_empty()) {
+        if authors.iter().any(|names| !names.is_empty()) {
             self.apply(table.all(Login).chain(table.all(Email)).map(pass).collect());
         }
     }
@@ -229,16 +243,31 @@ impl Matches {
         self.lines[line] = found;
     }
 
-    fn apply(&mut self, passes: Vec<Pass<'_>>) {
-        let mut all: Vec<_> = passes.into_iter().map(|pass| (pass.pairs(), pass.by)).collect();
-        all.sort_by_key(|(pairs, _)| usize::MAX - pairs.len());
-        for (pairs, by) in all {
-            for (line, author) in pairs {
-                if self.lines[line].is_none() && self.taken.insert(author) {
-                    self.set(line, Match::Author(author), &by);
-                }
+    fn apply(&mut self, mut passes: Vec<Pass>) {
+        let known = self.by.len();
+        passes.sort_by_key(|pass| usize::MAX - pass.pairs.len());
+        let all = passes.iter().flat_map(|pass| pass.pairs.iter().map(|pair| (*pair, &pass.by)));
+        let mut all: Vec<_> = all.collect();
+        all.sort_by_key(|(pair, _)| pair.distance);
+        // A loose match must be unique across the columns, too.
+        let (mut lines, mut authors, mut disputed) =
+            (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
+        for &(Pair { distance, place, seeker }, _) in &all {
+            let line = *lines.entry((distance, seeker)).or_insert(place);
+            let author = *authors.entry((distance, place)).or_insert(seeker);
+            if !distance.is_exact() && (line, author) != (place, seeker) {
+                disputed.extend([(distance, seeker), (distance, author)]);
             }
         }
+        for (Pair { distance, place, seeker }, by) in all {
+            let is_open = self.lines[place].is_none() && !disputed.contains(&(distance, seeker));
+            if is_open && self.taken.insert(seeker) {
+                self.set(place, Match::Author(seeker), by);
+            }
+        }
+        // The column that most students were found by names those without an upload.
+        let rank = |by: &String| passes.iter().position(|pass| pass.by == *by);
+        self.by[known..].sort_by_key(rank);
     }
 
     fn set(&mut self, line: usize, found: Match, by: &str) {
@@ -250,21 +279,26 @@ impl Matches {
 
     /// Gives an upload that is called like a group to those of its members who have none. Sharing a
     /// group is not enough: it may be a tutorial.
-    fn add_groups(
-        &mut self,
-        groups: &BTreeMap<String, Vec<usize>>,
-        authors: &[Author<'_>],
-        names: &[Vec<String>],
-    ) {
+    fn add_groups(&mut self, table: &Table, authors: &[Author<'_>], names: &[Vec<&str>]) {
+        let groups: Vec<_> = groups_by(table, names::plain).into_iter().collect();
+        if groups.is_empty() {
+            return;
+        }
+        // Several members may hand in under one name, so names are paired, and not authors.
+        let used: Vec<&str> = BTreeSet::from_iter(names.concat()).into_iter().collect();
+        let seekers: Vec<_> = used.iter().map(|name| vec![Name::words(name)]).collect();
+        let pairs = Index::of(groups.iter().map(|(name, _)| Name::words(name))).pairs(&seekers);
+        let groups: BTreeMap<&str, &Vec<usize>> =
+            pairs.iter().map(|pair| (used[pair.seeker], &groups[pair.place].1)).collect();
         for (at, names) in names.iter().enumerate() {
             let may_be_group = authors[at].person.is_some() || !self.taken.contains(&at);
             // A folder that is called by a bare number could be anybody's.
             let is_name =
-                |name: &&String| authors[at].person.is_some() || name.contains(char::is_alphabetic);
+                |name: &&&str| authors[at].person.is_some() || name.contains(char::is_alphabetic);
             let members = names
                 .iter()
                 .filter(is_name)
-                .find_map(|name| groups.get(name))
+                .find_map(|name| groups.get(name).copied())
                 .filter(|_| may_be_group);
             for &line in members.into_iter().flatten() {
                 if self.lines[line].is_none() {
@@ -276,67 +310,83 @@ impl Matches {
     }
 }
 
-impl Pass<'_> {
-    /// The lines and authors that have a key in common which no other has.
-    fn pairs(&self) -> Vec<(usize, usize)> {
-        let mut lines = BTreeMap::<&str, BTreeSet<usize>>::new();
-        for (line, keys) in self.lines.iter().enumerate() {
-            for key in keys.iter().filter(|key| !key.is_empty()) {
-                lines.entry(key).or_default().insert(line);
-            }
-        }
-        // For each line its authors, by how much was cut off their names.
-        let mut claims = BTreeMap::<usize, Vec<(usize, usize)>>::new();
-        for (author, keys) in self.authors.iter().enumerate() {
-            let found =
-                keys.iter().enumerate().find_map(|(at, key)| Some((at, lines.get(&**key)?)));
-            if let Some((at, found)) = found.filter(|(_, found)| found.len() == 1) {
-                let claims = claims.entry(found.first().copied().unwrap_or(0)).or_default();
-                claims.push((at.min(1), author));
-            }
-        }
-        let only = |(line, mut claims): (usize, Vec<(usize, usize)>)| {
-            claims.sort_unstable();
-            claims.get(1).is_none_or(|next| next.0 > claims[0].0).then_some((line, claims[0].1))
-        };
-        claims.into_iter().filter_map(only).collect()
-    }
-}
-
-fn passes<'a>(
+fn passes(
     table: &Table,
     columns: &[Column],
-    key: fn(&str) -> String,
-    authors: &'a [Vec<String>],
-) -> Vec<Pass<'a>> {
+    name: fn(&str) -> Name,
+    authors: &[Vec<Name>],
+) -> Vec<Pass> {
     let pass = |at: usize| Pass {
         by: format!("`{}`", table.headings[at]),
-        lines: table.rows.iter().map(|row| vec![key(&row.cells[at])]).collect(),
-        authors,
+        pairs: Index::of(table.rows.iter().map(|row| name(&row.cells[at]))).pairs(authors),
     };
-    let is_useful = authors.iter().any(|keys| !keys.is_empty());
+    let is_useful = authors.iter().any(|names| !names.is_empty());
     columns.iter().filter(|_| is_useful).flat_map(|column| table.all(*column)).map(pass).collect()
 }
 
-/// The keys of an author whom a pattern of file names describes. Some schools put a login or a
+/// The only line of `table` that an instructor can mean by `text`. `students` has each line's id.
+pub(crate) fn line_called(table: &Table, students: &[String], text: &str) -> Option<usize> {
+    let name = [Name::id(text)];
+    let mut index = Index::of(students.iter().map(|student| Name::id(student)));
+    if !index.find(&name).is_some_and(|fit| fit.distance.is_exact()) {
+        for (line, row) in table.rows.iter().enumerate() {
+            table.identifying().for_each(|at| index.add(line, Name::id(&row.cells[at])));
+        }
+    }
+    index.find(&name).filter(|fit| fit.places.len() == 1)?.places.first().copied()
+}
+
+/// Finds a line whose path leads to the upload of another line's student, who does not share it.
+/// `uploads` has the place of the upload that each line's path leads to. Returns both lines.
+pub(crate) fn crossed_path<'t>(
+    table: &'t Table,
+    authors: &[Author<'_>],
+    uploads: &[Option<usize>],
+) -> Option<[&'t Row; 2]> {
+    let mut owners = BTreeMap::<usize, Vec<usize>>::new();
+    for (line, found) in Matches::of(table, authors).lines.into_iter().enumerate() {
+        if let Some(found) = found {
+            owners.entry(authors[found.author()].at).or_default().push(line);
+        }
+    }
+    uploads.iter().enumerate().find_map(|(line, upload)| {
+        let owners = owners.get(upload.as_ref()?)?;
+        let is_shared = owners.iter().any(|owner| uploads[*owner] == *upload);
+        (!is_shared).then(|| [&table.rows[line], &table.rows[owners[0]]])
+    })
+}
+
+/// The ids of an author whom a pattern of file names describes. Some schools put a login or a
 /// number beside the name.
-fn other_keys(author: &Author<'_>) -> Vec<String> {
+fn other_ids(author: &Author<'_>) -> Vec<Name> {
     let is_other = author.upload.handed_in.platform == Some(Platform::Other);
     let Some(person) = author.person.filter(|_| is_other) else { return Vec::new() };
     let words = person.name.iter().filter(|it| !it.contains(" - ")).flat_map(|it| it.split(' '));
     let ids = words.filter(|word| word.len() > 3 && word.contains(|it: char| it.is_ascii_digit()));
     let own = [&person.number, &person.email].into_iter().flatten().map(String::as_str);
-    own.chain(ids).map(key).chain(person.email.as_deref().map(mailbox)).collect()
+    own.chain(ids).map(Name::id).chain(person.email.as_deref().map(Name::mailbox)).collect()
 }
 
-/// The lines of each group, by the letters of its name.
+/// The lines of each group, by the letters of its name. Groups with the same letters are joined, so
+/// this tells whether a name may be a group's, and not who gets its grade.
 pub(crate) fn groups(table: &Table) -> BTreeMap<String, Vec<usize>> {
+    groups_by(table, letters)
+}
+
+/// Each set of lines that may be a group: those with one name, and those whose names differ only as
+/// a slip would.
+pub(crate) fn possible_groups(table: &Table) -> BTreeSet<Vec<usize>> {
+    groups_by(table, names::plain).into_values().chain(groups(table).into_values()).collect()
+}
+
+fn groups_by(table: &Table, key: fn(&str) -> String) -> BTreeMap<String, Vec<usize>> {
     let mut groups = BTreeMap::<String, Vec<usize>>::new();
     for (line, row) in table.rows.iter().enumerate() {
-        let name = letters(table.cell(row, Group).unwrap_or_default());
+        let Some(name) = table.cell(row, Group) else { continue };
         // Moodle has a sentence for those without a group.
-        if !name.is_empty() && !name.ends_with("unabletomakesubmissions") {
-            groups.entry(name).or_default().push(line);
+        let letters = letters(name);
+        if !letters.is_empty() && !letters.ends_with("unabletomakesubmissions") {
+            groups.entry(key(name)).or_default().push(line);
         }
     }
     groups
@@ -373,3 +423,6 @@ fn folder_names(authors: &[Author<'_>]) -> Vec<Vec<String>> {
     };
     all.iter().map(|name| name.as_ref().map(shorter).unwrap_or_default()).collect()
 }
+
+#[cfg(test)]
+mod tests;

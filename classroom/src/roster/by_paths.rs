@@ -9,7 +9,7 @@ use crate::intake::download::Download;
 use crate::intake::finder::{Finder, Gradable};
 use crate::intake::upload::{Opened, Upload};
 use crate::list::List;
-use crate::matching::{Author, Matches};
+use crate::matching::{self, Author, Matches};
 use crate::owners::Owners;
 use crate::table::Row;
 use crate::table::column::Column;
@@ -37,6 +37,8 @@ impl<S: Gradable> Roster<S> {
         };
         let given: Vec<Option<(PathBuf, bool)>> = list.table.rows.iter().map(given).collect();
         let around = |path: &Path| path.ancestors().find_map(|up| places.get(up).copied());
+        let paths: Vec<_> = given.iter().map(|given| Some(&*given.as_ref()?.0)).collect();
+        check_paths(list, &self.download, &paths, around)?;
         let named: BTreeSet<usize> =
             given.iter().flatten().filter_map(|it| around(&it.0)).collect();
         let others = authors(uploads.iter().enumerate().filter(|(at, _)| !named.contains(at)));
@@ -116,4 +118,40 @@ impl<S: Gradable> Roster<S> {
         self.matched_by = ["`path`".to_owned()].into_iter().chain(matches.by).collect();
         Ok(lines)
     }
+}
+
+/// Refuses a list that may give one student's work to another. `paths` has the place that each
+/// line's path leads to, and `around` finds the upload in which such a place lies.
+fn check_paths(
+    list: &List,
+    download: &Download,
+    paths: &[Option<&Path>],
+    around: impl Fn(&Path) -> Option<usize>,
+) -> Result<()> {
+    let cell = |row| list.table.cell(row, Column::Path).unwrap_or_default();
+    let mut spellings = BTreeMap::new();
+    for (row, path) in list.table.rows.iter().zip(paths).filter(|(_, path)| path.is_some()) {
+        let written = names::plain(&names::with_slashes(&download.folder, cell(row)));
+        let written = download.folder.join(written);
+        let (first, spelling) = spellings.entry(path).or_insert((row, written.clone()));
+        if *spelling != written {
+            let (one, other) = (names::plain(cell(first)), names::plain(cell(row)));
+            return Err(list.wrong(format!(
+                "lines {} and {} have the paths `{one}` and `{other}`, but there is only one such \
+                 submission; correct one of them",
+                first.line, row.line
+            )));
+        }
+    }
+    let uploads: Vec<_> = paths.iter().map(|path| path.and_then(&around)).collect();
+    let authors = authors(download.uploads.iter().enumerate());
+    matching::crossed_path(&list.table, &authors, &uploads).map_or(Ok(()), |[row, owner]| {
+        Err(list.wrong(format!(
+            "line {} names two students: its path `{}` is the upload of the student in line {}; \
+             correct the line, or rename the upload",
+            row.line,
+            names::plain(cell(row)),
+            owner.line
+        )))
+    })
 }

@@ -30,7 +30,8 @@ pub(crate) fn warn(plan: &ClassPlan, roster: &Roster) {
         if !roster.unlisted.is_empty() {
             let fate = if list.has_paths() { "not graded" } else { "graded all the same" };
             warnings.push(format!(
-                "handed in but not in {file}, and {fate}: {}",
+                "handed in but not in {file}, and {fate}: {}; if they enrolled later, download the \
+                 list again",
                 listed(&roster.unlisted)
             ));
         }

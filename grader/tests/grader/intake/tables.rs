@@ -135,3 +135,46 @@ error: penalties would be lifted for lab3-bob: there is no [late] in grader.toml
 "#]]
     );
 }
+
+#[test]
+fn a_line_names_one_student_or_is_refused() {
+    let dir = dir_with_toolkit();
+    let class = ["ann", "Ann", "bob"].map(|name| package(&format!("class/{name}/"), "half"));
+    let list = "login,sid,name\nann,7,Ann Lee\nAnn,007,Lee Ann\nbob,8,Bob Kim\n";
+    let points = "[points.suites]\ns = 10\n";
+    put(&dir, &[class.concat(), file("list.csv", list), file("grader.toml", points)]);
+    let with = |exceptions: &str, code| {
+        dir.write("ex.csv", exceptions);
+        said(&dir, "class class --list list.csv --exceptions ex.csv --html", code)
+    };
+    for line in ["ann,,Bob Kim", "ann,007,", "bob,8,Ann Lee"] {
+        let said = with(&format!("id,sid,name,points\n{line},1\n"), 2);
+        assert!(said.contains("line 2 names two students"), "{said}");
+    }
+    for line in ["ANN,,", ",07,", ",,ann lee"] {
+        let said = with(&format!("id,sid,name,points\n{line},1\n"), 2);
+        assert!(said.contains("that fits several"), "{said}");
+    }
+    with("id,sid,name,points\n,007,,1\nANN,,Ann Lee,2\nBOB,08,Bobby,3\n", 0);
+    assert_data_eq!(
+        rows(&dir),
+        str![[r"
+ann|Ann Lee|2.0|decided by hand
+Ann|Lee Ann|1.0|decided by hand
+bob|Bob Kim|3.0|decided by hand
+
+"]]
+    );
+    let page = std::fs::read_to_string(dir.path("class-grades/reports/bob/student.html"));
+    assert!(page.expect("a page").contains("2.5 points"), "a test shows its share of the suite");
+    let text = std::fs::read_to_string(dir.path("class-grades/reports/bob/student.txt"));
+    assert!(text.expect("a text").contains("s/one: fail (0 of 2.5 points)"));
+
+    let with_paths = |lines: &str, code| {
+        dir.write("paths.csv", &format!("id,path\n{lines}"));
+        said(&dir, "class class --list paths.csv --out by-paths --no-run", code)
+    };
+    assert!(with_paths("ann,bob\nbob,ann\n", 2).contains("line 2 names two students"));
+    assert!(with_paths("bob,bob\ncy,Bob\n", 2).contains("there is only one such submission"));
+    with_paths("ann,ann\nbob,./ann/\n", 0);
+}

@@ -1,0 +1,78 @@
+//! Classes whose names differ only in what a loose match ignores.
+
+use proptest::prelude::*;
+use proptest::sample::subsequence;
+use proptest::test_runner::RngSeed;
+
+use super::*;
+
+/// Families of names that can be taken for each other, under the heading of their column.
+const CONFUSABLE: [(&str, &[&[&str]]); 4] = [
+    ("login", &[&["ann", "Ann", "ANN"], &["bo", "Bo"], &["cy"]]),
+    ("sid", &[&["7", "07", "007", "7.0"], &["70", "070"], &["8"]]),
+    ("name", &[&["José Li", "Jose Li", "Li, Jose", "jose_li"], &["Al Bo", "Bo Al"], &["Cy"]]),
+    ("group", &[&["Team 1.11", "Team 11.1", "team111"], &["A-b", "Ab", "ab"], &["Owls"]]),
+];
+
+/// The folder that each line gets, in a list whose column `heading` has `cells`.
+fn matched<'a>(heading: &str, cells: &[&str], folders: &[&'a str]) -> Vec<Option<&'a str>> {
+    let lines = cells.iter().zip(900..).map(|(cell, id)| vec![id.to_string(), (*cell).to_owned()]);
+    let table = Table::of_lines(&["id".to_owned(), heading.to_owned()], lines).expect("a table");
+    let upload = |name: &&str| Upload::named((*name).into(), (*name).into());
+    let uploads: Vec<Upload> = folders.iter().map(upload).collect();
+    let author = |(at, upload)| Author { at, upload, person: None };
+    let authors: Vec<_> = uploads.iter().enumerate().map(author).collect();
+    let lines = Matches::of(&table, &authors).lines;
+    lines.into_iter().map(|found| Some(folders[found?.author()])).collect()
+}
+
+/// A place in [`CONFUSABLE`], and some of its names for the list and for the folders.
+fn classes() -> impl Strategy<Value = (usize, Vec<&'static str>, Vec<&'static str>)> {
+    (0..CONFUSABLE.len()).prop_flat_map(|kind| {
+        let all = CONFUSABLE[kind].1.concat();
+        let some = || subsequence(all.clone(), 1..=all.len()).prop_shuffle();
+        (Just(kind), some(), some())
+    })
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        cases: 2000,
+        rng_seed: RngSeed::Fixed(1),
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
+
+    #[test]
+    fn a_match_is_exact_or_the_only_one_in_both_directions((kind, cells, folders) in classes()) {
+        let (heading, families) = CONFUSABLE[kind];
+        for (cell, found) in cells.iter().zip(matched(heading, &cells, &folders)) {
+            let family = families.iter().find(|family| family.contains(cell)).expect("a family");
+            let lines = cells.iter().filter(|name| family.contains(name)).count();
+            let alike: Vec<_> = folders.iter().filter(|name| family.contains(name)).collect();
+            let expected = match alike[..] {
+                _ if folders.contains(cell) => Some(*cell),
+                [only] if lines == 1 => Some(*only),
+                _ => None,
+            };
+            prop_assert_eq!(found, expected, "{}", cell);
+        }
+    }
+}
+
+#[test]
+fn a_whole_name_comes_before_a_part_of_it() {
+    let teams = ["team-900", "team-901"];
+    assert_eq!(matched("group", &["team-901", "team-900"], &teams), [teams[1], teams[0]].map(Some));
+    let folders = ["lab-ann", "lab-Ann", "lab-bo"];
+    assert_eq!(matched("login", &["Ann", "ann", "ANN"], &folders)[1..], [Some("lab-ann"), None]);
+}
+
+#[test]
+fn an_answer_names_one_student_or_none() {
+    let students = ["ann", "Ann", "bob"].map(str::to_owned);
+    let lines = students.iter().map(|student| vec![student.clone()]);
+    let table = Table::of_lines(&["login".to_owned()], lines).expect("a table");
+    let lines = ["Ann", "ANN", "BOB", ""].map(|text| line_called(&table, &students, text));
+    assert_eq!(lines, [Some(1), None, Some(2), None]);
+}
