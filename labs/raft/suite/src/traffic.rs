@@ -11,7 +11,10 @@ use labkit::cluster::{Incarnation, Sent};
 use labrpc::tap::{HandleTap, SendTap};
 use labrpc::{Answer, RpcError, describe};
 use raft_api::ServerId;
-pub use raft_checkers::{Append, EntrySeen, Install, Position, Reply, Request};
+pub use raft_checkers::{
+    Append, AppendEntriesReply, EntrySeen, Install, Position, Reply, Request, RequestVoteArgs,
+    RequestVoteReply,
+};
 use raft_checkers::{Encoded, PendingRequest, Unread};
 
 use super::observe::Observers;
