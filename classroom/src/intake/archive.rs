@@ -16,6 +16,8 @@ use zip::ZipReadOptions;
 use zip::read::{Config, ZipFileEntry};
 use zip::unstable::read::ZipIterable;
 
+use super::kind;
+
 /// Endings of the archives that are read, and of those that are named as not readable.
 const ENDINGS: [&str; 12] = [
     ".tar.gz", ".tar.xz", ".tar.bz2", ".tar.zst", ".zip", ".tgz", ".tar", ".gz", ".7z", ".rar",
@@ -79,8 +81,13 @@ pub fn stem(name: &str) -> Option<&str> {
 }
 
 /// Whether `path` is a file that is called like an archive.
-pub(super) fn is_archive(path: &Path) -> bool {
+pub(super) fn has_ending(path: &Path) -> bool {
     path.file_name().is_some_and(|name| stem(&name.to_string_lossy()).is_some()) && path.is_file()
+}
+
+/// Whether `path` is an archive by its content, or is meant to be one by its name.
+pub(super) fn is_archive(path: &Path) -> bool {
+    has_ending(path) || kind::Kind::of(path) == kind::Kind::Archive
 }
 
 /// Whether `file` is a zip file, whose entries can be listed without unpacking them.

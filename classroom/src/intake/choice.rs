@@ -7,20 +7,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use protocol::harmless;
-use reports::class::{Question, Topic};
+use reports::class::{Platform, Question, Topic};
 use reports::remarks;
 
 use super::archive;
-use super::finder::{Finder, Found, Gradable};
-use super::folders::{files_below, is_source};
-use super::search::{Candidate, Search, content_hash};
+use super::finder::{Found, Gradable};
+use super::folders::is_source;
+use super::kind::Kind;
+use super::search::{Candidate, content_hash};
+use super::untested::Untested;
 use super::upload::{Attempt, Part, Upload};
 use crate::names;
 use crate::review::{ACCEPT, Answers, answer, doubt, question};
-
-/// Endings of files that are certainly no program.
-const DOCUMENTS: [&str; 11] =
-    ["pdf", "doc", "docx", "odt", "pptx", "xlsx", "md", "png", "jpg", "jpeg", "gif"];
 
 /// The effect of accepting a choice among candidates.
 const KEEP_FIRST: &str = "keep the provisional choice, which is the first above";
@@ -58,8 +56,8 @@ impl Choice<'_> {
         choices[..labels.len()].iter().position(|it| *it == choice)
     }
 
-    fn doubt(&mut self, facts: &str, text: &str) {
-        let asked = doubt(Topic::Upload, &[&self.name, facts], text, "let the score stand");
+    fn doubt(&mut self, topic: Topic, facts: &str, text: &str) {
+        let asked = doubt(topic, &[&self.name, facts], text, "let the score stand");
         self.answers.settle(asked, &mut self.questions);
     }
 
@@ -75,7 +73,9 @@ impl Choice<'_> {
         for (name, mut twins) in by_name {
             twins.sort_by_key(|it| u64::MAX - it.rank);
             let option = |it: &&Part| (it.shown(), content_hash(&it.path).to_string());
-            let is_doubt = twins.len() > 1 && is_source(name.as_ref());
+            let has_code = |twin: &&Part| matches!(Kind::of(&twin.path), Kind::Source(_));
+            let is_doubt =
+                twins.len() > 1 && (is_source(name.as_ref()) || twins.iter().any(has_code));
             let options: Vec<_> = twins.iter().filter(|_| is_doubt).map(option).collect();
             let why = format!("It has {} files that were called `{name}`", twins.len());
             let differ = options.iter().any(|it| it.1 != options[0].1);
@@ -107,6 +107,7 @@ impl Choice<'_> {
             best = &work[self.pick(why, &options, KEEP_FIRST).unwrap_or(0)];
         } else if !is_latest {
             self.doubt(
+                Topic::Upload,
                 &best.digest(),
                 "The latest attempt has no submission: does an earlier one count?",
             );
@@ -114,77 +115,55 @@ impl Choice<'_> {
         if work.len() > 1 || !is_latest {
             notes.push(format!("of all that was handed in, `{}` counts", best.place.name));
         }
-        for guess in &best.finds.guesses {
-            self.doubt(&format!("{guess} {}", best.digest()), &format!("{guess}: is that right?"));
-        }
         Some(best.clone())
     }
 
-    /// A starter as it is, or else the innermost complaint. Either costs all points, so it stands
-    /// only if nothing else in the upload can be work. `has_left_out` says that some entries of an
-    /// archive were not unpacked.
-    pub(super) fn without_work<F: Finder>(
+    /// Asks about the `untested` files beside `best`. If that is no work, it also asks about
+    /// entries that an archive `has_left_out`, and about the attempts that Canvas leaves out.
+    pub(super) fn ask_about_untested<S: Gradable>(
         &mut self,
-        search: &Search<'_, F>,
+        untested: &[Untested],
+        best: &Candidate<S>,
+        upload: &Upload,
         has_left_out: bool,
-    ) -> Option<Candidate<F::Package>> {
-        let rest = &search.rest;
-        let best = rest.iter().rfind(|it| it.finds.has_any()).or(rest.last())?;
-        let mut unread = Vec::new();
-        for it in rest.iter().filter(|it| !it.finds.has_any() || search.has_single_files(it)) {
-            let folder = &it.place.folder;
-            let files =
-                if folder.is_symlink() { vec![folder.clone()] } else { files_below(folder) };
-            let is_given = |file: &PathBuf| {
-                let mut starters = it.finds.found.iter().filter(|one| one.package.is_ok());
-                starters.any(|one| file.starts_with(one.path.join("src")))
-            };
-            let shown = |file: PathBuf| match file.strip_prefix(folder) {
-                Ok(inside) if inside != Path::new("") => names::of_path(inside),
-                _ => it.place.name.clone(),
-            };
-            unread
-                .extend(files.into_iter().filter(|it| may_be_work(it) && !is_given(it)).map(shown));
-        }
-        // A file in Rust is the likeliest one to be work.
-        unread.sort_by_key(|name| !is_source(name.as_ref()));
-        let quoted: Vec<String> = unread.iter().map(|name| format!("`{name}`")).collect();
+    ) {
+        let quoted: Vec<String> = untested.iter().map(|file| format!("`{}`", file.name)).collect();
         let listed = remarks::listed(&quoted.iter().map(String::as_str).collect::<Vec<_>>());
-        let what = listed.or(has_left_out.then(|| "entries that were not unpacked".to_owned()));
-        if let Some(what) = what {
-            let text = format!("No work was found in it, but it has {what}: is it worth nothing?");
-            self.doubt(&unread.join("\0"), &text);
-        }
-        Some(best.clone())
-    }
-
-    /// Asks whether the single files of the latest attempt are all, if earlier ones have others.
-    pub(super) fn ask_about_earlier_files(&mut self, attempts: &BTreeMap<Attempt, Vec<&Part>>) {
-        // Each attempt on Canvas is whole.
-        let mut all =
-            attempts.iter().filter(|(it, _)| it.is_late.is_none()).map(|it| contents(it.1));
-        let latest = all.next_back().unwrap_or_default();
-        let others: BTreeSet<String> = all.flatten().filter(|it| !latest.contains(it)).collect();
-        let others =
-            others.iter().filter(|it| is_source(it.as_ref()) || archive::stem(it).is_some());
-        if let Some(others) = remarks::listed(&others.map(String::as_str).collect::<Vec<_>>()) {
-            let text = format!(
-                "The latest attempt has single files, and only earlier ones have {others}: does \
-                 it count alone? If not, put all that counts into the latest attempt."
-            );
-            self.doubt(&text, &text);
-        }
+        let is_canvas = upload.handed_in.platform == Some(Platform::Canvas);
+        let text = match (listed, best.finds.is_work) {
+            (Some(files), true) => format!(
+                "It has {files}, which could be work and is not tested: does the score stand? If \
+                 not, put what counts into the package."
+            ),
+            (Some(files), false) => {
+                format!("No work was found in it, but it has {files}: is it worth nothing?")
+            }
+            (None, false) if has_left_out => {
+                "No work was found in it, but some entries were not unpacked: is it worth nothing?"
+                    .to_owned()
+            }
+            (None, false) if is_canvas => {
+                "No work was found in it, but Canvas's download has only the last attempt: is \
+                 there none in an earlier one? If there is, add its files to the download."
+                    .to_owned()
+            }
+            (None, _) => return,
+        };
+        // A commit and its working tree have other files, such as logs, but one question.
+        let tested = if best.finds.has_any() { best.digest() } else { String::new() };
+        let hashes: BTreeSet<String> = untested.iter().map(|file| file.hash.to_string()).collect();
+        let content =
+            if hashes.is_empty() { upload.content() } else { Vec::from_iter(hashes).join(" ") };
+        self.doubt(Topic::Untested, &format!("untested {tested} {content}"), &text);
     }
 
     pub(super) fn ask_about_failures(&mut self, failures: &[String], upload: &Upload) {
         for failure in failures {
-            let size = |part: &Part| part.path.metadata().ok().filter(std::fs::Metadata::is_file);
-            let bytes: u64 = upload.parts.iter().filter_map(size).map(|it| it.len()).sum();
             // The part behind the semicolon is advice for the student.
             let what = failure.rsplit_once("; ").map_or(&**failure, |(what, _)| what);
             let text =
                 format!("{what}: can you put its files in its place, or does the score stand?");
-            self.doubt(&format!("{what} {bytes}"), &text);
+            self.doubt(Topic::Upload, &format!("{what} {}", upload.content()), &text);
         }
     }
 
@@ -212,26 +191,4 @@ impl Choice<'_> {
         let chosen = found.remove(chosen);
         std::mem::replace(found, vec![chosen]).into_iter().map(|one| one.path).collect()
     }
-}
-
-/// The names of the files in `parts` that could be work, archives included.
-pub(super) fn contents(parts: &[&Part]) -> BTreeSet<String> {
-    let files = |part: &&Part| match files_below(&part.path) {
-        _ if part.path.is_file() => vec![(part.path.clone(), part.name.clone())],
-        files => files.into_iter().map(|it| (it.clone(), Part::new(it).name)).collect(),
-    };
-    let files = parts.iter().flat_map(files);
-    files
-        .filter(|(file, _)| may_be_work(file) || archive::is_archive(file))
-        .map(|it| it.1)
-        .collect()
-}
-
-/// Whether `file` is there and could be a program, or lead to one. Archives were looked into.
-fn may_be_work(file: &Path) -> bool {
-    let ending = file.extension().unwrap_or_default().to_ascii_lowercase();
-    file.symlink_metadata().is_ok_and(|it| {
-        let is_known = DOCUMENTS.iter().any(|it| ending == *it) || archive::is_archive(file);
-        !it.is_file() || (it.len() > 0 && !is_known)
-    })
 }

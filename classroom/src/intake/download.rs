@@ -17,6 +17,8 @@ use super::items::{self, Item};
 use super::pattern::{NamePattern, presets};
 use super::upload::{Attempt, Part, Person, Upload};
 use super::workspace::Workspace;
+use crate::matching;
+use crate::table::Table;
 use crate::time::{Calendar, Meaning};
 use crate::{Error, Result};
 
@@ -47,6 +49,8 @@ pub(crate) struct Hints<'a> {
     pub(crate) calendar: &'a Calendar,
     /// Canvas's ids of the students on the list.
     pub(crate) users: BTreeSet<String>,
+    /// The list, if there is one.
+    pub(crate) table: Option<&'a Table>,
 }
 
 impl Download {
@@ -66,9 +70,29 @@ impl Download {
         let metadata = metadata(&items)?;
         let items: Vec<Item> = items.into_iter().filter(|item| item.name() != METADATA).collect();
         let names = this.names(&items, hints)?;
-        this.sort(items.into_iter().zip(names), &metadata, finder, hints.calendar)?;
+        this.sort(items.into_iter().zip(names), &metadata, finder, hints)?;
         this.add_gradescopes_people(metadata);
+        this.warnings.extend(this.advice_on_names());
         Ok(this)
+    }
+
+    /// A clause that points to `file-names`, if most uploads have names as an unknown platform
+    /// gives them: with a time, several numbers, or an address and more.
+    pub fn advice_on_names(&self) -> Option<String> {
+        let is_generated = |upload: &&Upload| {
+            let name = upload.name.to_string_lossy();
+            let numbers = name.split(|c: char| !c.is_ascii_digit()).filter(|run| !run.is_empty());
+            let has_address =
+                name.split_once('@').is_some_and(|(_, rest)| rest.contains(['_', ' ']));
+            upload.handed_in.platform.is_none() && (numbers.count() >= 3 || has_address)
+        };
+        let generated: Vec<&Upload> = self.uploads.iter().filter(is_generated).collect();
+        let first = generated.first().filter(|_| generated.len() * 2 > self.uploads.len())?;
+        Some(format!(
+            "names such as `{}` seem to come from an unknown platform; describe them with \
+             `file-names` below [class] in grader.toml",
+            harmless::line(&first.name.to_string_lossy())
+        ))
     }
 
     /// Replaces each item that is a platform's download by its own items. Beside items that a
@@ -108,8 +132,14 @@ impl Download {
     /// The facts in the name of each item.
     fn names(&mut self, items: &[Item], hints: &Hints<'_>) -> Result<Vec<Option<FileName>>> {
         let texts: Vec<String> = items.iter().map(Item::name).collect();
+        let cells = |table: &Table| -> BTreeSet<String> {
+            let column =
+                |at: usize| table.rows.iter().map(move |row| matching::key(&row.cells[at]));
+            table.identifying().flat_map(column).filter(|key| !key.is_empty()).collect()
+        };
+        let listed = hints.table.map(cells).unwrap_or_default();
         for pattern in hints.pattern.map_or(presets(), std::slice::from_ref) {
-            let names = pattern.read(&texts);
+            let names = pattern.read(&texts, &listed);
             // One of a class may name a folder by an address and a number.
             let fitting = names.iter().flatten().count();
             if fitting > 0 && (hints.pattern.is_some() || fitting * 3 >= texts.len()) {
@@ -142,9 +172,10 @@ impl Download {
         items: impl Iterator<Item = (Item, Option<FileName>)>,
         metadata: &BTreeMap<String, ExportEntry>,
         finder: &impl Finder,
-        calendar: &Calendar,
+        hints: &Hints<'_>,
     ) -> Result<()> {
-        let mut places = BTreeMap::new();
+        let groups = hints.table.map(matching::groups).unwrap_or_default();
+        let (mut places, mut of_groups) = (BTreeMap::new(), BTreeMap::new());
         for (item, name) in items {
             let is_known = name.is_some() || metadata.contains_key(&item.name());
             if let Some(why) = why_unused(&item, finder).filter(|_| !is_known) {
@@ -153,9 +184,13 @@ impl Download {
                 continue;
             }
             let (mut upload, part) = match name {
-                Some(name) => named_by_platform(&item, name, calendar)?,
+                Some(name) => named_by_platform(&item, name, hints.calendar)?,
                 None => named_by_student(&item),
             };
+            // Whichever member hands in for a group on the list, it is an attempt of one upload.
+            if let Some(group) = group_of(&upload).filter(|group| groups.contains_key(group)) {
+                upload.name = of_groups.entry(group).or_insert(upload.name).clone();
+            }
             // Moodle numbers its groups apart from its participants, so two may have one number.
             let is_moodle = upload.handed_in.platform == Some(Platform::Moodle);
             let owner = upload.people.first().and_then(|it| it.name.clone()).filter(|_| is_moodle);
@@ -213,6 +248,12 @@ impl Download {
         }
         self.uploads.retain(|upload| !earlier.contains(&upload.name));
     }
+}
+
+/// The letters of the group in Brightspace's "Group - Member".
+fn group_of(upload: &Upload) -> Option<String> {
+    let (group, _) = upload.people.first()?.name.as_ref()?.split_once(" - ")?;
+    (upload.handed_in.platform == Some(Platform::Other)).then(|| matching::letters(group))
 }
 
 fn people(submission: &ExportEntry) -> Vec<Person> {
@@ -312,7 +353,10 @@ fn named_by_platform(item: &Item, name: FileName, calendar: &Calendar) -> Result
         is_late: is_canvas.then_some(is_late),
     };
     let rank = if is_canvas { rank } else { copy };
-    Ok((upload, Part { path: item.path.clone(), name, attempt, rank }))
+    // Blackboard's receipt has no name of the student's behind the time.
+    let is_text = item.path.extension().is_some_and(|ending| ending == "txt");
+    let is_receipt = is_text && original == item.name();
+    Ok((upload, Part { path: item.path.clone(), name, attempt, rank, is_receipt }))
 }
 
 /// A folder is its student's name, and so is a file without its ending.

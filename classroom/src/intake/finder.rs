@@ -30,11 +30,17 @@ pub trait Finder: Sync {
     /// they stay in `root`.
     fn all(&self, folder: &Path, root: &Path, depth: usize) -> Finds<Self::Package>;
 
-    /// Whether `folder`, in which `finds` were made, has source files without a package.
-    fn has_single_files(&self, folder: &Path, finds: &Finds<Self::Package>) -> bool;
+    /// The source files of `package` that its tests run, canonical.
+    fn tested(&self, package: &Self::Package) -> Vec<PathBuf>;
 
-    /// The package that those files make with the starter, written to `workspace`. Returns none if
-    /// no file has a place in it.
+    /// Whether `file` in the folder `top` is a test, a tool or a library, and so no solution.
+    fn is_auxiliary(&self, file: &Path, top: &Path) -> bool;
+
+    /// Whether `file` in the folder `top` is a starter's, unchanged.
+    fn is_given(&self, file: &Path, top: &Path) -> bool;
+
+    /// The package that the single files in `folder`, where `finds` were made, make with the
+    /// starter, written to `workspace`. Returns none if no file has a place in it.
     fn laid_over_starter(
         &self,
         folder: &Path,
@@ -52,8 +58,6 @@ pub struct Finds<S> {
     pub is_work: bool,
     /// Sentences on what was chosen and what was left out.
     pub notes: Vec<String>,
-    /// A clause for each choice that was a guess.
-    pub guesses: Vec<String>,
 }
 
 impl<S> Finds<S> {

@@ -9,7 +9,7 @@ use super::archive::{self, Failure, Kind};
 use super::extract::{Extraction, Usage, is_clutter};
 use super::file_names::FileName;
 use super::gradescope::METADATA;
-use super::pattern::presets;
+use super::pattern::{NamePattern, presets};
 use super::workspace::{self, Workspace};
 use crate::{Error, Result};
 
@@ -149,7 +149,8 @@ fn wrapper(file: &Path) -> Result<PathBuf, Failure> {
 /// The student whose item a platform would call `name`.
 pub(super) fn owner(name: &str) -> Option<String> {
     let number = name.strip_prefix("submission_").filter(|it| it.parse::<u64>().is_ok());
-    let by_preset = || presets().iter().find_map(|it| it.read(&[name.to_owned()]).remove(0));
+    let read = |preset: &NamePattern| preset.read(&[name.to_owned()], &BTreeSet::new()).remove(0);
+    let by_preset = || presets().iter().find_map(read);
     number.map(str::to_owned).or_else(|| Some(FileName::read(name).or_else(by_preset)?.user))
 }
 

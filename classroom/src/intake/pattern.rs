@@ -1,6 +1,6 @@
 //! The file names of any platform, described by a pattern such as `{login}_{attempt}_{file}`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 use std::sync::LazyLock;
 
@@ -9,19 +9,35 @@ use regex_lite::{Captures, Regex, escape};
 use reports::class::Platform;
 
 use super::file_names::FileName;
+use crate::matching::{key, mailbox};
 
 /// The platforms that are recognised without a setting, with each form of their names. Autolab puts
-/// the version first where the name of the hand-in has an underscore.
+/// the address before the last two words of `VERSION_name_of_the_hand-in`.
 const PRESETS: [(&str, &[&str]); 3] = [
-    ("Blackboard", &["{assignment}_{login}_attempt_%Y-%m-%d-%H-%M-%S_{file}"]),
+    (
+        "Blackboard",
+        &[
+            "{assignment}_{login}_attempt_%Y-%m-%d-%H-%M-%S_{file}",
+            "{assignment}_{login}_poging_%Y-%m-%d-%H-%M-%S_{file}",
+        ],
+    ),
     (
         "Brightspace",
         &[
             "{id}-{*} - {name} - %b %d, %Y %I%M %p - {file}",
             "{id}-{*} - {name} - %b %d, %Y %I:%M %p - {file}",
+            "{id}-{*} - {name} - %d %b %Y %I%M %p - {file}",
+            "{id}-{*} - {name} - %d %b, %Y %I%M %p - {file}",
         ],
     ),
-    ("Autolab", &["{email}_{attempt}_{file}", "{attempt}_{email}_{file}"]),
+    (
+        "Autolab",
+        &[
+            "{email}_{attempt}_{file}",
+            "{attempt}_{assignment}_{email}_{file}",
+            "{attempt}_{email}_{file}",
+        ],
+    ),
 ];
 
 /// The fields of a pattern, and the text that each stands for.
@@ -124,29 +140,58 @@ fn translate(mut rest: &str) -> Result<String> {
 }
 
 impl NamePattern {
-    /// The facts in each of `names` that has this pattern.
-    pub(super) fn read(&self, names: &[String]) -> Vec<Option<FileName>> {
+    /// The facts in each of `names` that has this pattern. `listed` has the keys of the ids, logins
+    /// and addresses on the list.
+    pub(super) fn read(
+        &self,
+        names: &[String],
+        listed: &BTreeSet<String>,
+    ) -> Vec<Option<FileName>> {
         let found: Vec<_> =
             names.iter().map(|name| self.forms.iter().find_map(|it| it.captures(name))).collect();
-        // `Lab_3_ann_lee` is the login `ann_lee` only because the others begin with `Lab_3_`, too.
-        let titles = found.iter().flatten().filter_map(|it| it.name("assignment"));
-        let shortest = titles.map(|it| it.as_str()).min_by_key(|it| it.len()).unwrap_or_default();
-        found.iter().map(|found| Some(facts(found.as_ref()?, shortest))).collect()
+        let title = shared_title(&found.iter().flatten().collect::<Vec<_>>(), listed);
+        found.iter().map(|found| Some(facts(found.as_ref()?, title))).collect()
     }
 }
 
-fn facts(found: &Captures<'_>, assignment: &str) -> FileName {
+/// The assignment's title with the `_` or `-` behind it, where a login follows that may have those,
+/// too: `Lab_3_` of `Lab_3_ann_lee`. It is the one that leaves most logins of the `listed`, or else
+/// the longest that most names share.
+fn shared_title<'a>(found: &[&Captures<'a>], listed: &BTreeSet<String>) -> &'a str {
+    let spans = || found.iter().flat_map(|one| OWNERS.iter().filter_map(|field| span(one, field)));
+    let Some(first) = spans().min_by_key(|(title, _)| title.len()).map(|(title, _)| title) else {
+        return "";
+    };
+    let ends = first.match_indices(['_', '-']).map(|(at, _)| at + 1);
+    // Only before an address may a title be missing.
+    let none = found.iter().any(|one| one.name("email").is_some()).then_some(0);
+    let fit = |title: &&str| {
+        let owners = || spans().filter_map(|(_, whole)| whole.strip_prefix(title));
+        let is_listed = |owner: &&str| [key, mailbox].iter().any(|of| listed.contains(&of(owner)));
+        let has_title = |one: &&&Captures<'_>| one.name("assignment").is_some();
+        let untitled = found.len() - found.iter().filter(has_title).count();
+        let sharing = owners().count() + if title.is_empty() { untitled } else { 0 };
+        (owners().filter(|_| !listed.is_empty()).filter(is_listed).count(), sharing)
+    };
+    none.into_iter().chain(ends).map(|end| &first[..end]).max_by_key(fit).unwrap_or_default()
+}
+
+/// If `field` stands right behind the title: the longest text that could be the title, and the text
+/// of both.
+fn span<'a>(found: &Captures<'a>, field: &str) -> Option<(&'a str, &'a str)> {
+    let (whole, title, part) =
+        (found.get(0)?.as_str(), found.name("assignment")?, found.name(field)?);
+    let is_next = matches!(whole.get(title.end()..part.start()), Some("_" | "-"));
+    is_next.then(|| (&whole[title.start()..part.start()], &whole[title.start()..part.end()]))
+}
+
+fn facts(found: &Captures<'_>, title: &str) -> FileName {
     let whole = &found[0];
     let mut texts = BTreeMap::new();
-    let title = found.name("assignment").filter(|it| it.as_str().starts_with(assignment));
     for field in OWNERS {
         let Some(part) = found.name(field) else { continue };
-        // The part of the title that others do not have belongs to the field behind it.
-        let title = title.filter(|title| title.end() + 1 == part.start());
-        let title =
-            title.filter(|it| whole[it.start() + assignment.len()..].starts_with(['_', '-']));
-        let start = title.map_or(part.start(), |title| title.start() + assignment.len() + 1);
-        texts.insert(field, whole[start..part.end()].trim().to_owned());
+        let longer = span(found, field).and_then(|(_, both)| both.strip_prefix(title));
+        texts.insert(field, longer.unwrap_or(part.as_str()).trim().to_owned());
     }
     let text = |field| found.name(field).map(|part| part.as_str().to_owned());
     let written = || {
@@ -188,7 +233,7 @@ mod tests {
                 it.original
             )
         };
-        let all = pattern.parse::<NamePattern>().expect(pattern).read(&names);
+        let all = pattern.parse::<NamePattern>().expect(pattern).read(&names, &BTreeSet::new());
         all.into_iter().map(|it| it.map(shown).unwrap_or_default()).collect()
     }
 
@@ -226,6 +271,23 @@ mod tests {
             read("{login}+{time}.zip", &["ann+1797915540.zip"]),
             ["ann||0|2026-12-22 04:59 UTC|ann+1797915540.zip"]
         );
+    }
+
+    #[test]
+    fn the_title_is_what_all_names_share() {
+        let users = |pattern, names: &[&str]| -> Vec<String> {
+            let user = |facts: String| facts.split('|').next().unwrap_or_default().to_owned();
+            read(pattern, names).into_iter().map(user).collect()
+        };
+        let names =
+            ["a_x", "b_x"].map(|login| format!("L_3_{login}_poging_2026-03-01-20-11-05.txt"));
+        assert_eq!(users("blackboard", &[&names[0], &names[1]]), ["a_x", "b_x"]);
+        for title in ["", "raft_", "my_raft_"] {
+            for logins in [["a@x.edu", "b_c@x.edu"], ["a_c@x.edu", "b_c@x.edu"]] {
+                let names = logins.map(|login| format!("1_{title}{login}_lab_in.tar"));
+                assert_eq!(users("autolab", &[&names[0], &names[1]]), logins);
+            }
+        }
     }
 
     #[test]

@@ -48,7 +48,7 @@ pub(crate) struct Commit {
     pub(crate) parents: Vec<usize>,
 }
 
-/// The commits of all branches.
+/// The commits of all references: branches, tags and others.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct History {
     /// The commits, each before its parents.
@@ -57,7 +57,7 @@ pub(crate) struct History {
     pub(crate) head: Option<usize>,
     /// Whether that commit was checked out by its id, and not as a branch.
     pub(crate) is_detached: bool,
-    /// The name and the place of each commit at which a branch ends.
+    /// The name and the place of each commit at which a branch ends, or that has a tag.
     pub(crate) branches: Vec<(String, usize)>,
     /// Whether the clone was made without its older commits.
     pub(crate) is_shallow: bool,
@@ -84,9 +84,10 @@ impl History {
             if let Some(head) = references.clone().find(|it| it.split(' ').next() == Some("HEAD")) {
                 (this.head, this.is_detached) = (Some(at), head == "HEAD");
             }
-            let is_branch =
-                |it: &&str| !it.is_empty() && !it.contains(' ') && !it.ends_with("HEAD");
-            let branch = references.filter(is_branch).find(|it| *it != "grafted");
+            let is_name =
+                |name: &&str| !name.is_empty() && !name.contains(' ') && !name.ends_with("HEAD");
+            let tags = references.clone().filter_map(|name| name.strip_prefix("tag: "));
+            let branch = references.chain(tags).filter(is_name).find(|name| *name != "grafted");
             this.branches.extend(branch.map(|name| (name.to_owned(), at)));
         }
         this.set_times(|commit| commit.time);
@@ -157,7 +158,9 @@ impl Repository {
         let most = format!("--max-count={MAX_COMMITS}");
         let log = ["log", "--date-order", "--format=%ct %at %H %P%x09%D", &most, "HEAD"];
         // A branch that is broken must not hide the one that is checked out.
-        for branches in [&["--branches", "--remotes"][..], &[]] {
+        let all =
+            ["--decorate-refs=HEAD", "--decorate-refs=refs/", "--exclude=refs/notes/*", "--all"];
+        for branches in [&all[..], &["--branches", "--remotes"], &[]] {
             let (bytes, is_whole) = self.git(&[&log[..], branches].concat(), |output| {
                 let mut bytes = Vec::new();
                 output.read_to_end(&mut bytes).map(|_| bytes)

@@ -4,11 +4,12 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
+use std::fs::{self, File};
+use std::io::{BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 
 use protocol::harmless;
-use xxhash_rust::xxh3::xxh3_64;
+use xxhash_rust::xxh3::Xxh3Default;
 
 use super::archive::{self, Failure};
 use super::extract::{self, Extraction, Usage, is_clutter};
@@ -18,7 +19,6 @@ use super::folders::{below, files_below, is_source};
 use super::upload::{Attempt, Part};
 use super::workspace::{self, Workspace};
 use crate::Result;
-use crate::files::{self, Links, SETTINGS_CAP};
 
 /// Archives inside of each other, and archives in all.
 const MAX_NESTING: usize = 4;
@@ -26,6 +26,8 @@ const MAX_ARCHIVES: usize = 50;
 /// Folders in each other that are looked into first. Deeper ones count only if these have no work:
 /// a package's own folders may hold examples and copies.
 const USUAL_DEPTH: usize = 5;
+/// Bytes of a file that are hashed: as many as an upload may unpack to.
+const MAX_HASHED: u64 = 1 << 30;
 
 /// A folder in which a submission may lie.
 #[derive(Clone, Debug)]
@@ -60,12 +62,16 @@ impl<S: Gradable> Candidate<S> {
 }
 
 pub(super) struct Search<'a, F: Finder> {
-    finder: &'a F,
+    pub(super) finder: &'a F,
     workspace: &'a Workspace,
     usage: Usage,
     archives: usize,
     /// How often each kind of folder was asked for in the workspace.
     written: BTreeMap<&'static str, usize>,
+    /// The archives that were unpacked or refused, canonical.
+    opened: BTreeSet<PathBuf>,
+    /// All places that were looked into.
+    pub(super) places: Vec<Place>,
     pub(super) notes: Vec<String>,
     /// A sentence for each archive that was not unpacked.
     pub(super) failures: Vec<String>,
@@ -77,9 +83,21 @@ pub(super) struct Search<'a, F: Finder> {
 
 impl<'a, F: Finder> Search<'a, F> {
     pub(super) fn new(finder: &'a F, workspace: &'a Workspace) -> Self {
-        let (written, notes, failures, work, rest) = Default::default();
-        let usage = Usage::default();
-        Self { finder, workspace, usage, archives: 0, written, notes, failures, work, rest }
+        let (usage, archives, written, opened, places) = Default::default();
+        let (notes, failures, work, rest) = Default::default();
+        Self {
+            finder,
+            workspace,
+            usage,
+            archives,
+            written,
+            opened,
+            places,
+            notes,
+            failures,
+            work,
+            rest,
+        }
     }
 
     /// Looks into the `parts` of one attempt. Links are followed as long as they stay in `root`.
@@ -118,9 +136,20 @@ impl<'a, F: Finder> Search<'a, F> {
         Ok(())
     }
 
-    /// Whether `candidate` has source files that belong to no package.
-    pub(super) fn has_single_files(&self, candidate: &Candidate<F::Package>) -> bool {
-        self.finder.has_single_files(&candidate.place.folder, &candidate.finds)
+    /// Whether the archive `file` was unpacked or refused already.
+    pub(super) fn has_opened(&self, file: &Path) -> bool {
+        !self.opened.is_empty() && file.canonicalize().is_ok_and(|real| self.opened.contains(&real))
+    }
+
+    /// Unpacks the archive `file`, which is not searched for submissions. Returns its folder, or
+    /// none if it cannot be read whole.
+    pub(super) fn unpack_aside(&mut self, file: &Path) -> Result<Option<PathBuf>> {
+        if self.archives >= MAX_ARCHIVES {
+            return Ok(None);
+        }
+        let (folder, done) = self.extract(&Part::new(file.to_owned()))?;
+        self.usage = done.usage;
+        Ok(done.refusal.is_none().then_some(folder))
     }
 
     /// A workspace for one more folder of this `kind`. The first is the upload's own, so that
@@ -155,6 +184,11 @@ impl<'a, F: Finder> Search<'a, F> {
     }
 
     fn unpack(&mut self, part: &Part, nesting: usize) -> Result<Option<Place>> {
+        let (folder, done) = self.extract(part)?;
+        Ok(self.admit(Place { nesting, ..Place::of(part, &folder) }, done))
+    }
+
+    fn extract(&mut self, part: &Part) -> Result<(PathBuf, Extraction)> {
         self.archives += 1;
         // The first has its own name, so that paths in messages read well.
         let name = match self.archives {
@@ -162,9 +196,7 @@ impl<'a, F: Finder> Search<'a, F> {
             number => format!("{number} {}", part.name),
         };
         let unpack = |to: &Path| Extraction::of(&part.path, to, self.usage);
-        let (folder, done) =
-            self.workspace.part(&name).fill(&workspace::stamp(&part.path), unpack)?;
-        Ok(self.admit(Place { nesting, ..Place::of(part, &folder) }, done))
+        self.workspace.part(&name).fill(&workspace::stamp(&part.path), unpack)
     }
 
     /// `place`, unless the extraction that filled it was refused.
@@ -195,10 +227,12 @@ impl<'a, F: Finder> Search<'a, F> {
                 }
                 let is_beside =
                     |part: &Part| !finds.found.iter().any(|it| part.path.starts_with(&it.path));
-                let inside = archives_in(&place, depth).into_iter();
+                let inside = archives_in(&place, depth, finds.is_work).into_iter();
                 archives.extend(inside.filter(|it| !finds.is_work || is_beside(it)));
+                self.places.push(place.clone());
                 all.push(Candidate { place, finds });
             }
+            self.opened.extend(archives.iter().filter_map(|part| part.path.canonicalize().ok()));
             let limit = match () {
                 () if archives.is_empty() => break,
                 () if nesting > MAX_NESTING => {
@@ -256,15 +290,24 @@ fn is_copy<S: Gradable>(candidate: &Candidate<S>, known: &Candidate<S>) -> bool 
             || (candidate.place.is_loose && sources(candidate).is_subset(&sources(known))))
 }
 
-/// A hash of a source file, whatever ends its lines.
+/// A hash of the content of `file`, whatever ends its lines. A link or a pipe has none.
 pub(super) fn content_hash(file: &Path) -> u64 {
-    let mut bytes = files::bytes(file, SETTINGS_CAP, Links::Refused).unwrap_or_default();
-    bytes.retain(|byte| *byte != b'\r');
-    xxh3_64(&bytes)
+    let mut hash = Xxh3Default::new();
+    let is_plain = file.symlink_metadata().is_ok_and(|metadata| metadata.is_file());
+    if let Some(Ok(open)) = is_plain.then(|| File::open(file)) {
+        let mut reader = BufReader::new(open.take(MAX_HASHED));
+        while let Ok(bytes @ [_, ..]) = reader.fill_buf() {
+            bytes.split(|byte| *byte == b'\r').for_each(|piece| hash.update(piece));
+            let length = bytes.len();
+            reader.consume(length);
+        }
+    }
+    hash.digest()
 }
 
-/// The archives in `place`; links are none.
-fn archives_in(place: &Place, depth: usize) -> Vec<Part> {
+/// The archives in `place`; links are none. If it `has_work`, one under another name is no rival.
+fn archives_in(place: &Place, depth: usize, has_work: bool) -> Vec<Part> {
+    let is_archive = if has_work { archive::has_ending } else { archive::is_archive };
     let is_inside = |it: &PathBuf| it.canonicalize().is_ok_and(|it| it.starts_with(&place.root));
     let folders = below(&place.folder, depth).into_iter().filter(is_inside);
     let entries = folders.flat_map(|folder| fs::read_dir(folder).into_iter().flatten().flatten());
@@ -273,7 +316,7 @@ fn archives_in(place: &Place, depth: usize) -> Vec<Part> {
     };
     let paths = entries.filter(is_file).map(|entry| entry.path());
     let mut paths: Vec<PathBuf> =
-        paths.filter(|path| archive::is_archive(path)).take(MAX_ARCHIVES + 1).collect();
+        paths.filter(|path| is_archive(path)).take(MAX_ARCHIVES + 1).collect();
     paths.sort();
     let part = |path| {
         let part = Part::new(path);

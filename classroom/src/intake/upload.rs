@@ -1,15 +1,18 @@
 //! One student's files and folders, and the submission in them that counts.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
 use reports::class::{HandedIn, Question};
 
-use super::choice::{Choice, contents};
+use super::choice::Choice;
 use super::extract::Extraction;
 use super::finder::{Finder, Found, NoPackage};
-use super::search::{Candidate, Search};
+use super::folders::files_below;
+use super::kind::Kind;
+use super::search::{Candidate, Place, Search};
+use super::untested::{self, Root};
 use super::workspace::Workspace;
 use crate::lateness::Late;
 use crate::review::Answers;
@@ -40,6 +43,8 @@ pub struct Part {
     pub(super) attempt: Attempt,
     /// A number that is probably higher for a later file: Canvas's id, or that of a copy.
     pub(super) rank: u64,
+    /// Whether it is the platform's own note on the attempt.
+    pub(super) is_receipt: bool,
 }
 
 /// The platform's facts about one attempt, by which a later one is greater.
@@ -92,7 +97,15 @@ pub struct Opened<S> {
 impl Part {
     pub(crate) fn new(path: PathBuf) -> Self {
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        Self { path, name, attempt: Attempt::default(), rank: 0 }
+        Self { path, name, attempt: Attempt::default(), rank: 0, is_receipt: false }
+    }
+
+    /// The files in it, or else itself.
+    pub(super) fn files(&self) -> Vec<Self> {
+        if self.path.is_dir() && !self.path.is_symlink() {
+            return files_below(&self.path).into_iter().map(Self::new).collect();
+        }
+        vec![self.clone()]
     }
 
     pub(super) fn shown(&self) -> String {
@@ -110,6 +123,27 @@ impl Upload {
     /// The upload called `name` of the one file or folder at `path`.
     pub fn named(name: PathBuf, path: PathBuf) -> Self {
         Self { parts: vec![Part::new(path)], ..Self::new(name) }
+    }
+
+    /// The parts of each attempt that could have work.
+    fn attempts(&self) -> BTreeMap<Attempt, Vec<&Part>> {
+        let mut attempts = BTreeMap::<Attempt, Vec<&Part>>::new();
+        for part in &self.parts {
+            attempts.entry(part.attempt).or_default().push(part);
+        }
+        // A receipt quotes what the student typed: code, or in place of files an address.
+        for parts in attempts.values_mut().filter(|parts| parts.len() > 1) {
+            parts.retain(|part| !part.is_receipt || Kind::of(&part.path) != Kind::Unknown);
+        }
+        // Some platforms make an attempt of each file, also of a report that follows the work.
+        let has_content = |parts: &[&Part]| {
+            let mut files = parts.iter().flat_map(|part| part.files());
+            files.any(|file| Kind::of(&file.path) != Kind::Document)
+        };
+        if attempts.len() > 1 && attempts.values().any(|parts| has_content(parts)) {
+            attempts.retain(|_, parts| has_content(parts));
+        }
+        attempts
     }
 
     /// Adds a part, which came out of the download by `extraction`.
@@ -138,14 +172,7 @@ impl<F: Finder> Opener<'_, F> {
         let mut choice = Choice { answers: self.answers, name, questions: Vec::new() };
         let mut search = Search::new(self.finder, workspace);
         search.failures.extend(upload.refusal.clone());
-        let mut attempts = BTreeMap::<Attempt, Vec<&Part>>::new();
-        for part in &upload.parts {
-            attempts.entry(part.attempt).or_default().push(part);
-        }
-        // Some platforms make an attempt of each file, also of a report that follows the work.
-        if attempts.len() > 1 && attempts.values().any(|parts| !contents(parts).is_empty()) {
-            attempts.retain(|_, parts| !contents(parts).is_empty());
-        }
+        let attempts = upload.attempts();
         let latest = attempts.keys().next_back().copied().unwrap_or_default();
         let is_accepted = |it: &Attempt| {
             self.late.zip(it.time).is_none_or(|(late, time)| late.at(time).off < 1.0)
@@ -159,12 +186,16 @@ impl<F: Finder> Opener<'_, F> {
             }
         }
         let mut notes = std::mem::take(&mut search.notes);
-        let best = match choice.among_work(&search.work, latest, &mut notes) {
-            Some(work) => Some(work),
-            None => choice.without_work(&search, !notes.is_empty()),
-        };
-        if best.as_ref().is_some_and(|it| it.place.is_loose && it.place.attempt == latest) {
-            choice.ask_about_earlier_files(&attempts);
+        // Without work, a starter as it is counts, or else the innermost complaint.
+        let best = choice.among_work(&search.work, latest, &mut notes).or_else(|| {
+            search.rest.iter().rfind(|rest| rest.finds.has_any()).or(search.rest.last()).cloned()
+        });
+        if let Some(best) = &best {
+            let roots = not_superseded(best, &search, &attempts);
+            let untested = untested::below(roots, best, &mut search)?;
+            if !untested.is_empty() || search.failures.is_empty() {
+                choice.ask_about_untested(&untested, best, upload, !notes.is_empty());
+            }
         }
         choice.ask_about_failures(&search.failures, upload);
         let attempt = best.as_ref().map_or(latest, |it| it.place.attempt);
@@ -186,4 +217,32 @@ impl<F: Finder> Opener<'_, F> {
         let ruled_out = choice.among_packages(&folder, &mut found, self.has_one_row);
         Ok(Opened { folder, found, notes, ruled_out, attempt, questions: choice.questions })
     }
+}
+
+/// All of an upload that `best` does not replace. It replaces its rivals, about which there is a
+/// question, and earlier `attempts`; but single files replace only those of the same name.
+fn not_superseded<F: Finder>(
+    best: &Candidate<F::Package>,
+    search: &Search<'_, F>,
+    attempts: &BTreeMap<Attempt, Vec<&Part>>,
+) -> Vec<Root> {
+    let Place { attempt, folder, is_loose, .. } = &best.place;
+    let is_rival = |place: &Place| {
+        place.folder != *folder && search.work.iter().any(|work| work.place.folder == place.folder)
+    };
+    let counts = |place: &&Place| !best.finds.is_work || place.attempt >= *attempt;
+    let places = search.places.iter().filter(counts).filter(|place| !is_rival(place));
+    let mut roots: Vec<Root> =
+        places.map(|place| Root { path: place.folder.clone(), name: place.name.clone() }).collect();
+    // Each attempt on Canvas is whole.
+    if *is_loose && best.finds.is_work && attempt.is_late.is_none() && attempts.len() > 1 {
+        let mut names = BTreeSet::new();
+        for (other, parts) in attempts.range(..=attempt).rev() {
+            let files: Vec<Part> = parts.iter().flat_map(|part| part.files()).collect();
+            let left = files.iter().filter(|file| other != attempt && !names.contains(&file.name));
+            roots.extend(left.map(|file| Root { path: file.path.clone(), name: file.shown() }));
+            names.extend(files.into_iter().map(|file| file.name));
+        }
+    }
+    roots
 }

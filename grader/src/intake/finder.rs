@@ -1,6 +1,6 @@
 //! Finds the submissions in a folder, in whichever language the class hands in.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use backend::interface::Find;
 use classroom::intake::finder::{self, Finds, Gradable, NoPackage};
@@ -90,12 +90,7 @@ impl finder::Finder for Finder {
             others.extend(inside.filter(|one| one.package.is_ok() && !is_untouched(one)));
         }
         if others.is_empty() {
-            return Finds {
-                found: starters,
-                is_work: false,
-                notes: Vec::new(),
-                guesses: Vec::new(),
-            };
+            return Finds { found: starters, is_work: false, notes: Vec::new() };
         }
         let note = |starter: &Found<Source>| {
             let name = starter.path.strip_prefix(folder).unwrap_or(&starter.path);
@@ -117,16 +112,24 @@ impl finder::Finder for Finder {
                 "the Go files at the top are not graded, but those in the lab's folder".into(),
             );
         }
-        let guesses = match &others[..] {
-            [Found { package: Ok(Source::Package(it)), .. }] if is_work => strays::of(it, folder),
-            _ => Vec::new(),
-        };
-        Finds { found: others, is_work, notes, guesses }
+        Finds { found: others, is_work, notes }
     }
 
-    fn has_single_files(&self, folder: &Path, finds: &Finds<Source>) -> bool {
-        let found = self.single_files(folder, finds);
-        found.is_some_and(|(folder, starters)| !rust_files(folder, &starters).files.is_empty())
+    fn tested(&self, source: &Source) -> Vec<PathBuf> {
+        strays::tested(source)
+    }
+
+    fn is_auxiliary(&self, file: &Path, top: &Path) -> bool {
+        strays::is_auxiliary(file, top)
+    }
+
+    fn is_given(&self, file: &Path, top: &Path) -> bool {
+        let above = file.ancestors().skip(1).take_while(|up| up.starts_with(top));
+        let found = above.flat_map(|up| self.any(up, top, 1));
+        let mut starters =
+            found.filter_map(|one| one.package.ok()).filter(|one| self.starters.is_untouched(one));
+        self.starters.has_copy(file)
+            || starters.any(|starter| strays::tested(&starter).iter().any(|own| own == file))
     }
 
     fn laid_over_starter(
@@ -137,12 +140,11 @@ impl finder::Finder for Finder {
     ) -> classroom::Result<Option<Finds<Source>>> {
         let Some((folder, starters)) = self.single_files(folder, finds) else { return Ok(None) };
         let written = rust_files(folder, &starters);
-        let laid = self.starters.lay_over(folder, written, workspace)?;
-        Ok(laid.map(|Laid { folder, note, guesses }| Finds {
+        let laid = self.starters.lay_over(folder, &written, workspace)?;
+        Ok(laid.map(|Laid { folder, note }| Finds {
             found: self.any(&folder, &folder, 1),
             is_work: true,
             notes: vec![note],
-            guesses,
         }))
     }
 }

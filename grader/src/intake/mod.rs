@@ -5,7 +5,7 @@
 //! | --- | --- |
 //! | [`finder`] | the submissions in a folder |
 //! | [`starter`] | starter packages, and single files laid over them |
-//! | `strays` | work beside a package or inside it |
+//! | `strays` | the files that are tested, and those that are no solution |
 //! | `named` | the one submission that `-S` names |
 
 pub(crate) mod finder;

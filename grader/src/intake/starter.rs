@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use classroom::intake::folders::files_below;
 use classroom::intake::without_copy_number;
 use classroom::intake::workspace::Workspace;
 use protocol::harmless;
@@ -24,9 +25,6 @@ use crate::scaffold::draft::Draft;
 
 const LIBRARY: &str = "src/lib.rs";
 
-/// Files and folders of a package that are no part of its library.
-const NO_MODULES: [&str; 6] = ["tests", "benches", "examples", "main.rs", "build.rs", "suites.rs"];
-
 /// Limits for single files, each of at most [`SETTINGS_CAP`] bytes.
 const MAX_FILES: usize = 200;
 const MAX_DEPTH: usize = 40;
@@ -39,20 +37,11 @@ static MODULE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(declaration).expect("a valid pattern")
 });
 
-/// The single Rust files of a student.
-pub(super) struct Written {
-    pub(super) files: Files,
-    /// The paths that several files with different texts have, but for the number of a copy.
-    doubled: BTreeSet<PathBuf>,
-}
-
 /// A package that was made of single files and a starter.
 pub(super) struct Laid {
     pub(super) folder: PathBuf,
     /// A sentence about it.
     pub(super) note: String,
-    /// A clause for each choice that was a guess.
-    pub(super) guesses: Vec<String>,
 }
 
 /// The starters of a class.
@@ -60,6 +49,8 @@ pub(super) struct Laid {
 pub(crate) struct Starters {
     /// The course's own, with the path of its library.
     course: Option<(Files, PathBuf)>,
+    /// All files in its folder.
+    given: Vec<PathBuf>,
 }
 
 impl Starters {
@@ -73,7 +64,21 @@ impl Starters {
         })?;
         let mut files: Files = sources.files.into_iter().collect();
         files.extend(sources.rustfmt.map(|text| ("rustfmt.toml".into(), text)));
-        Ok(Self { course: Some((files, sources.manifest.library)) })
+        Ok(Self { course: Some((files, sources.manifest.library)), given: files_below(folder) })
+    }
+
+    /// Whether `file` has the content of a file that a starter comes with.
+    pub(super) fn has_copy(&self, file: &Path) -> bool {
+        let read = |file: &Path| files::bytes(file, SETTINGS_CAP, Links::Refused).ok();
+        let Some(bytes) = read(file) else { return false };
+        let is_same = |other: &[u8]| {
+            let is_kept = |byte: &&u8| **byte != b'\r';
+            other.iter().filter(is_kept).eq(bytes.iter().filter(is_kept))
+        };
+        let libraries = language::all().iter().flat_map(|language| language.library);
+        let ours = Labs::all().each().flat_map(Lab::starter_files).map(|(_, text)| text);
+        ours.chain(libraries.map(|(_, text)| *text)).any(|text| is_same(text.as_bytes()))
+            || self.given.iter().filter_map(|other| read(other)).any(|other| is_same(&other))
     }
 
     /// Whether `source` is a starter in which no source file was changed.
@@ -139,7 +144,7 @@ impl Starters {
     pub(super) fn lay_over(
         &self,
         folder: &Path,
-        Written { files: written, doubled }: Written,
+        written: &Files,
         workspace: &Workspace,
     ) -> classroom::Result<Option<Laid>> {
         if written.is_empty() {
@@ -148,7 +153,7 @@ impl Starters {
         let (starter, library, whose) = if let Some((files, library)) = &self.course {
             (files.clone(), library.clone(), "the course's starter".into())
         } else {
-            let labs = likeliest(&written);
+            let labs = likeliest(written);
             let whose = format!("the starter of `grader new {}`", labs.name());
             (ours(labs, &format!("my-{}", labs.name())), LIBRARY.into(), whose)
         };
@@ -162,19 +167,6 @@ impl Starters {
         let Overlay { left, package, .. } = overlay;
         let used = written.keys().filter(|file| !left.contains_key(*file));
         let Some(used) = listed(used) else { return Ok(None) };
-        let mut guesses = Vec::new();
-        // A file without a place may be a module under another name.
-        let has_given =
-            package.iter().any(|(file, text)| is_rust(file) && starter.get(file) == Some(text));
-        let is_module =
-            |file: &&PathBuf| !file.iter().any(|part| NO_MODULES.iter().any(|it| part == *it));
-        if let Some(files) = listed(left.keys().filter(is_module)).filter(|_| has_given) {
-            guesses.push(format!("Parts of the starter are graded, while no module is in {files}"));
-        }
-        if let Some(files) = listed(doubled.iter().filter(|file| !left.contains_key(*file))) {
-            guesses
-                .push(format!("Of the copies of {files}, that with the highest number is graded"));
-        }
         let unused = listed(left.keys()).map(|files| format!("; no module is in {files}"));
         let stamp = xxh3_64(format!("{package:?}").as_bytes()).to_string();
         let (folder, ()) = workspace.part("package").fill(&stamp, |to| {
@@ -184,7 +176,7 @@ impl Starters {
             })
         })?;
         let note = format!("laid over {whose}: {used}{}", unused.unwrap_or_default());
-        Ok(Some(Laid { folder, note, guesses }))
+        Ok(Some(Laid { folder, note }))
     }
 }
 
@@ -268,7 +260,7 @@ fn likeliest(written: &Files) -> Labs {
 
 /// The Rust files in `folder` that are no sources of the `starters` there; of `raft.rs` and
 /// `raft (1).rs`, the later one.
-pub(super) fn rust_files(folder: &Path, starters: &[&Path]) -> Written {
+pub(super) fn rust_files(folder: &Path, starters: &[&Path]) -> Files {
     let is_given = |file: &Path| {
         let is_in =
             |starter: &&Path| ["src", "tests"].iter().any(|it| file.starts_with(starter.join(it)));
@@ -290,13 +282,7 @@ pub(super) fn rust_files(folder: &Path, starters: &[&Path]) -> Written {
     };
     let paths = entries.map(|entry| entry.path()).filter(|path| is_rust(path) && !is_given(path));
     let all: BTreeSet<_> = paths.take(MAX_FILES).filter_map(read).collect();
-    let (mut files, mut doubled) = (Files::new(), BTreeSet::new());
-    for (_, file, text) in all {
-        if files.insert(file.clone(), text.clone()).is_some_and(|other| other != text) {
-            doubled.insert(file);
-        }
-    }
-    Written { files, doubled }
+    all.into_iter().map(|(_, file, text)| (file, text)).collect()
 }
 
 fn listed<'a>(files: impl Iterator<Item = &'a PathBuf>) -> Option<String> {

@@ -1,43 +1,78 @@
-//! Finds work that lies beside a Rust package or inside it, and would be passed over.
+//! Says which source files of an upload are tested, and which others are nobody's solution.
 
 use std::path::{Path, PathBuf};
 
-use classroom::intake::folders::{below, files_below};
-use classroom::names;
+use classroom::intake::folders::files_below;
 
 use crate::build::manifest::Manifest;
+use crate::build::sources::Sources;
 use crate::files::{self, Links, SETTINGS_CAP};
-use crate::package::Package;
+use crate::package;
+use crate::plan::submission::Source;
 use crate::plan::toolkit;
 
-/// Folders in each other in which another package is looked for.
-const DEPTH: usize = 4;
+/// Files and folders with tests, tools and the code of others.
+const AUXILIARY: [&str; 9] = [
+    "tests",
+    "benches",
+    "examples",
+    "bin",
+    "main.rs",
+    "build.rs",
+    "suites.rs",
+    "testdata",
+    "vendor",
+];
 
-/// A clause for each other version of the sources of `package`, which was found in `folder`: a file
-/// beside it that is called like one of its own, or a package of the same name inside it.
-pub(super) fn of(package: &Package, folder: &Path) -> Vec<String> {
-    let folder = folder.canonicalize().unwrap_or_default();
-    let text = |file: &Path| files::text(file, SETTINGS_CAP, Links::Refused).unwrap_or_default();
-    let own = files_below(&package.path.join("src"));
-    let differs = |file: &PathBuf| {
-        let mut namesakes = own.iter().filter(|it| it.file_name() == file.file_name()).peekable();
-        namesakes.peek().is_some() && namesakes.all(|it| !text(it).lines().eq(text(file).lines()))
+/// The files of `source` that its tests run, canonical.
+pub(super) fn tested(source: &Source) -> Vec<PathBuf> {
+    match source {
+        Source::Package(package) => modules(&package.path),
+        Source::Go(package) => {
+            let labs = package.labs.iter().chain(package.labs.is_empty().then_some(package));
+            let mut files: Vec<PathBuf> = labs.flat_map(|lab| files_below(&lab.folder)).collect();
+            let is_lab = |folder: &Path| {
+                folder == package.folder || package.labs.iter().any(|lab| lab.folder == folder)
+            };
+            files
+                .retain(|file| go_labs::plan::is_source(file) && file.parent().is_some_and(is_lab));
+            files
+        }
+        Source::Command(_) | Source::Harness(_) => files_below(source.path()),
+    }
+}
+
+/// The library of the package in `folder`, and the sources that one of its files names.
+fn modules(folder: &Path) -> Vec<PathBuf> {
+    let Ok(Sources { manifest, files, .. }) = Sources::read(folder) else {
+        return files_below(&folder.join("src"));
     };
-    let is_stray = |file: &PathBuf| {
-        let mut above = file.ancestors().take_while(|up| up.starts_with(&folder));
-        !above.any(|up| up.join(Manifest::FILE).exists())
+    let is_named = |file: &Path| {
+        let module = if file.ends_with("mod.rs") { file.parent() } else { Some(file) };
+        let module = module.and_then(Path::file_stem).unwrap_or_default().display();
+        let (declared, quoted) = (format!("mod {module};"), format!("{module}.rs\""));
+        files.iter().any(|(_, text)| text.contains(&declared) || text.contains(&quoted))
     };
-    let is_twin = |inner: &PathBuf| {
-        let is_ours = inner.ancestors().take_while(|up| *up != package.path).any(toolkit::is_copy);
-        let other = (!is_ours && !inner.is_symlink()).then(|| Package::read(inner).ok()).flatten();
-        other.is_some_and(|other| other.name == package.name && other.path != package.path)
-            && files_below(&inner.join("src")).iter().any(differs)
+    let paths = files.iter().map(|(file, _)| file);
+    let paths = paths.filter(|file| **file == manifest.library || is_named(file));
+    paths.map(|file| folder.join(file)).collect()
+}
+
+/// Whether `file` in the folder `top` is a test or a tool, or belongs to a crate that is no
+/// submission.
+pub(super) fn is_auxiliary(file: &Path, top: &Path) -> bool {
+    let inside = file.strip_prefix(top).ok().filter(|_| file != top);
+    let inside = inside.or(file.file_name().map(Path::new)).unwrap_or(file);
+    let is_other_crate = |folder: &Path| {
+        let manifest = files::text(&folder.join(Manifest::FILE), SETTINGS_CAP, Links::Refused);
+        // The package of a course's lab has copies of the lab's two crates.
+        let is_of_lab = folder.ends_with("api") || folder.ends_with("suite");
+        manifest.is_ok_and(|text| text.contains("[package]"))
+            && file.starts_with(folder.join("src"))
+            && (is_of_lab || !package::may_be_submission(folder))
     };
-    let beside = if folder == package.path { Vec::new() } else { files_below(&folder) };
-    let strays = beside.into_iter().filter(is_stray).filter(differs).take(1);
-    let clause = |path: PathBuf| {
-        let name = names::of_path(path.strip_prefix(&folder).unwrap_or(&path));
-        format!("`{name}` is another version of the package's sources, and is not graded")
-    };
-    strays.chain(below(&package.path, DEPTH).into_iter().find(is_twin)).map(clause).collect()
+    let mut above = file.ancestors().skip(1).take_while(|up| up.starts_with(top));
+    inside.iter().any(|part| AUXILIARY.iter().any(|name| part == *name))
+        || inside.to_string_lossy().ends_with("_test.go")
+        || above.any(|up| toolkit::is_copy(up) || is_other_crate(up))
 }

@@ -36,7 +36,7 @@ fn gradescope_names_partners_times_and_attempts() {
         overview(&dir, "class class.zip --list roster.csv", 124),
         str![[r#"
 warning: not used in class.zip: submission_2 (an earlier attempt)
-warning: handed in but not in roster.csv, and graded all the same: cy@example.edu (cy Lee), dee@example.edu (dee Lee)
+warning: handed in but not in roster.csv, and graded all the same: cy@example.edu (cy Lee), dee@example.edu (dee Lee); if they enrolled later, download the list again
 class.zip: a download from Gradescope, with 3 uploads
 roster.csv: 3 students, matched by `Email`; only copied to the summary: `Role`
 due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says
@@ -131,7 +131,7 @@ class: 5 archives; 7 folders
         str![[r#"
 ann||4.0|
 bob||4.0?|of all that was handed in, `lab3a-handin.tar.gz` counts
-cy||3.0?|laid over the course's starter: way.rs; no module is in notes.rs
+cy||3.0|laid over the course's starter: way.rs; no module is in notes.rs
 dee||0.0?|of all that was handed in, `dee` counts
 eve||0.0?|`eve.rar` is no zip or tar.gz file; hand in one of those
 fay||4.0|the untouched starter in `./handout` is not graded
@@ -165,7 +165,7 @@ fn students_pages_have_name_and_points_and_no_path_of_this_machine() {
     ]);
     put(&dir, &[file("class.zip", download), file("grader.toml", LATE)]);
     dir.write("list.csv", "ID,Name\n501,Ann <i>Lée\n502,Bob Oh\n503,Cy Wu\n504,Dee\n");
-    said(&dir, "class class.zip --list list.csv --html", 0);
+    said(&dir, "class class.zip --list list.csv --html --answer all=accept", 0);
     let page = |id: u32| read(&dir.path(&format!("class-grades/reports/{id}/student.html")));
     assert!(page(501).contains("<h1>Ann &lt;i&gt;Lée (501)</h1>"));
     assert!(page(501).contains("</span> 2.7 of 4 points; 1 of 2 tests passed"));

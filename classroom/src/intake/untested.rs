@@ -1,0 +1,119 @@
+//! Finds all in an upload that could be work and is not tested.
+//!
+//! Beside a student's work, that is a source file in the same language, also in an archive, unless
+//! it is a copy of a tested file or was given to the student. Without any submission, it is all but
+//! documents.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use super::finder::Finder;
+use super::folders::files_below;
+use super::kind::{Kind, Language};
+use super::search::{Candidate, Search, content_hash};
+use crate::{Result, names};
+
+/// A file that could be work.
+#[derive(Debug)]
+pub(super) struct Untested {
+    /// Its path in the upload.
+    pub(super) name: String,
+    pub(super) hash: u64,
+    pub(super) is_source: bool,
+}
+
+/// A file or a folder to look through, and its name in messages.
+#[derive(Debug)]
+pub(super) struct Root {
+    pub(super) path: PathBuf,
+    pub(super) name: String,
+}
+
+/// The source files that are tested.
+struct Tested {
+    files: BTreeSet<PathBuf>,
+    /// Whether they are the student's own, and no untouched starter.
+    is_work: bool,
+}
+
+impl Tested {
+    /// Whether a file in `language` could stand in for one of them. A script that plots a log could
+    /// not, and neither could the other packages that come with a lab in Go.
+    fn is_akin(&self, language: &Language) -> bool {
+        let main = Language::Go("main".to_owned());
+        self.files.iter().any(|file| match Kind::of(file) {
+            Kind::Source(own @ Language::Go(_)) => own == *language && own != main,
+            Kind::Source(own) => own == *language || !self.is_work,
+            _ => false,
+        })
+    }
+}
+
+/// The files below `roots` that could be work and are no part of `best`, source files first.
+pub(super) fn below<F: Finder>(
+    mut roots: Vec<Root>,
+    best: &Candidate<F::Package>,
+    search: &mut Search<'_, F>,
+) -> Result<Vec<Untested>> {
+    let finder = search.finder;
+    let packages = best.finds.found.iter().filter_map(|one| one.package.as_ref().ok());
+    let files = packages.flat_map(|package| finder.tested(package)).collect();
+    let tested = Tested { files, is_work: best.finds.is_work };
+    let has_package = best.finds.has_any();
+    // Each language is judged once: a lab in Go comes with a hundred files.
+    let mut akin: Vec<(Language, bool)> = Vec::new();
+    let mut is_akin = |language: &Language| {
+        let known = akin.iter().find(|(other, _)| other == language).map(|(_, is)| *is);
+        known.unwrap_or_else(|| {
+            akin.push((language.clone(), tested.is_akin(language)));
+            akin[akin.len() - 1].1
+        })
+    };
+    let mut all = Vec::new();
+    while let Some(root) = roots.pop() {
+        let (top, files) = listing(&root.path, has_package);
+        for file in files.into_iter().filter(|file| !tested.files.contains(file)) {
+            let kind = Kind::of(&file);
+            let is_no_work = match &kind {
+                Kind::Document => true,
+                Kind::Archive => search.has_opened(&file),
+                Kind::Source(language) => {
+                    has_package && (finder.is_auxiliary(&file, &top) || !is_akin(language))
+                }
+                Kind::Unknown => has_package || search.has_opened(&file),
+            };
+            if is_no_work || finder.is_given(&file, &top) {
+                continue;
+            }
+            let name = match file.strip_prefix(&top) {
+                Ok(_) if file == top => root.name.clone(),
+                inside => names::of_path(inside.unwrap_or(&file)),
+            };
+            if kind == Kind::Archive
+                && let Some(path) = search.unpack_aside(&file)?
+            {
+                roots.push(Root { path, name });
+                continue;
+            }
+            let is_source = matches!(kind, Kind::Source(_));
+            all.push(Untested { name, hash: content_hash(&file), is_source });
+        }
+    }
+    if !all.is_empty() {
+        let copies: BTreeSet<u64> = tested.files.iter().map(|file| content_hash(file)).collect();
+        all.retain(|file| !copies.contains(&file.hash));
+    }
+    all.sort_by_key(|file| (!file.is_source, file.name.clone()));
+    Ok(all)
+}
+
+/// The real path of `root`, and the files in it. A link is followed only to a package: any other
+/// may lead out of the class.
+fn listing(root: &Path, has_package: bool) -> (PathBuf, Vec<PathBuf>) {
+    if !root.is_dir() || (root.is_symlink() && !has_package) {
+        return (root.to_owned(), vec![root.to_owned()]);
+    }
+    let top = root.canonicalize().unwrap_or_else(|_| root.to_owned());
+    let files = files_below(&top);
+    (top, files)
+}
