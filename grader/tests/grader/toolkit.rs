@@ -2,7 +2,9 @@
 //! that a submission gives itself says how its runs end.
 
 use std::fs;
-use std::path::Path;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::path::{Path, PathBuf};
+use std::process;
 
 use snapbox::cmd::Command;
 
@@ -131,8 +133,41 @@ pub(crate) fn dir_with_toolkit() -> TestDir {
     dir_with_suites("s")
 }
 
-/// A folder with a toolkit that has these suites.
+/// A folder with a toolkit that has these suites, and that cargo has built.
 pub(crate) fn dir_with_suites(suites: &str) -> TestDir {
+    let (dir, built) = (TestDir::new(), built_toolkit(suites));
+    copy(&[built.join("toolkit"), built.join("target")], &dir.path(""));
+    dir
+}
+
+/// Returns a folder with that toolkit and what cargo builds of it, which all tests share.
+fn built_toolkit(suites: &str) -> PathBuf {
+    let mut hash = DefaultHasher::new();
+    (include_str!("toolkit.rs"), protocol::PROTOCOL, suites).hash(&mut hash);
+    let shared = Path::new(env!("CARGO_TARGET_TMPDIR"));
+    let built = shared.join(format!("small-toolkit-{:x}", hash.finish()));
+    // A file, because nextest gives each test a process.
+    let lock = fs::File::create(built.with_extension("lock")).expect("a file");
+    lock.lock().expect("locked");
+    if !built.exists() {
+        let dir = dir_with_unbuilt_toolkit(suites);
+        grader(&dir, "list --reference").assert().success();
+        fs::remove_dir_all(dir.path("target/grader")).expect("removed");
+        let stage = tempfile::tempdir_in(shared).expect("a folder");
+        copy(&[dir.path("toolkit"), dir.path("target")], stage.path());
+        fs::rename(stage.keep(), &built).expect("moved");
+    }
+    built
+}
+
+/// Copies `folders` with the times of their files, by which cargo knows that they are built.
+fn copy(folders: &[PathBuf], into: &Path) {
+    let copied = process::Command::new("cp").arg("-a").args(folders).arg(into).status();
+    assert!(copied.expect("cp").success());
+}
+
+/// Like [`dir_with_suites`], before the toolkit's first build.
+pub(crate) fn dir_with_unbuilt_toolkit(suites: &str) -> TestDir {
     let dir = TestDir::new();
     let toolkit = dir.path("toolkit");
     let members = "[workspace]\nresolver = '3'\n\
