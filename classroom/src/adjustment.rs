@@ -1,15 +1,16 @@
 //! From the points that tests give to those that count: less for late work, others by hand.
 
+mod questions;
+
 use std::collections::BTreeMap;
 
 use jiff::{Timestamp, Zoned};
 use protocol::cut;
-use reports::class::{HandedIn, Question, Topic};
+use reports::class::HandedIn;
 
 use crate::entry::{Entry, Graded};
 use crate::exceptions::{self, Exception};
 use crate::lateness::{self, Evidence, Late, Lateness};
-use crate::review::{Answers, doubt};
 use crate::table::column::{self, Column};
 use crate::time::{self, Calendar, Meaning};
 use crate::worksheet::Remarks;
@@ -146,106 +147,32 @@ impl Rules {
     }
 
     fn lateness(&self, id: &str, handed_in: &HandedIn, exception: &Exception) -> Lateness {
+        lateness::judge(self.late.as_ref(), self.evidence(id, handed_in, exception))
+    }
+
+    /// The exceptions' times come before the list's, and those before the platform's.
+    fn evidence<'a>(
+        &'a self,
+        id: &str,
+        handed_in: &HandedIn,
+        exception: &'a Exception,
+    ) -> Evidence<'a> {
         let listed = self.listed.get(id).and_then(|(_, due)| due.as_ref());
-        let evidence = Evidence {
+        Evidence {
             time: self.submitted(id).or(handed_in.time),
             is_marked_late: handed_in.is_late,
             due: exception.due.as_ref().or(listed),
-        };
-        lateness::judge(self.late.as_ref(), evidence)
+        }
     }
 
     /// Whether the course has set the points of the submission `id` by hand.
     pub fn is_decided(&self, id: &str) -> bool {
-        self.exceptions.get(id).is_some_and(|exception| exception.points.is_some())
+        self.decided(id).is_some()
     }
 
-    /// Adds the questions about times and the platform's remarks to `entries`.
-    pub fn ask<S>(&self, entries: &mut [Entry<S>], answers: &Answers) {
-        let has_time = |entry: &&Entry<S>| {
-            let is_listed = self.listed.get(&entry.id).is_some_and(|(time, _)| time.is_some());
-            is_listed || entry.handed_in.time.is_some()
-        };
-        // Where few have a time, the course lists only those who were late.
-        let handed_in = || entries.iter().filter(|entry| entry.package.is_ok());
-        let are_timed = handed_in().filter(has_time).count() * 2 > handed_in().count();
-        for entry in entries {
-            // The choice among attempts did not know of an extension that saves the latest.
-            if self.extension(&entry.id).is_some()
-                && self.adjustment(&entry.id, &entry.handed_in).off < 1.0
-            {
-                entry.questions.retain(|question| question.topic != Topic::Time);
-            }
-            for question in self.doubts(entry, are_timed) {
-                answers.settle(question, &mut entry.questions);
-            }
-        }
-    }
-
-    /// The due time of the submission `id`, where it is later than that of the class.
-    fn extension(&self, id: &str) -> Option<&Zoned> {
-        let own = self.exceptions.get(id).and_then(|exception| exception.due.as_ref());
-        let due = own.or_else(|| self.listed.get(id)?.1.as_ref())?;
-        (*due > self.late.as_ref()?.due).then_some(due)
-    }
-
-    fn doubts<S>(&self, entry: &Entry<S>, are_timed: bool) -> Vec<Question> {
-        let mut all = Vec::new();
-        let mut ask = |topic, text: &str, if_accepted| {
-            all.push(doubt(topic, &[&entry.id, text], text, if_accepted));
-        };
-        let remarks = Remarks::of(&entry.columns);
-        if entry.package.is_err() {
-            if remarks.is_some_and(|it| it.is_submitted) && entry.handed_in.platform.is_none() {
-                let text = "The worksheet says that work was submitted, and the download has none: \
-                            can you download it again?";
-                ask(Topic::Upload, text, "nothing was handed in");
-            }
-            if let Some(due) =
-                self.extension(&entry.id).filter(|it| it.timestamp() > Timestamp::now())
-            {
-                let text =
-                    format!("Its extension runs until {}: can the grade wait?", time::shown(due));
-                ask(Topic::Time, &text, "no, nothing was handed in");
-            }
-            return all;
-        }
-        let exception = self.exceptions.get(&entry.id).cloned().unwrap_or_default();
-        let Lateness { days, off, why } = self.lateness(&entry.id, &entry.handed_in, &exception);
-        if self.late.is_some() && days.is_none() && are_timed {
-            let text = "Others have a time, but nothing says when this was handed in: was it on \
-                        time? If not, give `submitted` in the exceptions.";
-            ask(Topic::Time, text, "it was on time");
-        }
-        let Some(remarks) = remarks else { return all };
-        if remarks.is_draft {
-            let text = "Moodle has it as a draft that was not submitted: does it count? If not, \
-                        give `points` in the exceptions.";
-            ask(Topic::Upload, text, "it counts");
-        }
-        if exception.due.is_some() || exception.submitted.is_some() {
-            return all;
-        }
-        if !remarks.unknown.is_empty() {
-            let text = format!(
-                "Moodle's remark `{}` is not understood: does it change anything? An extension \
-                 can be given as `due` in the exceptions.",
-                remarks.unknown.join(" - ")
-            );
-            ask(Topic::Time, &text, "it changes nothing");
-        } else if off > 0.0 && remarks.is_submitted && !remarks.is_late {
-            let text = format!(
-                "Moodle does not call it late, but it counts as {}: are `due` and `time-zone` \
-                 right?",
-                why.unwrap_or_default()
-            );
-            ask(Topic::Time, &text, "the penalty stands");
-        } else if days == Some(0) && remarks.is_late {
-            let text =
-                "Moodle calls it late, but it counts as on time: are `due` and `time-zone` right?";
-            ask(Topic::Time, text, "it was on time");
-        }
-        all
+    /// The points that the course has set by hand for the submission `id`.
+    pub(crate) fn decided(&self, id: &str) -> Option<f64> {
+        self.exceptions.get(id)?.points
     }
 
     /// Refuses rules for late work where nothing says when any was handed in, and the loss of a

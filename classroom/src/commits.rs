@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use reports::class::{HandedIn, Question, Topic};
+use reports::score::Scheme;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::adjustment::Rules;
@@ -19,7 +20,7 @@ use crate::{Error, Result, names, parallel};
 
 /// Commits that are tried for one student: the least late of them, and the last.
 const MAX_TRIED: usize = 11;
-/// Other branches that are looked at, the newest first.
+/// Other branches and tags that are looked at, the newest first.
 const MAX_BRANCHES: usize = 10;
 
 /// The answer by which a repository's files count as they lie.
@@ -28,8 +29,8 @@ const FILES: &str = "files";
 const WRITTEN: &str = "written";
 
 /// Replaces each of `entries` that lies in a repository by its commits. Where nothing is due, or
-/// the course says when it was handed in, its files count as they lie. `scheme` is a text that
-/// changes with the points of tests, which may make another commit the best.
+/// the course says when it was handed in, its files count as they lie. `scheme` is the `Debug`
+/// text of the course's points, for [`Entry::former_digests`].
 pub fn choose<F: Finder>(
     entries: &mut [Entry<F::Package>],
     intake: &Intake<F>,
@@ -45,7 +46,7 @@ pub fn choose<F: Finder>(
             Ok((mut history, repository)) => {
                 if is_timed {
                     ask_about_rebase(&mut entry, &mut history, rules, &intake.answers);
-                    keep_penalty(&mut entry, &mut history, graded);
+                    keep_penalty(&mut entry, &mut history, graded, rules, &intake.answers);
                 }
                 let places = (folder.as_path(), inside.as_path());
                 Chooser { intake, rules, repository, history, places, is_timed }
@@ -107,17 +108,34 @@ fn source_lines(folder: &Path) -> BTreeSet<String> {
     texts.flat_map(|text| text.lines().map(|it| it.trim().to_owned()).collect::<Vec<_>>()).collect()
 }
 
-/// A student who replaces a late commit by one with an earlier time keeps the penalty.
-fn keep_penalty<S>(entry: &mut Entry<S>, history: &mut History, graded: &dyn Graded) {
+/// A student who replaces a late commit by one with an earlier time keeps the penalty, unless the
+/// instructor lifts it.
+fn keep_penalty<S>(
+    entry: &mut Entry<S>,
+    history: &mut History,
+    graded: &dyn Graded,
+    rules: &Rules,
+    answers: &Answers,
+) {
     let Some(row) = graded.row(&entry.id) else { return };
-    let HandedIn { commit: Some(graded), time, not_before, .. } = &row.handed_in else { return };
+    let HandedIn { commit: Some(graded), time, not_before, branch, .. } = &row.handed_in else {
+        return;
+    };
     let Some(head) = history.head else { return };
-    let mut own = history.commits.iter().zip(history.ancestors(head)).filter(|it| it.1);
-    let is_gone = row.days_late > Some(0) && own.all(|(commit, _)| commit.id != *graded);
-    // A late commit of another branch was graded because the instructor chose that branch.
-    let is_elsewhere = history.commits.iter().any(|commit| commit.id == *graded)
-        && row.handed_in.notes.iter().any(|note| note.starts_with(OF_BRANCH));
-    if let Some(floor) = not_before.or(time.filter(|_| is_gone && !is_elsewhere)) {
+    let is_own = history.ancestors(head);
+    // A commit of another branch was graded because the instructor chose that branch.
+    let mut kept = history.commits.iter().zip(is_own).filter(|(_, own)| *own || branch.is_some());
+    let is_gone = kept.all(|(commit, _)| commit.id != *graded);
+    let Some(floor) = not_before.or(time.filter(|_| is_gone)) else { return };
+    let handed_in = HandedIn { time: Some(floor), ..HandedIn::default() };
+    if rules.adjustment(&entry.id, &handed_in).days_late == Some(0) {
+        return;
+    }
+    let text = "Its history was rewritten after a late commit was graded: which time counts?";
+    let facts = [&*entry.id, &floor.to_string(), text];
+    let mut asked = doubt(Topic::Commit, &facts, text, "that of the late commit, or a later one");
+    asked.answers.insert(0, answer(WRITTEN, "those that the commits have now"));
+    if answers.settle(asked, &mut entry.questions).as_deref() != Some(WRITTEN) {
         for commit in &mut history.commits {
             commit.time = commit.time.max(floor);
         }
@@ -126,9 +144,6 @@ fn keep_penalty<S>(entry: &mut Entry<S>, history: &mut History, graded: &dyn Gra
         entry.handed_in.notes.push(note.to_owned());
     }
 }
-
-/// The beginning of the note on a branch that the instructor chose.
-const OF_BRANCH: &str = "of the branch ";
 
 /// The choice within one repository.
 struct Chooser<'a, F> {
@@ -151,7 +166,8 @@ impl<F: Finder> Chooser<'_, F> {
                     .notes
                     .push("its repository has no commit that can be read".to_owned());
                 let text = "Its repository has no commit that can be read: can you clone it again?";
-                self.ask(&mut entry, "", text, "its files count, as on time");
+                let files = entry.work().map(|(_, digest)| digest.to_owned()).unwrap_or_default();
+                self.ask(&mut entry, &files, text, "its files count, as on time");
             }
             return Ok(entry);
         };
@@ -159,7 +175,8 @@ impl<F: Finder> Chooser<'_, F> {
         let mut versions =
             if self.is_timed { self.versions(&mut entry, head)? } else { Vec::new() };
         if let Some((name, tip)) = self.other_branch(&mut entry, head, &versions)? {
-            entry.handed_in.notes.push(format!("{OF_BRANCH}{name}"));
+            entry.handed_in.notes.push(format!("of the branch {name}"));
+            entry.handed_in.branch = Some(name.to_owned());
             versions = self.versions(&mut entry, tip)?;
         }
         if versions.is_empty() {
@@ -173,13 +190,17 @@ impl<F: Finder> Chooser<'_, F> {
         }
         let mut first = versions.remove(0);
         if !versions.is_empty() {
-            // Other costs or points may make another commit the best, so they are graded again.
-            let terms = |it: &Entry<F::Package>| {
-                let off = self.rules.adjustment(&it.id, &it.handed_in).off;
-                (it.digest.clone(), it.handed_in.commit.clone(), off)
+            let hash = |text: String| format!("{:016x}", xxh3_64(text.as_bytes()));
+            let terms = |version: &Entry<F::Package>| {
+                let off = self.rules.adjustment(&version.id, &version.handed_in).off;
+                (version.digest.clone(), version.handed_in.commit.clone(), off)
             };
             let all: Vec<_> = [&first].into_iter().chain(&versions).map(terms).collect();
-            first.digest = format!("{:016x}", xxh3_64(format!("{all:?} {scheme}").as_bytes()));
+            let schemes = [scheme, &format!("{:?}", Scheme::default())];
+            first.former_digests = schemes.map(|scheme| hash(format!("{all:?} {scheme}"))).into();
+            let sources =
+                all.into_iter().map(|(digest, commit, _)| digest + &commit.unwrap_or_default());
+            first.digest = hash(sources.collect());
         }
         Ok(Entry { later: versions, questions, ..first })
     }
@@ -301,7 +322,7 @@ impl<F: Finder> Chooser<'_, F> {
         prefers
     }
 
-    /// Asks about branches with work that `head` lacks, of which `versions` are graded. Returns the
+    /// Asks about references with work that `head` lacks, whose `versions` are graded. Returns the
     /// name and the end of the branch that the instructor chose.
     fn other_branch(
         &self,
@@ -315,13 +336,19 @@ impl<F: Finder> Chooser<'_, F> {
         let graded_commit =
             commits.iter().find(|it| Some(&it.id) == graded.handed_in.commit.as_ref());
         let graded_commit = graded_commit.unwrap_or(&commits[head]);
-        let mut others = Vec::new();
-        for (name, tip) in branches.iter().filter(|it| !is_merged[it.1]).take(MAX_BRANCHES) {
+        // Rivals are later or have more work. The untested ones only have some that is their own.
+        let (mut rivals, mut untested) = (Vec::new(), Vec::new());
+        for (count, (name, tip)) in branches.iter().filter(|it| !is_merged[it.1]).enumerate() {
+            let branch = (name.as_str(), *tip);
             let is_own = self.history.ancestors(*tip);
             let best = self.candidates(&entry.id, *tip).into_iter().find(|at| !is_merged[*at]);
             // Whoever checks out an earlier commit by its id has chosen already.
             let Some(best) = best.filter(|_| !(*is_detached && is_own[head])) else { continue };
-            let Ok(version) = self.version(entry, &commits[best])? else { continue };
+            let version = (count < MAX_BRANCHES).then(|| self.version(entry, &commits[best]));
+            let Some(Ok(version)) = version.transpose()? else {
+                untested.push(branch);
+                continue;
+            };
             let fork = (0..commits.len()).find(|at| is_own[*at] && is_merged[*at]);
             let fork =
                 fork.map(|at| self.version(entry, &commits[at])).transpose()?.and_then(Result::ok);
@@ -331,6 +358,9 @@ impl<F: Finder> Chooser<'_, F> {
             };
             let mut known = versions.iter().filter(is_as_early).chain([graded]).chain(&fork);
             if version.package.is_err() || known.any(|it| it.digest == version.digest) {
+                let asked = || versions.iter().chain([&*entry]).chain(&fork);
+                let is_new = |new: &Question| asked().all(|other| !other.questions.contains(new));
+                untested.extend(version.questions.iter().any(is_new).then_some(branch));
                 continue;
             }
             let is_later = commits[best].time > graded_commit.time
@@ -341,13 +371,28 @@ impl<F: Finder> Chooser<'_, F> {
             let only_in = |these: &BTreeSet<String>, those| {
                 these.difference(those).filter(|it| !common.contains(*it)).count()
             };
-            if is_later || only_in(&own, &others_lines) >= only_in(&others_lines, &own) {
-                others.push((name.as_str(), *tip));
+            let added = only_in(&own, &others_lines);
+            if is_later || added >= only_in(&others_lines, &own) {
+                rivals.push(branch);
+            } else if added > 0 {
+                untested.push(branch);
             }
         }
+        let chosen = self.among_branches(entry, Topic::Commit, rivals);
+        Ok(chosen.or_else(|| self.among_branches(entry, Topic::Untested, untested)))
+    }
+
+    /// Asks whether one of the `others`, each a name and the place of its end, counts.
+    fn among_branches<'b>(
+        &self,
+        entry: &mut Entry<F::Package>,
+        topic: Topic,
+        others: Vec<(&'b str, usize)>,
+    ) -> Option<(&'b str, usize)> {
         if others.is_empty() {
-            return Ok(None);
+            return None;
         }
+        let commits = &self.history.commits;
         let choice = |tip: usize| short(&commits[tip].id);
         let facts: Vec<&str> =
             [&*entry.id].into_iter().chain(others.iter().map(|it| choice(it.1))).collect();
@@ -356,9 +401,9 @@ impl<F: Finder> Chooser<'_, F> {
             |(name, tip): &(&str, usize)| answer(choice(*tip), &format!("grade the branch {name}"));
         let kept = answer(ACCEPT, "keep the branch that is checked out");
         let answers = others.iter().map(grade).chain([kept]).collect();
-        let asked = Question { answers, ..doubt(Topic::Commit, &facts, text, "") };
+        let asked = Question { answers, ..doubt(topic, &facts, text, "") };
         let chosen = self.intake.answers.settle(asked, &mut entry.questions);
-        Ok(others.into_iter().find(|(_, tip)| Some(choice(*tip)) == chosen.as_deref()))
+        others.into_iter().find(|(_, tip)| Some(choice(*tip)) == chosen.as_deref())
     }
 
     /// `entry` as it was at `commit`, with the questions on that commit alone; or why the commit

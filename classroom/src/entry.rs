@@ -9,6 +9,7 @@ use reports::score::Score;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::files::folder_name;
+use crate::intake::content;
 use crate::intake::finder::{Found, Gradable, NoPackage};
 use crate::{matching, names};
 
@@ -51,6 +52,8 @@ pub struct Entry<S> {
     pub package: Result<S, NoPackage>,
     /// A hash of all that is taken of it as the class is read; or of why nothing is.
     pub digest: String,
+    /// The digests that version 1.0 may have given it, in which points played a part.
+    pub former_digests: Vec<String>,
     /// How it was handed in.
     pub handed_in: HandedIn,
     /// The folder of its repository, and the folder in that to which the row is confined.
@@ -63,11 +66,23 @@ pub struct Entry<S> {
     pub is_reassigned: bool,
 }
 
+impl<S> Entry<S> {
+    /// A hash of what was handed in, the same on every machine; empty if nothing was.
+    pub fn content(&self) -> String {
+        match &self.package {
+            Ok(_) => self.digest.clone(),
+            Err(_) if self.path.exists() => content::of(&self.path),
+            Err(_) => String::new(),
+        }
+    }
+}
+
 impl<S: Gradable> Entry<S> {
     /// The submission of `student` that was `found`.
     pub(crate) fn new(student: String, found: Found<S>) -> Self {
         Self {
             digest: found.digest(),
+            former_digests: Vec::new(),
             id: student.clone(),
             student,
             former: Vec::new(),

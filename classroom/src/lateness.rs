@@ -60,6 +60,11 @@ impl Late {
         self.cost(days_after(time, &self.due))
     }
 
+    /// Whether work can be so late that it loses points.
+    pub(crate) fn has_cost(&self) -> bool {
+        self.days.is_some() || self.penalty > 0.0
+    }
+
     fn cost(&self, days: u64) -> Lateness {
         let late = format!("handed in {} late", plural(days, "day"));
         let (off, why) = match self.days {

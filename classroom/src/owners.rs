@@ -12,6 +12,9 @@ const OFFERED: usize = 3;
 /// A larger group is a tutorial or a section, whose members hand in alone.
 const MAX_GROUP: usize = 6;
 
+/// The answer by which a student keeps an upload, although another was given to them.
+const OTHER: &str = "other";
+
 /// Beginnings of names that platforms and students give to groups.
 const GROUP_WORDS: [&str; 6] = ["team", "group", "gruppe", "grupo", "equipe", "projectgroup"];
 
@@ -55,8 +58,9 @@ impl Owners<'_> {
         let taken = matches.taken();
         for at in (0..self.authors.len()).filter(|at| !taken.contains(at)) {
             let text = format!(
-                "The list has nobody for the upload of {}: whose is it? Any id on the list is an \
-                 answer, and so are several with commas between them.",
+                "The list has nobody for the upload of {}: whose is it? If the student has \
+                 enrolled since, download the list again. Any id on the list is an answer, and so \
+                 are several with commas between them.",
                 self.authors[at].shown()
             );
             let earlier = self.namesake(at, matches).and_then(|line| matches.lines[line]);
@@ -77,8 +81,13 @@ impl Owners<'_> {
         own: Option<usize>,
         matches: &mut Matches,
     ) -> Option<Question> {
-        let mut asked = question(Topic::Student, &["whose", &self.authors[at].shown()], text);
-        if let Some(student) = self.namesake(at, matches).map(|line| &self.students[line]) {
+        let namesake = self.namesake(at, matches);
+        let rival = namesake.and_then(|line| matches.lines[line]).map(Match::author);
+        let contents = [Some(at), rival].into_iter().flatten();
+        let contents: String = contents.map(|at| self.authors[at].upload.content()).collect();
+        let asked = question(Topic::Student, &["whose", &self.authors[at].shown()], text);
+        let mut asked = self.answers.resting_on(asked, &[&contents]);
+        if let Some(student) = namesake.map(|line| &self.students[line]) {
             asked.answers.push(answer(student, &format!("it replaces the upload of {student}")));
         }
         for line in self.likeliest(at, matches) {
@@ -96,15 +105,44 @@ impl Owners<'_> {
             None => answer(ACCEPT, "it belongs to nobody on the list"),
         });
         let fits = |choice: &str| choice == ACCEPT || self.lines(choice).is_some();
-        let Some(choice) = self.answers.choice_if(&asked, fits) else { return Some(asked) };
+        // That an upload is nobody's holds only until somebody enrols.
+        let mut listed: Vec<&str> = self.students.iter().map(String::as_str).collect();
+        listed.sort_unstable();
+        let listed = if own.is_none() { &listed[..] } else { &[] };
+        let Some(choice) = self.answers.choice_if(&asked, fits, listed) else { return Some(asked) };
         let lines = self.lines(&choice).filter(|_| choice != ACCEPT)?;
         if let Some(own) = own.filter(|own| !lines.contains(own)) {
             matches.set_line(own, None);
         }
+        let mut open = None;
         for line in lines.into_iter().filter(|line| Some(*line) != own) {
+            let rival = matches.lines[line].map(Match::author).filter(|rival| *rival != at);
+            if let Some(rival) = rival.filter(|_| Some(line) != namesake) {
+                let asked = self.which(line, at, rival);
+                match self.answers.choice(&asked).as_deref() {
+                    Some(OTHER) => continue,
+                    Some(_) => {}
+                    None => open = open.or(Some(asked)),
+                }
+            }
             matches.assign(line, at);
         }
-        None
+        open
+    }
+
+    /// Asks which counts for `line`: the upload of the author `given`, or that of its `rival`.
+    fn which(&self, line: usize, given: usize, rival: usize) -> Question {
+        let (student, authors) = (&self.students[line], [given, rival].map(|at| self.authors[at]));
+        let [given, rival] = authors.map(|author| author.shown());
+        let text = format!(
+            "The upload of {given} was given to {student}, who also has that of {rival}: which \
+             counts?"
+        );
+        let contents = authors.map(|author| author.upload.content()).concat();
+        let facts = [student, &*contents];
+        let mut asked = doubt(Topic::Student, &facts, &text, &format!("grade that of {given}"));
+        asked.answers.insert(0, answer(OTHER, &format!("grade that of {rival}")));
+        asked
     }
 
     /// The line whose upload's name begins that of the author `at`, as `ann` begins `ann_v2`.
@@ -122,13 +160,8 @@ impl Owners<'_> {
     /// The lines that `choice` names: one student, or several between commas.
     fn lines(&self, choice: &str) -> Option<Vec<usize>> {
         let line = |name: &str| {
-            let (table, name) = (self.table, key(name));
-            let by_id = self.students.iter().position(|student| key(student) == name);
-            let has =
-                |at: &usize| table.identifying().any(|it| key(&table.rows[*at].cells[it]) == name);
-            let mut others = (0..table.rows.len()).filter(has);
-            let line = by_id.or_else(|| others.next().filter(|_| others.next().is_none()));
-            line.filter(|line| !name.is_empty() && !self.has_path[*line])
+            let line = matching::line_called(self.table, self.students, name);
+            line.filter(|line| !self.has_path[*line])
         };
         line(choice).map(|line| vec![line]).or_else(|| choice.split(',').map(line).collect())
     }
@@ -178,14 +211,17 @@ impl Owners<'_> {
     /// open question of each line.
     pub(crate) fn settle_partners(&self, matches: &mut Matches) -> Vec<Option<Question>> {
         let mut open = vec![None; self.students.len()];
-        for lines in matching::groups(self.table).values().filter(|it| it.len() <= MAX_GROUP) {
+        for lines in matching::possible_groups(self.table) {
+            if lines.len() > MAX_GROUP {
+                continue;
+            }
             let mut authors = lines.iter().filter_map(|line| Some(matches.lines[*line]?.author()));
             let Some(at) = authors.next() else { continue };
             if authors.any(|other| self.authors[other].at != self.authors[at].at) {
                 continue;
             }
             let shown = self.authors[at].shown();
-            for &line in lines {
+            for line in lines {
                 if matches.lines[line].is_some() || self.has_path[line] {
                     continue;
                 }
@@ -196,7 +232,9 @@ impl Owners<'_> {
                      `{group}` did: does that count for both?"
                 );
                 let facts = ["partner", &self.students[line], &shown];
-                let mut asked = doubt(Topic::Upload, &facts, &text, "nothing was handed in");
+                let asked = doubt(Topic::Upload, &facts, &text, "nothing was handed in");
+                let mut asked =
+                    self.answers.resting_on(asked, &[&self.authors[at].upload.content()]);
                 asked.answers.insert(0, answer("partner", &format!("grade the work of {shown}")));
                 match self.answers.choice(&asked).as_deref() {
                     Some(ACCEPT) => {}
@@ -217,8 +255,8 @@ fn is_group_name(letters: &str) -> bool {
     })
 }
 
-/// The question about an `author` in a class without a list, if the platform names no student.
-pub(crate) fn without_list(author: &Author<'_>) -> Option<Question> {
+/// The open question about an `author` in a class without a list, if the platform names no student.
+pub(crate) fn without_list(author: &Author<'_>, answers: &Answers) -> Option<Question> {
     let platform = author.upload.handed_in.platform?;
     let shown = author.shown();
     let what = match author.person {
@@ -230,5 +268,7 @@ pub(crate) fn without_list(author: &Author<'_>) -> Option<Question> {
         Some(_) => return None,
     };
     let text = format!("{shown} {what}: whose is it? A --list with a column `group` can say that.");
-    Some(doubt(Topic::Student, &["unnamed", &shown], &text, "keep one row for it"))
+    let asked = doubt(Topic::Student, &["unnamed", &shown], &text, "keep one row for it");
+    let asked = answers.resting_on(asked, &[&author.upload.content()]);
+    answers.choice(&asked).is_none().then_some(asked)
 }

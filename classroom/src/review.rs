@@ -3,16 +3,14 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::Mutex;
+use std::sync::{Mutex, MutexGuard};
 
 use protocol::{cut, harmless};
-use reports::Writer;
 use reports::class::{Answer, Question, Topic};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::files::{self, LIST_CAP, Links};
-use crate::{Error, Result, names};
+use crate::{Error, Result, names, stored};
 
 /// The answer that every question takes: the row counts as it is.
 pub const ACCEPT: &str = "accept";
@@ -25,9 +23,11 @@ const SCHEMA: &str = "lab-class-answers/1";
 
 /// A question whose id follows from `facts`. They must not depend on the machine or the folder.
 pub fn question(topic: Topic, facts: &[&str], text: &str) -> Question {
-    let hash = xxh3_64(facts.join("\0").as_bytes());
-    let text = harmless::line(&cut(text));
-    Question { id: format!("{:08x}", hash >> 32), topic, text, answers: Vec::new() }
+    Question { id: id_of(facts), topic, text: harmless::line(&cut(text)), answers: Vec::new() }
+}
+
+fn id_of(facts: &[&str]) -> String {
+    format!("{:08x}", xxh3_64(facts.join("\0").as_bytes()) >> 32)
 }
 
 /// The answer `choice`, which has the effect `meaning`.
@@ -42,7 +42,6 @@ pub fn doubt(topic: Topic, facts: &[&str], text: &str, if_accepted: &str) -> Que
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct Stored {
-    schema: String,
     /// By the id of the question.
     answers: BTreeMap<String, Record>,
 }
@@ -52,6 +51,9 @@ struct Record {
     /// The question's text, for a person who reads the file.
     question: String,
     choice: String,
+    /// A hash of the facts on which this choice rests, besides those of its question.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    rests_on: Option<String>,
 }
 
 /// The answers that were given in this call and in earlier ones.
@@ -62,8 +64,18 @@ pub struct Answers {
     is_merged: bool,
     /// The choices of this call, by the id of their question.
     typed: BTreeMap<String, String>,
-    /// The questions that were asked and have a typed answer, each with that answer if it fits.
-    asked: Mutex<BTreeMap<String, (Question, Option<String>)>>,
+    asked: Mutex<Asked>,
+}
+
+/// What the questions of one call have made of the answers.
+#[derive(Debug, Default)]
+struct Asked {
+    /// The id that version 1.0 gave a question, by today's id.
+    former: BTreeMap<String, String>,
+    /// Each typed id whose question was asked, with that question if the choice does not fit it.
+    typed: BTreeMap<String, Option<Question>>,
+    /// The records to be stored, by today's id.
+    records: BTreeMap<String, Record>,
 }
 
 impl Answers {
@@ -89,26 +101,56 @@ impl Answers {
         Ok(this)
     }
 
-    /// The answer to `question`, which is one of its own choices.
-    pub fn choice(&self, question: &Question) -> Option<String> {
-        self.choice_if(question, |choice| question.answers.iter().any(|it| it.choice == choice))
+    /// Adds `facts` to those on which `question` rests. An answer that version 1.0 stored without
+    /// them rests on them from now on.
+    pub(crate) fn resting_on(&self, question: Question, facts: &[&str]) -> Question {
+        let id = id_of(&[&[&*question.id], facts].concat());
+        self.asked().former.insert(id.clone(), question.id.clone());
+        Question { id, ..question }
     }
 
-    /// The answer to `question`, if there is one that `fits`.
+    /// The answer to `question`, which is one of its own choices.
+    pub fn choice(&self, question: &Question) -> Option<String> {
+        let fits = |choice: &str| question.answers.iter().any(|answer| answer.choice == choice);
+        self.choice_if(question, fits, &[])
+    }
+
+    /// The answer to `question`, if there is one that `fits`. The choice [`ACCEPT`] also rests on
+    /// `accepted_facts`.
     pub(crate) fn choice_if(
         &self,
         question: &Question,
         fits: impl Fn(&str) -> bool,
+        accepted_facts: &[&str],
     ) -> Option<String> {
-        let stored = self.stored.get(&question.id).map(|it| &it.choice).filter(|it| fits(it));
-        let own = self.typed.get(&question.id);
-        let Some(typed) = own.or(self.typed.get(ALL).filter(|_| stored.is_none())) else {
-            return stored.cloned();
+        let mut asked = self.asked();
+        let former = asked.former.get(&question.id).cloned();
+        let ids = || [&question.id].into_iter().chain(&former);
+        let rests_on = |choice: &str| {
+            (choice == ACCEPT && !accepted_facts.is_empty()).then(|| id_of(accepted_facts))
         };
-        let choice = fits(typed).then(|| typed.clone());
-        let mut asked = self.asked.lock().expect("nothing panics under the lock");
-        asked.insert(question.id.clone(), (question.clone(), choice.clone()));
-        choice
+        let holds = |record: &&Record| {
+            let is_current =
+                record.rests_on.is_none() || record.rests_on == rests_on(&record.choice);
+            is_current && fits(&record.choice)
+        };
+        let stored = ids().find_map(|id| self.stored.get(id)).filter(holds);
+        let own = ids().find_map(|id| self.typed.get_key_value(id));
+        let choice = match own.or(self.typed.get_key_value(ALL).filter(|_| stored.is_none())) {
+            Some((id, typed)) => {
+                asked.typed.insert(id.clone(), (!fits(typed)).then(|| question.clone()));
+                fits(typed).then(|| typed.clone())?
+            }
+            None => stored?.choice.clone(),
+        };
+        let (rests_on, text) = (rests_on(&choice), question.text.clone());
+        let record = Record { question: text, choice: choice.clone(), rests_on };
+        asked.records.insert(question.id.clone(), record);
+        Some(choice)
+    }
+
+    fn asked(&self) -> MutexGuard<'_, Asked> {
+        self.asked.lock().expect("nothing panics under the lock")
     }
 
     /// The answer to `question`. Without one, the question is added to those that are `open`.
@@ -123,11 +165,11 @@ impl Answers {
     /// Stores the answers of this call in the folder `out`. Call it when every question that the
     /// instructor may have seen was asked: `all=accept` does not answer later ones.
     pub fn keep(&mut self, out: &Path) -> Result<()> {
-        let asked = std::mem::take(self.asked.get_mut().expect("nothing panics under the lock"));
+        let asked = std::mem::take(&mut *self.asked());
         for (id, choice) in std::mem::take(&mut self.typed).iter().filter(|(id, _)| *id != ALL) {
-            let why = match asked.get(id) {
-                Some((_, Some(_))) => continue,
-                Some((question, None)) => {
+            let why = match asked.typed.get(id) {
+                Some(None) => continue,
+                Some(Some(question)) => {
                     let choices = question.answers.iter().map(|it| format!("`{}`", it.choice));
                     let choices = choices.collect::<Vec<_>>().join(" or ");
                     format!("`{choice}` is no answer to the question {id}; choose {choices}")
@@ -139,36 +181,19 @@ impl Answers {
             };
             return Err(Error::input(format!("--answer: {why}")));
         }
-        if asked.is_empty() && !self.is_merged {
+        let before = self.stored.clone();
+        self.stored.retain(|id, _| !asked.former.values().any(|former| former == id));
+        self.stored.extend(asked.records);
+        if self.stored == before && !self.is_merged {
             return Ok(());
         }
-        for (id, (question, choice)) in asked {
-            self.stored
-                .extend(choice.map(|choice| (id, Record { question: question.text, choice })));
-        }
-        let stored = Stored { schema: SCHEMA.to_owned(), answers: self.stored.clone() };
-        let text = serde_json::to_string_pretty(&stored).expect("answers are always JSON") + "\n";
-        // A folder that cannot be made shows in the write.
-        let _ = std::fs::create_dir_all(out);
-        let written = Writer::open(&out.join(FILE)).and_then(|file| file.write(text.as_bytes()));
-        written.map_err(|error| Error::Write(error.to_string()))
+        stored::write(&out.join(FILE), SCHEMA, &Stored { answers: self.stored.clone() })
     }
 }
 
 fn read(folder: &Path) -> Result<BTreeMap<String, Record>> {
-    let file = folder.join(FILE);
-    if file.symlink_metadata().is_err() {
-        return Ok(BTreeMap::new());
-    }
-    let bytes = files::bytes(&file, LIST_CAP, Links::Followed).map_err(|why| format!("it {why}"));
-    let stored = bytes.and_then(|bytes| {
-        serde_json::from_str::<Stored>(&files::decoded(&bytes).0).map_err(|why| why.to_string())
-    });
-    let why = match stored {
-        Ok(stored) if stored.schema == SCHEMA => return Ok(stored.answers),
-        Ok(_) => format!("its schema is not {SCHEMA}"),
-        Err(why) => harmless::line(&why),
-    };
+    let read = stored::read::<Stored>(&folder.join(FILE), SCHEMA);
     let remedy = "repair it, or remove it to be asked again";
-    Err(Error::input(format!("cannot read the answers in {}: {why}; {remedy}", file.display())))
+    read.map(|stored| stored.answers)
+        .map_err(|why| Error::input(format!("cannot read the answers in {why}; {remedy}")))
 }

@@ -6,16 +6,23 @@
 
 mod canvas;
 mod moodle;
+mod record;
 
 use std::collections::BTreeMap;
 
-use reports::class::{Class, Line, List, Platform, Row, Status};
+use reports::class::{Class, Line, List, Platform, Question, Row, Status, Topic};
 use reports::csv::safe;
 use reports::units::rounded;
 
+use crate::facts::Facts;
 use crate::matching::participant;
-use crate::table::column::is_blank;
+use crate::review::Answers;
 use crate::{Error, Result, names};
+pub(crate) use record::Exported;
+use record::{Change, Changes};
+
+/// A greater part of the maximum is no bonus, but points that were meant on another scale.
+const MAX_SHARE: f64 = 1.5;
 
 /// A platform that imports grades.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -39,6 +46,18 @@ pub struct Export {
     pub scaled: Option<(f64, f64)>,
     /// Sentences on who was left out or capped.
     pub warnings: Vec<String>,
+    /// The open question of each row that is left out because of what the platform has, by its id.
+    pub questions: BTreeMap<String, Question>,
+    gradebook: Gradebook,
+    record: Exported,
+}
+
+impl Export {
+    /// Notes in `facts` that the file was written.
+    pub fn note(&self, facts: &mut Facts) {
+        let columns = facts.noted.exports.entry(self.gradebook.file().to_owned()).or_default();
+        columns.insert(self.column.clone(), self.record.clone());
+    }
 }
 
 /// The file without its grades.
@@ -96,35 +115,46 @@ impl Gradebook {
         Ok(sheet)
     }
 
-    /// The file for `class`. It is refused unless the assignment, its maximum and the platform's
-    /// ids are certain.
+    /// The first file for `class`. It is refused unless the assignment, its maximum and the
+    /// platform's ids are certain.
     pub fn export(self, class: &Class) -> Result<Export> {
-        let Sheet { list, grades, maximum, .. } = self.sheet(class)?;
+        self.export_after(class, &Facts::default(), &Answers::default())
+    }
+
+    /// Like [`export`](Self::export), after the exports that `facts` has noted.
+    pub fn export_after(self, class: &Class, facts: &Facts, answers: &Answers) -> Result<Export> {
+        let sheet = self.sheet(class)?;
         let of = class.submissions.iter().map(|row| row.score.of).fold(0.0, f64::max);
         let mut rows: BTreeMap<&str, &Row> =
             class.submissions.iter().map(|row| (row.id.as_str(), row)).collect();
-        let (mut lines, mut left_out, mut warnings) = (Vec::new(), Vec::new(), Vec::new());
-        for Line { id, mut cells } in list.lines {
-            let own = rows.range(id.as_str()..).take_while(|(other, _)| other.starts_with(&id));
+        let (mut wanted, mut left_out, mut warnings) = (Vec::new(), Vec::new(), Vec::new());
+        for line in &sheet.list.lines {
+            let id = &line.id;
+            let own = rows.range(id.as_str()..).take_while(|(other, _)| other.starts_with(id));
             let own: Vec<&Row> =
-                own.map(|(_, row)| *row).filter(|row| names::is_in(&row.id, &id)).collect();
+                own.map(|(_, row)| *row).filter(|row| names::is_in(&row.id, id)).collect();
             for row in &own {
                 rows.remove(row.id.as_str());
             }
-            match share(&own, &cells[grades], class.unmatched > 0) {
+            match share(&own, &line.cells[sheet.grades], class.unmatched > 0) {
                 Ok(share) => {
-                    let is_capped = self == Self::Moodle && share * maximum > maximum + 0.005;
+                    let (maximum, points) = (sheet.maximum, share * sheet.maximum);
+                    let is_capped = self == Self::Moodle && points > maximum + 0.005;
                     if is_capped {
                         warnings.push(format!(
                             "{id} gets {maximum} points, since Moodle takes no more"
                         ));
                     }
-                    cells[grades] = number(if is_capped { maximum } else { share * maximum });
-                    lines.push(cells);
+                    let grade = number(if is_capped { maximum } else { points });
+                    wanted.push(Change { line, is_absent: is_absent(&own), rows: own, grade });
                 }
                 Err(why) => left_out.push(format!("{id} ({why})")),
             }
         }
+        let Changes { mut lines, refused, questions, record } =
+            Changes::of(self, &sheet, wanted, facts, answers);
+        let Sheet { list, grades, maximum, .. } = sheet;
+        left_out.extend(refused);
         left_out.extend(rows.keys().map(|id| format!("{id} (not on the platform's list)")));
         if !left_out.is_empty() {
             warnings.push(format!("left out of {}: {}", self.file(), left_out.join(", ")));
@@ -139,6 +169,9 @@ impl Gradebook {
             column: list.headings[grades].clone(),
             scaled: ((maximum - of).abs() > 0.005).then_some((of, maximum)),
             warnings,
+            questions,
+            gradebook: self,
+            record,
         })
     }
 }
@@ -147,28 +180,34 @@ impl Gradebook {
 /// grade that is `there`. `has_unmatched` says that an upload may be anybody's.
 fn share(own: &[&Row], there: &str, has_unmatched: bool) -> Result<f64, String> {
     let Some(first) = own.first() else { return Err("not graded yet".to_owned()) };
-    let is_absent =
-        own.iter().all(|row| row.status == Status::NoSubmission && row.earned.is_none());
-    let is_excused = ["EX", "excused"].iter().any(|mark| there.eq_ignore_ascii_case(mark));
     // Canvas writes N/A for a student who does not have the assignment.
-    let is_marked =
-        there == "N/A" || (!is_blank(there) && there.replace(',', ".").parse() != Ok(0.0));
+    let is_excused = ["EX", "excused", "N/A"].iter().any(|mark| there.eq_ignore_ascii_case(mark));
+    // The questions of an earlier export are asked anew.
+    let is_held = |row: &&Row| row.questions.iter().any(|asked| asked.topic != Topic::Gradebook);
+    let score = first.unrounded.unwrap_or(first.score);
+    let share = if score.of > 0.0 { score.points / score.of } else { 0.0 };
     let why = match () {
-        () if own.iter().any(|row| row.status == Status::Review) => "under review",
+        () if own.iter().any(is_held) => "under review",
         () if own.iter().any(|row| row.is_outdated) => "not graded again yet",
-        () if is_excused || (is_absent && is_marked) => {
-            return Err(format!("keeps the platform's {there}"));
-        }
-        () if is_absent && has_unmatched => "no submission, but an upload has no student yet",
+        () if is_excused => return Err(format!("keeps the platform's {there}")),
+        () if is_absent(own) && has_unmatched => "no submission, but an upload has no student yet",
         () if own.iter().any(|row| row.score != first.score) => {
             "several submissions; set `points` in the exceptions"
         }
-        () => {
-            let score = first.unrounded.unwrap_or(first.score);
-            return Ok(if score.of > 0.0 { score.points / score.of } else { 0.0 });
+        () if share > MAX_SHARE => {
+            let (points, of) = (first.score.points, first.score.of);
+            return Err(format!(
+                "{points} of {of} points; an exception counts in the tests' points"
+            ));
         }
+        () => return Ok(share),
     };
     Err(why.to_owned())
+}
+
+/// Whether the student with the rows `own` handed in nothing, and has no points by hand.
+fn is_absent(own: &[&Row]) -> bool {
+    own.iter().all(|row| row.progress() == Status::NoSubmission && row.earned.is_none())
 }
 
 /// The file: UTF-8 with the mark by which Excel knows it, and which both importers pass over.

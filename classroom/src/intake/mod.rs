@@ -13,7 +13,10 @@
 //! | `gradescope` | the metadata of Gradescope's export |
 //! | [`autograder`] | the times that Gradescope gives an autograder |
 //! | [`upload`] | the submission that counts in one upload |
+//! | `content` | a hash of its files |
 //! | `search` | all candidates for it |
+//! | `untested` | all else that could be work |
+//! | `kind` | what a file is, by its content |
 //! | `choice` | the questions that they raise |
 //! | [`finder`] | the caller's part: what a submission is |
 //! | [`folders`] | bounded walks through folders |
@@ -25,6 +28,7 @@
 pub mod archive;
 pub mod autograder;
 mod choice;
+pub(crate) mod content;
 pub mod download;
 mod extract;
 mod file_names;
@@ -32,9 +36,11 @@ pub mod finder;
 pub mod folders;
 mod gradescope;
 mod items;
+mod kind;
 pub mod pattern;
 pub mod repository;
 mod search;
+mod untested;
 pub mod upload;
 pub mod workspace;
 

@@ -13,7 +13,7 @@ use crate::intake::finder::{Finder, Found, Gradable, NoPackage};
 use crate::intake::pattern::NamePattern;
 use crate::intake::upload::{Opened, Opener, Upload};
 use crate::intake::workspace::Workspace;
-use crate::intake::{archive, repository};
+use crate::intake::{archive, content, repository};
 use crate::lateness::Late;
 use crate::list::List;
 use crate::matching::{self, Author, Match, Matches};
@@ -121,6 +121,7 @@ impl<S: Gradable> Roster<S> {
             pattern: intake.pattern.as_ref(),
             calendar: &intake.calendar,
             users: list.map(ids).unwrap_or_default(),
+            table: list.map(|list| &list.table),
         };
         let download = Download::read(&intake.path, &intake.workspace, &intake.finder, &hints)?;
         let (entries, matched_by, unlisted, settled) = Default::default();
@@ -170,7 +171,8 @@ impl<S: Gradable> Roster<S> {
                     );
                     let asked =
                         doubt(Topic::Upload, &[&entry.id, file], &text, "let the score stand");
-                    answers.settle(asked, &mut entry.questions);
+                    let content = content::of(&self.download.folder.join(file));
+                    answers.settle(answers.resting_on(asked, &[&content]), &mut entry.questions);
                 }
             }
         }
@@ -202,9 +204,7 @@ impl<S: Gradable> Roster<S> {
         };
         let Some(list) = list else {
             for author in &authors {
-                let asked = owners::without_list(author);
-                let entries =
-                    own(author, asked.filter(|it| intake.answers.choice(it).is_none()).as_ref());
+                let entries = own(author, owners::without_list(author, &intake.answers).as_ref());
                 rule_out(author.at, &entries[0].student);
                 self.entries.extend(entries);
             }
@@ -224,7 +224,9 @@ impl<S: Gradable> Roster<S> {
                 Some(Match::Author(at)) => own(&authors[at], of_authors[at].as_ref()),
                 Some(found) => {
                     let author = &authors[found.author()];
-                    let partner = |entry| of_partner(entry, author, found, student.clone());
+                    let asked = of_authors[found.author()].as_ref();
+                    let partner =
+                        |entry| asking(of_partner(entry, author, found, student.clone()), asked);
                     read[author.at].iter().map(partner).collect()
                 }
                 None => vec![asking(absent(student.clone(), folder), of_lines[line].as_ref())],

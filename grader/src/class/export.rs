@@ -2,51 +2,95 @@
 
 use std::fs;
 
-use classroom::export::Gradebook;
-use reports::class::{self, Class};
+use classroom::export::{Export, Gradebook};
+use classroom::facts::Facts;
+use classroom::review::Answers;
+use reports::class::Class;
 use reports::units::plural;
 
 use super::folders::ReportFolders;
+use super::review;
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::terminal::{self, Screen};
 
-/// Writes the file of each of `wanted`, and brings those that are there up to date. The summary
-/// keeps the assignment that was chosen, since the next gradebook has grades in it.
-pub(crate) fn write(
-    wanted: &[Gradebook],
-    class: &mut Class,
-    folders: &ReportFolders,
-) -> Result<()> {
-    for gradebook in Gradebook::ALL {
-        let file = folders.folder().join(gradebook.file());
-        let export = match gradebook.export(class) {
-            export if wanted.contains(&gradebook) => export?,
-            _ if !file.is_file() => continue,
-            Ok(export) => export,
-            Err(why) => {
-                // It may have grades that are no longer true.
-                let old = file.with_extension("csv.old");
-                fs::rename(&file, &old).map_err(|error| {
-                    Stop::new(WRITE_FAILED, format!("cannot rename {}: {error}", file.display()))
-                })?;
-                terminal::warn(&format!("{} is out of date and was renamed: {why}", old.display()));
+/// The files that are wanted or are there, each with its new content or why it can have none.
+pub(crate) struct Exports(Vec<(Gradebook, classroom::Result<Export>)>);
+
+impl Exports {
+    /// Makes the exports of `class`. The class keeps the assignment that was chosen, since the next
+    /// gradebook has grades in it.
+    pub(crate) fn of(
+        wanted: &[Gradebook],
+        class: &mut Class,
+        folders: &ReportFolders,
+        facts: &Facts,
+        answers: &Answers,
+    ) -> Result<Self> {
+        let mut all = Vec::new();
+        for gradebook in Gradebook::ALL {
+            let is_wanted = wanted.contains(&gradebook);
+            if !is_wanted && !folders.folder().join(gradebook.file()).is_file() {
                 continue;
             }
-        };
-        folders.write_summary(gradebook.file(), &export.text)?;
-        export.warnings.iter().for_each(|warning| terminal::warn(warning));
-        let scaled = export.scaled.map(|(of, to)| format!(", scaled from {of} points to its {to}"));
-        Screen::Stdout.print(&format!(
-            "{} to import in {}, in the column `{}`{}\n",
-            plural(export.grades, "grade"),
-            file.display(),
-            export.column,
-            scaled.unwrap_or_default(),
-        ))?;
-        if gradebook == Gradebook::Canvas {
-            class.assignment.get_or_insert(export.column);
-            folders.write_summary(class::FILE, &class.to_json())?;
+            let export = gradebook.export_after(class, facts, answers);
+            let export = if is_wanted { Ok(export?) } else { export };
+            if let (Gradebook::Canvas, Ok(export)) = (gradebook, &export) {
+                class.assignment.get_or_insert_with(|| export.column.clone());
+            }
+            all.push((gradebook, export));
+        }
+        Ok(Self(all))
+    }
+
+    fn made(&self) -> impl Iterator<Item = &Export> {
+        self.0.iter().filter_map(|(_, export)| export.as_ref().ok())
+    }
+
+    /// Whether any grade waits for an answer about what the platform has.
+    pub(crate) fn has_questions(&self) -> bool {
+        self.made().any(|export| !export.questions.is_empty())
+    }
+
+    /// Puts the rows of those grades under review.
+    pub(crate) fn hold(&self, class: &mut Class) {
+        for row in &mut class.submissions {
+            if let Some(question) = self.made().find_map(|export| export.questions.get(&row.id)) {
+                *row = review::held(row.clone(), vec![question.clone()]);
+            }
         }
     }
-    Ok(())
+
+    /// Writes the files, and notes in `facts` what they hold.
+    pub(crate) fn write(&self, folders: &ReportFolders, facts: &mut Facts) -> Result<()> {
+        for (gradebook, export) in &self.0 {
+            let file = folders.folder().join(gradebook.file());
+            let export = match export {
+                Ok(export) => export,
+                Err(why) => {
+                    // It may have grades that are no longer true.
+                    let (shown, old) = (file.display(), file.with_extension("csv.old"));
+                    fs::rename(&file, &old).map_err(|error| {
+                        Stop::new(WRITE_FAILED, format!("cannot rename {shown}: {error}"))
+                    })?;
+                    let old = old.display();
+                    terminal::warn(&format!("{old} is out of date and was renamed: {why}"));
+                    continue;
+                }
+            };
+            folders.write_summary(gradebook.file(), &export.text)?;
+            export.note(facts);
+            facts.keep()?;
+            export.warnings.iter().for_each(|warning| terminal::warn(warning));
+            let scaled =
+                export.scaled.map(|(of, to)| format!(", scaled from {of} points to its {to}"));
+            Screen::Stdout.print(&format!(
+                "{} to import in {}, in the column `{}`{}\n",
+                plural(export.grades, "grade"),
+                file.display(),
+                export.column,
+                scaled.unwrap_or_default(),
+            ))?;
+        }
+        Ok(())
+    }
 }

@@ -3,6 +3,7 @@
 //! ```text
 //! OUT/journal.jsonl             what is done
 //! OUT/answers.json              the instructor's answers to questions
+//! OUT/facts.json                the content on which times, exceptions and exports rest
 //! OUT/summary.csv               the class, a line for each submission
 //! OUT/summary.json              the same for machines
 //! OUT/index.html                the class as a page, for its instructors, where pages are wanted

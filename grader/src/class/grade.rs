@@ -9,6 +9,7 @@ use reports::counts::SuiteCounts;
 use reports::units::rounded;
 
 use super::Entry;
+use super::examiner::Examiner;
 use super::journal::Done;
 use super::plan::ClassPlan;
 use super::progress::UnderWay;
@@ -18,8 +19,9 @@ use crate::exit::{Defect, Result, Stop};
 use crate::plan::submission::Source;
 use crate::session::event::Reporter;
 use crate::session::queue::Order;
+use crate::signals::Interrupt;
 use crate::workers::Turn;
-use crate::workers::environment::{Environment, GradeOptions};
+use crate::workers::environment::GradeOptions;
 use classroom::intake::repository::short;
 
 /// All that is needed to grade the submissions of a class.
@@ -27,7 +29,9 @@ pub(crate) struct SubmissionGrader<'a> {
     /// The plan for the class.
     pub(crate) plan: &'a ClassPlan,
     /// How submissions are built and run.
-    pub(crate) environment: Environment<'a>,
+    pub(crate) examiner: &'a dyn Examiner,
+    /// When to stop.
+    pub(crate) interrupt: &'a Interrupt,
     /// How their reports are written.
     pub(crate) writer: ReportWriter<'a>,
     /// How far those are that are being graded.
@@ -57,8 +61,8 @@ impl SubmissionGrader<'_> {
             questions.extend(done.questions.iter().cloned());
             Ok((self.after_penalty(&done) > self.after_penalty(best)).then_some(done))
         })?;
-        let mut done =
-            better.map_or_else(|| best.clone(), |it| Done { digest: best.digest.clone(), ..it });
+        let mut done = better.unwrap_or_else(|| best.clone());
+        (done.digest, done.chosen_by) = (best.digest.clone(), best.chosen_by.clone());
         done.questions = questions;
         if done.row.handed_in != later.handed_in {
             let commit = later.handed_in.commit.as_deref().map_or("", short);
@@ -90,6 +94,7 @@ impl SubmissionGrader<'_> {
         let start = Instant::now();
         let mut done = Done {
             digest: entry.digest.clone(),
+            chosen_by: self.writer.choice_key(entry),
             counts: Vec::new(),
             cause: None,
             questions: Vec::new(),
@@ -141,9 +146,9 @@ impl SubmissionGrader<'_> {
         let reporter = Some(&mut tracker as &mut dyn Reporter);
         let options =
             GradeOptions { order, pictures, confirms: true, reporter, ..GradeOptions::default() };
-        let report = self.environment.grade(source, &self.plan.tests, options, logs, turn)?;
+        let report = self.examiner.grade(source, &self.plan.tests, options, logs, turn)?;
         // An interrupt may have cut short the runs on the real clock.
-        let interrupt = self.environment.interrupt;
+        let interrupt = self.interrupt;
         let is_cut = interrupt.signal().is_some() && report.disputes().is_some();
         if is_cut { Err(interrupt.stop()) } else { Ok(report) }
     }

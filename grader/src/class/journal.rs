@@ -54,6 +54,9 @@ pub(crate) struct Terms {
 pub(crate) struct Done {
     /// A hash of what was graded: another one, and it is graded again.
     pub(crate) digest: String,
+    /// A hash of the points and penalties by which the best of several commits was chosen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) chosen_by: Option<String>,
     /// Results of its runs in numbers: all that its points are made of. Empty where it was not run.
     pub(crate) counts: Vec<SuiteCounts>,
     /// A remark on how it was graded, in one line, whatever its points.
@@ -384,6 +387,7 @@ mod tests {
         };
         Done {
             digest: digest.into(),
+            chosen_by: None,
             counts: Vec::new(),
             cause: None,
             questions: Vec::new(),

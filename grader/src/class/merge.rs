@@ -11,6 +11,7 @@ use super::folders::ReportFolders;
 use super::journal::{Done, Journal, Terms, graded};
 use super::plan::ClassPlan;
 use super::state::{self, GradingState, is_grade};
+use super::upgrade;
 use super::writer::{JSON, ReportWriter};
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::terminal;
@@ -65,13 +66,18 @@ impl OtherResults {
     /// # Errors
     /// When reports cannot be copied.
     pub(crate) fn take_over(
-        self,
+        mut self,
         entries: &[Entry],
         writer: &ReportWriter<'_>,
         journal: &mut Journal,
     ) -> Result<()> {
         let entries: BTreeMap<&str, &Entry> =
             entries.iter().map(|entry| (entry.id.as_str(), entry)).collect();
+        for done in &mut self.done {
+            if let Some(entry) = entries.get(&*done.row.id) {
+                upgrade::renew_digest(done, entry);
+            }
+        }
         for done in &self.done {
             let id = &done.row.id;
             let entry = entries.get(&**id).filter(|entry| entry.digest == done.digest);

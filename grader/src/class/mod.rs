@@ -13,6 +13,8 @@
 //!
 //! | module | what |
 //! | --- | --- |
+//! | [`call`] | all of one call, in order |
+//! | [`examiner`] | the part of it that builds and runs |
 //! | [`overview`] | the lines that say how the class was read |
 //! | [`state`] | the state of each before anything is graded |
 //! | [`plan`] | the plan: flags, environment and settings file, resolved |
@@ -22,6 +24,7 @@
 //! | [`writer`] | its points, and its reports |
 //! | [`progress`] | the line that is shown for each when it is done |
 //! | [`review`] | the questions that hold a row back |
+//! | [`plausibility`] | those about the class as a whole |
 //! | [`summary`] | the summary of the class so far |
 //! | [`export`] | its grades for a platform |
 //! | [`places`] | paths that students do not see |
@@ -32,7 +35,9 @@
 //! | [`upgrade`] | a class that another version of the grader began |
 //! | [`folders`] | where the reports on each submission go |
 
+pub(crate) mod call;
 pub(crate) mod choice;
+pub(crate) mod examiner;
 pub(crate) mod export;
 pub(crate) mod folders;
 pub(crate) mod grade;
@@ -42,6 +47,7 @@ pub(crate) mod merge;
 pub(crate) mod overview;
 pub(crate) mod places;
 pub(crate) mod plan;
+pub(crate) mod plausibility;
 pub(crate) mod progress;
 pub(crate) mod recheck;
 pub(crate) mod rescore;
@@ -51,6 +57,8 @@ pub(crate) mod summary;
 pub(crate) mod upgrade;
 pub(crate) mod writer;
 
+#[cfg(test)]
+mod histories;
 #[cfg(test)]
 mod roster_tests;
 

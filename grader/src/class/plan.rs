@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use go_labs::plan::course::Course;
@@ -11,6 +12,7 @@ use reports::Shard;
 use reports::class::Class;
 
 use super::Entry;
+use super::examiner::Examiner;
 use super::grades::Grades;
 use super::journal::{self, Done};
 use crate::cli::values::Span;
@@ -21,9 +23,9 @@ use crate::intake::starter::Starters;
 use crate::plan::TestPlan;
 use crate::plan::marking::Marking;
 use crate::settings::Settings;
-use crate::workers::environment::Builder;
 use classroom::adjustment::Rules;
 use classroom::exceptions::{self, Exception, Exceptions};
+use classroom::facts::Facts;
 use classroom::intake::archive;
 use classroom::list::List;
 use classroom::names;
@@ -38,6 +40,10 @@ pub(crate) struct ClassPlan {
     pub(crate) intake: Intake<Finder>,
     /// The list of its students, if there is one.
     pub(crate) list: Option<List>,
+    /// The summary that the last call wrote.
+    pub(crate) summary: Option<Class>,
+    /// What the class has noted in earlier calls.
+    pub(crate) facts: Mutex<Facts>,
     /// The platforms for which grades are written.
     pub(crate) exports: Vec<Gradebook>,
     /// See `--assignment`.
@@ -121,6 +127,8 @@ impl ClassPlan {
         Ok(Self {
             intake,
             list: list.as_deref().map(List::read).transpose()?.or_else(|| List::remembered(&out)),
+            summary: Class::read(&out).ok(),
+            facts: Mutex::new(Facts::read(&out, &args.merge)?),
             out,
             exports: match args.export.export {
                 typed if typed.is_empty() => class.export.into_iter().collect(),
@@ -149,7 +157,7 @@ impl ClassPlan {
 
     /// All that runs depend on besides the submission and the seed, in words. What they are worth
     /// may change.
-    pub(crate) fn terms(&self, builder: &Builder<'_>) -> Result<BTreeMap<String, String>> {
+    pub(crate) fn terms(&self, examiner: &dyn Examiner) -> Result<BTreeMap<String, String>> {
         let TestPlan { selection, count, explore, world, .. } = &self.tests;
         let test = selection.test.as_ref().map_or_else(String::new, ToString::to_string);
         let terms = [
@@ -166,8 +174,13 @@ impl ClassPlan {
         ];
         let shared = (world.isolation != Isolation::Full)
             .then(|| ("isolation", world.isolation.to_string()));
-        let terms = terms.into_iter().chain(shared).chain(builder.terms()?);
+        let terms = terms.into_iter().chain(shared).chain(examiner.terms()?);
         Ok(reports::terms::from(terms))
+    }
+
+    /// What the class has noted.
+    pub(crate) fn facts(&self) -> MutexGuard<'_, Facts> {
+        self.facts.lock().expect("only the main thread takes it")
     }
 
     /// The name of the class's time zone, where anything is due.
@@ -202,10 +215,12 @@ impl ClassPlan {
         let mut ids: Vec<String> = entries.iter().map(|entry| entry.id.clone()).collect();
         // Whose folder had several submissions, and has one now, goes by the folder's name.
         let now: names::Ids<'_> = entries.iter().map(|entry| entry.id.as_str()).collect();
-        let has_name = |done: &&Done| !now.cover(&done.row.id);
-        ids.extend(grades.all().filter(has_name).map(id));
+        // With a list, the class has no other rows than today's, whatever they were called before.
+        let is_shown = |done: &&Done| self.list.is_none() || now.cover(&done.row.id);
+        ids.extend(grades.all().filter(is_shown).filter(|done| !now.cover(&done.row.id)).map(id));
         let exceptions = self.exceptions.by_id(entries, &ids)?;
-        let before: Vec<String> = grades.all().filter(|done| done.is_exception).map(id).collect();
+        let had_one = |done: &&Done| done.is_exception && (is_shown(done) || exceptions.is_empty());
+        let before: Vec<String> = grades.all().filter(had_one).map(id).collect();
         exceptions::check_kept(&exceptions, &before)?;
         Ok(exceptions)
     }

@@ -54,3 +54,20 @@ pub(crate) fn all(
     }
     Ok(many)
 }
+
+/// Writes anew the reports on those of `entries` that are graded, where they are not current.
+pub(crate) fn graded(
+    writer: &ReportWriter<'_>,
+    entries: &[Entry],
+    journal: &mut Journal,
+) -> Result<()> {
+    for entry in entries {
+        let done = journal.get(&entry.id).filter(|done| done.digest == entry.digest);
+        let stale = done.filter(|done| !writer.is_current(done) && upgrade::can_be_rescored(done));
+        if let Some(mut done) = stale.cloned() {
+            writer.print_again(&mut done)?;
+            journal.add(done)?;
+        }
+    }
+    Ok(())
+}

@@ -10,8 +10,10 @@ use reports::class::{Question, Row, Topic};
 use reports::units::plural;
 use reports::{Report, replay};
 
-use super::Entry;
+use super::grades::Grades;
 use super::journal::Done;
+use super::plan::ClassPlan;
+use super::{Entry, plausibility};
 
 /// The flags of a call that the next one must not repeat. Each has one value.
 const ONE_OFF: [&str; 2] = ["--answer", "--again"];
@@ -26,28 +28,54 @@ const SIMULATED: &str = "simulated";
 pub(crate) struct Review<'a> {
     /// The questions about each submission's upload, by its id.
     asked: BTreeMap<String, Vec<Question>>,
-    /// The submissions whose points were set by hand, so that only their student can be in doubt.
+    /// The submissions whose points were set by hand, so that little else can be in doubt.
     decided: BTreeSet<String>,
+    /// The submissions in which there is nothing to test.
+    empty: BTreeSet<String>,
     answers: &'a Answers,
 }
 
 impl<'a> Review<'a> {
-    pub(crate) fn new(entries: &[Entry], rules: &Rules, answers: &'a Answers) -> Self {
+    /// The open questions about `entries`, as far as `grades` has their results.
+    pub(crate) fn new(
+        plan: &'a ClassPlan,
+        entries: &[Entry],
+        rules: &Rules,
+        grades: &Grades,
+    ) -> Self {
+        let answers = &plan.intake.answers;
         let asking = entries.iter().filter(|entry| !entry.questions.is_empty());
-        let ids = entries.iter().map(|entry| entry.id.clone());
-        Self {
-            asked: asking.map(|entry| (entry.id.clone(), entry.questions.clone())).collect(),
-            decided: ids.filter(|id| rules.is_decided(id)).collect(),
-            answers,
+        let mut asked: BTreeMap<_, _> =
+            asking.map(|entry| (entry.id.clone(), entry.questions.clone())).collect();
+        for (question, held) in plausibility::questions(plan, entries, rules, grades) {
+            let is_open = answers.choice(&question).is_none();
+            for entry in held.into_iter().filter(|_| is_open) {
+                asked.entry(entry.id.clone()).or_default().push(question.clone());
+            }
         }
+        let ids = |is_meant: &dyn Fn(&&Entry) -> bool| {
+            entries.iter().filter(is_meant).map(|entry| entry.id.clone()).collect()
+        };
+        let decided = ids(&|entry| rules.is_decided(&entry.id));
+        Self { asked, decided, empty: ids(&|entry| entry.package.is_err()), answers }
     }
 
-    /// The open questions about the submission `id`, whose runs gave `done` if it is graded.
+    /// The open questions about the submission `id`, whose runs gave `done` if it is graded. A
+    /// question whose answer cannot change the grade is not open.
     pub(crate) fn open(&self, id: &str, done: Option<&Done>) -> Vec<Question> {
         let of_runs = done.into_iter().flat_map(|done| &done.questions);
         let of_runs = of_runs.filter(|question| self.answers.choice(question).is_none());
-        let all = self.asked.get(id).into_iter().flatten().chain(of_runs);
-        all.filter(|it| it.topic == Topic::Student || !self.decided.contains(id)).cloned().collect()
+        let row = done.map(|done| &done.row);
+        let earned = |row: &Row| row.earned.unwrap_or(row.score.points);
+        let loses = |row: &Row| earned(row).min(row.score.points) < row.score.of;
+        let matters = |question: &&Question| match question.topic {
+            Topic::Student | Topic::Exception => true,
+            _ if self.decided.contains(id) => false,
+            Topic::Untested => row.map_or(self.empty.contains(id), loses),
+            Topic::Late => row.is_none_or(|row| earned(row) > 0.0),
+            _ => true,
+        };
+        self.asked.get(id).into_iter().flatten().chain(of_runs).filter(matters).cloned().collect()
     }
 
     /// Whether the submission is run again in each call, since its tests gave no verdict.
@@ -60,17 +88,21 @@ impl<'a> Review<'a> {
         done.questions.iter().any(|it| self.answers.choice(it).as_deref() == Some(SIMULATED))
     }
 
-    /// `row` under review if it has open questions, each with the commands that answer it.
+    /// `row` under review if it has open questions.
     pub(crate) fn hold(&self, row: Row, id: &str, done: Option<&Done>) -> Row {
-        let mut questions = self.open(id, done);
-        for Question { id, answers, .. } in &mut questions {
-            for answer in answers {
-                let words = ["--answer".into(), format!("{id}={}", answer.choice).into()];
-                answer.line = replay::line(this_command().into_iter().chain(words));
-            }
-        }
-        row.with_questions(questions)
+        held(row, self.open(id, done))
     }
+}
+
+/// `row` under review if there are `questions`, each with the commands that answer it.
+pub(crate) fn held(row: Row, mut questions: Vec<Question>) -> Row {
+    for Question { id, answers, .. } in &mut questions {
+        for answer in answers {
+            let words = ["--answer".into(), format!("{id}={}", answer.choice).into()];
+            answer.line = replay::line(this_command().into_iter().chain(words));
+        }
+    }
+    row.with_questions(questions)
 }
 
 /// The words of this call, without those that are meant for it alone.

@@ -8,6 +8,7 @@ use reports::class::Status;
 
 use super::Entry;
 use super::Roster;
+use super::grades::Grades;
 use super::journal::{Done, Journal};
 use super::recheck::is_doubtful;
 use crate::build::manifest::Manifest;
@@ -30,8 +31,8 @@ pub(crate) enum GradingState<'a> {
 impl<'a> GradingState<'a> {
     /// The state of `entry`. Where missing submissions are accepted, one that is not there is
     /// graded as such.
-    pub(crate) fn of(entry: &Entry, journal: &'a Journal, accept_missing: bool) -> Self {
-        match journal.get(&entry.id) {
+    pub(crate) fn of(entry: &Entry, grades: &'a Grades, accept_missing: bool) -> Self {
+        match grades.get(&entry.id) {
             None => Self::Waiting,
             Some(done) if done.digest == entry.digest && is_doubtful(done) => Self::Waiting,
             Some(done) if done.digest == entry.digest => Self::Graded(done),
@@ -93,9 +94,12 @@ pub(crate) fn check_roster(roster: &Roster, list: Option<&List>, folder: &Path) 
     let (uploads, unlisted) = (roster.download.uploads.len(), roster.unlisted.len());
     match list {
         Some(list) if uploads.saturating_sub(unlisted) * ONE_IN < uploads => {
+            let remedy = roster.download.advice_on_names().unwrap_or_else(|| {
+                "name a list with their ids, logins or addresses, or a column `path`".to_owned()
+            });
             Err(Stop::usage(format!(
-                "hardly any of those who handed in to {shown} are in {}; name a list with their \
-             ids, logins or addresses, or a column `path`, or add --accept-missing",
+                "hardly any of those who handed in to {shown} are in {}; {remedy}, or add \
+                 --accept-missing",
                 list.file.display()
             )))
         }
@@ -120,7 +124,10 @@ pub(crate) fn check_found(
     let graded: Vec<&Done> = graded.iter().filter(|done| is_grade(done)).collect();
     let there = entries.iter().filter(|entry| is_there(entry));
     let there: names::Ids<'_> = there.map(|entry| entry.id.as_str()).collect();
-    let found = graded.iter().filter(|done| there.overlap(&done.row.id)).count();
+    // An answer may have given the same work another id since.
+    let digests: BTreeSet<&str> = entries.iter().map(|entry| entry.digest.as_str()).collect();
+    let is_found = |done: &Done| there.overlap(&done.row.id) || digests.contains(&*done.digest);
+    let found = graded.iter().filter(|done| is_found(done)).count();
     let out = out.display();
     refuse_few(found, graded.len(), folder, &format!("of the submissions graded into {out}"))
 }

@@ -51,7 +51,7 @@ pub(crate) fn of(
 /// The summary of the class with these rows.
 pub(crate) fn with_rows(plan: &ClassPlan, roster: &Roster, submissions: Vec<Row>) -> Class {
     // An export needs these, and they need not be named in each call.
-    let before = Class::read(&plan.out).ok().map(|class| (class.list, class.assignment));
+    let before = plan.summary.as_ref().map(|class| (class.list.clone(), class.assignment.clone()));
     let (list, assignment) = before.unwrap_or_default();
     let is_unmatched = |entry: &&Entry| entry.questions.iter().any(|it| it.topic == Topic::Student);
     Class {

@@ -51,6 +51,7 @@ pub(super) fn read_line(line: &[u8]) -> serde_json::Result<Done> {
     let (is_exception, is_verified, time_zone) = (false, false, None);
     Ok(Done {
         digest,
+        chosen_by: None,
         counts,
         cause,
         questions: Vec::new(),
@@ -92,6 +93,15 @@ pub(super) fn attach_reports(done: &mut Done, out: &Path) -> Result<()> {
         }
     }
     Ok(())
+}
+
+/// Gives `done` the digest of `entry`, and says so, if version 1.0 graded the same sources.
+pub(super) fn renew_digest(done: &mut Done, entry: &Entry) -> bool {
+    let is_former = entry.former_digests.contains(&done.digest);
+    if is_former {
+        done.digest.clone_from(&entry.digest);
+    }
+    is_former
 }
 
 /// Whether the results of its runs are known. Without them, new points would be zero.

@@ -10,8 +10,10 @@ use reports::html::timelines::Timelines;
 use reports::score::{Adjusted, Marks, Score};
 use reports::terminal::Options;
 use reports::visible;
+use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::Entry;
 use super::folders::ReportFolders;
 use super::journal::Done;
 use super::places::Places;
@@ -99,16 +101,24 @@ impl ReportWriter<'_> {
     /// A hash of all that the submission's points and reports are made by, besides its runs.
     fn marks(&self, done: &Done) -> String {
         let row = &done.row;
-        let Marking { scheme, hidden, .. } = self.marking;
-        let all = (scheme, hidden.texts(), self.of, self.adjustment(row), &row.name);
-        let all = (
-            all,
-            &row.handed_in,
-            &self.time_zone,
-            self.is_provisional(done),
-            self.review.overrules_real_clock(done),
-        );
-        format!("{:016x}", xxh3_64(format!("{all:?}").as_bytes()))
+        let adjustment = self.adjustment(row);
+        let Adjustment { days_late, is_exception, why, .. } = &adjustment;
+        hash(&json!([
+            self.marking.points_key(),
+            self.marking.hidden.texts(),
+            self.of,
+            [adjustment.of(0.0), adjustment.of(self.of), Some(adjustment.off)],
+            (days_late, is_exception, why),
+            (&row.name, &row.handed_in, &self.time_zone),
+            [self.is_provisional(done), self.review.overrules_real_clock(done)],
+        ]))
+    }
+
+    /// A hash of the points and penalties that decide which commit of `entry` is the best.
+    pub(crate) fn choice_key(&self, entry: &Entry) -> Option<String> {
+        let off = |version: &Entry| self.rules.adjustment(&version.id, &version.handed_in).off;
+        let penalties: Vec<f64> = [entry].into_iter().chain(&entry.later).map(off).collect();
+        (penalties.len() > 1).then(|| hash(&json!([self.marking.points_key(), penalties])))
     }
 
     fn is_provisional(&self, done: &Done) -> bool {
@@ -241,6 +251,10 @@ impl ReportWriter<'_> {
             reasons: provisional.into_iter().chain(row.reason.clone()).collect(),
         }
     }
+}
+
+fn hash(terms: &Value) -> String {
+    format!("{:016x}", xxh3_64(terms.to_string().as_bytes()))
 }
 
 /// A heading as one paragraph.

@@ -2,10 +2,14 @@
 
 use std::path::Path;
 
+use classroom::facts::Facts;
+use classroom::review::Answers;
 use reports::Report;
+use reports::class::Topic;
 use reports::class::{self, Class};
 
 use super::history::find;
+use crate::class::export::Exports;
 use crate::class::folders::ReportFolders;
 use crate::cli::{ExportArgs, ReportArgs};
 use crate::exit::{CLASS_UNFINISHED, PASSED, Result, SETUP, Stop};
@@ -47,8 +51,13 @@ fn class(folder: &Path, outputs: &Outputs, export: ExportArgs, base: &Base) -> R
         let set = base.settings.class.assignment.clone();
         class.assignment = export.assignment.or(class.assignment).or(set);
         let folders = ReportFolders::prepare(folder)?;
-        crate::class::export::write(&export.export, &mut class, &folders)?;
-        return Ok(if class.questions().is_empty() { PASSED } else { CLASS_UNFINISHED });
+        let mut facts = Facts::read(folder, &[] as &[&Path])?;
+        let answers = Answers::read(folder, &[] as &[&Path], &[])?;
+        let exports = Exports::of(&export.export, &mut class, &folders, &facts, &answers)?;
+        folders.write_summary(class::FILE, &class.to_json())?;
+        exports.write(&folders, &mut facts)?;
+        let is_held = class.questions().iter().any(|(asked, _)| asked.topic != Topic::Gradebook);
+        return Ok(if is_held || exports.has_questions() { CLASS_UNFINISHED } else { PASSED });
     }
     let screen = outputs.screen();
     screen.print(&class::to_text(&class, screen.options()))?;

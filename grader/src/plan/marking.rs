@@ -7,6 +7,7 @@ use regex_lite::Regex;
 use reports::gradescope::{Output, Visibility};
 use reports::score::{Flaky, Scheme};
 use reports::units::plural;
+use reports::unobserved::Unobserved;
 
 use crate::exit::{Result, Stop};
 use crate::settings::{Settings, TestOutput};
@@ -32,6 +33,12 @@ pub(crate) struct Marking {
 }
 
 impl Marking {
+    /// All that points are given by, in a form that outlasts any renaming in the code.
+    pub(crate) fn points_key(&self) -> serde_json::Value {
+        let Scheme { flaky, unobserved, suites, tests } = &self.scheme;
+        serde_json::json!([flaky, *unobserved == Unobserved::Withhold, suites, tests])
+    }
+
     /// Reads the rules.
     pub(crate) fn new(settings: &Settings) -> Result<Self> {
         let scheme = Scheme {

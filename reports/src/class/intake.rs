@@ -43,6 +43,9 @@ pub struct HandedIn {
     pub is_late: Option<bool>,
     /// The commit.
     pub commit: Option<String>,
+    /// The branch that the instructor chose, in place of the one that is checked out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub branch: Option<String>,
     /// The time of a late commit that was graded and then removed from the history.
     pub not_before: Option<Timestamp>,
     /// Sentences on what was chosen and what was left out.

@@ -35,6 +35,16 @@ pub enum Topic {
     Undetermined,
     /// Tests that fail on the simulated clock, and are not known to fail on the real one.
     Disputed,
+    /// Something that could be work and was not tested. It holds only a row that loses points.
+    Untested,
+    /// Most of the class loses all points for one reason, which is no failing test.
+    Class,
+    /// A grade that the platform has, and that an export would change.
+    Gradebook,
+    /// How late the work is. It holds only a row whose tests give points.
+    Late,
+    /// Points that were set by hand for other files than today's.
+    Exception,
 }
 
 /// One way to settle a [`Question`].

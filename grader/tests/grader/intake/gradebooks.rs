@@ -71,7 +71,7 @@ fn from_canvas_back_to_canvas() {
     assert_data_eq!(
         overview(&dir, "class class.zip --list gradebook.csv", 124),
         str![[r#"
-warning: handed in but not in gradebook.csv, and graded all the same: 599 (goneguy)
+warning: handed in but not in gradebook.csv, and graded all the same: 599 (goneguy); if they enrolled later, download the list again
 class.zip: a download from Canvas, with 3 uploads
 gradebook.csv: 5 students, matched by `ID`; only copied to the summary: `Section`, `Lab 1 (71)`, `Lab 2 (72)`, `Current Score`
 due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says

@@ -7,6 +7,7 @@ mod gradebooks;
 mod repositories;
 mod review;
 mod tables;
+mod untested;
 
 use std::fs;
 use std::io::{Cursor, Write};

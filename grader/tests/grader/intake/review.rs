@@ -6,6 +6,7 @@ use snapbox::{assert_data_eq, str};
 
 use super::gradebooks::{canvas_imports, moodle_imports};
 use super::repositories::{commit, git};
+use super::untested::held;
 use super::{LATE, file, package, put, rows, said, zip};
 use crate::toolkit::{dir_with_toolkit, library};
 use crate::{TestDir, read, read_valid};
@@ -245,28 +246,24 @@ fn asked(dir: &TestDir, words: &str) -> String {
 }
 
 #[test]
-fn work_that_would_be_passed_over_is_asked_about() {
+fn an_upload_under_another_name_and_a_running_extension_are_asked_about() {
     let dir = dir_with_toolkit();
-    let good = library("good");
     put(
         &dir,
         &[
-            package("class/ann/lab/", "half"),
-            file("class/ann/lib.rs", &good),
+            package("class/ann/", "half"),
             package("class/bob/", "half"),
-            package("class/bob/final/", "good"),
-            file("class/Cy Wu lab3", zip(&[package("", "good")])),
-            package("class/dee/lab/", "good"),
-            file("class/dee/lib.rs", &good),
+            file("class/Cy Wu lab3", library("good")),
+            package("class/dee/", "good"),
             package("class/eve/", "half"),
             package("class/eve_v2/", "good"),
-            file("list.csv", "login,name\nann,\nbob,\ncy,Cy Wu\ndee,\neve,\nfay,\ngus,\n"),
+            file("list.csv", "login,name\nann,\nbob,\ncy,Cy Wu\ndee,\neve,\nfay,\n"),
             file("ex.csv", "login,due,submitted\nfay,2099-01-01,\nann,,2026-12-01\n"),
         ],
     );
-    assert_eq!(asked(&dir, "--list list.csv"), "ann bob cy eve,");
+    assert_eq!(asked(&dir, "--list list.csv"), "cy eve,");
     dir.write("grader.toml", LATE);
-    assert_eq!(asked(&dir, "--list list.csv --exceptions ex.csv"), "ann bob cy eve, fay");
+    assert_eq!(asked(&dir, "--list list.csv --exceptions ex.csv"), "cy eve, fay");
 }
 
 #[test]
@@ -289,8 +286,9 @@ fn later_attempts_add_to_earlier_ones_on_some_platforms() {
             file("ex.csv", "id,due\n3,2026-12-09\n"),
         ],
     );
-    assert_eq!(asked(&dir, ""), "1 3");
-    assert_eq!(asked(&dir, "--exceptions ex.csv"), "1");
+    assert_eq!(asked(&dir, ""), "3");
+    said(&dir, "class class --exceptions ex.csv", 124);
+    assert_eq!(held(&dir), "1");
 }
 
 #[test]

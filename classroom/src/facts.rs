@@ -1,0 +1,108 @@
+//! The facts on which a class's times, exceptions and exports rest.
+//!
+//! A table says when work was handed in, but not which work. So the class notes the content that it
+//! first saw with each time, and asks when other content comes with the same time.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use reports::class::Topic;
+use serde::{Deserialize, Serialize};
+
+use crate::adjustment::Rules;
+use crate::entry::Entry;
+use crate::export::Exported;
+use crate::review::{Answers, doubt};
+use crate::{Error, Result, stored, time};
+
+/// The file, in the folder of the class's reports.
+const FILE: &str = "facts.json";
+const SCHEMA: &str = "lab-class-facts/1";
+
+/// What a class has noted in earlier calls.
+#[derive(Debug, Default)]
+pub struct Facts {
+    /// The folder of the class's reports.
+    pub(crate) out: PathBuf,
+    pub(crate) noted: Noted,
+    /// The content of the file.
+    stored: Noted,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Noted {
+    /// Today's [content](Entry::content) of each row that has any, by its id.
+    pub(crate) uploads: BTreeMap<String, String>,
+    /// For each row, the content that first came with each time and with each setting of points.
+    given: BTreeMap<String, BTreeMap<String, String>>,
+    /// The exports, by file and column.
+    pub(crate) exports: BTreeMap<String, BTreeMap<String, Exported>>,
+}
+
+impl Facts {
+    /// Reads what the class in the folder `out` and its `merged` shards have noted.
+    pub fn read(out: &Path, merged: &[impl AsRef<Path>]) -> Result<Self> {
+        let read = |folder: &Path| {
+            stored::read::<Noted>(&folder.join(FILE), SCHEMA).map_err(|why| {
+                let remedy = "restore it, or remove it and check the times and exceptions yourself";
+                Error::input(format!("cannot read {why}; {remedy}"))
+            })
+        };
+        let stored = read(out)?;
+        let mut noted = stored.clone();
+        for shard in merged {
+            for (id, mut given) in read(shard.as_ref())?.given {
+                let own = noted.given.entry(id).or_default();
+                given.append(own);
+                *own = given;
+            }
+        }
+        Ok(Self { out: out.to_owned(), noted, stored })
+    }
+
+    /// Notes the content of `entries`, and asks about each time and each setting of points that was
+    /// given for other content. Call it before commits are chosen, since that depends on the times.
+    pub fn ask<S>(&mut self, entries: &mut [Entry<S>], rules: &Rules, answers: &Answers) {
+        self.noted.uploads.clear();
+        for entry in entries {
+            let content = entry.content();
+            let mut ask = |fact: String, topic, text: String| {
+                let given = self.noted.given.entry(entry.id.clone()).or_default();
+                if *given.entry(fact.clone()).or_insert_with(|| content.clone()) != content {
+                    let facts = [&*entry.id, &fact, &content];
+                    let asked = doubt(topic, &facts, &text, "it holds for the new files, too");
+                    answers.settle(asked, &mut entry.questions);
+                }
+            };
+            let submitted = rules.late.as_ref().zip(rules.submitted(&entry.id));
+            if let Some((late, at)) = submitted.filter(|_| entry.package.is_ok()) {
+                let text = format!(
+                    "Its files have changed, but its time is still {}: does that hold? If not, \
+                     download the list again, or correct `submitted`.",
+                    time::shown(&at.to_zoned(late.due.time_zone().clone()))
+                );
+                ask(format!("submitted {at}"), Topic::Late, text);
+            }
+            if let Some(points) = rules.decided(&entry.id) {
+                let text = format!(
+                    "Its files have changed since an exception set its points to {points}: does \
+                     that hold? If not, change the exception."
+                );
+                ask(format!("points {points}"), Topic::Exception, text);
+            }
+            if !content.is_empty() {
+                self.noted.uploads.insert(entry.id.clone(), content);
+            }
+        }
+    }
+
+    /// Stores what was noted.
+    pub fn keep(&mut self) -> Result<()> {
+        if self.noted != self.stored {
+            stored::write(&self.out.join(FILE), SCHEMA, &self.noted)?;
+            self.stored.clone_from(&self.noted);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,46 @@
+//! Hashes of what was handed in. Answers rest on them, so they are the same on every machine.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
+
+use xxhash_rust::xxh3::Xxh3;
+
+use super::folders::files_below;
+use super::upload::Upload;
+
+/// Bytes of one file that are read. Of a longer file, the length counts, too.
+const MAX_BYTES: u64 = 16 << 20;
+
+impl Upload {
+    /// A hash of all its files. The names that a platform gave them play no part.
+    pub fn content(&self) -> String {
+        let mut parts: Vec<String> = self.parts.iter().map(|part| of(&part.path)).collect();
+        parts.sort();
+        parts.concat()
+    }
+}
+
+/// A hash of the file at `path`, or of the files below it with their relative paths.
+pub(crate) fn of(path: &Path) -> String {
+    let mut hash = Xxh3::new();
+    let files = if path.is_dir() { files_below(path) } else { vec![path.to_owned()] };
+    for file in files {
+        hash.update(file.strip_prefix(path).unwrap_or(&file).as_os_str().as_bytes());
+        // A file that cannot be read counts by its name alone.
+        let _ = add(&file, &mut hash);
+    }
+    format!("{:016x}", hash.digest())
+}
+
+fn add(file: &Path, hash: &mut Xxh3) -> io::Result<()> {
+    let metadata = file.symlink_metadata()?;
+    if metadata.is_file() {
+        let mut bytes = Vec::new();
+        File::open(file)?.take(MAX_BYTES).read_to_end(&mut bytes)?;
+        hash.update(&metadata.len().to_le_bytes());
+        hash.update(&bytes);
+    }
+    Ok(())
+}

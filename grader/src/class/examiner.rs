@@ -1,0 +1,64 @@
+//! The part of grading a class that builds and runs. Tests of the rest put a stand-in in its place.
+
+use std::path::PathBuf;
+
+use protocol::Catalogue;
+use reports::Report;
+
+use super::journal::Journal;
+use super::plan::ClassPlan;
+use super::{Entry, recheck};
+use crate::exit::Result;
+use crate::plan::TestPlan;
+use crate::plan::submission::Source;
+use crate::proof::Proof;
+use crate::workers::Turn;
+use crate::workers::environment::{Environment, GradeOptions};
+
+/// Builds and runs the submissions of a class.
+pub(crate) trait Examiner: Sync {
+    /// All that a run depends on besides the plan, by name.
+    fn terms(&self) -> Result<Vec<(&'static str, String)>>;
+
+    /// Confirms or withdraws the [doubtful zeros](recheck) among `entries`.
+    fn recheck(&self, entries: &[&Entry], plan: &ClassPlan, journal: &mut Journal) -> Result<()>;
+
+    /// Fails unless the course's tests in `catalogue` pass their [`Proof`].
+    fn prove(&self, plan: &ClassPlan, catalogue: &Catalogue) -> Result<()>;
+
+    /// See [`Environment::grade`].
+    fn grade(
+        &self,
+        source: &Source,
+        tests: &TestPlan,
+        options: GradeOptions<'_>,
+        logs: PathBuf,
+        turn: Turn<'_>,
+    ) -> Result<Report>;
+}
+
+impl Examiner for Environment<'_> {
+    fn terms(&self) -> Result<Vec<(&'static str, String)>> {
+        self.builder.terms()
+    }
+
+    fn recheck(&self, entries: &[&Entry], plan: &ClassPlan, journal: &mut Journal) -> Result<()> {
+        recheck::all(entries, plan, self, journal)
+    }
+
+    fn prove(&self, plan: &ClassPlan, catalogue: &Catalogue) -> Result<()> {
+        let (tests, scheme, time) = (&plan.tests, &plan.marking.scheme, plan.submission_time);
+        Proof { environment: self, catalogue, tests, scheme, time }.check()
+    }
+
+    fn grade(
+        &self,
+        source: &Source,
+        tests: &TestPlan,
+        options: GradeOptions<'_>,
+        logs: PathBuf,
+        turn: Turn<'_>,
+    ) -> Result<Report> {
+        Environment::grade(self, source, tests, options, logs, turn)
+    }
+}

@@ -1,0 +1,95 @@
+//! Questions about a class as a whole. One slip of the instructor, such as last year's due time,
+//! must not become thirty zeros; and a grade must not outlive its submission unseen.
+
+use std::collections::BTreeMap;
+
+use classroom::adjustment::Rules;
+use classroom::review::doubt;
+use reports::class::{Question, Row, Status, Topic};
+use reports::units::plural;
+
+use super::Entry;
+use super::grades::Grades;
+use super::plan::ClassPlan;
+use super::state::GradingState;
+
+/// A question, and the submissions that it holds.
+pub(crate) type Shared<'a> = (Question, Vec<&'a Entry>);
+
+/// The questions about `entries`, as far as `grades` has their results.
+pub(crate) fn questions<'a>(
+    plan: &ClassPlan,
+    entries: &'a [Entry],
+    rules: &Rules,
+    grades: &Grades,
+) -> Vec<Shared<'a>> {
+    let due = plan.intake.late.as_ref().map(|late| late.due.timestamp().to_string());
+    let mut all = Vec::new();
+    // Asks if `losers` are most of `among`. The answer rests on the content of all those.
+    let mut ask = |losers: Vec<&'a Entry>, among: &[&Entry], what: &str| {
+        let losers: Vec<_> = losers.into_iter().filter(|one| !rules.is_decided(&one.id)).collect();
+        if losers.len() > 1 && losers.len() * 2 > among.len() {
+            let text = format!("{} of {} students {what}", losers.len(), among.len());
+            let contents = among.iter().map(|entry| format!("{} {}", entry.id, entry.content()));
+            let mut facts: Vec<String> = contents.chain(due.clone()).collect();
+            facts.sort();
+            let question = doubt(Topic::Class, &[what, &facts.join("\0")], &text, "they all get 0");
+            all.push((question, losers));
+        }
+    };
+    let (present, absent): (Vec<_>, Vec<_>) = entries.iter().partition(|one| one.package.is_ok());
+    let state = |entry: &Entry| GradingState::of(entry, grades, plan.accept_missing);
+    let missing = absent.iter().filter_map(|entry| match state(entry) {
+        GradingState::Missing(done) => Some((*entry, done.digest.as_str())),
+        _ => None,
+    });
+    let missing: Vec<(&Entry, &str)> = missing.collect();
+    if !plan.accept_missing && missing.is_empty() {
+        let what = "have no submission: is the download whole, and is it this assignment's?";
+        ask(absent, &entries.iter().collect::<Vec<_>>(), what);
+    }
+    let is_too_late = |entry: &&Entry| rules.adjustment(&entry.id, &entry.handed_in).off >= 1.0;
+    let what = "are too late for any points: is `due` right?";
+    ask(present.iter().copied().filter(is_too_late).collect(), &present, what);
+
+    let (mut graded, mut by_cause) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+    for entry in present {
+        if let GradingState::Graded(done) = state(entry) {
+            graded.push(entry);
+            by_cause.entry(cause(&done.row)).or_default().push(entry);
+        }
+    }
+    for (what, losers) in by_cause {
+        what.into_iter().for_each(|what| ask(losers.clone(), &graded, what));
+    }
+    all.extend((!missing.is_empty()).then(|| ask_about_missing(&missing, due.as_deref())));
+    all
+}
+
+/// The end of the question about rows like `row`, if it got nothing although no test failed.
+fn cause(row: &Row) -> Option<&'static str> {
+    let has_points = row.earned.unwrap_or(row.score.points) > 0.0;
+    match row.status {
+        _ if has_points || row.failed_runs > 0 => None,
+        Status::DoesNotBuild => Some("do not build: are the starter and [build] this lab's?"),
+        Status::OutOfTime => Some("are out of time: is --submission-time long enough?"),
+        _ if row.tests.undetermined > 0 => None,
+        _ => Some("implement nothing that is tested: are the suites this lab's?"),
+    }
+}
+
+/// Asks about the submissions that were graded with these digests, and are not there now.
+fn ask_about_missing<'a>(missing: &[(&'a Entry, &str)], due: Option<&str>) -> Shared<'a> {
+    let fact =
+        |(entry, digest): &(&Entry, &str)| format!("{} {digest} {}", entry.id, entry.content());
+    let mut facts: Vec<String> = missing.iter().map(fact).collect();
+    facts.sort();
+    let text = format!(
+        "The download lacks {} that it had when it was graded: does the earlier grade stand? If \
+         not, download again, or add --accept-missing to give 0.",
+        plural(missing.len() as u64, "submission")
+    );
+    let facts = [&*facts.join("\0"), due.unwrap_or_default()];
+    let question = doubt(Topic::Class, &facts, &text, "the earlier grade stands");
+    (question, missing.iter().map(|(entry, _)| *entry).collect())
+}
