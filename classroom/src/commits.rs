@@ -166,8 +166,7 @@ impl<F: Finder> Chooser<'_, F> {
                     .notes
                     .push("its repository has no commit that can be read".to_owned());
                 let text = "Its repository has no commit that can be read: can you clone it again?";
-                let files = entry.work().map(|(_, digest)| digest.to_owned()).unwrap_or_default();
-                self.ask(&mut entry, &files, text, "its files count, as on time");
+                self.ask(&mut entry, "", text, "its files count, as on time");
             }
             return Ok(entry);
         };
@@ -208,6 +207,7 @@ impl<F: Finder> Chooser<'_, F> {
     /// Asks `text` about `entry`, which can only be accepted.
     fn ask(&self, entry: &mut Entry<F::Package>, commit: &str, text: &str, if_accepted: &str) {
         let asked = doubt(Topic::Commit, &[&entry.id, commit, text], text, if_accepted);
+        let asked = self.intake.answers.resting_on(asked, &[&entry.content()]);
         self.intake.answers.settle(asked, &mut entry.questions);
     }
 

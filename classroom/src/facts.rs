@@ -3,7 +3,7 @@
 //! A table says when work was handed in, but not which work. So the class notes the content that it
 //! first saw with each time, and asks when other content comes with the same time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use reports::class::Topic;
@@ -65,7 +65,14 @@ impl Facts {
     /// given for other content. Call it before commits are chosen, since that depends on the times.
     pub fn ask<S>(&mut self, entries: &mut [Entry<S>], rules: &Rules, answers: &Answers) {
         self.noted.uploads.clear();
+        let ids: BTreeSet<String> = entries.iter().map(|entry| entry.id.clone()).collect();
         for entry in entries {
+            // Before the first upload, the row was called after one of the list's columns.
+            for former in entry.columns.values().filter(|cell| !ids.contains(*cell)) {
+                if let Some(given) = self.noted.given.remove(former) {
+                    self.noted.given.entry(entry.id.clone()).or_default().extend(given);
+                }
+            }
             let content = entry.content();
             let mut ask = |fact: String, topic, text: String| {
                 let given = self.noted.given.entry(entry.id.clone()).or_default();
@@ -95,6 +102,11 @@ impl Facts {
                 self.noted.uploads.insert(entry.id.clone(), content);
             }
         }
+    }
+
+    /// Whether nothing was ever stored, as in a class of version 1.0.
+    pub fn is_new(&self) -> bool {
+        self.stored == Noted::default()
     }
 
     /// Stores what was noted.

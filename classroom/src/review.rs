@@ -149,6 +149,13 @@ impl Answers {
         Some(choice)
     }
 
+    /// Answers `question` with [`ACCEPT`] on the instructor's behalf.
+    pub fn accept(&self, question: &Question) {
+        let (text, choice) = (question.text.clone(), ACCEPT.to_owned());
+        let record = Record { question: text, choice, rests_on: None };
+        self.asked().records.insert(question.id.clone(), record);
+    }
+
     fn asked(&self) -> MutexGuard<'_, Asked> {
         self.asked.lock().expect("nothing panics under the lock")
     }

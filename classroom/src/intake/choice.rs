@@ -4,6 +4,7 @@
 //! question, and so is everything that could be work and cannot be read.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::Metadata;
 use std::path::{Path, PathBuf};
 
 use protocol::harmless;
@@ -115,6 +116,11 @@ impl Choice<'_> {
         if work.len() > 1 || !is_latest {
             notes.push(format!("of all that was handed in, `{}` counts", best.place.name));
         }
+        for guess in &best.finds.guesses {
+            let (facts, text) =
+                (format!("{guess} {}", best.digest()), format!("{guess}: is that right?"));
+            self.doubt(Topic::Upload, &facts, &text);
+        }
         Some(best.clone())
     }
 
@@ -163,7 +169,12 @@ impl Choice<'_> {
             let what = failure.rsplit_once("; ").map_or(&**failure, |(what, _)| what);
             let text =
                 format!("{what}: can you put its files in its place, or does the score stand?");
-            self.doubt(Topic::Upload, &format!("{what} {}", upload.content()), &text);
+            let files = upload.parts.iter().filter_map(|part| part.path.metadata().ok());
+            let bytes: u64 = files.filter(Metadata::is_file).map(|file| file.len()).sum();
+            let facts = [&*self.name, &format!("{what} {bytes}")];
+            let asked = doubt(Topic::Upload, &facts, &text, "let the score stand");
+            let asked = self.answers.resting_on(asked, &[&upload.content()]);
+            self.answers.settle(asked, &mut self.questions);
         }
     }
 

@@ -3,6 +3,7 @@
 use std::fmt::Debug;
 use std::path::{Path, PathBuf};
 
+use super::folders::files_below;
 use super::workspace::Workspace;
 use crate::Result;
 
@@ -31,13 +32,25 @@ pub trait Finder: Sync {
     fn all(&self, folder: &Path, root: &Path, depth: usize) -> Finds<Self::Package>;
 
     /// The source files of `package` that its tests run, canonical.
-    fn tested(&self, package: &Self::Package) -> Vec<PathBuf>;
+    fn tested(&self, package: &Self::Package) -> Vec<PathBuf> {
+        files_below(package.path())
+    }
 
     /// Whether `file` in the folder `top` is a test, a tool or a library, and so no solution.
-    fn is_auxiliary(&self, file: &Path, top: &Path) -> bool;
+    fn is_auxiliary(&self, _file: &Path, _top: &Path) -> bool {
+        false
+    }
 
     /// Whether `file` in the folder `top` is a starter's, unchanged.
-    fn is_given(&self, file: &Path, top: &Path) -> bool;
+    fn is_given(&self, _file: &Path, _top: &Path) -> bool {
+        false
+    }
+
+    /// Not asked: [`tested`](Self::tested) says more. Finders for version 1.0 implement it.
+    #[doc(hidden)]
+    fn has_single_files(&self, _folder: &Path, _finds: &Finds<Self::Package>) -> bool {
+        false
+    }
 
     /// The package that the single files in `folder`, where `finds` were made, make with the
     /// starter, written to `workspace`. Returns none if no file has a place in it.
@@ -58,6 +71,8 @@ pub struct Finds<S> {
     pub is_work: bool,
     /// Sentences on what was chosen and what was left out.
     pub notes: Vec<String>,
+    /// A clause for each choice that was a guess.
+    pub guesses: Vec<String>,
 }
 
 impl<S> Finds<S> {

@@ -64,7 +64,7 @@ impl Call<'_> {
         let of = upgrade::full_score(&journal, &plan.marking.scheme).unwrap_or(of);
         let places = &self.places(&plan, &roster);
         for others in &others {
-            others.keep_gone(&roster.entries, &plan, folders, &mut journal)?;
+            others.keep_gone(&roster, &plan, folders, &mut journal)?;
         }
         let rules = settle(&mut plan, &mut roster.entries, &journal)?;
         let (plan, entries) = (&plan, &roster.entries);
@@ -134,6 +134,7 @@ fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Resul
     commits::choose(entries, &plan.intake, &rules, grades, &format!("{:?}", plan.marking.scheme))?;
     mark_reassigned(entries, grades);
     rules.ask(entries, answers);
+    upgrade::keep_settled(plan, entries, grades);
     // An answer counts only if its question is asked now. Those that arise after the runs were
     // shown by the last call.
     let of_class = plausibility::questions(plan, entries, &rules, grades);
@@ -216,7 +217,7 @@ fn open_journals(
     plan.tests.seed = terms.seed;
     roster.keep_ids(&*journal);
     if !plan.accept_missing {
-        state::check_graded(&roster.entries, &journal, &plan.intake.path)?;
+        state::check_graded(roster, &journal, &plan.intake.path)?;
     }
     Ok((journal, others))
 }

@@ -6,13 +6,13 @@ use std::{fs, io};
 
 use reports::Report;
 
-use super::Entry;
 use super::folders::ReportFolders;
 use super::journal::{Done, Journal, Terms, graded};
 use super::plan::ClassPlan;
 use super::state::{self, GradingState, is_grade};
 use super::upgrade;
 use super::writer::{JSON, ReportWriter};
+use super::{Entry, Roster};
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::terminal;
 use classroom::entry::reports_of;
@@ -41,7 +41,7 @@ impl OtherResults {
     /// copied.
     pub(crate) fn keep_gone(
         &self,
-        entries: &[Entry],
+        roster: &Roster,
         plan: &ClassPlan,
         folders: &ReportFolders,
         journal: &mut Journal,
@@ -49,8 +49,8 @@ impl OtherResults {
         if plan.accept_missing {
             return Ok(());
         }
-        state::check_found(entries, &self.done, &self.folder, &plan.intake.path)?;
-        let there = entries.iter().filter(|entry| entry.package.is_ok());
+        state::check_found(roster, &self.done, &self.folder, &plan.intake.path)?;
+        let there = roster.entries.iter().filter(|entry| entry.package.is_ok());
         let there: BTreeSet<&str> = there.map(|entry| entry.id.as_str()).collect();
         for done in self.done.iter().filter(|done| is_grade(done)) {
             if !there.contains(&*done.row.id) && journal.get(&done.row.id).is_none() {

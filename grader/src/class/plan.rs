@@ -81,7 +81,7 @@ pub(crate) struct ClassPlan {
 }
 
 /// Wall time for one submission, if nobody says otherwise.
-const SUBMISSION_TIME: Duration = Duration::from_mins(10);
+pub(crate) const SUBMISSION_TIME: Duration = Duration::from_mins(10);
 
 /// Where the reports go, if nobody says otherwise: beside the class.
 const OUT: &str = "grades";
@@ -215,11 +215,15 @@ impl ClassPlan {
         let mut ids: Vec<String> = entries.iter().map(|entry| entry.id.clone()).collect();
         // Whose folder had several submissions, and has one now, goes by the folder's name.
         let now: names::Ids<'_> = entries.iter().map(|entry| entry.id.as_str()).collect();
-        // With a list, the class has no other rows than today's, whatever they were called before.
-        let is_shown = |done: &&Done| self.list.is_none() || now.cover(&done.row.id);
-        ids.extend(grades.all().filter(is_shown).filter(|done| !now.cover(&done.row.id)).map(id));
+        // A student without an upload is called after one of the list's columns, not always the same.
+        let cells: BTreeSet<&String> =
+            entries.iter().flat_map(|one| one.columns.values()).collect();
+        let is_gone = |done: &&Done| !now.cover(&done.row.id);
+        let is_renamed = |done: &&Done| is_gone(done) && cells.contains(&done.row.id);
+        ids.extend(grades.all().filter(|done| is_gone(done) && !is_renamed(done)).map(id));
         let exceptions = self.exceptions.by_id(entries, &ids)?;
-        let had_one = |done: &&Done| done.is_exception && (is_shown(done) || exceptions.is_empty());
+        let had_one =
+            |done: &&Done| done.is_exception && (!is_renamed(done) || exceptions.is_empty());
         let before: Vec<String> = grades.all().filter(had_one).map(id).collect();
         exceptions::check_kept(&exceptions, &before)?;
         Ok(exceptions)

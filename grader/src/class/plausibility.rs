@@ -44,7 +44,11 @@ pub(crate) fn questions<'a>(
         _ => None,
     });
     let missing: Vec<(&Entry, &str)> = missing.collect();
-    if !plan.accept_missing && missing.is_empty() {
+    // While an upload has no student, no 0 for a missing one is exported.
+    let mut asked = entries.iter().flat_map(|entry| &entry.questions);
+    if !plan.accept_missing && asked.all(|question| question.topic != Topic::Student) {
+        let is_new = |entry: &&Entry| !matches!(state(entry), GradingState::Missing(_));
+        let absent = absent.into_iter().filter(is_new).collect();
         let what = "have no submission: is the download whole, and is it this assignment's?";
         ask(absent, &entries.iter().collect::<Vec<_>>(), what);
     }

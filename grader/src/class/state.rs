@@ -108,26 +108,25 @@ pub(crate) fn check_roster(roster: &Roster, list: Option<&List>, folder: &Path) 
 }
 
 /// Refuses a class in which hardly any of those that were graded before are found.
-pub(crate) fn check_graded(entries: &[Entry], journal: &Journal, folder: &Path) -> Result<()> {
+pub(crate) fn check_graded(roster: &Roster, journal: &Journal, folder: &Path) -> Result<()> {
     let graded: Vec<Done> = journal.all().cloned().collect();
-    check_found(entries, &graded, journal.folder(), folder)
+    check_found(roster, &graded, journal.folder(), folder)
 }
 
 /// Refuses the class in `folder` if it has hardly any of the submissions that were graded into
 /// `out`, which are `graded`.
 pub(crate) fn check_found(
-    entries: &[Entry],
+    roster: &Roster,
     graded: &[Done],
     out: &Path,
     folder: &Path,
 ) -> Result<()> {
-    let graded: Vec<&Done> = graded.iter().filter(|done| is_grade(done)).collect();
-    let there = entries.iter().filter(|entry| is_there(entry));
+    let there = roster.entries.iter().filter(|entry| is_there(entry));
     let there: names::Ids<'_> = there.map(|entry| entry.id.as_str()).collect();
-    // An answer may have given the same work another id since.
-    let digests: BTreeSet<&str> = entries.iter().map(|entry| entry.digest.as_str()).collect();
-    let is_found = |done: &Done| there.overlap(&done.row.id) || digests.contains(&*done.digest);
-    let found = graded.iter().filter(|done| is_found(done)).count();
+    let graded: Vec<&Done> = graded.iter().filter(|done| is_grade(done)).collect();
+    // An answer may have given an upload another id since.
+    let is_found = |id: &String| there.overlap(id) || roster.settled.contains(id);
+    let found = graded.iter().filter(|done| is_found(&done.row.id)).count();
     let out = out.display();
     refuse_few(found, graded.len(), folder, &format!("of the submissions graded into {out}"))
 }

@@ -3,19 +3,22 @@
 //! Its grades stand, and its points follow the settings as in any class. No run is added to it,
 //! because students would then be graded by different tests.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::Path;
 
 use protocol::harmless;
 use reports::Report;
-use reports::class::Row;
+use reports::class::{Question, Row, Topic};
 use reports::counts::SuiteCounts;
 use reports::score::Scheme;
 use serde::Deserialize;
 
 use super::Entry;
+use super::grades::Grades;
 use super::journal::{self, Done, Journal, Terms};
+use super::plan::ClassPlan;
 use super::writer::JSON;
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::files::{self, JOURNAL_CAP, Links};
@@ -102,6 +105,26 @@ pub(super) fn renew_digest(done: &mut Done, entry: &Entry) -> bool {
         done.digest.clone_from(&entry.digest);
     }
     is_former
+}
+
+/// Accepts the files that are not tested in each row that version 1.0 or an earlier one has left
+/// without a question. Their answers about such files rested on other facts.
+pub(super) fn keep_settled(plan: &ClassPlan, entries: &mut [Entry], grades: &Grades) {
+    let rows =
+        plan.summary.iter().filter(|_| plan.facts().is_new()).flat_map(|old| &old.submissions);
+    let settled: BTreeSet<&str> =
+        rows.filter(|row| row.questions.is_empty()).map(|row| row.id.as_str()).collect();
+    for entry in entries {
+        let is_settled = grades.get(&entry.id).is_some_and(|done| {
+            let is_same =
+                done.digest == entry.digest || entry.former_digests.contains(&done.digest);
+            is_same && settled.contains(&*done.row.id)
+        });
+        let is_untested = |question: &mut Question| is_settled && question.topic == Topic::Untested;
+        for question in entry.questions.extract_if(.., is_untested) {
+            plan.intake.answers.accept(&question);
+        }
+    }
 }
 
 /// Whether the results of its runs are known. Without them, new points would be zero.

@@ -90,7 +90,12 @@ impl finder::Finder for Finder {
             others.extend(inside.filter(|one| one.package.is_ok() && !is_untouched(one)));
         }
         if others.is_empty() {
-            return Finds { found: starters, is_work: false, notes: Vec::new() };
+            return Finds {
+                found: starters,
+                is_work: false,
+                notes: Vec::new(),
+                guesses: Vec::new(),
+            };
         }
         let note = |starter: &Found<Source>| {
             let name = starter.path.strip_prefix(folder).unwrap_or(&starter.path);
@@ -112,7 +117,7 @@ impl finder::Finder for Finder {
                 "the Go files at the top are not graded, but those in the lab's folder".into(),
             );
         }
-        Finds { found: others, is_work, notes }
+        Finds { found: others, is_work, notes, guesses: Vec::new() }
     }
 
     fn tested(&self, source: &Source) -> Vec<PathBuf> {
@@ -145,6 +150,7 @@ impl finder::Finder for Finder {
             found: self.any(&folder, &folder, 1),
             is_work: true,
             notes: vec![note],
+            guesses: Vec::new(),
         }))
     }
 }

@@ -74,7 +74,9 @@ fn each_has_its_row_whatever_it_does_and_the_class_goes_on() {
     fs::create_dir(dir.path("class/kim")).expect("made");
     fs::write(dir.path("class/ann/build.rs"), "fn main() {}").expect("written");
 
-    grader(&dir, "class class --count 8 --seed 1").assert().success();
+    // The link may lead to work.
+    grader(&dir, "class class --count 8 --seed 1").assert().code(124);
+    grader(&dir, "class class --count 8 --answer all=accept").assert().success();
     snapbox::assert_data_eq!(
         summary(&dir),
         str![[r#"
@@ -103,13 +105,13 @@ no/nline||graded|4|4|4|2|0|0|0|0|16|0||…|reports/no-nline-21e7c92ba6cd6e65|
         let student = text(&format!("{of}/student.txt"));
         assert!(student.contains(&format!(" in {of}")) && !student.contains(&here), "{student}");
     }
-    assert_eq!(journal(&dir).len(), 11);
+    let lines = journal(&dir).len();
 
     // Once more: nothing is graded twice.
     let done = grader(&dir, "class class --count 8").assert().success();
     let said = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
     assert!(said.starts_with("11 submissions, 11 of them graded before; 8 runs"), "{said}");
-    assert_eq!(journal(&dir).len(), 11);
+    assert_eq!(journal(&dir).len(), lines);
     let shown = grader(&dir, "report class-grades").assert().success();
     let shown = String::from_utf8_lossy(&shown.get_output().stdout).into_owned();
     assert!(shown.lines().count() > 11 && said.contains(&shown), "{shown}");
@@ -121,7 +123,7 @@ no/nline||graded|4|4|4|2|0|0|0|0|16|0||…|reports/no-nline-21e7c92ba6cd6e65|
     // Who hands in again is graded again, and nobody else.
     write_submission(&dir.path("class/cy"), "raft", &library("good"));
     grader(&dir, "class class --count 8").assert().success();
-    assert_eq!(journal(&dir).len(), 12);
+    assert_eq!(journal(&dir).len(), lines + 1);
     assert!(summary(&dir).contains("\ncy||graded|4|4|4|"), "{}", summary(&dir));
 }
 
@@ -264,9 +266,11 @@ fn a_folder_with_hardly_any_of_the_list_is_refused_and_no_grade_is_lost() {
     assert!(gone.starts_with("error: none of the submissions graded into "), "{gone}");
     assert_eq!(read(), before);
 
-    // Two are there: that may be. Grades of those that are gone stay, until they are to go.
+    // Two are there: that may be. Grades of those that are gone stay if a person says so.
     write_submission(&dir.path("wrong/bob"), "raft", &library("bad"));
-    grader(&dir, wrong).assert().success();
+    grader(&dir, wrong).assert().code(124);
+    assert_eq!(read().matches(",review,4,4,").count(), 2, "{}", read());
+    grader(&dir, &format!("{wrong} --answer all=accept")).assert().success();
     let after = read();
     assert_eq!(after.matches(",graded,4,4,").count(), 3, "{after}");
     assert!(after.contains("bob,Bob,graded,0,4,"), "{after}");

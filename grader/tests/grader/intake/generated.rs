@@ -308,6 +308,7 @@ fn check(shape: Shape) {
             let may_be_absent = match what {
                 D::Absent => summary["unmatched"] != 0,
                 D::Resubmitted => shape == S::Folders,
+                D::Late => shape == S::Canvas,
                 D::UnlistedPartner | D::OddId | D::WithBackup | D::Unreadable | D::OnABranch => {
                     true
                 }

@@ -81,7 +81,7 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
     assert_data_eq!(
         rows(&dir),
         str![[r#"
-502|Müller, Jo|2.7|Canvas marks it as late without a time, so it counts as handed in 1 day late, which takes off 10 %; of 2 attempts, the latest counts; laid over the course's starter: lib.rs
+502|Müller, Jo|2.7?|Canvas marks it as late without a time, so it counts as handed in 1 day late, which takes off 10 %; of 2 attempts, the latest counts; laid over the course's starter: lib.rs
 503|=cmd()|0.0|nothing was handed in
 501|Lee, Ann|4.0|
 504|Excused|0.0|nothing was handed in
@@ -100,14 +100,15 @@ error: --export canvas needs to know which assignment gets the grades; the grade
     assert_data_eq!(
         said(&dir, "report class-grades --export canvas --assignment 72", 124),
         str![[r#"
-warning: left out of canvas.csv: 503 (no submission, but an upload has no student yet), 504 (keeps the platform's EX), 505 (keeps the platform's 18.00), 599 (not on the platform's list)
-2 grades to import in class-grades/canvas.csv, in the column `Lab 2 (72)`, scaled from 4 points to its 20
+warning: left out of canvas.csv: 502 (under review), 503 (no submission, but an upload has no student yet), 504 (keeps the platform's EX), 505 (no submission, but an upload has no student yet), 599 (not on the platform's list)
+1 grade to import in class-grades/canvas.csv, in the column `Lab 2 (72)`, scaled from 4 points to its 20
 
 "#]]
     );
-    assert_eq!(canvas_imports(&dir).1.len(), 2);
+    assert_eq!(canvas_imports(&dir).1.len(), 1);
     // The list and the assignment are remembered.
-    said(&dir, "class class.zip --answer all=accept", 0);
+    let asked = said(&dir, "class class.zip --answer all=accept", 0);
+    assert!(asked.contains("3 grades to import"), "{asked}");
     let grades = ["501", "502", "503"].map(str::to_owned).into_iter().zip([20.0, 13.5, 0.0]);
     assert_eq!(canvas_imports(&dir), ("Lab 2 (72)".to_owned(), grades.collect()));
     assert_data_eq!(
@@ -185,4 +186,63 @@ fn a_group_on_moodle_may_have_a_participants_number() {
     put(&dir, &[ann, team, file("sheet.csv", worksheet)]);
     said(&dir, "class class --list sheet.csv --export moodle", 0);
     assert_eq!(moodle_imports(&dir, 4.0), [(11, 4.0), (12, 3.0)].into());
+}
+
+/// A class of three on Canvas, and its gradebook with these grades of 4 points.
+fn write_gradebook(dir: &TestDir, grades: [&str; 3]) {
+    let mut text = "Student,ID,Section,Lab (72)\nPoints Possible,,,4\n".to_owned();
+    for ((name, id), grade) in [("ann", 501), ("bob", 502), ("cy", 503)].into_iter().zip(grades) {
+        text += &format!("{name},{id},A,{grade}\n");
+    }
+    dir.write("list.csv", &text);
+}
+
+#[test]
+fn an_export_replaces_only_its_own_grades() {
+    let dir = dir_with_toolkit();
+    let ways = [("ann", "good"), ("bob", "half"), ("cy", "half")];
+    put(&dir, &ways.map(|(name, way)| package(&format!("class/{name}/"), way)));
+    let command = "class class --list list.csv --export canvas";
+    let exported = || canvas_imports(&dir).1.into_iter().map(|(id, of)| format!("{id}={of}"));
+    let exported = || exported().collect::<Vec<_>>().join(" ");
+    write_gradebook(&dir, ["", "", ""]);
+    said(&dir, command, 0);
+
+    write_gradebook(&dir, ["4.00", "3.00", "3.50"]);
+    put(&dir, &[package("class/bob/", "good")]);
+    let asked = said(&dir, command, 124);
+    assert!(asked.contains("has 3.50, which is not what was exported last: does 3"), "{asked}");
+    assert_eq!(exported(), "501=4 502=4");
+    said(&dir, "report class-grades --export canvas", 124);
+    assert_eq!(exported(), "501=4 502=4");
+    said(&dir, &format!("{command} --answer all=accept"), 0);
+    assert_eq!(exported(), "501=4 502=4 503=3");
+
+    dir.write("ex.csv", "id,points\nbob,40\n");
+    let said = said(&dir, &format!("{command} --exceptions ex.csv"), 0);
+    assert!(said.contains("left out of canvas.csv: bob (40 of 4 points"), "{said}");
+}
+
+#[test]
+fn a_slip_that_costs_most_of_the_class_everything_is_one_question() {
+    let dir = dir_with_toolkit();
+    write_gradebook(&dir, ["", "", ""]);
+    let command = "class class --list list.csv --export canvas";
+    let asks = |words: &str, question: &str| {
+        let said = said(&dir, &format!("{command} {words}"), 124);
+        assert!(said.contains("1 question for you") && said.contains(question), "{said}");
+        canvas_imports(&dir).1.len()
+    };
+    put(&dir, &[package("class/ann/", "good")]);
+    assert_eq!(asks("", "2 of 3 students have no submission"), 1);
+    put(&dir, &[package("class/bob/", "good"), package("class/cy/", "good")]);
+    put(&dir, &["bob", "cy"].map(|name| file(&format!("class/{name}/src/lib.rs"), name)));
+    assert_eq!(asks("", "2 of 3 students do not build"), 1);
+    assert!(read(&dir.path("class-grades/reports/bob/student.txt")).contains("provisional"));
+    said(&dir, &format!("{command} --answer all=accept"), 0);
+    assert_eq!(canvas_imports(&dir).1.len(), 3);
+    dir.write("grader.toml", LATE);
+    dir.write("ex.csv", "id,submitted\nann,2027-12-01\nbob,2027-12-01\ncy,2027-12-01\n");
+    let said = said(&dir, &format!("{command} --exceptions ex.csv --no-run"), 124);
+    assert!(said.contains("3 of 3 students are too late for any points"), "{said}");
 }

@@ -74,9 +74,10 @@ raft-cy||2.7?|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 ES
     fs::remove_dir_all(dir.path("class/raft-cy")).expect("removed");
     commit(&dir, "raft-cy", &[("01T09:00", "half")]);
     dir.write("ex.csv", "login,due\nann,2026-12-02 12:00\n");
-    for _ in 0..2 {
-        said(&dir, "class class --list roster.csv --exceptions ex.csv", 0);
-    }
+    let command = "class class --list roster.csv --exceptions ex.csv";
+    assert!(said(&dir, command, 124).contains("rewritten after a late commit was graded: which"));
+    said(&dir, &format!("{command} --answer all=accept"), 0);
+    said(&dir, command, 0);
     assert_data_eq!(
         rows(&dir),
         str![[r#"

@@ -60,16 +60,16 @@ fn answers_settle_rows_and_last_until_the_files_change() {
     keep a row for each:
       … --answer '1d9bd35d=accept'
 
-  $(bobby): The list has nobody for the upload of $(bobby): whose is it? Any id on the list is an answer, and so are
-  several with commas between them.
+  $(bobby): The list has nobody for the upload of $(bobby): whose is it? If the student has enrolled since, download
+  the list again. Any id on the list is an answer, and so are several with commas between them.
     it belongs to bob (Bob):
-      … --answer '47b85070=bob'
+      … --answer '5e595823=bob'
     it belongs to cy (Cy):
-      … --answer '47b85070=cy'
+      … --answer '5e595823=cy'
     it belongs to dee (Dee):
-      … --answer '47b85070=dee'
+      … --answer '5e595823=dee'
     it belongs to nobody on the list:
-      … --answer '47b85070=accept'
+      … --answer '5e595823=accept'
 
 
 "#]]
@@ -81,7 +81,9 @@ fn answers_settle_rows_and_last_until_the_files_change() {
     assert!(read(&dir.path("class-grades/index.html")).contains("=bob"));
 
     let second = paste(&dir, &first, "bob", 124);
-    paste(&dir, &second, "new", 0);
+    let third = paste(&dir, &second, "new", 124);
+    assert!(third.contains("3 of 5 students have no submission"), "{third}");
+    paste(&dir, &third, "accept", 0);
     said(&dir, &format!("{command} --again ann"), 0);
     assert_data_eq!(
         rows(&dir),
@@ -146,21 +148,21 @@ fn the_worksheet_is_a_second_witness() {
 
   0 (Ann): Moodle has it as a draft that was not submitted: does it count? If not, give `points` in the exceptions.
     it counts:
-      … --answer '11a47d54=accept'
+      … --answer '3dafc01b=accept'
 
   1 (Bob): Moodle's remark `Grace period used` is not understood: does it change anything? An extension can be given as
   `due` in the exceptions.
     it changes nothing:
-      … --answer '5c9ce6fe=accept'
+      … --answer '79478f4f=accept'
 
   2 (Cy): Moodle does not call it late, but it counts as handed in 1 day late, which takes off 10 % (at 2026-12-02
   10:00 EST, due 2026-12-01 23:59 EST): are `due` and `time-zone` right?
     the penalty stands:
-      … --answer '722444a7=accept'
+      … --answer 'b87d8a96=accept'
 
   3 (Dee): The worksheet says that work was submitted, and the download has none: can you download it again?
     nothing was handed in:
-      … --answer 'e89e8eba=accept'
+      … --answer '0619526d=accept'
 
 
 "#]]
@@ -196,7 +198,7 @@ fn a_clone_with_work_elsewhere_or_without_history_is_held() {
 
   cy: The clone lacks the history before the due time: can you run `git fetch --unshallow` in it?
     the commits that it has count:
-      … --answer 'cc213573=accept'
+      … --answer '21a8e1b7=accept'
 
 
 "#]]
