@@ -1,6 +1,8 @@
 //! What state machines apply (State Machine Safety, Figure 3): a server applies every index once
 //! and in order, and no two servers ever apply different commands at one index.
 
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry::{Occupied, Vacant};
 use std::fmt::Display;
 
 use raft_trace::Property;
@@ -14,8 +16,8 @@ use crate::{LogIndex, ServerId};
 /// server's part of it is a length.
 #[derive(Debug)]
 pub struct AppliedLog<C> {
-    /// The entry at position `i` has index `i + 1`. It is none where all servers have skipped it.
-    entries: Vec<Option<Entry<C>>>,
+    /// The entries by index, without those that all servers have skipped.
+    entries: BTreeMap<LogIndex, Entry<C>>,
     /// For each server, the last index that it has applied since its start; 0 for none.
     last: Vec<LogIndex>,
 }
@@ -30,7 +32,7 @@ struct Entry<C> {
 impl<C: Clone + Display + PartialEq> AppliedLog<C> {
     /// Nothing applied yet, by this many servers.
     pub fn new(servers: usize) -> Self {
-        Self { entries: Vec::new(), last: vec![0; servers] }
+        Self { entries: BTreeMap::new(), last: vec![0; servers] }
     }
 
     /// The last index that each server has applied since its start.
@@ -40,13 +42,12 @@ impl<C: Clone + Display + PartialEq> AppliedLog<C> {
 
     /// The command that was applied at `index`.
     pub fn at(&self, index: LogIndex) -> Option<&C> {
-        let entry = self.entries.get(usize::try_from(index.checked_sub(1)?).ok()?)?;
-        entry.as_ref().map(|entry| &entry.command)
+        self.entries.get(&index).map(|entry| &entry.command)
     }
 
     /// All commands that were applied, in order.
     pub fn commands(&self) -> impl Iterator<Item = &C> {
-        self.entries.iter().flatten().map(|entry| &entry.command)
+        self.entries.values().map(|entry| &entry.command)
     }
 
     /// Lets `server` go on after `index`: that of its snapshot, or 0 at a start without one.
@@ -56,17 +57,16 @@ impl<C: Clone + Display + PartialEq> AppliedLog<C> {
 
     /// Takes in that `server` applies `command`. Returns whether it is the first to apply `index`.
     pub fn record(&mut self, server: ServerId, index: LogIndex, command: &C) -> SafetyResult<bool> {
-        let expected = self.last[server] + 1;
+        let expected = self.last[server].saturating_add(1);
         if index != expected {
             return Err(gap(server, index, expected, command));
         }
         self.last[server] = index;
-        self.entries.resize_with(self.entries.len().max(index as usize), || None);
-        match &mut self.entries[index as usize - 1] {
-            Some(known) if known.command == *command => Ok(false),
-            Some(known) => Err(conflict(index, known, server, command)),
-            unknown => {
-                *unknown = Some(Entry { command: command.clone(), first: server });
+        match self.entries.entry(index) {
+            Occupied(known) if known.get().command == *command => Ok(false),
+            Occupied(known) => Err(conflict(index, known.get(), server, command)),
+            Vacant(unknown) => {
+                unknown.insert(Entry { command: command.clone(), first: server });
                 Ok(true)
             }
         }

@@ -69,6 +69,11 @@ impl Chain {
         self.recent.is_empty() && self.others.is_empty()
     }
 
+    /// How many entries were seen.
+    pub(crate) fn entries(&self) -> usize {
+        self.recent.len() + self.others.len()
+    }
+
     fn find(&self, place: Position) -> Option<&SeenEntry> {
         match self.recent.get(place.index.checked_sub(1)? as usize) {
             Some(recent) if recent.term == place.term => Some(recent),

@@ -35,16 +35,18 @@ impl Checkers {
         if self.tapped && self.servers.len() == 1 {
             return Some("one server is a majority by itself".to_owned());
         }
-        if let Some(why) = self.refused_leader(term + 1) {
+        if let Some(why) = self.refused_leader(term.saturating_add(1)) {
             return Some(why);
         }
-        let has_won = self.leaders.range(term + 1..).next().is_some();
+        let has_won = self.leaders.range(term.saturating_add(1)..).next().is_some();
         let may_be_hidden = self.candidates.is_empty() && self.other_requests > 0;
         if !self.sees_votes() || may_be_hidden || self.pre_votes || has_won {
             return None;
         }
         let mut elections: BTreeMap<Term, Vec<&Candidate>> = BTreeMap::new();
-        for ((term, _), candidate) in self.candidates.range((term + 1, ServerId::MIN)..) {
+        for ((term, _), candidate) in
+            self.candidates.range((term.saturating_add(1), ServerId::MIN)..)
+        {
             elections.entry(*term).or_default().push(candidate);
         }
         let all = elections.len();
@@ -101,10 +103,10 @@ impl Checkers {
     /// Why leaders do not last, if there were several since the election of `term`: "before 9 of 11
     /// elections the leader had sent the candidate nothing for 0.3 s".
     pub(crate) fn why_leaders_change(&self, term: Term) -> Option<String> {
-        if self.leaders.range(term + 1..).count() < 2 {
+        if self.leaders.range(term.saturating_add(1)..).count() < 2 {
             return None;
         }
-        let later = self.candidates.range((term + 1, ServerId::MIN)..);
+        let later = self.candidates.range((term.saturating_add(1), ServerId::MIN)..);
         let unheard: Vec<Duration> =
             later.filter_map(|(_, stood)| Some(stood.unheard?.1)).collect();
         let silent = unheard.iter().filter(|unheard| **unheard > SILENCE).count();

@@ -91,6 +91,7 @@ impl Checkers {
         inner: &Inner,
     ) -> SafetyResult {
         let server = life.server;
+        crate::range::index(server, base.index)?;
         if let Some(inside) = &mut self.servers[server].inside {
             inside.entries = inner.log.len();
         }

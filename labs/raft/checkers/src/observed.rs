@@ -11,7 +11,7 @@ use crate::messages::Unread;
 use crate::server::LastInspection;
 use crate::traffic::{PendingRequest, Position, Reply, Request};
 use crate::violation::SafetyResult;
-use crate::{Checkers, Command, LogIndex, ServerId, Term, hashes};
+use crate::{Checkers, Command, LogIndex, ServerId, Term, hashes, range};
 
 impl Checkers {
     /// Sets the time of the run at which all that follows happens.
@@ -53,8 +53,11 @@ impl Checkers {
 
     /// A request leaves; it may reach nobody.
     pub fn sent(&mut self, from: Incarnation, to: ServerId, request: &Request<'_>) -> SafetyResult {
+        if !self.lives(from) {
+            return Ok(());
+        }
+        range::request(from.server, request)?;
         match request {
-            _ if !self.lives(from) => {}
             Request::Vote(args) => {
                 self.asks_for_votes(from, args)?;
                 self.asks(from.server, to, args.term);
@@ -96,6 +99,8 @@ impl Checkers {
     /// highest term so far for a RequestVote, and the number of the handling for an AppendEntries.
     pub fn begins(&mut self, at: Incarnation, request: &Request<'_>) -> u64 {
         match request {
+            // Its sender is blamed for it, unless that life has ended.
+            _ if range::request(at.server, request).is_err() => 0,
             // Between the end of a life and the copy of its storage, what comes may still get into
             // it.
             Request::Append(append) if self.servers[at.server].life == at.number => {
@@ -118,7 +123,7 @@ impl Checkers {
         reply: &Reply,
     ) -> SafetyResult {
         match (request, reply) {
-            _ if !self.lives(at) => Ok(()),
+            _ if !self.lives(at) || range::request(at.server, request).is_err() => Ok(()),
             (Request::Vote(args), Reply::Vote(reply)) => self.ballot(at, ticket, args, reply),
             (Request::Append(append), Reply::Append(reply)) => {
                 self.append_ends(at.server, ticket, append, reply)?;
@@ -220,6 +225,7 @@ impl Checkers {
             return Ok(());
         }
         self.says_term(life.server, asked, place.term)?;
+        range::index(life.server, place.index)?;
         self.leader_accepts(life.server, place, command)
     }
 

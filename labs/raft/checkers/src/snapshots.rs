@@ -7,7 +7,7 @@
 //! A chunk (Figure 13) may complete a snapshot, so its receiver may hold that log from then on. But
 //! its reply acknowledges nothing: a server that lacks an earlier chunk answers the last one, too.
 
-use crate::{LogIndex, ServerId};
+use crate::{LogIndex, ServerId, range};
 use raft_trace::Property::{CommitRule, LogMatching};
 
 use super::Checkers;
@@ -84,6 +84,7 @@ impl Checkers {
 
     /// A state machine skips to a snapshot at `index`.
     pub(crate) fn restores(&mut self, server: ServerId, index: LogIndex) -> SafetyResult {
+        range::index(server, index)?;
         self.history.add(server, EventKind::Applies { index });
         self.coverage.count(CommitRule);
         if self.is_hidden_commit(index) { Ok(()) } else { self.has_heard_of_commit(server, index) }

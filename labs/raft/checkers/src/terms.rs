@@ -1,6 +1,6 @@
 //! The terms that servers show (§5.1).
 
-use crate::{ServerId, Term};
+use crate::{ServerId, Term, range};
 use raft_trace::Property::TermsNeverGoBack;
 
 use super::Checkers;
@@ -10,6 +10,7 @@ impl Checkers {
     /// `server` has said that it is in `term`, when asked at a moment at which it had shown `asked`
     /// or a later one already.
     pub(crate) fn says_term(&mut self, server: ServerId, asked: Term, term: Term) -> SafetyResult {
+        range::term(server, term)?;
         self.coverage.count(TermsNeverGoBack);
         let seen = &mut self.servers[server];
         seen.shows(term);

@@ -73,7 +73,7 @@ impl Append {
         match self.entries.last() {
             None => self.prev,
             Some(entry) => Position {
-                index: self.prev.index + self.entries.len() as LogIndex,
+                index: self.prev.index.saturating_add(self.entries.len() as LogIndex),
                 term: entry.term,
             },
         }

@@ -4,6 +4,7 @@
 mod commits;
 mod elections;
 mod explanations;
+mod extremes;
 mod logs;
 mod opaque;
 mod snapshots;

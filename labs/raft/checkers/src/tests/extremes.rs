@@ -1,0 +1,98 @@
+//! Numbers at the ends of their range.
+
+use super::*;
+use crate::{AppliedLog, Install, Reply, Unread};
+
+fn number() -> impl Strategy<Value = u64> {
+    let near = |end: u64| end - 2..=end;
+    prop_oneof![8 => 0..4_u64, 2 => near(u64::MAX), 1 => near(1 << 63), 1 => near(1 << 32)]
+}
+
+fn request(kind: u8, from: ServerId, [term, index, before, other]: [u64; 4]) -> Request<'static> {
+    let (last, leader) = (at(index, before), other as usize);
+    let entries = vec![EntrySeen { term, command: 1 }, EntrySeen { term: other, command: 2 }];
+    match kind {
+        0 => Request::Vote(ballot(from, term, last)),
+        1 => Request::Vote(ballot(leader, term, last)),
+        2 => Request::Append(Append { term, leader, prev: last, entries, commit: 0 }),
+        3 => Request::Append(Append { term, leader, prev: last, entries: vec![], commit: other }),
+        _ => Request::Install(Install { term, leader, last, chunk: None, is_whole: true }),
+    }
+}
+
+/// Tells the checkers of one event, whatever they have found before.
+fn happens(cluster: &mut Cluster, kind: u8, from: ServerId, numbers: [u64; 6]) -> SafetyResult {
+    let [term, index, before, other, answered, next_index] = numbers;
+    let (life, to) = (cluster.life(from), cluster.life((from + 1) % 3));
+    let checkers = &mut cluster.0;
+    match kind {
+        0..5 => {
+            let request = request(kind, from, [term, index, before, other]);
+            let success = next_index != 0;
+            let reply = match request {
+                Request::Vote(_) => {
+                    Reply::Vote(RequestVoteReply { term: answered, vote_granted: success })
+                }
+                _ => Reply::Append(AppendEntriesReply { term: answered, success, next_index }),
+            };
+            let sent = checkers.sent(life, to.server, &request);
+            let ticket = checkers.begins(to, &request);
+            let handled = checkers.handled(to, ticket, &request, &reply);
+            checkers.returned(life, to.server, &(&request).into(), &reply);
+            sent.and(handled)
+        }
+        5 => checkers.state(life, 0, term, other != 0),
+        6 => checkers.accepted(life, 0, at(index, term), other),
+        7 => checkers.applied(life, index, Command { hash: other, shown: &other }),
+        8 => checkers.restored(life, index),
+        _ => {
+            checkers.unread_comes(from, to.server, "Raft.Own", &Unread::Opaque(other));
+            Ok(())
+        }
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        cases: 3000,
+        rng_seed: proptest::test_runner::RngSeed::Fixed(1),
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
+
+    #[test]
+    fn no_number_overflows_in_a_checker(
+        is_tapped: bool,
+        events in prop::collection::vec((0..10_u8, 0..3_usize, [(); 6].map(|()| number())), 1..20),
+    ) {
+        let mut cluster = replicated();
+        (cluster.0.tapped, cluster.0.compacts) = (is_tapped, true);
+        for (kind, from, numbers) in events {
+            let verdict = happens(&mut cluster, kind, from, numbers);
+            if kind < 7 && numbers[0] >= 1 << 63 {
+                let violation = verdict.as_ref().expect_err("no run reaches that term");
+                prop_assert_eq!(&violation.servers, &[from]);
+            }
+            if let Err(violation) = verdict {
+                prop_assert!(!cluster.0.failure(&violation).message.is_empty());
+            }
+            prop_assert!(cluster.0.stood_in(from, 0..=Term::MAX) <= Some(20));
+        }
+    }
+
+    #[test]
+    fn a_state_machine_may_skip_to_any_index(skipped in number(), index in number()) {
+        let mut log = AppliedLog::new(1);
+        log.skip_to(0, skipped);
+        let is_taken = log.record(0, index, &7).is_ok();
+        prop_assert_eq!(log.at(index).is_some(), is_taken);
+    }
+}
+
+#[test]
+fn an_index_below_zero_is_the_senders_fault() {
+    let mut cluster = replicated();
+    let request = request(2, 0, [1, u64::MAX, 1, 1]);
+    let sent = cluster.0.sent(cluster.life(0), 1, &request);
+    violates(sent, LogMatching, "server 0 names index 18446744073709551615, which no run can");
+}
