@@ -113,7 +113,8 @@ pub(crate) fn request<'a>(
         Request::Install(it) => (it.term, fits(it.last)),
         Request::PreVote | Request::Other(_) => (1, true),
     };
-    if fit && (1..MOST_NUMBER).contains(&term) {
+    // A term that has gone below zero is no dialect, and the checkers blame its sender.
+    if fit && ((1..MOST_NUMBER).contains(&term) || term.cast_signed() < 0) {
         return (request, unread);
     }
     unreadable("numbers its terms or entries in a way of its own")

@@ -16,6 +16,7 @@ use raft_checkers::{
     REQUEST_VOTE, Reply, Request, ServerId, Term, Unread, Violation, Watched,
 };
 
+use crate::budget::{Budget, Charge, SPENT};
 use crate::dialect::{self, usual_name};
 use crate::groups::Raft;
 use crate::record::{Hook, Kind, Record};
@@ -23,6 +24,10 @@ use crate::values::{self, Applied, Command, read, request_hash};
 
 /// The longest log that is checked, which bounds the checkers' memory.
 const MOST_ENTRIES: u64 = 500_000;
+/// The charge for a call under way. It is generous, since each one also slows down the checkers.
+const CALL_BYTES: usize = 2 << 10;
+/// The charge for an entry that was applied.
+const APPLIED_BYTES: usize = 64;
 /// Testers stop their servers one by one. A group that goes on for longer has not been stopped.
 const TEARDOWN_NS: u64 = 100_000_000;
 
@@ -70,6 +75,9 @@ pub(crate) struct Group {
     searched: (Term, Range<u64>),
     /// Whether its followers refuse entries for reasons of their own.
     refuses_freely: bool,
+    budget: Budget,
+    /// The memory of its tables. Each message has a charge of its own.
+    charge: Charge,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -86,6 +94,7 @@ struct Message {
     /// None for one of the Raft's own.
     known: Option<Request<'static>>,
     unread: Unread,
+    _charge: Charge,
 }
 
 impl Message {
@@ -117,11 +126,14 @@ enum Pending {
 }
 
 impl Group {
-    pub(crate) fn new(name: String, servers: usize) -> Self {
+    pub(crate) fn new(name: String, servers: usize, budget: &Budget) -> Self {
+        let checkers = Checkers::new(servers, true, true);
         Self {
             name,
             offset: None,
-            checkers: Checkers::new(servers, true, true),
+            budget: budget.clone(),
+            charge: budget.charge(size_of::<Self>() + checkers.bytes()),
+            checkers,
             applied: AppliedLog::new(servers),
             servers: vec![Server::default(); servers],
             sent: HashMap::new(),
@@ -188,7 +200,9 @@ impl Group {
             return None;
         }
         self.checkers.set_time(Duration::from_nanos(record.ns));
+        self.charge = self.budget.charge(self.bytes());
         let checked = match record.kind {
+            _ if self.budget.is_spent() => Err(End::Lost(SPENT)),
             Kind::Begin(Hook::Call) => self.sends(record, raft),
             Kind::Begin(Hook::Handler) => self.handles(record, raft.life),
             Kind::Begin(Hook::Method) => {
@@ -204,7 +218,15 @@ impl Group {
             End::Lost(why) => self.lost = Some((why, record.ns)),
         }
         (self.sent, self.pending) = Default::default();
+        self.charge = self.budget.charge(self.bytes());
         None
+    }
+
+    /// About how much memory its tables hold.
+    fn bytes(&self) -> usize {
+        let applied = self.applied.progress().iter().max().map_or(0, |last| *last as usize);
+        let calls = self.pending.len().max(self.sent.len());
+        size_of::<Self>() + self.checkers.bytes() + APPLIED_BYTES * applied + CALL_BYTES * calls
     }
 
     pub(crate) fn watched(&self) -> Vec<Watched> {
@@ -237,7 +259,12 @@ impl Group {
             Request::PreVote => Some(Request::PreVote),
             Request::Other(_) => None,
         };
-        Message { method: method.into(), known, unread }
+        let entries = match &known {
+            Some(Request::Append(append)) => size_of_val(&*append.entries),
+            _ => 0,
+        };
+        let charge = self.budget.charge(method.len() + entries);
+        Message { method: method.into(), known, unread, _charge: charge }
     }
 
     fn sends(&mut self, record: &Record<'_>, raft: &Raft) -> Checked {
@@ -427,7 +454,7 @@ impl Group {
         }
         if index != self.applied.progress()[life.server] + 1 && std::mem::take(&mut server.may_skip)
         {
-            self.applied.skip_to(life.server, index - 1);
+            self.applied.skip_to(life.server, index.saturating_sub(1));
         }
         let shown = raft_checkers::Command { hash: command.hash, shown: &command };
         let verdict = match self.applied.record(life.server, index, &command) {

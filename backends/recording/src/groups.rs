@@ -10,6 +10,7 @@ use protocol::{Failure, Watched};
 use raft_checkers::Property;
 
 use crate::Findings;
+use crate::budget::{Budget, Charge, SPENT};
 use crate::group::Group;
 use crate::participants::{NodeId, Participants, parameters};
 use crate::record::{Class, Hook, Kind, MANY, Object, Record};
@@ -27,6 +28,7 @@ pub(crate) struct Raft {
     pub(crate) node: NodeId,
     /// The ends that lead to its peers, by their numbers.
     pub(crate) peers: Vec<Object>,
+    _charge: Charge,
 }
 
 #[derive(Default)]
@@ -40,6 +42,9 @@ pub(crate) struct Groups {
     of_nodes: HashMap<NodeId, u64>,
     of_storages: HashMap<Object, u64>,
     violation: Option<Failure>,
+    budget: Budget,
+    /// Whether a Raft was left out, since the budget was spent.
+    is_cut: bool,
 }
 
 impl Groups {
@@ -78,7 +83,7 @@ impl Groups {
             group.crashes(raft.life, record.ns);
             return None;
         }
-        if self.violation.is_some() {
+        if self.violation.is_some() || self.is_cut {
             return None;
         }
         let mut violation = group.take(record, raft)?;
@@ -97,6 +102,10 @@ impl Groups {
         if server >= peers.len() || peers.len() > MOST_PEERS {
             return None;
         }
+        if self.budget.is_spent() {
+            self.is_cut = true;
+            return None;
+        }
         let storage = values().find_map(read::<Pointer>);
         let has_state = storage.is_some_and(|it| it.bytes > 0);
         let told = &who.nodes[node];
@@ -105,13 +114,15 @@ impl Groups {
         let group = latest.filter(|it| has_state || self.all[*it].may_start_empty(server));
         let group = group.unwrap_or_else(|| {
             let id = told.group.iter().map(|id| format!(" {id}"));
-            self.all.push(Group::new(id.fold(told.service.clone(), |a, b| a + &b), peers.len()));
+            let name = id.fold(told.service.clone(), |a, b| a + &b);
+            self.all.push(Group::new(name, peers.len(), &self.budget));
             self.latest.insert(key, self.all.len() - 1);
             self.all.len() - 1
         });
         let life = self.all[group].starts(server, has_state, record.ns);
+        let charge = self.budget.charge(4 * size_of::<Raft>() + peers.len() * size_of::<Object>());
         let peers = peers.iter().map(|end| record.at(end.map_or(0, |it| it.at))).collect();
-        self.rafts.insert(record.number, Raft { group, life, node, peers });
+        self.rafts.insert(record.number, Raft { group, life, node, peers, _charge: charge });
         self.of_nodes.insert(node, record.number);
         self.of_storages.extend(storage.map(|it| (record.at(it.at), record.number)));
         Some(())
@@ -128,7 +139,8 @@ impl Groups {
             let all = &mut watched[place];
             all.checks += seen.checks;
             let broken = (!is_whole).then(|| "the run's recording breaks off".to_owned());
-            all.not_observed = all.not_observed.take().or(seen.hidden).or(broken);
+            let cut = self.is_cut.then(|| SPENT.to_owned());
+            all.not_observed = all.not_observed.take().or(seen.hidden).or(broken).or(cut);
         }
         let violated =
             self.violation.as_ref().and_then(Failure::violated).and_then(Property::named);

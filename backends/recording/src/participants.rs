@@ -46,6 +46,11 @@ const ROOT: u32 = 5_000_000;
 /// More objects are not told apart.
 const MOST_OBJECTS: usize = 200_000;
 
+/// The beginning of a `name`, which is all that a node keeps of it.
+fn short(name: &str) -> String {
+    name.chars().take(100).collect()
+}
+
 /// The parameters of a constructor that begins, each with its name.
 pub(crate) fn parameters<'a>(record: &Record<'a>) -> impl Iterator<Item = (&'a str, &'a [u8])> {
     record.name().split(' ').zip(record.fields()).skip(1)
@@ -73,7 +78,7 @@ impl Participants {
             Kind::Program => {
                 let node = self.node_for(record);
                 let program = record.name().rsplit('/').next().unwrap_or_default();
-                program.clone_into(&mut self.nodes[node].service);
+                self.nodes[node].service = short(program);
             }
             Kind::Begin(Hook::Constructor) => self.constructs(record),
             Kind::End(Hook::Constructor) => {
@@ -119,7 +124,7 @@ impl Participants {
             let mut all = parameters(record).filter(|(it, _)| names.contains(&&*it.to_lowercase()));
             all.find_map(|(_, value)| match read(value)? {
                 Value::Number(number) => Some(number.to_string()),
-                Value::String(text) => Some(text),
+                Value::String(text) => Some(short(&text)),
                 _ => None,
             })
         };
@@ -138,7 +143,7 @@ impl Participants {
         }
         let node = &mut self.nodes[id];
         if !node.is_made || is_server && !node.is_server {
-            record.name().split(' ').next().unwrap_or_default().clone_into(&mut node.service);
+            node.service = short(record.name().split(' ').next().unwrap_or_default());
         }
         if is_server {
             (node.group, node.me) = (node.group.take().or(group), node.me.take().or(me));

@@ -145,6 +145,32 @@ fn what_cannot_be_read_is_not_observed() {
     assert!(!votes.avoidable, "it must not cost points");
 }
 
+#[test]
+fn calls_that_never_return_end_the_checks_and_those_that_return_do_not() {
+    for returns in [true, false] {
+        let mut tape = Tape::default();
+        tape.cluster(100, 1);
+        for number in 0..70_000 {
+            let call = tape.begin(b'C', (100, 103), "Call", &[json!("Raft.Own"), json!(number)]);
+            if returns {
+                tape.end(b'c', (100, 103), call, &[json!(null), json!(false)]);
+            }
+        }
+        let Findings { violation, watched } = tape.findings();
+        assert_eq!(violation, None);
+        assert_eq!(watched[0].not_observed.as_deref(), (!returns).then_some(crate::budget::SPENT));
+    }
+}
+
+#[test]
+fn a_term_below_zero_is_a_violation() {
+    let mut tape = Tape::default();
+    tape.cluster(100, 1);
+    let args = json!({"Term": u64::MAX, "LastLogIndex": 0, "LastLogTerm": 0});
+    tape.call((100, 110), "RequestVote", args, json!({"Term": 1, "VoteGranted": false}));
+    assert!(tape.violated().expect("no such term").contains("server 0 names term 1844"));
+}
+
 proptest! {
     #![proptest_config(ProptestConfig {
         rng_seed: proptest::test_runner::RngSeed::Fixed(1),

@@ -3,6 +3,7 @@
 //! A judge in another language cannot link our checkers. They read its recording here instead, on
 //! a thread of their own, so that it takes neither disk nor memory.
 
+use std::any::Any;
 use std::fmt::Debug;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, PipeReader, Read};
@@ -10,11 +11,11 @@ use std::path::Path;
 use std::thread;
 
 use confine::Job;
-use protocol::Request;
+use protocol::{Failure, FailureKind, Request};
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::fs::{CWD, FileType, Mode, OFlags};
 
-use crate::RunResult;
+use crate::{Ending, RunResult};
 
 /// The name of the pipe in the run's folder. The judge opens it and takes it away.
 const PIPE: &str = "grader-recording";
@@ -58,15 +59,32 @@ pub(crate) fn observed<T>(
     thread::scope(|scope| {
         let reader = thread::Builder::new().spawn_scoped(scope, || {
             let read = std::panic::AssertUnwindSafe(|| observer.read(request, &mut recording));
-            // A recording that its reader cannot cope with must not hold up the run, or fail it.
-            let amendment = std::panic::catch_unwind(read).ok();
+            let amendment = std::panic::catch_unwind(read)
+                .unwrap_or_else(|panic| Ok(unread(&*panic, observer.is_strict())));
+            // A recording that its reader cannot cope with must not hold up the run.
             let _ = io::copy(&mut recording, &mut io::sink());
             amendment
         })?;
         let result = run();
         drop(goes_on);
-        let amendment = reader.join().ok().flatten().transpose()?;
+        let amendment = reader.join().ok().transpose()?;
         Ok((result?, amendment))
+    })
+}
+
+/// Reports the `panic` of a reader. A failure stands, and so does a pass unless the reader
+/// `is_strict`: then nothing is known of it.
+fn unread(panic: &(dyn Any + Send), is_strict: bool) -> Amendment {
+    let text = panic.downcast_ref::<String>().map(String::as_str);
+    let why = text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("a panic");
+    let why = protocol::harmless::line(why);
+    let message = format!("grader failed to check this run's recording ({why}); please report it");
+    Box::new(move |result| {
+        if is_strict && result.passed() {
+            result.ending = Ending::Failed(Failure::new(FailureKind::Internal, message));
+        } else if let Some(record) = &mut result.record {
+            record.warnings.push(message);
+        }
     })
 }
 
@@ -94,5 +112,27 @@ impl Read for Pipe {
         };
         self.left = self.left.map(|left| left - count);
         Ok(count)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Log;
+
+    #[test]
+    fn a_panic_of_a_strict_reader_voids_a_pass_and_excuses_no_failure() {
+        let amended = |ending| {
+            let (clock, exit, log) = (protocol::Clock::Sim, String::new(), Log::new(0));
+            let mut result =
+                RunResult { clock, ending, record: None, exit, wall_s: 0.0, log, pages: vec![] };
+            unread(&"an overflow", true)(&mut result);
+            result.failure().cloned().expect("no pass")
+        };
+        let voided = amended(Ending::Passed);
+        assert_eq!(voided.kind, FailureKind::Internal);
+        assert!(voided.message.contains("(an overflow)"), "{}", voided.message);
+        let own = Failure::new(FailureKind::Safety, "two leaders");
+        assert_eq!(amended(Ending::Failed(own.clone())), own);
     }
 }
