@@ -31,7 +31,8 @@ var beyondSimulation = map[uint64]string{
 	standsStill:       "a goroutine is stuck in a system call, or computes outside of the lab",
 	toolGoesOn:        "the test starts a program that is not the lab's and keeps running",
 	toolStartsProgram: "a program that is not the lab's starts one that is",
-	notSimulated:      "a process is stopped, a tool gets a signal, or processes are too many",
+	notSimulated: "a process is stopped, a tool gets a signal, or processes are too many " +
+		"or hidden",
 }
 
 // doubts are the reasons why a run that fails is made again on the real clock.

@@ -20,6 +20,7 @@ const (
 	sysFutex       = 202*goarch.IsAmd64 + 98*goarch.IsArm64
 	sysGetppid     = 110*goarch.IsAmd64 + 173*goarch.IsArm64
 	sysKill        = 62*goarch.IsAmd64 + 129*goarch.IsArm64
+	sysOpen        = 257*goarch.IsAmd64 + 56*goarch.IsArm64
 	sysPidfdOpen   = 434
 	sysPoll        = 271*goarch.IsAmd64 + 73*goarch.IsArm64
 	sysPread       = 17*goarch.IsAmd64 + 67*goarch.IsArm64
@@ -77,12 +78,13 @@ func awaitRing(bell *uint32, count uint32, ns int64) {
 	call(sysFutex, address(bell), 0, uintptr(count), address(&patience))
 }
 
+const noSuchFile, noSuchProcess = 2, 3
+
 // awaitExit waits at most ns for the end of a process, and tells whether it has come.
 func awaitExit(pid int32, ns int64) bool {
-	const noSuchProcess = 3
 	file, err := call(sysPidfdOpen, uintptr(pid), 0, 0, 0)
 	if err != 0 {
-		return err == noSuchProcess
+		return err == noSuchProcess || pollExit(pid, ns)
 	}
 	wanted, patience := [2]int32{int32(file), 1 /* POLLIN */}, [2]int64{ns / 1e9, ns % 1e9}
 	count, err := call(sysPoll, address(&wanted), 1, address(&patience), 0)
@@ -91,4 +93,65 @@ func awaitExit(pid int32, ns int64) bool {
 	}
 	closefd(int32(file))
 	return err == 0 && count == 1
+}
+
+// pollExit is awaitExit for kernels without pidfd_open, which came with Linux 5.3.
+func pollExit(pid int32, ns int64) bool {
+	const monotonic, pauseUS = 1, 200
+	for end := clockNS(monotonic) + ns; ; usleep(pauseUS) {
+		if _, hasEnded := statusOf(pid); hasEnded {
+			return true
+		}
+		if clockNS(monotonic) >= end {
+			return false
+		}
+	}
+}
+
+// seesExit tells whether awaitExit works for a child that nobody has waited for.
+func seesExit(child int32) bool {
+	if file, err := call(sysPidfdOpen, uintptr(child), 0, 0, 0); err == 0 {
+		closefd(int32(file))
+		return true
+	}
+	// /proc may be hidden, or be that of another namespace.
+	parent, _ := statusOf(child)
+	return parent == getpid()
+}
+
+// statusOf reads /proc/PID/stat. A process has ended, and closed its files, when it is a zombie
+// without other threads. The parent is 0 where it is not known.
+func statusOf(pid int32) (parent int, hasEnded bool) {
+	var digits [20]byte
+	var text [512]byte
+	length := copy(text[:], "/proc/")
+	length += copy(text[length:], itoa(digits[:], uint64(pid)))
+	copy(text[length:], "/stat")
+	file, err := call(sysOpen, 0, address(&text), _O_CLOEXEC, 0)
+	if err != 0 {
+		return 0, err == noSuchFile || err == noSuchProcess
+	}
+	count, err := call(sysPread, file, address(&text), uintptr(len(text)), 0)
+	closefd(int32(file))
+	if err != 0 {
+		return 0, err == noSuchProcess
+	}
+	// Fields count from the last parenthesis, since the name before it may hold anything.
+	const stateField, parentField, threadsField = 1, 2, 18
+	field, threads, isZombie := 0, 0, false
+	for _, letter := range text[:count] {
+		switch {
+		case letter == ')':
+			field, parent, threads = 0, 0, 0
+		case letter == ' ':
+			field++
+		case field == stateField:
+			isZombie = letter == 'Z' || letter == 'X'
+		case field == parentField:
+			parent = 10*parent + int(letter-'0')
+		case field == threadsField:
+			threads = 10*threads + int(letter-'0')
+		}
+	}
+	return parent, isZombie && threads <= 1
 }

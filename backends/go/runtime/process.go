@@ -119,6 +119,9 @@ func ownIDs() (id, parent int) {
 //go:linkname adopt syscall.runtime_adopt
 func adopt(pid int, file [2]uint64, readsPipe bool) int {
 	mp := acquirem()
+	if !seesExit(int32(pid)) {
+		endRun(notSimulated)
+	}
 	child := newProcess()
 	sim.started++
 	*child = process{pid: int32(pid), id: firstID + sim.started, parent: self.id}
