@@ -95,6 +95,9 @@ impl Outputs {
 
     /// Writes points into `report`, less the cost of being late.
     pub(crate) fn mark(&self, report: &mut Report, marking: &Marking) {
+        if self.gives_points() {
+            report.dispute_replaced_runs();
+        }
         marking.scheme.mark(report);
         if let (Some(lateness), Some(marks)) = (&self.lateness, &mut report.score) {
             lateness.apply(marks);

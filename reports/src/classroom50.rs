@@ -8,6 +8,7 @@ use crate::account::{self, words};
 use crate::format::Format;
 use crate::model::{Report, SuiteReport, TestReport};
 use crate::score::{Scheme, Score};
+use crate::second_opinion::for_staff;
 
 /// The format `--classroom50`.
 pub const FORMAT: Format = Format {
@@ -85,8 +86,8 @@ struct Row {
 /// The result as JSON, ending in a newline. It is of the moment `now`.
 pub fn render(report: &Report, scheme: &Scheme, about: &About, now: Timestamp) -> String {
     let mut tests: Vec<Row> = report.suites.iter().flat_map(|suite| rows(suite, scheme)).collect();
-    let overruns = account::overruns(report).into_iter();
-    tests.extend(overruns.map(|(name, output)| pointless(name, output)));
+    let remarks = account::overruns(report).into_iter().chain(for_staff(report));
+    tests.extend(remarks.map(|(name, output)| pointless(name, output)));
     written(about, now, tests)
 }
 

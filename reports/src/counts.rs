@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use crate::model::{Report, SuiteReport, TestReport};
+use crate::second_opinion::verdict_of;
+use crate::units::is_zero;
 use crate::verdict::TestVerdict;
 
 /// A suite, in numbers.
@@ -37,9 +39,21 @@ pub struct TestCounts {
     /// Whether the real clock's pass counts in place of the simulated runs.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub passes_on_real_clock: bool,
+    /// Runs that count as passed in place of a simulated attempt that did not pass.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub replaced: u64,
 }
 
 impl TestCounts {
+    /// Lets the simulated runs count, whatever has replaced them.
+    pub fn overrule_real_clock(&mut self) {
+        self.passes_on_real_clock = false;
+        if self.replaced > 0 {
+            self.failed += std::mem::take(&mut self.replaced);
+            self.verdict = verdict_of(self.runs, self.failed, self.errors);
+        }
+    }
+
     /// Runs that passed.
     pub fn passed(&self) -> u64 {
         self.runs.saturating_sub(self.failed)
@@ -71,6 +85,7 @@ impl From<&TestReport> for TestCounts {
             errors: test.errors,
             unobserved: test.has_unobserved(),
             passes_on_real_clock: test.passes_on_real_clock(),
+            replaced: if test.is_overruled() { 0 } else { test.replaced_runs },
         }
     }
 }

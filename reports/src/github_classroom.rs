@@ -10,6 +10,7 @@ use crate::counts::SuiteCounts;
 use crate::format::Format;
 use crate::model::{Report, SuiteReport, TestReport};
 use crate::score::Scheme;
+use crate::second_opinion::for_staff;
 use crate::verdict::TestVerdict;
 
 /// The format `--github-classroom`.
@@ -59,8 +60,8 @@ pub fn render(report: &Report, scheme: &Scheme) -> String {
     let all = report.suites.iter();
     let all = all.flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)));
     let mut tests: Vec<Row> = all.map(|(suite, of)| test(suite, of, scheme)).collect();
-    let overruns = account::overruns(report).into_iter();
-    tests.extend(overruns.map(|(name, message)| pointless(Status::Fail, name, message)));
+    let remarks = account::overruns(report).into_iter().chain(for_staff(report));
+    tests.extend(remarks.map(|(name, message)| pointless(Status::Fail, name, message)));
     encoded(scheme.score(&SuiteCounts::of(report)).rounded().of, tests)
 }
 

@@ -13,6 +13,7 @@ use crate::format::Format;
 use crate::markdown;
 use crate::model::{Report, Seed, SuiteReport, TestReport, Tool};
 use crate::score::{self, Adjusted, Scheme, Score};
+use crate::second_opinion::for_staff;
 use crate::terminal::NOTHING_TESTED;
 use crate::terminal::tables::style;
 use crate::terminal::text::Painter;
@@ -162,8 +163,14 @@ pub fn render(report: &Report, options: Options<'_>) -> String {
     let over = report.iterations.iter().filter(|all| all.over > 0);
     let over = account::overruns(report).into_iter().zip(over).enumerate();
     tests.extend(over.map(|(i, (told, all))| {
-        overrun(told, report.suites.len() + 1 + i, of_suites(&all.suites, report, options))
+        pointless(told, report.suites.len() + 1 + i, of_suites(&all.suites, report, options))
     }));
+    if let Some(told) = for_staff(report) {
+        let meant = report.tests().filter(|test| test.is_disputed() || test.is_unconfirmed());
+        let visibility = meant.map(|test| (options.visibility)(&test.id)).max().unwrap_or_default();
+        let number = report.suites.len() + report.overruns().len() + 1;
+        tests.push(pointless(told, number, visibility));
+    }
     let score = options.scheme.score(&SuiteCounts::of(report)).rounded();
     let points = adjusted(report).and_then(|adjusted| adjusted.points).unwrap_or(score.points);
     let results = Results {
@@ -234,8 +241,8 @@ fn of_suites(suites: &[String], report: &Report, options: Options<'_>) -> Visibi
     tests.map(|test| (options.visibility)(&test.id)).max().unwrap_or_default()
 }
 
-/// Suites that took too long as a whole.
-fn overrun((name, output): (String, String), number: usize, visibility: Visibility) -> Test {
+/// A row that is worth no points, such as for suites that took too long as a whole.
+fn pointless((name, output): (String, String), number: usize, visibility: Visibility) -> Test {
     Test {
         name,
         number: number.to_string(),

@@ -264,6 +264,10 @@ struct Tally {
     servers: u32,
     /// Runs that count and were on the real clock.
     real_clock_runs: u64,
+    /// Those of them that failed.
+    real_clock_failures: u64,
+    /// Runs that passed in place of a simulated attempt that did not.
+    replaced_runs: u64,
     /// Index of the iterations that its runs belong to; none without a limit on them.
     iterations: Option<usize>,
 }
@@ -299,6 +303,9 @@ impl Tally {
             self.properties.add(outcome.iteration, outcome.record.as_ref(), failure.as_ref());
             let is_real = outcome.record.as_ref().is_some_and(|it| it.clock == Clock::Real);
             self.real_clock_runs += u64::from(is_real);
+            self.real_clock_failures += u64::from(is_real && failure.is_some());
+            let replaces = outcome.record.as_ref().is_some_and(|record| record.is_replacement);
+            self.replaced_runs += u64::from(replaces && failure.is_none());
             self.sample.add(outcome, failure.is_none(), group);
         }
         noted
@@ -329,6 +336,8 @@ impl Tally {
             errors,
             failure_rate: Rate::of(failed, runs),
             real_clock_runs: if clock == Clock::Sim { self.real_clock_runs } else { 0 },
+            real_clock_failures: if clock == Clock::Sim { self.real_clock_failures } else { 0 },
+            replaced_runs: self.replaced_runs,
             virtual_s: self.sample.seconds(Column::time_on(clock)),
             wall_s: self.sample.seconds(Column::Wall),
             cpu_s: self.sample.seconds(Column::Cpu),

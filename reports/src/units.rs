@@ -216,6 +216,12 @@ pub fn on_real_clock(real: u64, runs: u64) -> Option<String> {
     }
 }
 
+/// Whether a count is left out of JSON.
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+pub(crate) fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

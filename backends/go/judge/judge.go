@@ -79,6 +79,7 @@ func (asked *request) carryOut(about string) *record {
 	told.WallSeconds, told.VirtualSeconds = time.Since(begun).Seconds(), left.seconds()
 	used := left.state.UserTime() + left.state.SystemTime()
 	told.CPUSeconds = max(used, left.trace.ProcessorTime).Seconds()
+	told.IsReplacement = order.unpaced
 	told.figures = left.printed.figures
 	told.Steps, told.TraceHash = left.trace.Switches, left.hash()
 	if told.Failure == nil {

@@ -38,36 +38,43 @@ impl Observer for Recorder {
 
 impl Violations {
     fn amend(self, result: &mut RunResult, Findings { violation, watched }: Findings) {
-        let says_nothing =
-            |it: &Failure| it.kind.says_nothing() || it.kind == FailureKind::NotImplemented;
-        if self == Self::Ignore || result.failure().is_some_and(says_nothing) {
+        let kind = result.failure().map(|failure| failure.kind);
+        let is_untested = matches!(kind, Some(FailureKind::Internal | FailureKind::NotImplemented));
+        // A violation is a verdict even on a run that the test could not judge.
+        let is_open = violation.is_none() && kind.is_some_and(FailureKind::says_nothing);
+        if self == Self::Ignore || is_untested || is_open {
             return;
         }
-        let Some(record) = &mut result.record else { return };
-        record.watched = watched;
+        if let Some(record) = &mut result.record {
+            record.watched = watched;
+        }
         let Some(violation) = violation.map(|it| it.harmless().bounded()) else { return };
-        let failure = match &result.ending {
-            Ending::Cancelled => return,
-            Ending::Passed if self == Self::Warn => {
+        let failure = match (&result.ending, &mut result.record) {
+            (Ending::Cancelled, _) => return,
+            (Ending::Passed, Some(record)) if record.is_replacement => {
+                record.warnings.clear();
+                beneath(violation, "the course's test passes only without pacing".to_owned())
+            }
+            (Ending::Passed, Some(record)) if self == Self::Warn => {
                 record.warnings.push(format!("{}: {}", violation.title(), violation.message));
                 record.history = violation.details;
                 return;
             }
-            Ending::Passed => beneath(violation, "the course's test itself passes".to_owned()),
-            Ending::Failed(testers) => {
+            (Ending::Passed, _) => beneath(violation, "the course's test itself passes".to_owned()),
+            (Ending::Failed(testers), record) => {
                 let place =
                     testers.location.as_ref().map(|it| format!(" (at {it})")).unwrap_or_default();
                 let line = format!("later, {}: {}{place}", testers.title(), testers.message);
                 // A run that hangs stays one, so that its test is given up in time.
-                let kind = if testers.kind == FailureKind::EndlessLoop {
-                    testers.kind
-                } else {
-                    violation.kind
-                };
+                let hangs = testers.kind == FailureKind::EndlessLoop
+                    || (record.is_none() && !testers.kind.says_nothing());
+                let kind = if hangs { testers.kind } else { violation.kind };
                 Failure { kind, step: testers.step.clone(), ..beneath(violation, line) }
             }
         };
-        (record.verdict, record.failure) = (Verdict::Fail, Some(failure.clone()));
+        if let Some(record) = &mut result.record {
+            (record.verdict, record.failure) = (Verdict::Fail, Some(failure.clone()));
+        }
         result.ending = Ending::Failed(failure);
     }
 }

@@ -54,6 +54,9 @@ pub struct GoSettings {
     /// The result of a run that its test passes and in which a checker finds a violation: `warn`,
     /// which is the default, or `fail`. With `ignore` they do not run.
     pub violations: Violations,
+    /// What counts where a test fails in simulation and passes on the real clock: `real`, which is
+    /// the default and marks the test as disputed, or `simulated`.
+    pub disputes: Disputes,
     /// Further functions that send a request, by name: `["call"]`. Their calls are recorded like
     /// those of a network's `Call`.
     pub calls: Vec<String>,
@@ -70,6 +73,17 @@ pub enum Violations {
     Fail,
     /// No run is checked.
     Ignore,
+}
+
+/// The clock that counts where a test fails in simulation and passes on the real clock.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Disputes {
+    /// The real clock counts, and the test is marked as disputed.
+    #[default]
+    Real,
+    /// The simulation stands.
+    Simulated,
 }
 
 /// Kind of simulated clock for a lab in Go.

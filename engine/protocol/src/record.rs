@@ -81,6 +81,9 @@ pub struct Record {
     /// Why it did not pass; present exactly when the verdict is a failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<Failure>,
+    /// Whether this result replaces that of a simulated attempt which did not pass.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_replacement: bool,
     /// Things that a person should know although they are no failure.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
@@ -130,6 +133,7 @@ impl Record {
             clock: request.clock,
             verdict: Verdict::Pass,
             failure: None,
+            is_replacement: false,
             warnings: Vec::new(),
             watched: Vec::new(),
             history: Vec::new(),

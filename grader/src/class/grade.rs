@@ -144,8 +144,9 @@ impl SubmissionGrader<'_> {
         let (order, pictures) = (Order::TestByTest, self.plan.html);
         let mut tracker = self.under_way.track(&entry.id);
         let reporter = Some(&mut tracker as &mut dyn Reporter);
+        let confirms = Some(self.plan.submission_time);
         let options =
-            GradeOptions { order, pictures, confirms: true, reporter, ..GradeOptions::default() };
+            GradeOptions { order, pictures, confirms, reporter, ..GradeOptions::default() };
         let report = self.examiner.grade(source, &self.plan.tests, options, logs, turn)?;
         // An interrupt may have cut short the runs on the real clock.
         let interrupt = self.interrupt;

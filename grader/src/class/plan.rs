@@ -81,7 +81,7 @@ pub(crate) struct ClassPlan {
 }
 
 /// Wall time for one submission, if nobody says otherwise.
-pub(crate) const SUBMISSION_TIME: Duration = Duration::from_mins(10);
+pub(crate) pub(crate) const SUBMISSION_TIME: Duration = Duration::from_mins(10);
 
 /// Where the reports go, if nobody says otherwise: beside the class.
 const OUT: &str = "grades";

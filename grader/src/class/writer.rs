@@ -63,7 +63,7 @@ impl ReportWriter<'_> {
         let (row, mut counts) = (done.row.clone(), done.counts.clone());
         if self.review.overrules_real_clock(done) {
             let tests = counts.iter_mut().flat_map(|suite| &mut suite.tests);
-            tests.for_each(|test| test.passes_on_real_clock = false);
+            tests.for_each(reports::counts::TestCounts::overrule_real_clock);
         }
         done.row = if done.counts.is_empty() {
             Row { score: Score::none_of(self.of).rounded(), ..row }

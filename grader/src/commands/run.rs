@@ -27,7 +27,8 @@ use crate::session::logs::Logs;
 use crate::session::part::PartFile;
 use crate::session::progress::ProgressReporter;
 use crate::session::queue::Order;
-use crate::session::{Session, second_opinion, timelines};
+use crate::session::second_opinion::{Budget, RealClock};
+use crate::session::{Session, timelines};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity, Detail};
 
@@ -190,11 +191,15 @@ impl Call<'_> {
         let folder = logs.folder().to_owned();
         let (holder, aftermath) = (shares.join(), interrupt.cancel_aftermath());
         let mut report = grading.report(&session, about, logs, &holder, cancel, &mut reporter);
-        if self.plan.confirms {
-            deadline::keep(deadline, aftermath, || {
-                second_opinion::add(&mut report, &session, &holder, aftermath, &mut reporter);
-            });
-        }
+        let time = self.plan.session_time.unwrap_or(crate::class::plan::SUBMISSION_TIME);
+        let budget =
+            if self.outputs.gives_points() { Budget::for_platform } else { Budget::for_review };
+        let budget = self.plan.confirms.then(|| budget(time));
+        let real_clock =
+            RealClock { session: &session, holder: &holder, cancel: aftermath, budget };
+        deadline::keep(deadline, aftermath, || {
+            real_clock.settle(&mut report, self.base.settings.go.disputes, &mut reporter);
+        });
         let mut report = self.marked(report);
         let mut activity = Activity::new("recording some runs for the report".to_owned());
         activity.waits("each is made once more");
@@ -333,7 +338,7 @@ fn heading(session: &Session, grading: &Grading<'_>, about: &reports::Session) -
 pub(super) fn code(report: &Report, is_named: bool) -> u8 {
     let totals = &report.totals;
     let too_slow = report.iterations.iter().any(|all| all.over > 0);
-    let standing = |verdict| report.tests().any(|it| it.verdict == verdict && !it.is_disputed());
+    let standing = |verdict| report.tests().any(|it| it.verdict == verdict && !it.is_passed());
     let is_disputed = report.tests().any(TestReport::is_disputed);
     if standing(TestVerdict::Fail)
         || too_slow

@@ -125,6 +125,8 @@ fn explained(mut of: RunResult, before: &RunResult) -> RunResult {
     if let (Some(record), Some(failure)) = (&mut of.record, before.failure()) {
         let (why, clock) = (&failure.message, of.clock.name());
         record.warnings.push(format!("{why}; so it was made again on the {clock} clock"));
+        // A judge that declines to simulate a lab has taken no time, and has seen nothing fail.
+        record.is_replacement = before.record.as_ref().is_none_or(|first| first.wall_s > 0.0);
     }
     of
 }

@@ -1,6 +1,7 @@
 //! Builds and runs a submission when several share a machine.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use reports::Report;
 use runner::shares::Load;
@@ -18,7 +19,8 @@ use crate::session::event::Reporter;
 use crate::session::logs::Logs;
 use crate::session::progress::ProgressReporter;
 use crate::session::queue::Order;
-use crate::session::{second_opinion, timelines};
+use crate::session::second_opinion::{Budget, RealClock};
+use crate::session::timelines;
 use crate::signals::Interrupt;
 use crate::terminal::ProgressMode;
 
@@ -43,8 +45,9 @@ pub(crate) struct GradeOptions<'a> {
     pub(crate) warnings_fail: bool,
     /// Whether timelines of some failing runs are kept.
     pub(crate) pictures: bool,
-    /// Whether frequent failures are tried on the real clock, outside of the submission's time.
-    pub(crate) confirms: bool,
+    /// The time for trying failures on the real clock, beside the submission's own; none where they
+    /// are not tried.
+    pub(crate) confirms: Option<Duration>,
     /// The receiver of the session's events, if there is one.
     pub(crate) reporter: Option<&'a mut dyn Reporter>,
 }
@@ -112,10 +115,13 @@ impl Environment<'_> {
             let _core = holder.take_untimed(Load::Core);
             self.tools().trial(source, "")?;
         }
-        if options.confirms {
-            let signal = self.interrupt.cancel_aftermath();
-            second_opinion::add(&mut report, &session, holder, signal, reporter);
-        }
+        let real_clock = RealClock {
+            session: &session,
+            holder,
+            cancel: self.interrupt.cancel_aftermath(),
+            budget: options.confirms.map(Budget::for_review),
+        };
+        real_clock.settle(&mut report, self.base.settings.go.disputes, reporter);
         if options.pictures {
             let _core = holder.take_for(Load::Core);
             timelines::keep(&mut report, &session, &folder, cancel);

@@ -7,6 +7,7 @@ use super::Seed;
 use crate::interval::Rate;
 use crate::score::Score;
 use crate::second_opinion::SecondOpinion;
+use crate::units::is_zero;
 use crate::verdict::{NOT_RUN, PropertyVerdict, TestVerdict};
 
 /// One test.
@@ -29,8 +30,8 @@ pub struct TestReport {
     /// Points of the test, where points are given.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub score: Option<Score>,
-    /// Reruns on the real clock, where at least half of the simulated ones failed and points were
-    /// at stake. With a pass and no failure, the test is disputed and gets its points.
+    /// Reruns on the real clock, where points were at stake and simulated runs failed often or were
+    /// replaced. With a pass and no failure, the test is disputed and gets its points.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_opinion: Option<SecondOpinion>,
     /// Runs asked for.
@@ -49,6 +50,15 @@ pub struct TestReport {
     #[serde(default, skip_serializing_if = "is_zero")]
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub real_clock_runs: u64,
+    /// Those of them that failed.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[cfg_attr(test, schemars(range(min = 1)))]
+    pub real_clock_failures: u64,
+    /// Runs that passed only in a second attempt, on the real clock or without pacing. They are
+    /// among `failed` only if the second opinion is overruled.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[cfg_attr(test, schemars(range(min = 1)))]
+    pub replaced_runs: u64,
     /// Failed runs over runs, with its 95 % interval; `None` with no run.
     pub failure_rate: Option<Rate>,
     /// Seconds on the clock in use, per run; `None` when no run left a record.
@@ -106,6 +116,8 @@ impl TestReport {
             failed: 0,
             errors: 0,
             real_clock_runs: 0,
+            real_clock_failures: 0,
+            replaced_runs: 0,
             failure_rate: None,
             virtual_s: None,
             wall_s: None,
@@ -372,9 +384,4 @@ pub struct SampledRun {
     pub bytes: Option<u64>,
     /// Log entries committed.
     pub commits: Option<u64>,
-}
-
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
-fn is_zero(count: &u64) -> bool {
-    *count == 0
 }

@@ -37,11 +37,14 @@ pub(super) fn failures(page: &mut Page, report: &Report, mut in_full: usize) {
         details(page, 2, lab.failure);
         page.wrapped(2, &lab.consequence());
     }
-    let failed =
-        |test: &&TestReport| !test.failures.is_empty() && !is_unwritten(test) && !test.is_unbuilt();
+    let failed = |test: &&TestReport| {
+        (!test.failures.is_empty() || test.is_disputed())
+            && !is_unwritten(test)
+            && !test.is_unbuilt()
+    };
     let (mut told, mut alike) = (BTreeSet::new(), Vec::new());
     for test in report.tests().filter(failed) {
-        let property = test.failures[0].property.as_deref();
+        let property = test.failures.first().and_then(|failure| failure.property.as_deref());
         if property.is_some_and(|property| !told.insert(property)) && in_full == 0 {
             alike.push(plain(&test.id));
             continue;

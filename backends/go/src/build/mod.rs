@@ -94,7 +94,7 @@ use crate::plan::course::Course;
 use crate::plan::package::GoPackage;
 use crate::refusal::refused;
 use crate::settings::Base;
-use crate::settings::{GoClock, Violations};
+use crate::settings::{Disputes, GoClock, Violations};
 use crate::signals::Interrupt;
 use crate::terminal::Activity;
 use lab::Lab;
@@ -289,6 +289,7 @@ impl<'a> GoBuilder<'a> {
             ("go.race", self.race.to_string()),
             ("go.flags", settings.flags.join(" ")),
             ("go.violations", (settings.violations == Violations::Fail).to_string()),
+            ("go.disputes", (settings.disputes == Disputes::Simulated).to_string()),
             ("go.suites", format!("{:?}", settings.suites)),
             ("the simulated date", self.base.date.to_string()),
             ("compiler", self.toolchain.version.clone()),
