@@ -35,6 +35,27 @@ struct Limit {
 /// Threads that must be able to live at a time.
 const THREADS: usize = 16;
 
+/// Threads and processes of a build and of `grader`, and those of each run beside them. A run in
+/// Go is two programs with several threads each.
+const BUILD_THREADS: usize = 32;
+const JOB_THREADS: usize = 16;
+
+/// Files that `grader` has open for each run.
+const JOB_FILES: u64 = 8;
+
+/// What compilers say when they get no thread or no process.
+const NO_THREAD: &[&str] = &[
+    "failed to create new OS thread",
+    "pthread_create failed",
+    ": resource temporarily unavailable",
+    "failed to spawn thread",
+    "Resource temporarily unavailable (os error",
+    "unable to create native thread",
+];
+
+const MORE_THREADS: &str = "allow more processes (`ulimit -u`, or the limit of the container or \
+                            the service), or lower --jobs";
+
 /// Bytes that must be free where temporary files and programs go.
 const FREE_BYTES: u64 = 64 << 20;
 
@@ -65,6 +86,7 @@ const ADVICE: &[(&[&str], &str)] = &[
         "install a C compiler, which links programs (Debian and Ubuntu: `apt-get install gcc \
          libc6-dev`), and have it in PATH",
     ),
+    (NO_THREAD, MORE_THREADS),
     (
         &["Cannot allocate memory", "Resource temporarily unavailable", "memory allocation of"],
         "give it more memory and more processes: see `ulimit -v`, `ulimit -u` and the limits of \
@@ -90,6 +112,16 @@ pub fn advice(said: &str) -> Option<&'static str> {
     ADVICE.iter().find(fits).map(|(_, advice)| *advice)
 }
 
+/// The machine's fault, if a line of a failed build says that it got no thread. That may be over
+/// by the time of a trial. A line with a place, such as `a.go:3`, may quote a source.
+pub fn lack_of_threads<'a>(output: impl IntoIterator<Item = &'a str>) -> Option<Stop> {
+    let has_place =
+        |line: &str| line.split(':').skip(1).any(|rest| rest.starts_with(char::is_numeric));
+    let tells = |line: &&str| NO_THREAD.iter().any(|words| line.contains(words));
+    let line = output.into_iter().filter(tells).find(|line| !has_place(line))?;
+    Some(fault("a build got no thread", protocol::harmless::line(line.trim())))
+}
+
 /// The end of a command because of the machine: what could not be done, why, and what helps.
 pub fn fault(what: impl Display, why: impl Display) -> Stop {
     let mut message = format!("{what}: {why:#}");
@@ -106,8 +138,24 @@ pub fn fault(what: impl Display, why: impl Display) -> Stop {
 /// With what is missing, and what to do.
 pub fn check() -> Result<()> {
     LIMITS.iter().try_for_each(Limit::check)?;
-    check_threads()?;
+    check_threads(THREADS)?;
     check_folder(&std::env::temp_dir())
+}
+
+/// Checks that the machine has room for a build and for `jobs` runs at a time.
+///
+/// # Errors
+/// With what is missing, and what to do.
+pub fn check_jobs(jobs: usize) -> Result<()> {
+    let least = JOB_FILES * jobs as u64;
+    Limit { of: Resource::Nofile, least, what: "open files", flag: "-n" }.check()?;
+    check_threads(BUILD_THREADS + JOB_THREADS * jobs)
+}
+
+/// Runs at a time that the limit on processes has room for, with as much left for others.
+pub fn room_for_jobs() -> usize {
+    let granted = getrlimit(Resource::Nproc).maximum.map_or(usize::MAX, |most| most as usize);
+    (granted.saturating_sub(BUILD_THREADS) / (2 * JOB_THREADS)).max(1)
 }
 
 impl Limit {
@@ -120,8 +168,8 @@ impl Limit {
         if granted >= *least {
             return Ok(());
         }
-        // `ulimit` counts descriptors one by one, and bytes in pieces of 1024.
-        let unit = if *of == Resource::Nofile { 1 } else { 1024 };
+        // `ulimit` counts bytes in pieces of 1024.
+        let unit = if matches!(of, Resource::Nofile | Resource::Nproc) { 1 } else { 1024 };
         let (granted, least) = (granted / unit, least / unit);
         let what = if unit == 1 { (*what).to_owned() } else { what.replace("bytes", "KiB") };
         Err(Stop::new(
@@ -134,21 +182,41 @@ impl Limit {
     }
 }
 
-/// Checks that as many threads can be started as are needed at a time.
-fn check_threads() -> Result<()> {
+/// Checks that `count` more threads can live at a time.
+fn check_threads(count: usize) -> Result<()> {
+    // The limit does not bind root, but it binds the users that root's runs become.
+    Limit { of: Resource::Nproc, least: count as u64, what: "threads", flag: "-u" }.check()?;
     let (hold, held) = crossbeam_channel::bounded::<()>(0);
     let start = || {
         let held = held.clone();
-        thread::Builder::new().spawn(move || held.recv().is_ok())
+        thread::Builder::new().stack_size(128 << 10).spawn(move || held.recv().is_ok())
     };
-    let started: io::Result<Vec<_>> = (0..THREADS).map(|_| start()).collect();
+    let started: io::Result<Vec<_>> = (0..count).map(|_| start()).collect();
     // They live until here.
     drop(hold);
-    let threads = started.map_err(|error| fault("cannot start threads", error))?;
+    let threads =
+        started.map_err(|error| fault(format_args!("cannot start {count} threads"), error))?;
     for thread in threads {
         let _ = thread.join();
     }
     Ok(())
+}
+
+/// Does `work` on each of `all` at the same time.
+///
+/// # Errors
+/// When the machine refuses a thread.
+pub fn at_once<T: Send, R: Send>(
+    all: impl IntoIterator<Item = T>,
+    work: impl Fn(T) -> R + Sync,
+) -> Result<Vec<R>> {
+    thread::scope(|scope| {
+        let start = |one| thread::Builder::new().spawn_scoped(scope, || work(one));
+        let started: io::Result<Vec<_>> = all.into_iter().map(start).collect();
+        let threads = started.map_err(|error| fault("cannot start a thread", error))?;
+        let ends = threads.into_iter().map(thread::ScopedJoinHandle::join);
+        Ok(ends.map(|end| end.unwrap_or_else(|panic| std::panic::resume_unwind(panic))).collect())
+    })
 }
 
 /// Checks that files can be made in the folder for temporary files, and that there is room for
@@ -194,6 +262,14 @@ mod tests {
         assert!(stop.message.contains("ulimit -n"), "{}", stop.message);
         assert!(advice("linker `cc` not found").is_some_and(|advice| advice.contains("gcc")));
         assert_eq!(advice("expected `;`"), None);
+    }
+
+    #[test]
+    fn only_a_tool_can_say_that_it_got_no_thread() {
+        let said = "runtime: failed to create new OS thread (have 5 already; errno=11)";
+        let stop = lack_of_threads(["# lab", said]).expect("the machine's fault");
+        assert!(stop.code == MACHINE && stop.message.contains("ulimit -u"), "{}", stop.message);
+        assert!(lack_of_threads([&*format!("a.go:3:1: {said:?} is not used")]).is_none());
     }
 
     #[test]

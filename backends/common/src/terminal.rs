@@ -273,7 +273,8 @@ impl Activity {
         }
         let (wait, end) = bounded(0);
         let line = format!("{}: {why} …\n", self.what);
-        std::thread::spawn(move || {
+        // Without a thread, the wait is not told.
+        let _ = std::thread::Builder::new().spawn(move || {
             if end.recv_timeout(NOTABLE_WAIT) == Err(RecvTimeoutError::Timeout) {
                 tell(&line);
             }

@@ -9,11 +9,12 @@ use super::journal::Journal;
 use super::plan::ClassPlan;
 use super::{Entry, recheck};
 use crate::exit::Result;
+use crate::machine;
 use crate::plan::TestPlan;
 use crate::plan::submission::Source;
 use crate::proof::Proof;
 use crate::workers::Turn;
-use crate::workers::environment::{Environment, GradeOptions};
+use crate::workers::environment::{Builder, Environment, GradeOptions};
 
 /// Builds and runs the submissions of a class.
 pub(crate) trait Examiner: Sync {
@@ -23,7 +24,8 @@ pub(crate) trait Examiner: Sync {
     /// Confirms or withdraws the [doubtful zeros](recheck) among `entries`.
     fn recheck(&self, entries: &[&Entry], plan: &ClassPlan, journal: &mut Journal) -> Result<()>;
 
-    /// Fails unless the course's tests in `catalogue` pass their [`Proof`].
+    /// Fails unless the machine can do the work of `plan`, and the course's tests in `catalogue`
+    /// pass their [`Proof`].
     fn prove(&self, plan: &ClassPlan, catalogue: &Catalogue) -> Result<()>;
 
     /// See [`Environment::grade`].
@@ -48,6 +50,10 @@ impl Examiner for Environment<'_> {
 
     fn prove(&self, plan: &ClassPlan, catalogue: &Catalogue) -> Result<()> {
         let (tests, scheme, time) = (&plan.tests, &plan.marking.scheme, plan.submission_time);
+        machine::check_jobs(tests.jobs.simulated())?;
+        if let Builder::Go(course) = &self.builder {
+            course.builder.trial_with(tests.world.clock, tests.jobs.simulated())?;
+        }
         Proof { environment: self, catalogue, tests, scheme, time }.check()
     }
 

@@ -8,7 +8,7 @@ use anstyle::{AnsiColor, Style};
 use anyhow::ensure;
 use confine::{Mode, children};
 use go_labs::build::toolchain;
-use protocol::harmless;
+use protocol::{Clock, harmless};
 use reports::units::plural;
 use rustix::fs::{Access, access, statvfs};
 
@@ -18,6 +18,7 @@ use crate::exit::{MACHINE, PASSED, Result, Stop};
 use crate::language;
 use crate::machine::{self, tools::Tool};
 use crate::plan::Base;
+use crate::plan::jobs::Jobs;
 use crate::session::about;
 use crate::signals::Interrupt;
 use crate::terminal::Screen;
@@ -48,7 +49,8 @@ pub(crate) fn doctor(base: &Base) -> Result<u8> {
         }
         Screen::Stdout.print(&line(what, &finding))
     };
-    show("machine", limits())?;
+    let jobs = Jobs::new(base.settings.jobs)?.simulated();
+    show("machine", limits(jobs))?;
     show("toolkit", toolkit(base))?;
     show("compiler", compiler(base))?;
     show("linker", linker())?;
@@ -70,7 +72,7 @@ pub(crate) fn doctor(base: &Base) -> Result<u8> {
     if let Err(stop) = built {
         show("rust", Missing(stop.message))?;
     }
-    show("go test", go_lab(base, &interrupt))?;
+    show("go test", go_lab(base, jobs, &interrupt))?;
     Ok(code)
 }
 
@@ -92,11 +94,10 @@ fn found(result: Result<String>) -> Finding {
     result.map_or_else(|Stop { message, .. }| Missing(message), Fine)
 }
 
-fn limits() -> Finding {
+fn limits(jobs: usize) -> Finding {
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    found(
-        machine::check().map(|()| format!("{cores} processor cores, and no limit that is too low")),
-    )
+    let checked = machine::check().and_then(|()| machine::check_jobs(jobs));
+    found(checked.map(|()| format!("{cores} processor cores, and no limit that is too low")))
 }
 
 fn toolkit(base: &Base) -> Finding {
@@ -136,8 +137,9 @@ fn tried(trial: Result<()>, is_needed: bool) -> Finding {
 }
 
 /// The toolchain for labs in Go, and a trial of it.
-fn go_lab(base: &Base, interrupt: &Interrupt) -> Finding {
-    let trial = base.go(false, interrupt, true).and_then(|go| go.trial());
+fn go_lab(base: &Base, jobs: usize, interrupt: &Interrupt) -> Finding {
+    let clock = base.settings.clock.unwrap_or(Clock::Sim);
+    let trial = base.go(false, interrupt, true).and_then(|go| go.trial_with(clock, jobs));
     match (tried(trial, base.settings.go.tests.is_some()), toolchain::found(&base.settings.go)) {
         (Fine(works), Ok(toolchain)) => Fine(format!("{works}, with {toolchain}")),
         (finding, _) => finding,

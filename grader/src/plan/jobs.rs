@@ -27,7 +27,10 @@ impl Jobs {
                 Err(Stop::usage(format!("--jobs {jobs} is too many: {JOBS_MAX} at most")))
             }
             Some(jobs) => Ok(Self::Given(jobs as usize)),
-            None => Ok(Self::Cores(shares::cores().min(memory::room_for_cores()))),
+            None => {
+                let room = memory::room_for_cores().min(crate::machine::room_for_jobs());
+                Ok(Self::Cores(shares::cores().min(room)))
+            }
         }
     }
 

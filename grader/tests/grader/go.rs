@@ -14,6 +14,7 @@ mod gradescope;
 mod install;
 mod kv;
 mod labs;
+mod machine;
 mod mapreduce;
 mod modules;
 mod network;

@@ -90,6 +90,9 @@ impl<'a> Go<'a> {
             End::Stopped => false,
             End::Exited(status) => status.success(),
         };
+        if !is_ok && let Some(stop) = machine::lack_of_threads(errors.iter().map(String::as_str)) {
+            return Err(stop);
+        }
         match errors.first().and_then(|line| job.refusal(line)) {
             Some(why) => Err(failed(why.to_owned())),
             None => Ok(Answer { is_ok, errors }),

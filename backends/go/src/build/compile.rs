@@ -21,6 +21,7 @@ use super::{GoBuilder, judge, stage};
 use crate::cache::PROGRAM;
 use crate::cache::{short_name, touch};
 use crate::exit::{MACHINE, Result, Stop};
+use crate::machine;
 
 /// Wall time to compile a submission, once Go's own library is compiled; and with C, for which that
 /// is compiled again.
@@ -171,10 +172,7 @@ fn build(go: &Go<'_>, lab: &Lab, targets: &[Target<'_>], options: &[OsString]) -
             let plugin = |target| alone(&["build", "-buildmode=plugin"], target);
             let cores = thread::available_parallelism().map_or(1, NonZero::get);
             for some in [&targets[..1]].into_iter().chain(targets[1..].chunks(cores)) {
-                let answers: Vec<_> = thread::scope(|scope| {
-                    let all: Vec<_> = some.iter().map(|it| scope.spawn(|| plugin(it))).collect();
-                    all.into_iter().map(|one| one.join().expect("no panic")).collect()
-                });
+                let answers = machine::at_once(some, plugin)?;
                 let is_fine = |answer: &Result<Answer>| answer.as_ref().is_ok_and(|it| it.is_ok);
                 if let Some(failed) = answers.into_iter().find(|answer| !is_fine(answer)) {
                     return failed;

@@ -1,0 +1,129 @@
+//! Labs in Go on a machine that lacks something: they keep their points, or nobody is graded.
+
+use rustix::io::Errno;
+
+use super::*;
+use crate::gradescope::refuse_call;
+
+const PIDFD_OPEN: i64 = 434;
+
+/// A test whose child starts one of its own. One child ends by itself, and one is killed.
+const FAMILY: &str = r#"package family
+
+import (
+	"os"
+	"os/exec"
+	"testing"
+	"time"
+)
+
+func as(role string) *exec.Cmd {
+	child := exec.Command(os.Args[0])
+	child.Env = []string{"ROLE=" + role}
+	return child
+}
+
+func TestMain(m *testing.M) {
+	switch os.Getenv("ROLE") {
+	case "":
+		os.Exit(m.Run())
+	case "parent":
+		if as("child").Run() != nil {
+			os.Exit(1)
+		}
+	case "sleeper":
+		time.Sleep(time.Hour)
+	}
+}
+
+func TestFamily(t *testing.T) {
+	sleeper := as("sleeper")
+	sleeper.Start()
+	if err := as("parent").Run(); err != nil {
+		t.Fatal(err)
+	}
+	sleeper.Process.Kill()
+	sleeper.Wait()
+}
+"#;
+
+/// A folder with the lab `family`.
+fn family() -> TestDir {
+    let dir = TestDir::new();
+    fs::create_dir(dir.path("family")).expect("a new folder");
+    dir.write("family/go.mod", "module family\n\ngo 1.22\n");
+    dir.write("family/family_test.go", FAMILY);
+    dir
+}
+
+#[needs(go)]
+#[test]
+fn programs_stay_on_the_simulated_clock_without_pidfd_open() {
+    const LANDLOCK_CREATE_RULESET: i64 = 444;
+    let dir = family();
+    // A kernel that lacks the one has no landlock either.
+    refuse_call(PIDFD_OPEN, Errno::NOSYS);
+    refuse_call(LANDLOCK_CREATE_RULESET, Errno::NOSYS);
+    let report = reported(&dir, "-S family --count 5", 0).to_string();
+    assert!(!report.contains("real clock"), "{report}");
+}
+
+#[needs(go)]
+#[test]
+fn programs_pass_where_pidfd_open_is_refused_and_the_sandbox_may_hide_processes() {
+    let dir = family();
+    refuse_call(PIDFD_OPEN, Errno::PERM);
+    let report = reported(&dir, "-S family --count 2", 0).to_string();
+    assert!(!report.contains("stuck in a system call"), "{report}");
+}
+
+/// A folder with a class of one student, and the course's tests.
+fn class() -> TestDir {
+    let dir = family();
+    fs::create_dir_all(dir.path("class/ann")).expect("a new folder");
+    dir.write("family/use_test.go", "package family\n\nvar _ = Name\n");
+    dir.write("class/ann/go.mod", "module family\n\ngo 1.22\n");
+    dir.write("class/ann/name.go", "package family\n\nconst Name = \"ann\"\n");
+    dir.write("grader.toml", "count = 2\njobs = 2\n\n[go]\ntests = 'family'\n");
+    dir
+}
+
+#[needs(go)]
+#[test]
+fn too_few_threads_for_the_jobs_give_no_row_and_no_result() {
+    let dir = class();
+    let limited = |words: &str| {
+        let mut shell = dir.process(Path::new("bash"));
+        shell.args(["-c", &format!("ulimit -u 60 && exec \"$0\" {words}")]).arg(program());
+        let done = shell.env("CARGO_TARGET_DIR", target()).output().expect("a shell");
+        let said = String::from_utf8_lossy(&done.stderr);
+        assert_eq!(done.status.code(), Some(MACHINE), "{said}");
+        assert!(said.contains("`ulimit -u`"), "{said}");
+    };
+    limited("class class");
+    limited("run -S class/ann --gradescope results.json");
+    assert!(!dir.path("class-grades/summary.csv").exists() && !dir.path("results.json").exists());
+    grader(&dir, "class class").assert().success();
+    assert!(read(&dir.path("class-grades/summary.csv")).contains("\nann,,graded,1,1,"));
+}
+
+#[needs(go)]
+#[test]
+fn calls_that_never_return_end_the_checks_and_not_the_run() {
+    let dir = dir();
+    let odd = r#"package raft
+
+func (rf *Raft) odd() {
+	for n := 0; n < 70000; n++ {
+		func() {
+			defer func() { recover() }()
+			rf.peers[0].Call("Raft.Odd", nil, nil)
+		}()
+	}
+}
+"#;
+    dir.write("lab/raft/odd.go", odd);
+    change(&dir, "raft.go", &[["rf.wait()", "go rf.odd(); rf.wait()"]]);
+    let report = reported(&dir, "--test initial-election --count 1", 0).to_string();
+    assert!(report.contains("the checks would take more than 128 MiB"), "{report}");
+}
