@@ -10,6 +10,7 @@ use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use go_labs::settings::Disputes;
 use reports::classroom50::{self, About};
 use reports::format::{Format, Options, Ungraded};
 use reports::github::{Mistake, annotations};
@@ -32,6 +33,8 @@ pub(crate) struct Outputs {
     assignment: Option<About>,
     /// The cost of being late, where Gradescope says that the submission is.
     lateness: Option<Lateness>,
+    /// The clock that counts where a pass has replaced a simulated failure.
+    disputes: Disputes,
     github: bool,
     /// Whether the report of all runs was written, wherever it could be.
     is_final: Cell<bool>,
@@ -57,6 +60,7 @@ impl Outputs {
     /// # Errors
     /// As [`open`](Self::open).
     pub(crate) fn typed(args: OutputArgs, settings: &Settings) -> Result<Self> {
+        let disputes = settings.go.disputes;
         let has_assignment = args.files.0.contains_key(classroom50::FORMAT.name);
         let assignment =
             has_assignment.then(|| assignment::about(&settings.assignment)).transpose()?;
@@ -90,13 +94,24 @@ impl Outputs {
             }
         }
         let github = args.github.unwrap_or(false);
-        Ok(Self { files, flaky, assignment, lateness, github, is_final: Cell::new(false) })
+        Ok(Self {
+            files,
+            flaky,
+            assignment,
+            lateness,
+            disputes,
+            github,
+            is_final: Cell::new(false),
+        })
     }
 
     /// Writes points into `report`, less the cost of being late.
     pub(crate) fn mark(&self, report: &mut Report, marking: &Marking) {
-        if self.gives_points() {
-            report.dispute_replaced_runs();
+        // Merged shards and stored reports have had no second opinion.
+        match self.disputes {
+            Disputes::Simulated => report.fail_replaced_runs(|test| !test.is_disputed()),
+            Disputes::Real if self.gives_points() => report.dispute_replaced_runs(),
+            Disputes::Real => {}
         }
         marking.scheme.mark(report);
         if let (Some(lateness), Some(marks)) = (&self.lateness, &mut report.score) {

@@ -118,6 +118,22 @@ fn a_course_can_let_the_simulation_stand() {
 
 #[needs(seeded_go)]
 #[test]
+fn merged_shards_mark_a_fallback_or_let_the_simulation_stand() {
+    let dir = dir();
+    dir.write("class/ann/lab/time.go", &reads_file_time("lab"));
+    grader(&dir, "run -S class/ann/lab --shard 1/1 --part part.jsonl").assert().success();
+    let merged = || {
+        drop(grader(&dir, "merge part.jsonl --gradescope results.json").output());
+        let results = read_json(&dir.path("results.json"));
+        (results["score"].clone(), results["tests"][4]["name"].is_string())
+    };
+    assert_eq!(merged(), (4.0.into(), true));
+    dir.write("grader.toml", "[go]\ndisputes = 'simulated'\n");
+    assert_eq!(merged(), (2.0.into(), false));
+}
+
+#[needs(seeded_go)]
+#[test]
 #[ignore = "slow"]
 fn a_pass_without_pacing_is_disputed() {
     let dir = super::dir();
