@@ -81,7 +81,7 @@ pub(crate) struct ClassPlan {
 }
 
 /// Wall time for one submission, if nobody says otherwise.
-pub(crate) pub(crate) const SUBMISSION_TIME: Duration = Duration::from_mins(10);
+pub(crate) const SUBMISSION_TIME: Duration = Duration::from_mins(10);
 
 /// Where the reports go, if nobody says otherwise: beside the class.
 const OUT: &str = "grades";
@@ -215,7 +215,7 @@ impl ClassPlan {
         let mut ids: Vec<String> = entries.iter().map(|entry| entry.id.clone()).collect();
         // Whose folder had several submissions, and has one now, goes by the folder's name.
         let now: names::Ids<'_> = entries.iter().map(|entry| entry.id.as_str()).collect();
-        // A student without an upload is called after one of the list's columns, not always the same.
+        // A student without an upload is called after a column of the list, not always the same.
         let cells: BTreeSet<&String> =
             entries.iter().flat_map(|one| one.columns.values()).collect();
         let is_gone = |done: &&Done| !now.cover(&done.row.id);

@@ -27,9 +27,15 @@ use crate::workers::Turn;
 use crate::workers::environment::GradeOptions;
 
 static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(|| {
-    let test = |id| json!({"id": id, "course_name": "", "description": "", "steps": [], "points": 1, "limits": {}});
+    let test = |id| {
+        json!({
+            "id": id, "course_name": "", "description": "", "steps": [], "points": 1, "limits": {},
+        })
+    };
     let tests = ["s/one", "s/two"].map(test);
-    let suite = json!({"id": "s", "title": "", "course": "", "budget_s": 1, "implemented": true, "tests": tests});
+    let suite = json!({
+        "id": "s", "title": "", "course": "", "budget_s": 1, "implemented": true, "tests": tests,
+    });
     let all = json!({"protocol": protocol::PROTOCOL, "submission": "", "suites": [suite]});
     serde_json::from_value(all).expect("a catalogue")
 });

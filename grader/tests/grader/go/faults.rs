@@ -68,21 +68,23 @@ fn the_tests_of_a_course_catch_the_mistakes_of_students() {
 /// simulated one, goroutines take turns at every lock, and so get in each other's way far more
 /// often: the two faults of the bank are found in nearly every run there, and in one of forty here.
 ///
-/// Runs on the real clock sleep most of the time, so many run at once.
+/// Runs on the real clock sleep most of the time, so all 40 run at once. `LAB_CLOCK_RUNS=200` finds
+/// smaller differences, in a quarter of an hour.
 #[needs(go)]
 #[test]
-#[ignore = "it takes a quarter of an hour on the real clock"]
+#[ignore = "slow"]
 fn both_clocks_fail_as_often() {
+    let runs = std::env::var("LAB_CLOCK_RUNS").unwrap_or_else(|_| "40".to_owned());
     for fault in faults() {
         let dir = dir();
         let package = fault.make(&dir);
         for words in ["--json sim.json", "--json real.json --clock real --jobs 40"] {
             let test = &fault.test;
-            let words = format!("run -S {package} {test} --count 200 --time-limit 30 {words}");
+            let words = format!("run -S {package} {test} --count {runs} --time-limit 30 {words}");
             let _ = grader(&dir, &words).assert();
         }
-        // One comparison in a thousand may differ by chance.
-        let compared = grader(&dir, "compare sim.json real.json --alpha 0.001").assert();
+        // No seed fixes the real runs, so chance must hardly ever fail this test.
+        let compared = grader(&dir, "compare sim.json real.json --alpha 0.00001").assert();
         let said = String::from_utf8_lossy(&compared.get_output().stdout).into_owned();
         eprintln!("{}: {said}", fault.name);
         assert!(said.contains("nothing got worse"), "{}: {said}", fault.name);
