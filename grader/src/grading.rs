@@ -33,6 +33,7 @@ use crate::session::interim::{self, Interim};
 use crate::session::logs::Logs;
 use crate::session::part::PartFile;
 use crate::session::queue::Order;
+use crate::session::repeat::Repeats;
 use crate::session::replay_line::Origin;
 use crate::session::unfinished::Unfinished;
 use crate::session::{PlannedTest, Session};
@@ -62,6 +63,8 @@ pub(crate) struct Grading<'a> {
     pub(crate) enough: Option<Enough<'a>>,
     /// Whether a run that passes with a warning counts as one that fails.
     pub(crate) warnings_fail: bool,
+    /// Whether points are at stake, so that a failure counts only when it repeats.
+    pub(crate) is_for_points: bool,
     /// Findings about the style of the sources, where they are asked for.
     pub(crate) style: Option<style::Findings>,
     /// How an exploration is shown while it goes on.
@@ -104,6 +107,7 @@ impl<'a> Grading<'a> {
             order: Order::InTurns,
             enough: None,
             warnings_fail: false,
+            is_for_points: false,
             style: None,
             progress: ProgressMode::None,
         })
@@ -162,7 +166,12 @@ impl<'a> Grading<'a> {
             test.allowance.wall = test.allowance.wall.max(real.allowance.wall.saturating_mul(2));
             test.allowance.cpu = test.allowance.cpu.max(real.allowance.cpu);
         }
+        let repeats = tests.iter().filter(|_| self.is_for_points).map(|test| {
+            let program = programs.get(&test.id).unwrap_or(&program);
+            Repeats::new(plan.count, program.starts.is_some())
+        });
         Session {
+            repeats: repeats.collect(),
             program,
             programs,
             hang_tracker: HangTracker::new(tests.iter().map(|test| test.contract.as_deref())),
@@ -271,6 +280,11 @@ impl<'a> Grading<'a> {
         about.notes.extend(unfinished.ended_early().filter(|_| early));
         let mut report = report(&about, &collector.aggregate, early);
         unfinished.mark_given_up(&mut report);
+        for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
+            let mut all = session.tests.iter().zip(&session.repeats);
+            let found = all.find(|(planned, _)| planned.id == test.id);
+            test.disturbed_runs = found.map_or(0, |(_, repeats)| repeats.replaced());
+        }
         report
     }
 }

@@ -111,6 +111,8 @@ impl Parts {
         }
         for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
             test.given_up = given_up.contains(&test.id);
+            let disturbed = ends.iter().filter_map(|(_, end)| end.disturbed.get(&test.id));
+            test.disturbed_runs = disturbed.fold(0, |sum, runs| sum.saturating_add(*runs));
             if let Some(timelines) = timelines.get(&*test.id) {
                 add_timelines(test, timelines);
             }

@@ -91,6 +91,9 @@ pub struct End {
     pub planned: BTreeMap<String, u64>,
     /// Full ids of the tests that it gave up.
     pub given_up: Vec<String>,
+    /// Runs in whose place a second run counts, by the full ids of the tests that have any.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub disturbed: BTreeMap<String, u64>,
     /// Remarks on the shard as a whole.
     pub notes: Vec<String>,
     /// Timelines of some of its runs.
@@ -136,6 +139,11 @@ impl End {
                 .tests()
                 .filter(|test| test.given_up)
                 .map(|test| test.id.clone())
+                .collect(),
+            disturbed: report
+                .tests()
+                .filter(|test| test.disturbed_runs > 0)
+                .map(|test| (test.id.clone(), test.disturbed_runs))
                 .collect(),
             notes: report.notes.clone(),
             timelines: timelines.collect(),

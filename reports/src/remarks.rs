@@ -37,6 +37,7 @@ impl Report {
     pub fn remarks(&self) -> impl Iterator<Item = String> {
         let shared = self.sandbox.as_ref().and_then(crate::Sandbox::shared_process);
         let notes = self.notes.iter().cloned().chain(self.disputes());
+        let notes = notes.chain(self.disturbed());
         notes.chain(self.given_up()).chain(self.unobserved()).chain(shared)
     }
 

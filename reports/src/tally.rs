@@ -15,6 +15,7 @@ use protocol::{
 use serde::{Deserialize, Serialize};
 
 use crate::distinct::{DISTINCT_CAP, Distinct};
+use crate::disturbed;
 use crate::groups::{Groups, shape};
 use crate::interval::Rate;
 use crate::iterations::Iterations;
@@ -251,6 +252,8 @@ struct Tally {
     planned: u64,
     /// Whether scenarios are explored at the moment.
     is_exploring: bool,
+    /// Whether a run that the machine disturbed is left without a result.
+    is_disturbed: bool,
     counts: Counts,
     sample: Sample,
     failures: Groups,
@@ -295,6 +298,7 @@ impl Tally {
         let failure = outcome.verdict();
         let kind = failure.as_ref().map(|failure| failure.kind);
         self.counts.add(kind);
+        self.is_disturbed |= failure.as_ref().is_some_and(disturbed::is_undetermined);
         let (group, noted) = match &failure {
             Some(failure) => self.failures.add(outcome, failure),
             None => (None, Noted::passed()),
@@ -315,6 +319,8 @@ impl Tally {
         match TestVerdict::of(self.counts) {
             // That most scenarios did not show a fault is no merit.
             TestVerdict::Flaky if self.explores => TestVerdict::Fail,
+            // Its points may depend on how many runs failed.
+            TestVerdict::Flaky if self.is_disturbed => TestVerdict::Undetermined,
             verdict => verdict,
         }
     }

@@ -93,7 +93,7 @@ impl Log {
     }
 
     /// Whether `text` is in what was kept.
-    pub(crate) fn contains(&self, text: &str) -> bool {
+    pub fn contains(&self, text: &str) -> bool {
         String::from_utf8_lossy(&self.to_bytes()).contains(text)
     }
 

@@ -17,6 +17,8 @@ use std::time::{Duration, Instant};
 
 use protocol::{Clock, Weight};
 
+use crate::stall;
+
 /// Shares of a core: as many runs go to one of those that take least.
 pub const PER_CORE: usize = 8;
 
@@ -90,6 +92,8 @@ struct Account {
     since: Option<Instant>,
     /// Time for which it had some before.
     used: Duration,
+    /// The part of its time that it is not charged for.
+    refunded: Duration,
 }
 
 /// Shares that somebody waits for.
@@ -184,11 +188,12 @@ impl Holder<'_> {
         Taken { of: self.of, holder: self.number, shares }
     }
 
-    /// For how long this holder has had shares; not counted is when it waited.
+    /// For how long this holder has had shares; not counted is when it waited, when this process
+    /// was stopped, and what was [refunded](Taken::refund).
     pub fn used(&self) -> Duration {
         let ledger = self.of.ledger();
-        let Account { since, used, .. } = &ledger.holders[&self.number];
-        *used + since.map_or(Duration::ZERO, |since| since.elapsed())
+        let Account { since, used, refunded, .. } = &ledger.holders[&self.number];
+        (*used + since.map_or(Duration::ZERO, stall::elapsed)).saturating_sub(*refunded)
     }
 }
 
@@ -220,7 +225,7 @@ impl Ledger {
         self.free -= request.shares;
         let account = self.holders.entry(request.holder).or_default();
         account.held += request.shares;
-        account.since.get_or_insert_with(Instant::now);
+        account.since.get_or_insert_with(stall::now);
     }
 
     fn give_back(&mut self, holder: u64, shares: usize) {
@@ -228,8 +233,18 @@ impl Ledger {
         let account = self.holders.entry(holder).or_default();
         account.held -= shares;
         if account.held == 0 {
-            account.used += account.since.take().map_or(Duration::ZERO, |since| since.elapsed());
+            account.used += account.since.take().map_or(Duration::ZERO, stall::elapsed);
         }
+    }
+}
+
+impl Taken<'_> {
+    /// Takes `time` with these shares off the holder's [used](Holder::used) time, in proportion to
+    /// all the shares that it has.
+    pub fn refund(&self, time: Duration) {
+        let mut ledger = self.of.ledger();
+        let account = ledger.holders.entry(self.holder).or_default();
+        account.refunded += time.mul_f64(self.shares as f64 / account.held.max(1) as f64);
     }
 }
 

@@ -99,6 +99,11 @@ impl<'a> Meter<'a> {
         waited.min((elapsed * cores).saturating_sub(worked))
     }
 
+    /// Whether a process of the run is stopped by a signal at the moment.
+    pub(crate) fn is_stopped(&self) -> bool {
+        self.processes().iter().any(|process| stat(process, 0).is_some_and(|state| state == "T"))
+    }
+
     /// Publishes what the run's processes have had so far, if its judge wants to know. It began so
     /// long ago.
     pub(crate) fn publish(&self, elapsed: Duration) {
@@ -135,7 +140,7 @@ fn groups() -> Groups {
     let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
     let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
     let mut groups = Groups::new();
-    for (group, name) in names.filter_map(|name| Some((group(&name)?, name))) {
+    for (group, name) in names.filter_map(|name| Some((stat(&name, 2)?, name))) {
         groups.entry(group).or_default().push(name);
     }
     groups
@@ -159,13 +164,13 @@ fn threads(pid: &str) -> Vec<Thread> {
     entries.filter_map(thread).collect()
 }
 
-/// The process group of a process, which is named by its id.
-fn group(pid: &str) -> Option<String> {
+/// The field of a process's `stat` at this index after its name: 0 is its state, 2 its group.
+fn stat(pid: &str, field: usize) -> Option<String> {
     pid.parse::<u32>().ok()?;
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     // `PID (NAME) STATE PARENT GROUP …`, and a name may hold anything.
     let fields = stat.rsplit_once(')')?.1;
-    fields.split_whitespace().nth(2).map(str::to_owned)
+    fields.split_whitespace().nth(field).map(str::to_owned)
 }
 
 /// Bytes of memory that a process holds, also where the system has moved them to swap, but without

@@ -6,7 +6,7 @@
 use std::io::{self, PipeReader, Read};
 use std::os::fd::{AsFd, OwnedFd};
 use std::process::ExitStatus;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use protocol::{MAX_RECORD_BYTES, harmless};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -15,6 +15,7 @@ use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, wa
 
 use crate::live::Live;
 use crate::process::Process;
+use crate::stall::{self, MOST_LOST};
 use crate::usage::{Excess, Meter};
 use crate::{Allowance, CancelToken, Log};
 
@@ -23,10 +24,6 @@ const TICK: Duration = Duration::from_millis(2);
 
 /// Most pieces that are read from a pipe once the process has ended; its buffer holds fewer.
 const MAX_LAST_PIECES: usize = 64;
-
-/// Time that a run has waited for a processor is not held against it, up to so many times its wall
-/// time.
-const MOST_STARVED: u32 = 4;
 
 /// Why the watching ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +49,8 @@ pub(crate) struct Finished {
     pub(crate) output: Vec<u8>,
     /// Text that it wrote to its standard error, made harmless.
     pub(crate) log: Log,
+    /// Whether one of its processes, or ours, was seen to be stopped meanwhile.
+    pub(crate) was_stopped: bool,
 }
 
 /// Limits what the kernel grants `child`: CPU time, and no core dumps. Of the process itself this
@@ -79,12 +78,14 @@ pub(crate) fn limit(child: &Process, allowance: &Allowance) {
 pub(crate) fn limit(_child: &Process, _allowance: &Allowance) {}
 
 /// Waits for the end of `child`, or ends it with its whole process group when its time is up,
-/// `meter` finds that it uses too much, or `cancel` says so.
+/// `meter` finds that it uses too much, or `cancel` says so. `lose` is told of time in which the
+/// run could not work.
 pub(crate) fn watch(
     mut child: Process,
     allowance: &Allowance,
     meter: &Meter<'_>,
     cancel: &CancelToken,
+    lose: &dyn Fn(Duration),
 ) -> io::Result<Finished> {
     let pid = child.pid();
     let end = end_of(pid);
@@ -92,8 +93,8 @@ pub(crate) fn watch(
     let mut output = Vec::new();
     let mut stdout = Pipe::new(child.stdout.take());
     let mut stderr = Pipe::new(child.stderr.take());
-    let start = Instant::now();
-    let (mut looked, mut starved) = (start, Duration::ZERO);
+    let start = stall::now();
+    let (mut looked, mut starved, mut stopped) = (start, Duration::ZERO, Duration::ZERO);
     let mut keep_output = |piece: &[u8]| {
         if output.len() <= MAX_RECORD_BYTES {
             output.extend_from_slice(piece);
@@ -116,33 +117,45 @@ pub(crate) fn watch(
         if cancel.is_cancelled() {
             break Cause::Cancelled;
         }
-        let mut left = (allowance.wall + starved).checked_sub(start.elapsed());
-        if left.is_none() {
+        let elapsed = stall::elapsed(start);
+        let left = |lost: Duration| {
+            let lost = lost.min(allowance.wall.saturating_mul(MOST_LOST));
+            allowance.wall.saturating_add(lost).checked_sub(elapsed)
+        };
+        if left(starved + stopped).is_none() {
             // On a busy machine that may not be its own fault.
-            starved = meter.starved(start.elapsed()).min(MOST_STARVED * allowance.wall);
-            left = (allowance.wall + starved).checked_sub(start.elapsed());
+            starved = meter.starved(elapsed);
         }
-        let Some(left) = left else { break Cause::WallTime };
+        let Some(left) = left(starved + stopped) else { break Cause::WallTime };
         if looked.elapsed() >= meter.pause() {
             if let Some(excess) = meter.excess() {
                 break Cause::Excess(excess);
             }
             meter.publish(start.elapsed());
-            looked = Instant::now();
+            let span = stall::elapsed(looked);
+            if meter.is_stopped() {
+                stopped += span;
+                lose(span);
+            } else {
+                lose(span.mul_f64(stall::contention()));
+            }
+            looked = stall::now();
         }
         wait(left.min(meter.pause()), end.as_ref(), &stdout, &stderr, cancel);
         stdout.read(1, &mut keep_output);
         stderr.read(1, &mut keep_log);
     };
+    let was_stopped = !stopped.is_zero() || stall::has_stopped_since(start);
     // Before the child is waited for: until then its id, and with it the group's, stays its own.
     let _ = kill_process_group(pid, Signal::KILL);
     let status = child.wait()?;
+    lose(stall::elapsed(looked).mul_f64(stall::contention()));
     let is_ours = cause == Cause::Ended && cancel.explains(status);
     let cause = if is_ours { Cause::Cancelled } else { cause };
     stdout.read(MAX_LAST_PIECES, &mut keep_output);
     stderr.read(MAX_LAST_PIECES, &mut keep_log);
     keep_text(said.end());
-    Ok(Finished { cause, status, output, log })
+    Ok(Finished { cause, status, output, log, was_stopped })
 }
 
 /// A descriptor that becomes readable when the process ends, where there is such a thing.

@@ -189,10 +189,17 @@ pub(crate) fn harness_for_points(
     base: &Base,
     interrupt: &Interrupt,
 ) -> Result<Harness> {
-    let tools = Tools::new(base, interrupt);
-    tools
-        .build(source, needs)
-        .map_err(|stop| trial::blame(stop, |output| tools.trial(source, output)))
+    for_points(&Tools::new(base, interrupt), source, needs)
+}
+
+/// Builds a submission. A failure is blamed on it only if it repeats, and the machine passes the
+/// [trial].
+pub(crate) fn for_points(tools: &Tools<'_>, source: &Source, needs: Needs<'_>) -> Result<Harness> {
+    let built = match tools.build(source, needs) {
+        Err(stop) if stop.defect().is_some() => tools.build(source, needs),
+        built => built,
+    };
+    built.map_err(|stop| trial::blame(stop, |output| tools.trial(source, output)))
 }
 
 /// Whether these are the toolkit's own solutions.

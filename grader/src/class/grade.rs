@@ -15,8 +15,9 @@ use super::plan::ClassPlan;
 use super::progress::UnderWay;
 use super::review;
 use super::writer::ReportWriter;
-use crate::exit::{Defect, Result, Stop};
+use crate::exit::{Defect, Result, SETUP, Stop};
 use crate::plan::submission::Source;
+use crate::session::deadline::is_starved;
 use crate::session::event::Reporter;
 use crate::session::queue::Order;
 use crate::signals::Interrupt;
@@ -145,9 +146,20 @@ impl SubmissionGrader<'_> {
         let mut tracker = self.under_way.track(&entry.id);
         let reporter = Some(&mut tracker as &mut dyn Reporter);
         let confirms = Some(self.plan.submission_time);
-        let options =
-            GradeOptions { order, pictures, confirms, reporter, ..GradeOptions::default() };
+        let options = GradeOptions {
+            order,
+            pictures,
+            confirms,
+            reporter,
+            is_for_points: true,
+            ..GradeOptions::default()
+        };
         let report = self.examiner.grade(source, &self.plan.tests, options, logs, turn)?;
+        if report.interrupted && is_starved(self.plan.submission_time, turn.cancel) {
+            let why = "its runs were stopped or had no processor for most of their time: run the \
+                       command again when the machine is less busy";
+            return Err(Stop::new(SETUP, why));
+        }
         // An interrupt may have cut short the runs on the real clock.
         let interrupt = self.interrupt;
         let is_cut = interrupt.signal().is_some() && report.disputes().is_some();
@@ -164,6 +176,7 @@ impl SubmissionGrader<'_> {
         let all: Vec<String> = report
             .disputes()
             .into_iter()
+            .chain(report.disturbed())
             .chain(report.given_up())
             .chain(report.overruns())
             .chain(report.unobserved())

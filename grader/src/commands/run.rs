@@ -34,7 +34,7 @@ use crate::terminal::{self, Activity, Detail};
 
 /// Builds, runs, reports. If no test can be run, the reason goes to the outputs.
 pub(crate) fn run(mut args: RunArgs, base: &Base) -> Result<u8> {
-    let start = Instant::now();
+    let start = runner::stall::now();
     let outputs = Outputs::open(std::mem::take(&mut args.outputs), &base.settings)?;
     let no_tests = args.tests.no_tests.or(base.settings.no_tests).unwrap_or_default();
     let source = machine::check().and_then(|()| intake::source(&args.submission, base));
@@ -95,6 +95,7 @@ impl Call<'_> {
         if outputs.gives_points() {
             grading.order = Order::TestByTest;
         }
+        grading.is_for_points = is_graded || plan.marking.is_set;
         plan.marking.check(&harness.catalogue)?;
         if let Some(package) = plan.source.package().filter(|_| grading.reads()) {
             grading.style = Some(build::look(package, base, &interrupt)?);
@@ -118,7 +119,7 @@ impl Call<'_> {
         grading.progress = base.progress;
         let deadline =
             plan.session_time.map(|time| Deadline::new(time, start + harness.toolkit_time));
-        grading.deadline = deadline;
+        grading.deadline = if is_graded { deadline.map(Deadline::for_points) } else { deadline };
         let report = self.report(grading, about, logs, &interrupt);
         let is_out_of_time = report.interrupted && deadline.is_some_and(Deadline::is_over);
         let has_points = report.score.as_ref().is_some_and(|marks| marks.score.points > 0.0);
@@ -154,6 +155,9 @@ impl Call<'_> {
         if self.outputs.gives_points() {
             self.plan.marking.check_count(self.plan.tests.count)?;
             self.plan.tests.check_whole()?;
+        }
+        if self.outputs.gives_points() || self.plan.part.is_some() {
+            machine::check_jobs(self.plan.tests.jobs.simulated())?;
         }
         if let Some(part) = &self.plan.part {
             // What stands there stays until it is replaced.

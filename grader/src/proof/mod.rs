@@ -239,7 +239,7 @@ impl Proof<'_> {
         // One failure of the starter is all that is asked.
         let plan = TestPlan { selection, seed, count, fail_fast: is_starter, ..self.tests.clone() };
         let order = if is_starter { Order::InTurns } else { Order::TestByTest };
-        let options = GradeOptions { order, ..GradeOptions::default() };
+        let options = GradeOptions { order, is_for_points: true, ..GradeOptions::default() };
         let (source, logs) = (&control.source, logs.to_owned());
         let mut report = self.environment.run(source, &harness, &plan, options, logs, turn)?;
         self.scheme.mark(&mut report);

@@ -4,7 +4,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, Sender, after, bounded, select};
-use runner::CancelToken;
+use runner::{CancelToken, stall};
 
 /// When a session must end.
 #[derive(Clone, Copy, Debug)]
@@ -13,12 +13,19 @@ pub(crate) struct Deadline {
     time: Duration,
     /// When that began.
     start: Instant,
+    /// Whether time that its runs lose is added.
+    is_for_points: bool,
 }
 
 impl Deadline {
-    /// `time` after `start`.
+    /// `time` after `start`, not counting when this process is stopped.
     pub(crate) fn new(time: Duration, start: Instant) -> Self {
-        Self { time, start }
+        Self { time, start, is_for_points: false }
+    }
+
+    /// The same, but later by the time in which runs are stopped or wait for a processor.
+    pub(crate) fn for_points(self) -> Self {
+        Self { is_for_points: true, ..self }
     }
 
     /// Does `work`, and cancels it when the time is over before it is done.
@@ -33,21 +40,38 @@ impl Deadline {
     }
 
     fn cancel_in_time(self, cancel: &CancelToken, ended: &Receiver<()>) {
-        select! {
-            recv(ended) -> _ => {}
-            recv(after(self.time.saturating_sub(self.start.elapsed()))) -> _ => cancel.cancel(),
+        loop {
+            let time = if self.is_for_points { extended(self.time, cancel) } else { self.time };
+            let left = time.saturating_sub(stall::elapsed(self.start));
+            if left.is_zero() {
+                return cancel.cancel();
+            }
+            select! {
+                recv(ended) -> _ => return,
+                recv(after(left)) -> _ => {}
+            }
         }
     }
 
     /// Whether the time is over.
     pub(crate) fn is_over(self) -> bool {
-        self.start.elapsed() >= self.time
+        stall::elapsed(self.start) >= self.time
     }
 
     /// The time that there is, in words.
     pub(crate) fn words(self) -> String {
         humantime::format_duration(self.time).to_string()
     }
+}
+
+/// Returns the limit `time`, extended by what the runs of `cancel` have lost.
+pub(crate) fn extended(time: Duration, cancel: &CancelToken) -> Duration {
+    time.saturating_add(cancel.lost().min(time.saturating_mul(stall::MOST_LOST)))
+}
+
+/// Whether the runs of `cancel` have lost more than the limit `time` is extended by.
+pub(crate) fn is_starved(time: Duration, cancel: &CancelToken) -> bool {
+    cancel.lost() > time.saturating_mul(stall::MOST_LOST)
 }
 
 /// Does `work` before `deadline`, where there is one.

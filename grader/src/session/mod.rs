@@ -17,8 +17,10 @@ pub(crate) mod part;
 pub(crate) mod pool;
 pub(crate) mod progress;
 pub(crate) mod queue;
+pub(crate) mod repeat;
 pub(crate) mod replay_line;
 pub(crate) mod second_opinion;
+mod symptom;
 pub(crate) mod timelines;
 pub(crate) mod unfinished;
 
@@ -40,6 +42,7 @@ use event::{Event, Reporter};
 use hang_tracker::HangTracker;
 use pool::{Message, NextClock};
 use queue::{Job, Order, Queue};
+use repeat::Repeats;
 
 /// The tests to run, how often, and how.
 #[derive(Debug)]
@@ -73,6 +76,8 @@ pub(crate) struct Session {
     pub(crate) vlevel: u8,
     /// Decides which tests are given up.
     pub(crate) hang_tracker: HangTracker,
+    /// The repetitions of failing seeds, for each test; empty where no points are at stake.
+    pub(crate) repeats: Vec<Repeats>,
 }
 
 /// One of the tests.
@@ -290,6 +295,10 @@ impl pool::Work for Runs<'_> {
 
     fn allowance(&self, job: &Job) -> Allowance {
         self.session.allowance_of(job.test, self.session.seed_of(*job))
+    }
+
+    fn repeats(&self, job: &Job) -> Option<&Repeats> {
+        self.session.repeats.get(job.test)
     }
 
     fn on_next_clock(&self, job: &Job, result: &RunResult) -> Option<NextClock<'_>> {

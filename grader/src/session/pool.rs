@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use crossbeam_channel::{RecvTimeoutError, Sender, bounded};
 use protocol::{Clock, Failure, FailureKind, Request};
-use runner::shares::Holder;
-use runner::{Allowance, CancelToken, Ending, Log, Program, RunResult, run_once};
+use runner::shares::{Holder, Taken};
+use runner::{Allowance, CancelToken, Ending, Log, Program, RunResult, run_once, stall};
+
+use super::repeat::Repeats;
 
 /// Runs that are to be made.
 pub(crate) trait Work: Sync {
@@ -23,6 +25,10 @@ pub(crate) trait Work: Sync {
     fn request(&self, job: &Self::Job, nonce: String) -> Request;
     /// Resources of the machine that the run's process may use.
     fn allowance(&self, job: &Self::Job) -> Allowance;
+    /// The repetitions of the run's test; `None` if a failure counts at once.
+    fn repeats(&self, _job: &Self::Job) -> Option<&Repeats> {
+        None
+    }
     /// How the run is made again if its clock could not judge it, as `result` says; none where it
     /// did, or there is no other clock.
     fn on_next_clock(&self, _job: &Self::Job, _result: &RunResult) -> Option<NextClock<'_>> {
@@ -101,14 +107,16 @@ fn run_worker<W: Work>(
         // The receiver outlives us: it reads until the last worker has ended.
         let _ = to.send(Message::Started(job.clone()));
         let request = |nonce| work.request(&job, nonce);
-        let result = run_judged(work.program(&job), request, &work.allowance(&job), cancel);
+        let run = || run_judged(work.program(&job), request, &work.allowance(&job), cancel);
+        let result = settled(work.repeats(&job), run, &taken);
         let (result, _taken) = match work.on_next_clock(&job, &result) {
             None => (result, taken),
             Some(next) => {
                 drop(taken);
                 let taken = holder.take(next.share);
                 let request = |nonce| Request { clock: next.clock, ..work.request(&job, nonce) };
-                let again = run_judged(work.program(&job), request, next.allowance, cancel);
+                let run = || run_judged(work.program(&job), request, next.allowance, cancel);
+                let again = settled(work.repeats(&job), run, &taken);
                 (explained(again, &result), taken)
             }
         };
@@ -118,6 +126,17 @@ fn run_worker<W: Work>(
         work.ended(&job, &result, cancel);
         let _ = to.send(Message::Finished(job, Box::new(result)));
     }
+}
+
+/// Makes a run, and repeats it as `repeats` demand. The holder of `taken` pays for one of them.
+fn settled(repeats: Option<&Repeats>, run: impl Fn() -> RunResult, taken: &Taken<'_>) -> RunResult {
+    let mut start = stall::now();
+    let first = run();
+    let Some(repeats) = repeats else { return first };
+    repeats.settle(first, || {
+        taken.refund(stall::elapsed(std::mem::replace(&mut start, stall::now())));
+        run()
+    })
 }
 
 /// The result `of` a run that was made again, with a warning that says why.

@@ -9,7 +9,7 @@ use runner::shares::Load;
 use super::Turn;
 pub(crate) use crate::build::backends::Builder;
 use crate::build::backends::Tools;
-use crate::build::{Harness, Needs, trial};
+use crate::build::{self, Harness, Needs};
 use crate::exit::Result;
 use crate::grading::Grading;
 use crate::plan::submission::Source;
@@ -36,6 +36,7 @@ pub(crate) struct Environment<'a> {
 
 /// How a submission is graded, beside the plan.
 #[derive(Default)]
+#[allow(clippy::struct_excessive_bools, reason = "independent options")]
 pub(crate) struct GradeOptions<'a> {
     /// When no more runs are worth their time; none for never.
     pub(crate) enough: Option<Enough<'a>>,
@@ -43,6 +44,8 @@ pub(crate) struct GradeOptions<'a> {
     pub(crate) order: Order,
     /// Whether a run that passes with a warning counts as one that fails.
     pub(crate) warnings_fail: bool,
+    /// Whether points are at stake, so that a failure counts only when it repeats.
+    pub(crate) is_for_points: bool,
     /// Whether timelines of some failing runs are kept.
     pub(crate) pictures: bool,
     /// The time for trying failures on the real clock, beside the submission's own; none where they
@@ -53,10 +56,9 @@ pub(crate) struct GradeOptions<'a> {
 }
 
 impl Environment<'_> {
-    /// Builds a submission. A failure is blamed on it only if the machine passes the [trial].
+    /// Builds a submission. See [`build::for_points`] for whom a failure is blamed on.
     pub(crate) fn build(&self, source: &Source, needs: Needs<'_>) -> Result<Harness> {
-        let built = self.tools().build(source, needs).map(Harness::checking_determinism);
-        built.map_err(|stop| trial::blame(stop, |output| self.tools().trial(source, output)))
+        build::for_points(&self.tools(), source, needs).map(Harness::checking_determinism)
     }
 
     fn tools(&self) -> Tools<'_> {
@@ -65,7 +67,7 @@ impl Environment<'_> {
 
     /// Builds a submission and runs its tests, giving up those that hang. Logs of failing runs go
     /// to the folder `logs`, and so do timelines. A report that is cut short is returned only if
-    /// the machine passes the [trial].
+    /// the machine passes the [trial](build::trial).
     pub(crate) fn grade(
         &self,
         source: &Source,
@@ -99,6 +101,7 @@ impl Environment<'_> {
         let mut grading = Grading::new(plan, source, harness, self.base)?;
         grading.enough = options.enough;
         grading.order = options.order;
+        grading.is_for_points = options.is_for_points;
         grading.warnings_fail = options.warnings_fail;
         if let Some(package) = source.package().filter(|_| grading.reads()) {
             let _core = holder.take_for(Load::Core);

@@ -11,6 +11,7 @@ use runner::CancelToken;
 use runner::shares::{Holder, Shares};
 
 use crate::exit::{Result, SETUP, Stop};
+use crate::session::deadline::extended;
 use crate::signals::Interrupt;
 
 /// A message of a worker about a piece of work.
@@ -121,7 +122,7 @@ impl WorkerPool<'_> {
     /// Cancels when the time is over, or at an interrupt, unless the work has ended before.
     fn cancel_in_time(&self, turn: Turn<'_>, ended: &Receiver<()>) {
         loop {
-            let left = self.time.saturating_sub(turn.holder.used());
+            let left = extended(self.time, turn.cancel).saturating_sub(turn.holder.used());
             if left.is_zero() {
                 return turn.cancel.cancel();
             }

@@ -25,6 +25,7 @@ mod outputs;
 mod own;
 mod progress;
 mod proof;
+mod repeats;
 mod replay;
 mod run;
 mod select;

@@ -45,6 +45,11 @@ pub struct TestReport {
     pub failed: u64,
     /// Runs in which the toolkit itself failed: neither passed nor failed.
     pub errors: u64,
+    /// Runs whose failure did not repeat with the same seed, so that the new result counts in their
+    /// place. Seeds are repeated only where points are given.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[cfg_attr(test, schemars(range(min = 1)))]
+    pub disturbed_runs: u64,
     /// Runs that the simulated clock could not judge, and that were made on the real one. They have
     /// no virtual seconds.
     #[serde(default, skip_serializing_if = "is_zero")]
@@ -115,6 +120,7 @@ impl TestReport {
             runs: 0,
             failed: 0,
             errors: 0,
+            disturbed_runs: 0,
             real_clock_runs: 0,
             real_clock_failures: 0,
             replaced_runs: 0,

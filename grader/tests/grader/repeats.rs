@@ -1,0 +1,81 @@
+//! Where points are given, a failure counts when it repeats, and a stop counts against no limit.
+
+use std::fs;
+use std::process::Stdio;
+use std::time::Duration;
+
+use rustix::process::{Pid, Signal, kill_process};
+
+use crate::{TestDir, files, program, read, read_json, read_valid};
+
+/// Lets the fixture run `script` before each run.
+fn before_each_run(dir: &TestDir, script: &str) {
+    let variables = read(&dir.path("fake-harness.env"));
+    dir.write(
+        "fake-harness.env",
+        &format!("{variables}[ \"${{1:-}}\" = list ] || {{ {script}; }}\n"),
+    );
+}
+
+#[test]
+fn a_pass_costs_no_further_run_and_a_failing_test_one() {
+    // One more run records the timeline of a failure.
+    for (words, runs) in [
+        ("first --gradescope results.json", 10),
+        ("fails --gradescope results.json", 12),
+        ("flaky --gradescope results.json", 12),
+        ("fails", 11),
+    ] {
+        let dir = TestDir::new();
+        let run = dir.grader(&format!("run --count 10 --jobs 1 --seed 1 --test {words}"));
+        run.output().expect("the grader");
+        assert_eq!(files(&dir.path("pids")).len(), runs, "{words}");
+    }
+}
+
+#[test]
+fn a_killed_run_is_replaced_and_the_report_says_so_also_of_shards() {
+    let dir = TestDir::new();
+    before_each_run(&dir, "! mkdir \"$0.killed\" 2>/dev/null || kill -KILL $$");
+    let run = "run --test first --count 4 --seed 1";
+    let whole = format!("{run} --gradescope results.json --json report.json");
+    for calls in [
+        vec![whole],
+        vec![format!("{run} --shard 1/1 --part one"), "merge one --json report.json".into()],
+    ] {
+        let mut said = String::new();
+        for words in calls {
+            let done = dir.grader(&words).assert().success();
+            said = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
+        }
+        assert!(said.contains("1 failure did not repeat with the same seed"), "{said}");
+        let test = &read_valid(&dir.path("report.json"), "report-1")["suites"][0]["tests"][0];
+        assert_eq!([&test["runs"], &test["failed"], &test["disturbed_runs"]], [4, 0, 1]);
+        fs::remove_dir(dir.path("fake-harness.killed")).expect("a run was killed");
+    }
+}
+
+#[test]
+fn a_submission_that_counts_its_runs_still_fails() {
+    let dir = TestDir::new();
+    before_each_run(&dir, "! mkdir \"$0.failed\" 2>/dev/null || exit 1");
+    dir.report("run --test first --count 4 --seed 1 --gradescope results.json", 120);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_stop_of_the_grader_is_no_part_of_the_session_time() {
+    let dir = TestDir::new();
+    let wait = ": > \"$FAKE_PIDS/$$\"; until [ -e \"$0.go\" ]; do sleep 0.05; done";
+    before_each_run(&dir, wait);
+    let words = "run --test first --count 2 --jobs 1 --session-time 8s --json report.json";
+    let mut command = dir.process_with_harness(program());
+    let mut grader = command.args(words.split(' ')).stdout(Stdio::null()).spawn().expect("started");
+    dir.wait_for_runs(1);
+    kill_process(Pid::from_child(&grader), Signal::STOP).expect("stopped");
+    std::thread::sleep(Duration::from_secs(9));
+    dir.write("fake-harness.go", "");
+    kill_process(Pid::from_child(&grader), Signal::CONT).expect("continued");
+    assert!(grader.wait().expect("ended").success());
+    assert_eq!(read_json(&dir.path("report.json"))["totals"]["runs"], 2);
+}
