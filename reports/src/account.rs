@@ -106,7 +106,10 @@ fn describe(lines: &mut Vec<String>, suite: &SuiteReport, failure: &FailureGroup
         lines.extend(text.iter().map(|text| format!("  {label:8}{text}")));
     }
     // Before the details, of which there may be more than there is room for.
-    lines.extend(self::replay(suite, failure).map(|line| format!("  replay  {line}")));
+    let line = self::replay(suite, failure);
+    lines.extend(line.iter().map(|line| format!("  replay  {line}")));
+    let shrink = line.as_deref().and_then(replay::shrinking);
+    lines.extend(shrink.map(|line| format!("  shrink  {line}")));
     let details = failure.details.iter().take(DETAILS_TOLD);
     lines.extend(details.map(|line| format!("  | {line}")));
     lines.extend(printed(failure).map(|line| format!("  {line}")));

@@ -56,6 +56,24 @@ pub fn elsewhere(line: &str) -> String {
     self::line(kept)
 }
 
+/// The command that shrinks the failure which `line` repeats. Only a test of drawn scenarios has
+/// one, and only on the simulated clock.
+pub(crate) fn shrinking(line: &str) -> Option<String> {
+    let words = words(line)?;
+    let ([command, _], options) = words.split_first_chunk()?;
+    let options = options.as_chunks::<2>().0;
+    let value = |name| options.iter().find(|[option, _]| option == name)?[1].to_str();
+    if !value("--test")?.ends_with("/drawn-scenarios") || value("--clock")? != "sim" {
+        return None;
+    }
+    // An exploration has one clock, and its own limits.
+    let is_kept = |[option, _]: &&[OsString; 2]| {
+        option != "--clock" && !option.as_bytes().ends_with(b"-limit")
+    };
+    let verb = OsString::from("explore");
+    Some(self::line([command, &verb].into_iter().chain(options.iter().filter(is_kept).flatten())))
+}
+
 fn quoted(word: &OsStr) -> String {
     let text = word.to_str().filter(|text| plain(text) == *text);
     match text.map(shlex::try_quote) {

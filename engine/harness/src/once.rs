@@ -84,7 +84,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     let (lives, submission) = crate::conversation::servers_or(request, submission)?;
     let (outcome, context) = in_world(config, submission, work, adapt);
     let tally = context.map(Context::tally).unwrap_or_default();
-    let network = context.map(Context::network);
+    let traffic = |counter| context.map_or(0, |context| context.traffic(counter));
     let stats = outcome.stats;
     let is_verdict = matches!(outcome.end, End::Verdict(_));
     let failure = blame::failure(outcome.end, stats.time, context).map(|failure| match &nodes {
@@ -110,8 +110,8 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
         wall_s: start.elapsed().as_secs_f64(),
         cpu_s: cpu_s(),
         servers: tally.servers,
-        rpcs: network.map_or(0, Network::total_count),
-        bytes: network.map_or(0, Network::total_bytes),
+        rpcs: traffic(Network::total_count),
+        bytes: traffic(Network::total_bytes),
         commits: tally.commits,
         lacks_log: !tally.has_log,
         steps: stats.steps,

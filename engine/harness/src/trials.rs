@@ -23,7 +23,7 @@ use clap::error::ErrorKind;
 use clap::{ArgAction, CommandFactory, FromArgMatches};
 use labkit::{Suite, Test};
 use libtest_mimic::{Arguments, Completion, Failed, Trial};
-use protocol::{Catalogue, Failure, FailureKind, Record, Request};
+use protocol::{Catalogue, Clock, Failure, FailureKind, Record, Request};
 use runner::shares::{Load, Shares};
 use runner::{Ending, RunResult};
 
@@ -171,7 +171,13 @@ fn trial(
             run(suite, test, seed, settings).map_err(|error| Failed::from(error.to_string()))?;
         let failed = |why: &str| {
             let run = Run { number, seed };
-            Failed::from(account(why, &result, &name(suite, test), run, settings))
+            let mut text = account(why, &result, &name(suite, test), run, settings);
+            let Settings { clock, policy, .. } = settings;
+            if test.id == scenario::DRAWN_TEST && clock == Clock::Sim {
+                let run = format!("--seed {seed} --isolation {isolation} --policy {policy}");
+                let _ = write!(text, "\nshrink: grader explore --test {id} {run}");
+            }
+            Failed::from(text)
         };
         match &result.ending {
             Ending::Passed => {

@@ -124,6 +124,8 @@ struct State {
     monitor: Option<Monitor>,
     /// Further monitors, which `monitor` does not replace.
     added_monitors: Vec<Monitor>,
+    /// The networks of the scenarios that the test has played.
+    networks: Vec<Network>,
     tally: Tally,
     step: Option<Cow<'static, str>>,
     round: Option<Round>,
@@ -448,6 +450,21 @@ impl Context {
             failure.step = self.with(|state| state.step());
         }
         labrt::world::end(failure)
+    }
+
+    /// Returns the context for one of several scenarios in a run, which has its own `network`.
+    pub(crate) fn begin_scenario(&self, network: Network) -> Self {
+        self.forget_scenario();
+        self.with(|state| {
+            state.added_monitors.extend(state.monitor.take());
+            state.networks.push(network.clone());
+        });
+        Self { network, ..self.clone() }
+    }
+
+    /// Drops the history and the coverage of a scenario that has passed.
+    pub(crate) fn forget_scenario(&self) {
+        self.with(|State { tally, .. }| (tally.history, tally.situations) = Default::default());
     }
 
     /// Replaces the run's coverage.

@@ -21,6 +21,11 @@ pub(crate) struct ExploreArgs {
     /// Which submission.
     #[command(flatten)]
     pub(crate) submission: SubmissionArgs,
+    /// Shrink the scenario in which this test fails with --seed; a failure of a test
+    /// `drawn-scenarios` prints that line
+    #[arg(long, value_name = "TEST", requires = "seed")]
+    #[arg(conflicts_with_all = ["lab", "servers", "faults", "shard", "merge"])]
+    pub(crate) test: Option<String>,
     /// Stop after this many runs
     #[arg(long, short = 'n', env = "GRADER_RUNS", value_name = "N", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]

@@ -1,5 +1,7 @@
 //! `grader explore`.
 
+use std::sync::Arc;
+
 use jiff::Timestamp;
 use protocol::Clock;
 use reports::exploration::{self, Conclusion, Exploration, Violation};
@@ -7,6 +9,7 @@ use reports::terms::Terms;
 use reports::units::plural;
 use reports::{Shard, Writer};
 use runner::shares::Shares;
+use scenario::Scenario;
 
 use crate::build::{self, Harness};
 use crate::cli::ExploreArgs;
@@ -48,6 +51,11 @@ pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
     let shares = Shares::new(plan.jobs.shares());
     let holder = shares.join();
     let workers = ExploreWorkers::new(&harness, plan.jobs, &holder);
+    if let Some(test) = &plan.test {
+        let scenario = failing_scenario(test, &plan.search, &harness, &workers, &interrupt)?;
+        plan.search.options.servers = vec![scenario.servers];
+        plan.search.scenario = Some(Arc::new(scenario));
+    }
     let origin = Origin::new(&plan.source, &harness, base);
     let explorer = Explorer { plan: &plan, base, harness: &harness, workers, origin, interrupt };
     let (missing, terms) = (others.missing(&plan), plan.terms(&harness));
@@ -72,6 +80,40 @@ pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
     // Whoever joins the parts judges them.
     let code = if plan.is_part { PASSED } else { code(&found) };
     Ok(explorer.interrupt.signal().map_or(code, exit::interrupted))
+}
+
+/// Repeats the run of `test` that has the seed of `search`, and returns the scenario that it fails
+/// in. Alone, that scenario has another schedule, so a search must make it fail again.
+fn failing_scenario(
+    test: &str,
+    search: &Search,
+    harness: &Harness,
+    workers: &ExploreWorkers<'_>,
+    interrupt: &Interrupt,
+) -> Result<Scenario> {
+    if !harness.catalogue.suites.iter().flat_map(|suite| &suite.tests).any(|known| known.id == test)
+    {
+        let message = format!("no test `{}`; `grader list` shows all tests", test.escape_debug());
+        return Err(Stop::new(NO_TESTS, message));
+    }
+    let result = workers
+        .make_test(test, search.seed, search.policy.unwrap_or_default(), interrupt.cancel())
+        .map_err(|error| Stop::new(exit::SETUP, format!("cannot draw a nonce: {error}")))?;
+    if interrupt.signal().is_some() {
+        return Err(interrupt.stop());
+    }
+    let run = format!("{test} with seed {}", Seed(search.seed));
+    let Some(failure) = result.failure() else {
+        let message = format!("{run} passes, so there is nothing to shrink; run the test again");
+        return Err(Stop::new(NO_TESTS, message));
+    };
+    let scenario =
+        result.record.as_ref().and_then(|record| Scenario::from_history(&record.history));
+    scenario.ok_or_else(|| {
+        let kind = failure.kind;
+        let message = format!("{run} names no scenario ({kind}); `grader replay` shows that run");
+        Stop::new(NO_TESTS, message)
+    })
 }
 
 /// All that exploring takes.
@@ -162,6 +204,7 @@ fn heading(plan: &ExplorePlan, search: &Search, harness: &Harness) -> String {
         shard => format!(", shard {shard}"),
     };
     let lab = if plan.has_lab { format!("{} ", search.lab.name) } else { String::new() };
+    let lab = plan.test.as_ref().map_or(lab, |test| format!("the failing scenario of {test} "));
     let much: Vec<String> = [runs, time].into_iter().flatten().collect();
     format!(
         "{}: exploring {lab}for {}, {} at a time, {} server{}, {policy}, seed {}{shard}\n",

@@ -129,6 +129,21 @@ impl<'a> ExploreWorkers<'a> {
         });
     }
 
+    /// Makes the run of `test` with this seed and policy.
+    ///
+    /// # Errors
+    /// When no nonce can be drawn.
+    pub(crate) fn make_test(
+        &self,
+        test: &str,
+        seed: u64,
+        policy: Policy,
+        cancel: &CancelToken,
+    ) -> std::io::Result<RunResult> {
+        let request = Request { policy, ..Request::new(test, seed, runner::secret::nonce()?) };
+        Ok(runner::run_once(&self.program, &request, &self.allowance, cancel))
+    }
+
     /// Makes one run; none when `cancel` stopped it.
     pub(crate) fn make_one(&self, drawn: &DrawnRun, cancel: &CancelToken) -> Option<RunResult> {
         let taken = std::sync::atomic::AtomicBool::new(false);

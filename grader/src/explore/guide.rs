@@ -154,6 +154,9 @@ impl State {
     fn drawn(&self, turn: u64, search: &Search) -> DrawnRun {
         let run = search.shard.nth(0, turn);
         let fresh = DrawnRun::draw(search.seed, run, &search.options, search.policy);
+        if let Some(scenario) = &search.scenario {
+            return DrawnRun { scenario: Arc::clone(scenario), ..fresh };
+        }
         let lead = |what| self.rare(seeds::of_run(fresh.seed, what, 0));
         let Some((from, other)) = lead("from").zip(lead("other")).filter(|_| turn % 2 == 1) else {
             return fresh;

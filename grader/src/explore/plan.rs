@@ -2,19 +2,20 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use protocol::{Clock, Isolation, Policy};
 use reports::Shard;
 use reports::terms::{self, Terms};
-use scenario::Options;
+use scenario::{Options, Scenario};
 
 use crate::build::Harness;
 use crate::cli::ExploreArgs;
 use crate::cli::values::{Count, Seed};
-use crate::exit::Result;
+use crate::exit::{Result, Stop};
 use crate::intake;
-use crate::lab::{Lab, Labs};
+use crate::lab::{Lab, Labs, RAFT};
 use crate::plan::isolation;
 use crate::plan::jobs::Jobs;
 use crate::plan::submission::Source;
@@ -50,6 +51,8 @@ pub(crate) struct Search {
     pub(crate) seed: u64,
     /// Limits for the scenarios that are drawn.
     pub(crate) options: Options,
+    /// The scenario of all runs; none where each draws its own.
+    pub(crate) scenario: Option<Arc<Scenario>>,
     /// The policy of all runs; none where each draws its own.
     pub(crate) policy: Option<Policy>,
     /// Whether to go on after a violation.
@@ -85,6 +88,7 @@ impl Search {
             time,
             seed: 0,
             options,
+            scenario: None,
             policy,
             keep_going: false,
             ends_at_warnings: false,
@@ -108,6 +112,8 @@ pub(crate) struct ExplorePlan {
     pub(crate) isolation: Isolation,
     /// Which runs are made.
     pub(crate) search: Search,
+    /// The test whose failing scenario is searched; none where scenarios are drawn.
+    pub(crate) test: Option<String>,
     /// Runs at a time.
     pub(crate) jobs: Jobs,
     /// How much is done to make each violation smaller; none for nothing.
@@ -128,6 +134,18 @@ pub(crate) struct ExplorePlan {
     pub(crate) json: Option<PathBuf>,
 }
 
+/// The lab whose scenarios `test` plays: the one with the name of its suite, or else Raft.
+fn lab_of(test: &str) -> Result<&'static Lab> {
+    let Some((suite, scenario::DRAWN_TEST)) = test.split_once('/') else {
+        return Err(Stop::usage(format!(
+            "`{}` plays no drawn scenarios; name a test such as kv/{}",
+            test.escape_debug(),
+            scenario::DRAWN_TEST
+        )));
+    };
+    Labs::to_explore(suite).or_else(|_| Labs::to_explore(RAFT))
+}
+
 impl ExplorePlan {
     /// Resolves the flags. Of the settings file only what says nothing of tests counts: the
     /// submission, `isolation`, `jobs` and `seed`.
@@ -135,7 +153,10 @@ impl ExplorePlan {
         let settings = &base.settings;
         let runs = args.runs.map(Count::get);
         let time = args.time.map(|span| span.0).or(runs.is_none().then_some(TIME));
-        let lab = args.lab.as_deref().map_or(Ok(Labs::explored()), Labs::to_explore)?;
+        let lab = match &args.test {
+            Some(test) => lab_of(test)?,
+            None => args.lab.as_deref().map_or(Ok(Labs::explored()), Labs::to_explore)?,
+        };
         let mut options = Search::of(lab).options;
         if let Some(faults) = &args.faults {
             options.faults.clone_from(&faults.0);
@@ -151,6 +172,7 @@ impl ExplorePlan {
             time,
             seed: plan::base_seed(seed)?,
             options,
+            scenario: None,
             policy: args.policy,
             keep_going: args.keep_going,
             ends_at_warnings: false,
@@ -168,6 +190,7 @@ impl ExplorePlan {
             source,
             isolation,
             search,
+            test: args.test,
             jobs: Jobs::new(args.batch.jobs.or(settings.jobs))?,
             shrink: (!args.no_shrink).then(|| Effort {
                 time: args.shrink_for.map_or(SHRINK, |span| span.0),

@@ -146,6 +146,8 @@ fn describe(
         circumstances(page, indent, failure);
     }
     page.verbatim(indent, "replay", TextStyle::Command, Some(&failure.replay));
+    let shrink = crate::replay::shrinking(&failure.replay);
+    page.verbatim(indent, "shrink", TextStyle::Command, shrink.as_deref());
 }
 
 /// Where it happened, what led there, what the submission printed, and where its log is.

@@ -10,9 +10,11 @@
 //! | `workload` | the commands, and what belongs to them |
 //! | `faults` | the faults that every lab gets, and their repairs |
 //! | `optional` | the faults that a lab asks for |
+//! | `absence` | scenarios around one server that falls behind |
 //! | `service` | scenarios with clients |
 //! | `tailor` | a lab's roles, and the faults that it excludes |
 
+mod absence;
 mod faults;
 mod mix;
 mod optional;
@@ -90,6 +92,10 @@ const fn share(servers: usize) -> usize {
 /// A run costs as much time as it lasts, and most mistakes show in the first seconds of one.
 const UNTIL_MS: (u32, u32) = (400, 5_000);
 
+/// The share of scenarios that follow one server which falls behind. They are short and have few
+/// messages, so they take far less than this share of the time.
+const ABSENCE_PERCENT: u32 = 50;
+
 impl Scenario {
     /// The scenario of this seed.
     ///
@@ -104,6 +110,11 @@ impl Scenario {
         let servers = draw.size(&options.servers);
         if !options.clients.is_empty() {
             return service::scenario(draw, servers, options);
+        }
+        // Such a scenario has a length of its own, and little to show without optional faults.
+        let may_be_absence = servers > 2 && options.until.is_none() && !options.faults.is_empty();
+        if may_be_absence && draw.percent(ABSENCE_PERCENT) {
+            return absence::scenario(draw, servers, options);
         }
         let until = options.until.unwrap_or_else(|| Millis(draw.log(UNTIL_MS.0, UNTIL_MS.1)));
         let mix = mix::Mix::draw(&mut draw, servers);
@@ -228,6 +239,7 @@ mod tests {
     #[test]
     fn every_scenario_is_one_that_can_be_read() {
         for scenario in (0..600).map(|seed| Scenario::draw(seed, &Options::in_turn(seed))) {
+            assert_eq!(Scenario::from_history(&scenario.to_history()).as_ref(), Some(&scenario));
             assert_eq!(scenario.to_string().parse(), Ok(scenario));
         }
     }

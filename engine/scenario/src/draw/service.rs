@@ -35,7 +35,8 @@ pub(super) fn scenario(mut draw: Draw, servers: usize, options: &Options) -> Sce
     if timeline.draw.percent(50) {
         optional::add(&mut timeline, &mut network, &options.faults);
     }
-    let episodes: [Episode; 3] = [deposed_leader, lagging_server, lost_reply];
+    let episodes: [Episode; 5] =
+        [deposed_leader, lagging_server, lagging_server, lost_reply, power_cut];
     let episode = timeline.draw.one_of(&episodes);
     for at in timeline.times(FIRST_MS, 1200) {
         episode(&mut timeline, at, &options.faults);
@@ -123,8 +124,10 @@ fn deposed_leader(timeline: &mut Timeline, at: u32, allowed: &[OptionalFault]) {
 /// A server misses many writes, and is disturbed while it catches up.
 fn lagging_server(timeline: &mut Timeline, at: u32, allowed: &[OptionalFault]) {
     let victim =
-        if timeline.draw.percent(30) { Victim::Leader } else { Victim::Server(timeline.server()) };
-    let back = at + timeline.draw.log(200, 1200);
+        if timeline.draw.percent(60) { Victim::Leader } else { Victim::Server(timeline.server()) };
+    // The others need an election before a leader misses anything.
+    let election = if victim == Victim::Leader { FIRST_MS } else { 0 };
+    let back = at + election + timeline.draw.log(200, 1200);
     // A leader that keeps some clients gathers entries that are never committed.
     let with = (1..timeline.clients.min(REGULARS)).filter(|_| victim == Victim::Leader);
     let group = std::iter::once(victim).chain(with.map(Victim::Client)).collect();
@@ -147,6 +150,15 @@ fn lagging_server(timeline: &mut Timeline, at: u32, allowed: &[OptionalFault]) {
         }
         _ => timeline.at(back, call(Victim::Client(0), Access::Write, 12)),
     }
+}
+
+/// All clients write at once, and servers restart from what they have saved in that rush.
+fn power_cut(timeline: &mut Timeline, at: u32, _: &[OptionalFault]) {
+    let count = timeline.draw.log(2, 6);
+    timeline.at(at, call(Victim::Clients, Access::Write, count));
+    let victim = timeline.draw.one_of(&[Victim::All, Victim::All, Victim::Others]);
+    let soon = at + timeline.draw.log(20, 400);
+    timeline.at(soon, Action::Restart(victim));
 }
 
 /// A write takes effect, but its client learns nothing. It tries again after all others have

@@ -9,14 +9,31 @@ use std::collections::BTreeMap;
 use kv_api::object::{Call, Kv};
 use labapi::Contract;
 use labkit::cluster::ServerId;
+use labkit::drawn::{self, OptionalFault, Options};
 use labkit::player::{Access, Player, Workload};
-use labkit::{Context, Explorer, Result, Scenario};
+use labkit::{Context, Explorer, Result, Scenario, Test};
 use rand::RngExt;
 
-use crate::service::{KEYS, Service, Setup, Work, on_service};
+use crate::service::{KEYS, Service, Setup, Work, on_service_with};
 
 /// How the service is explored.
 pub(crate) const EXPLORER: Explorer = Explorer { needs: Kv::KIND, recovery_s: 90.0, play };
+
+/// The test that plays drawn scenarios.
+pub(crate) const DRAWN: Test = Test {
+    course_name: "TestDrawnScenariosKv",
+    run: |ctx| {
+        let options = Options {
+            servers: vec![3, 3, 3, 5],
+            clients: vec![2, 3, 4, 4],
+            snapshots: true,
+            faults: OptionalFault::ALL.into(),
+            ..Options::default()
+        };
+        drawn::play(ctx, EXPLORER, options, 16)
+    },
+    ..drawn::TEST
+};
 
 /// So many clients share the [`KEYS`]. Each further one has its own key, because the checker's work
 /// grows exponentially with the calls that overlap on one key.
@@ -30,9 +47,10 @@ fn play(ctx: &Context, scenario: &Scenario) -> Result {
     let setup = Setup {
         servers: scenario.servers,
         clients: scenario.clients.max(1),
-        snapshot_every: (scenario.snapshots > 0).then_some(scenario.snapshots.into()),
+        snapshot_every: scenario.snapshot_interval(0),
     };
-    on_service(ctx, setup, |service| {
+    let intervals = (0..scenario.servers).map(|server| scenario.snapshot_interval(server));
+    on_service_with(ctx, setup, intervals.collect(), |service| {
         let (cluster, reader) = (&service.cluster, scenario.servers);
         ctx.at("Safety phase");
         let calls =

@@ -58,12 +58,22 @@ pub(crate) fn on_service(
     setup: Setup,
     test: impl FnOnce(&Service) -> Result,
 ) -> Result {
-    let Setup { servers, clients, snapshot_every } = setup;
+    on_service_with(ctx, setup, vec![setup.snapshot_every; setup.servers], test)
+}
+
+/// Like [`on_service`], but each server takes snapshots as its entry of `intervals` says.
+pub(crate) fn on_service_with(
+    ctx: &Context,
+    setup: Setup,
+    intervals: Vec<Option<u64>>,
+    test: impl FnOnce(&Service) -> Result,
+) -> Result {
+    let Setup { servers, clients, .. } = setup;
     // Each life of a client's node is a new client.
     let next_client = AtomicU64::new(servers as u64);
     let init = move |node| {
         if node < servers {
-            Init::ReportingServer(node, snapshot_every)
+            Init::ReportingServer(node, intervals[node])
         } else {
             Init::Client(next_client.fetch_add(1, Ordering::Relaxed))
         }

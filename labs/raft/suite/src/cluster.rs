@@ -19,7 +19,7 @@ use super::observe::Observers;
 use super::proxy;
 use super::safety::{Inspector, Safety};
 use super::situations::Situations;
-use super::traffic::{Incoming, Outgoing};
+use super::traffic::{Incoming, Outgoing, REQUESTS};
 use super::watch::Applied;
 use crate::limits::{HEARTBEATS, NEW_LEADER};
 
@@ -84,7 +84,8 @@ pub struct Rafts {
     pub(super) observers: Arc<Observers>,
     /// The consequence of a call that must return at once and does not.
     pub(super) at_once: Severity,
-    compaction: Option<Compaction>,
+    /// When each server's state machine takes snapshots.
+    compactions: Vec<Option<Compaction>>,
 }
 
 impl Servers for Rafts {
@@ -95,7 +96,7 @@ impl Servers for Rafts {
         start: StartContext,
     ) -> Result<(RaftInstance, Server)> {
         let cluster = Cluster(cluster.clone());
-        match cluster.lab().compaction {
+        match cluster.lab().compactions[start.life.server] {
             None => cluster.begin(start, |config| cluster.make(config)),
             Some(compaction) => cluster.begin_compacting(start, compaction),
         }
@@ -107,6 +108,7 @@ impl Servers for Rafts {
     }
 
     fn tap(&self, from: Incarnation, to: ServerId, end: ClientEnd) -> ClientEnd {
+        let end = end.with_requests(REQUESTS);
         if !self.observers.tapped() {
             return end;
         }
@@ -134,6 +136,15 @@ impl Servers for Rafts {
 impl Cluster {
     /// Starts and connects `setup.servers` servers.
     pub fn new(ctx: &Context, setup: Setup) -> Result<Self> {
+        Self::with_compactions(ctx, setup, vec![setup.compaction; setup.servers])
+    }
+
+    /// Like [`new`](Self::new), but each server takes snapshots as its entry of `compactions` says.
+    pub(super) fn with_compactions(
+        ctx: &Context,
+        setup: Setup,
+        compactions: Vec<Option<Compaction>>,
+    ) -> Result<Self> {
         ctx.set_commits(0);
         ctx.network().reliable(!setup.unreliable);
         ctx.network().long_delays(setup.long_delays);
@@ -142,7 +153,7 @@ impl Cluster {
             applied: Arc::new(Applied::new(ctx, setup.servers, Arc::clone(&observers))),
             observers,
             at_once: setup.demands.at_once,
-            compaction: setup.compaction,
+            compactions,
         };
         labkit::Cluster::new(ctx, setup.servers, rafts).map(Self)
     }

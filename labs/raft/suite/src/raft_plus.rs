@@ -43,7 +43,7 @@ pub const SUITE: Suite = Suite {
     title: "Beyond the published suites: isolation, restarts during elections, threads that wait \
             and end, waste",
     course: "the toolkit",
-    budget_s: 700.0,
+    budget_s: 1000.0,
     knobs: ANSWERS_ARE_LOST,
     tests: &[
         Test {
@@ -317,6 +317,7 @@ pub const SUITE: Suite = Suite {
             run: |ctx| on_cluster(ctx, Setup::comp385(3), waste::waiting_calls),
             ..Test::DEFAULT
         },
+        crate::explore::DRAWN,
     ],
     ..crate::DEFAULT
 };

@@ -19,7 +19,8 @@ fn the_reference_passes_every_test_on_the_simulated_clock() {
                 assert_eq!(result, Ok(()), "{} with seed {seed}", test.course_name);
                 assert!(stats.time.as_secs_f64() < test.time_limit_s, "{}", test.course_name);
                 assert_eq!(tally.warnings, [""; 0], "{}", test.course_name);
-                if suite.needs == Some("raft") {
+                // Drawn scenarios name their steps as they come.
+                if suite.needs == Some("raft") && test.id != scenario::DRAWN_TEST {
                     assert_eq!(tally.steps.pop().as_deref(), Some("End: stop all servers"));
                     assert_eq!(tally.steps, test.steps, "{}", test.course_name);
                 }
@@ -68,7 +69,10 @@ fn every_id_and_course_name_is_unique_and_every_test_is_complete() {
     for suite in harness::suites() {
         for test in suite.tests {
             // The directed tests of these came after a release, and must not change its totals.
-            assert!(test.points > 0 || ["snapshots", "kv"].contains(&suite.id), "{test:?}");
+            let is_drawn = test.id == scenario::DRAWN_TEST;
+            let may_be_free = is_drawn || ["snapshots", "kv"].contains(&suite.id);
+            assert!(test.points > 0 || may_be_free, "{test:?}");
+            assert!(test.points == 0 || !is_drawn, "{test:?}");
             let same = suite.tests.iter().filter(|other| other.id == test.id);
             assert_eq!(same.count(), 1, "{}/{}", suite.id, test.id);
         }

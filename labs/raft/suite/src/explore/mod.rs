@@ -10,8 +10,9 @@
 mod commands;
 
 use labapi::Contract;
+use labkit::drawn::{self, OptionalFault, Options};
 use labkit::player::{Player, Workload};
-use labkit::{Context, Explorer, Failure, FailureKind, Result};
+use labkit::{Context, Explorer, Failure, FailureKind, Result, Test};
 use labrt::time::Duration;
 use raft_api::compacting::Compaction;
 use raft_api::object::Server;
@@ -31,6 +32,25 @@ pub const EXPLORER: Explorer = Explorer {
     play: explore,
 };
 
+/// The test of `raft-plus` that plays drawn scenarios.
+pub(crate) const DRAWN: Test = Test {
+    course_name: "TestDrawnScenariosPlus",
+    run: |ctx| drawn::play(ctx, EXPLORER, options(), 16),
+    ..drawn::TEST
+};
+
+/// The test of `snapshots` that plays drawn scenarios.
+pub(crate) const DRAWN_WITH_SNAPSHOTS: Test = Test {
+    course_name: "TestDrawnScenariosSnapshots",
+    run: |ctx| drawn::play(ctx, EXPLORER, Options { snapshots: true, ..options() }, 24),
+    ..drawn::TEST
+};
+
+/// Three servers show most bugs, and cost least.
+fn options() -> Options {
+    Options { servers: vec![3, 3, 3, 5], faults: OptionalFault::ALL.into(), ..Options::default() }
+}
+
 /// Within this time after the network has healed, and again after every server is back, those that
 /// can talk must commit a fresh command.
 ///
@@ -48,16 +68,19 @@ pub const HANGING: Duration = Duration::from_secs(7);
 /// # Errors
 /// When the cluster makes no progress after everything has healed.
 pub fn explore(ctx: &Context, scenario: &Scenario) -> Result {
+    let compaction = |server| {
+        scenario.snapshot_interval(server).map(|every| Compaction { every, repeats: false })
+    };
     let setup = Setup {
         servers: scenario.servers,
         unreliable: scenario.network.is_unreliable(),
         long_delays: scenario.network.hangs,
         demands: Demands::NONE,
         situations: true,
-        compaction: (scenario.snapshots > 0)
-            .then_some(Compaction { every: scenario.snapshots.into(), repeats: false }),
+        compaction: compaction(0),
     };
-    let cluster = Cluster::new(ctx, setup)?;
+    let compactions = (0..scenario.servers).map(compaction).collect();
+    let cluster = Cluster::with_compactions(ctx, setup, compactions)?;
     cluster.long_reordering(scenario.network.late > 0);
     ctx.at("Safety phase");
     let pace = Duration::from_millis(scenario.apply_ms.into());

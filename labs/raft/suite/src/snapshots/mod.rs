@@ -32,7 +32,7 @@ pub const SUITE: Suite = Suite {
     id: "snapshots",
     title: "Log compaction and InstallSnapshot",
     course: "the toolkit",
-    budget_s: 400.0,
+    budget_s: 900.0,
     needs: Some(Compacting::KIND),
     knobs: Knobs { latency: Duration::from_millis(2), ..Knobs::comp385() },
     tests: &[
@@ -113,6 +113,7 @@ pub const SUITE: Suite = Suite {
         late::OLD_TERMS,
         late::LATE_REPLIES,
         big::BIG_SNAPSHOTS,
+        crate::explore::DRAWN_WITH_SNAPSHOTS,
     ],
     ..crate::DEFAULT
 };
