@@ -2,7 +2,8 @@
 //!
 //! Deleting operations would invent violations, since a read may lose the write that explains it.
 //! So the other operations stay, with their outcomes forgotten: whether or not each took effect
-//! while it ran, the answers of the remaining few cannot be explained.
+//! while it ran, the answers of the remaining few cannot be explained. Then the returns of the
+//! others are forgotten too, which brings in the writes whose times rule those answers out.
 
 use std::cmp::Reverse;
 use std::fmt::Write;
@@ -16,6 +17,11 @@ const NAMED: usize = 2;
 const LISTED: usize = 20;
 /// The most repetitions of one operation that are tried as a cause.
 const REPETITIONS: usize = 8;
+/// The steps for finding the operations whose times matter: so many, and more for each operation.
+const STEPS_FOR_TIMES: u64 = 4_000_000;
+const STEPS_PER_OPERATION: u64 = 1_000;
+/// If these steps run out, only the times of so many recent operations are tried.
+const RECENT: usize = 16;
 
 /// Why a history is not linearizable.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,7 +29,7 @@ pub struct Violation {
     /// The violation in one sentence.
     pub sentence: String,
     /// The numbers of the operations that show it, in the order of their returns. Unless the steps
-    /// ran out, the answer in the sentence fits without any one of the others.
+    /// ran out, their answers are impossible whenever the other calls took effect, if at all.
     pub operations: Vec<usize>,
     /// These operations in words, a line each.
     pub lines: Vec<String>,
@@ -47,21 +53,30 @@ pub(crate) fn explain<M: Model>(
     // A later answer can matter, too: it may say that a call has had no effect.
     candidates.sort_by_key(|number| (returned(*number) > end, Reverse(returned(*number))));
     let is_stuck = |outcome| matches!(outcome, Some(Outcome::Stuck(_)));
-    let mut others = reduce(candidates.clone(), |kept| is_stuck(trials.run(kept, &[])));
-    let repeated = if others.is_empty() { trials.repeated(&candidates) } else { None };
-    if others.is_empty() && repeated.is_none() {
-        // The times of the others alone rule the answer out. Find those whose times matter.
-        trials.end = None;
-        others = reduce(candidates, |kept| is_stuck(trials.run(kept, &[])));
+    let mut named = reduce(candidates.clone(), |kept| is_stuck(trials.run(kept, &[])));
+    let repeated = if named.is_empty() { trials.repeated(&candidates) } else { None };
+
+    let recent = candidates.get(RECENT).and_then(|number| returned(*number));
+    candidates.sort_by_key(|number| !named.contains(number));
+    let others = (trials.with_times(&candidates, None))
+        .or_else(|| trials.with_times(&candidates, Some(recent?)))
+        .unwrap_or_else(|| named.clone());
+    let is_write = |number: &usize| {
+        let operation = &history.operations[*number];
+        !M::is_read(&operation.call, operation.answer())
+    };
+    if repeated.is_none() && !(others.starts_with(&named) && named.iter().any(is_write)) {
+        named.clone_from(&others);
     }
 
-    let mut sentence = sentence(history, last, &others);
+    let mut sentence = sentence(history, last, &named);
     if let Some(number) = repeated {
         let _ = write!(sentence, ", as if {} took effect more than once", owned(history, number));
-    } else if others.is_empty() {
+    } else if named.is_empty() {
         sentence += ", which the calls made until then cannot explain";
     }
     let mut operations = others;
+    operations.extend(repeated.filter(|number| !operations.contains(number)));
     operations.push(last);
     operations.sort_by_key(|number| returned(*number));
     let unlisted = operations.len().saturating_sub(LISTED);
@@ -104,6 +119,21 @@ impl<M: Model> Trials<'_, M> {
         let end = self.history.operations[self.last].span().returned?;
         let search = Search::new(spans, self.history.initial.clone(), end, &mut self.left);
         search.ok()?.run(turn, &mut self.left)
+    }
+
+    /// The `candidates` that rule out the last answer although the returns of all others since
+    /// `end` are forgotten; none if that takes too many steps.
+    fn with_times(&mut self, candidates: &[usize], end: Option<usize>) -> Option<Vec<usize>> {
+        let steps = STEPS_FOR_TIMES + STEPS_PER_OPERATION * self.earlier.len() as u64;
+        let steps = steps.min(self.left / 2);
+        let (mut trials, mut gave_up) = (Trials { end, left: steps, ..*self }, false);
+        let needed = reduce(candidates.to_vec(), |kept| {
+            let outcome = if gave_up { None } else { trials.run(kept, &[]) };
+            gave_up = outcome.is_none();
+            outcome != Some(Outcome::Linearizable)
+        });
+        self.left -= steps - trials.left;
+        (!gave_up).then_some(needed)
     }
 
     /// An operation whose repetition explains the answers of the last and of `kept`, if any does.
@@ -177,5 +207,6 @@ fn line<M: Model>(history: &History<M>, number: usize) -> String {
     let operation = &history.operations[number];
     let (called, returned) = (history.unit.at(operation.invoked.at), return_of(history, operation));
     let (client, deed) = (operation.client, history.describe_in_past_tense(number));
+    let returned = if operation.returned.is_some() { &returned } else { "no answer" };
     format!("client {client} {deed}: called {called}, returned {returned}")
 }

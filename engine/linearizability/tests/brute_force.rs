@@ -133,18 +133,20 @@ fn agrees<M: Model>(
         CheckResult::Undetermined(_) => panic!("undetermined"),
         CheckResult::Violated(violation) => {
             assert!(!fits(&ops, &all) && !fits(&ops, &violation.operations), "{violation:?}");
-            let is_irreducible = |ops: &[Op]| {
-                violation.operations.iter().all(|spared| {
-                    let mut fewer = violation.operations.clone();
-                    fewer.retain(|it| it != spared);
-                    fits(ops, &fewer)
-                })
-            };
-            let last = violation.operations[violation.operations.len() - 1];
-            // An answer that came after the wrong one may be a violation by itself.
-            if violation.sentence.starts_with(&format!("client {last} ")) {
-                let ops = if fits(&ops, &[last]) { &ops } else { &timeless };
-                assert!(is_irreducible(ops), "{violation:?}");
+            let listed = &violation.operations;
+            assert!(!fits(&timeless, listed), "an unlisted return matters: {violation:?}");
+            let is_alone_legal = has_order(&ops, &answers, spec, listed, &Default::default());
+            assert!(!is_alone_legal, "{violation:?}");
+            let last = listed[listed.len() - 1];
+            // An answer that came after the wrong one may be a violation by itself, and a repeated
+            // call is listed as a hint.
+            let sentence = &violation.sentence;
+            if sentence.starts_with(&format!("client {last} ")) && !sentence.contains("as if") {
+                for spared in listed {
+                    let mut fewer = listed.clone();
+                    fewer.retain(|number| number != spared);
+                    assert!(fits(&timeless, &fewer), "{violation:?}");
+                }
             }
         }
     }
@@ -188,6 +190,31 @@ proptest! {
             _ => Answer::Differs,
         };
         agrees::<Register>(ops, (register_spec, true), call, answer);
+    }
+}
+
+#[test]
+fn overlapping_reads_are_listed_with_their_writes_also_after_many_others() {
+    for earlier in [0, 100] {
+        let mut history = History::<Register>::new(Unit::Lines);
+        let call = |action| register::Call { key: String::new(), action };
+        let write = |number| call(Action::Write(Value::Int(number)));
+        for number in 10..10 + earlier {
+            let done = history.invoke(0, write(number), 0);
+            history.complete(done, Answer::Done, 0);
+        }
+        let writes = [1, 2].map(|number| history.invoke(0, write(number), 0));
+        for done in writes {
+            history.complete(done, Answer::Done, 0);
+        }
+        let reads = [1, 2].map(|client| history.invoke(client, call(Action::Read), 0));
+        for (read, number) in reads.into_iter().zip(1..) {
+            history.complete(read, Answer::Read(Value::Int(number)), 0);
+        }
+        let result = history.check(50 * STEPS);
+        let CheckResult::Violated(violation) = result else { panic!("{result:?}") };
+        assert_eq!(violation.operations, [writes, reads].concat());
+        assert!(violation.sentence.contains("write of"), "{violation:?}");
     }
 }
 

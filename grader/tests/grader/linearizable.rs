@@ -26,6 +26,7 @@ fn a_stale_read_is_explained_and_drawn() {
         let said = dir.bare("linearizable h.edn --model kv --html h.html").assert();
         said.code(100).stdout_eq(str![[r#"
 not linearizable: client 2 read x = "a" in line 8, after client 1's append of "b" had returned in line 6
+  client 1 put x = "a": called in line 1, returned in line 2
   client 1 appended "b" to x: called in line 5, returned in line 6
   client 2 read x = "a": called in line 7, returned in line 8
   4 operations, 1 with an unknown outcome; skipped 1 line of the nemesis or other loggers
