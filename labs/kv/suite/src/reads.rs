@@ -82,8 +82,9 @@ impl<'a> Split<'a> {
     }
 
     /// Runs the race in a partitioned cluster, with `disturb` at its `moment`, and heals the
-    /// cluster. A stale read fails the test with `cause`.
-    fn race(&self, moment: Moment, disturb: impl Fn(), cause: &str) -> Result {
+    /// cluster. One stale read does not show that the `setting` is its cause, so that is told only
+    /// in the details.
+    fn race(&self, moment: Moment, disturb: impl Fn(), setting: &str) -> Result {
         let service = self.service;
         let writes = self.write_at_the_new_leader();
         if moment == Moment::BeforeRead {
@@ -97,7 +98,11 @@ impl<'a> Split<'a> {
         }
         thread::sleep(HEARTBEAT);
         if read.is_done() {
-            service.check_with(&format!("server {} answers a read {cause}", self.leader))?;
+            let seen = format!("server {} answers a read after another was elected", self.leader);
+            service.check_with(&seen).map_err(|mut failure| {
+                failure.details.push(format!("in this round, {setting}"));
+                failure
+            })?;
         }
         service.cluster.heal();
         service.finish(writes.into_iter().chain([read]))
@@ -138,9 +143,9 @@ fn lease_and_votes(service: &Service) -> Result {
         let (voter, candidate) = (split.majority[0], split.majority[1]);
         cluster.cut_both_ways(split.leader, candidate);
         let votes = cluster.hold(Messages::replies().from(voter).method("RequestVote"));
-        let cause = if round == 1 {
+        let setting = if round == 1 {
             votes.wait_for(1, ELECTION);
-            "after a follower that had just heard it has elected another leader"
+            "a follower was asked for its vote just after it had heard the old leader"
         } else {
             // Each life of the voter answers one heartbeat, which the next knows nothing of.
             let answers = cluster.hold(Messages::replies().from(voter).to(split.leader));
@@ -152,7 +157,7 @@ fn lease_and_votes(service: &Service) -> Result {
                 }
             }
             answers.discard();
-            "after a follower that had just heard it has restarted and elected another leader"
+            "a follower was restarted and asked for its vote just after it had heard the old leader"
         };
 
         cluster.step(2);
@@ -160,7 +165,7 @@ fn lease_and_votes(service: &Service) -> Result {
         votes.release();
 
         cluster.step(3);
-        split.race(Moment::BeforeRead, || {}, cause)
+        split.race(Moment::BeforeRead, || {}, setting)
     })
 }
 
@@ -197,14 +202,14 @@ fn lease_and_clocks(service: &Service) -> Result {
         cluster.step(2);
         split.partition();
         if round == 1 {
-            let cause = "after a pause, during which another leader was elected";
-            return split.race(Moment::DuringRead, || cluster.resume(leader), cause);
+            let setting = "the old leader was paused during the election";
+            return split.race(Moment::DuringRead, || cluster.resume(leader), setting);
         }
-        let cause = format!(
-            "after another leader was elected, with its clock {MAX_DRIFT_PERCENT} % slow and the \
-             others' {MAX_DRIFT_PERCENT} % fast"
+        let setting = format!(
+            "the old leader's clock ran {MAX_DRIFT_PERCENT} % slow, and the others' \
+             {MAX_DRIFT_PERCENT} % fast"
         );
-        split.race(Moment::BeforeRead, || {}, &cause)
+        split.race(Moment::BeforeRead, || {}, &setting)
     })
 }
 
@@ -240,8 +245,8 @@ fn old_replies(ctx: &Context) -> Result {
                 cluster.step(3);
                 replies.release();
             };
-            let cause = "on the word of replies that were sent before another leader was elected";
-            split.race(moment, deliver, cause)?;
+            let setting = "the old leader got replies that were sent before the election";
+            split.race(moment, deliver, setting)?;
             service.finish([early])
         })
     })

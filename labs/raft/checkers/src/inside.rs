@@ -130,12 +130,9 @@ impl Checkers {
             Some(other) => format!("that its vote is for server {other}"),
             None => "that it has not voted".to_owned(),
         };
-        let restarted = match vote {
-            Some(vote) if vote.life < seen.life => ", before its restart",
-            _ => "",
-        };
+        let since = vote.map_or("", |vote| self.since_vote(server, term, *vote));
         let message = format!(
-            "server {server} has voted for server {known} in term {term}{restarted}; its internal \
+            "server {server} has voted for server {known} in term {term}{since}; its internal \
              state says {inside}"
         );
         Err(Violation::new(OneVoteATerm, message).servers([server]).terms([term]))

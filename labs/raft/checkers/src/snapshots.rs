@@ -38,6 +38,7 @@ impl Checkers {
         let append = self.as_append(install);
         self.leader_sends(server, &append)?;
         self.tells(to, &append);
+        self.transfer_leaves(to, install);
         Ok(())
     }
 

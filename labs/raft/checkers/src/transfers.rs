@@ -5,6 +5,7 @@
 //! the transfer has worked.
 
 use std::fmt;
+use std::time::Duration;
 
 use raft_trace::Property::{
     AcknowledgedEntriesStay, CommitRule, ElectionRestriction, LogMatching, MatchIndex, NoGaps,
@@ -17,6 +18,8 @@ use crate::{Checkers, LogIndex, ServerId, Violation};
 
 /// A follower that has refused or been sent so many messages in vain is stuck.
 const TRIES: u32 = 5;
+/// A snapshot that has had no answer for this long should have been sent again.
+const UNANSWERED: Duration = Duration::from_secs(1);
 
 /// The snapshots that have come to a server since it last accepted an AppendEntries.
 #[derive(Clone, Copy, Debug)]
@@ -44,6 +47,32 @@ impl fmt::Display for Transfer {
 }
 
 impl Checkers {
+    /// A leader sends `install` to `to`.
+    pub(crate) fn transfer_leaves(&mut self, to: ServerId, install: Install) {
+        if let Some(leader) = self.leaders.get_mut(&install.term) {
+            leader.told[to].snapshot = Some((install.last, self.history.now));
+        }
+    }
+
+    /// Describes the latest leader's snapshot for `to`, if no answer has come back and the leader
+    /// has long sent only what `to` refuses.
+    fn abandoned_snapshot(&self, to: ServerId) -> Option<String> {
+        let (_, leader) = self.leaders.last_key_value()?;
+        let (last, sent_at) = leader.told[to].snapshot?;
+        let waited = self.history.now.saturating_sub(sent_at);
+        let has_arrived = leader.acknowledged[to].end.index >= last.index
+            || self.servers[to].transfer.is_some_and(|transfer| transfer.install.last == last);
+        let is_answered = has_arrived && leader.heard[to] >= last.index;
+        (!is_answered && waited > UNANSWERED && leader.told[to].refused >= TRIES).then(|| {
+            format!(
+                "the InstallSnapshot of server {} to server {to}, up to {last}, got no answer, and \
+                 has not been sent again for {:.1} s (§7)",
+                leader.server,
+                waited.as_secs_f64()
+            )
+        })
+    }
+
     /// `install` has come to `server`.
     pub(crate) fn transfer_goes_on(&mut self, server: ServerId, install: Install) {
         let Install { term, leader, last, chunk, .. } = install;
@@ -103,8 +132,11 @@ impl Checkers {
     }
 
     /// Says what went wrong with an InstallSnapshot, if one of `servers` has made no progress with
-    /// the latest leader since it got one.
+    /// the latest leader since it was sent one.
     pub fn stuck_after_snapshot(&self, servers: &[ServerId]) -> Option<String> {
+        if let Some(why) = servers.iter().find_map(|server| self.abandoned_snapshot(*server)) {
+            return Some(why);
+        }
         let (&term, leader) = self.leaders.last_key_value()?;
         let is_stuck = |it: &Transfer| it.attempts.max(it.refusals) >= TRIES;
         let mut transfers = servers.iter().filter_map(|server| self.servers[*server].transfer);

@@ -99,17 +99,31 @@ impl Checkers {
         if earlier.candidate == candidate {
             return Ok(());
         }
-        let restarted = if earlier.life == number { "" } else { ", before its restart" };
+        let since = self.since_vote(server, term, earlier);
         let name = |voted_for| match voted_for {
             own if own == server => "itself".to_owned(),
             other => format!("server {other}"),
         };
         let (now, then) = (name(candidate), name(earlier.candidate));
         let message = format!(
-            "server {server} votes for {now} in term {term}, but had voted for {then}{restarted}"
+            "server {server} votes for {now} in term {term}, but had voted for {then}{since}"
         );
         self.history.add(server, EventKind::Votes { term, candidate });
         Err(Violation::new(OneVoteATerm, message).servers([server]).terms([term]))
+    }
+
+    /// What `server` has done since its `vote` in `term` that may have made it forget the vote. A
+    /// restart alone is named only if the server has had no other occasion.
+    pub(crate) fn since_vote(&self, server: ServerId, term: Term, vote: Vote) -> &'static str {
+        match self.leaders.get(&term) {
+            // It may have stepped down unseen, and saved that.
+            Some(leader) if leader.server == server => ", before it led that term",
+            _ if vote.life == self.servers[server].life => "",
+            Some(leader) if leader.told[server].has_accepted => {
+                ", before it followed that term's leader and before its restart"
+            }
+            _ => ", before its restart",
+        }
     }
 
     /// A voter's log ends at least where the log ends that it holds for certain, so a candidate

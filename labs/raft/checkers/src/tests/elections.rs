@@ -55,6 +55,13 @@ fn one_vote_a_term_also_over_a_restart() {
     violates(cluster.votes(1, 2, 3, NOTHING), OneVoteATerm, "server 0, before its restart");
 
     let mut cluster = Cluster::new();
+    cluster.elect(1, 0, 3, NOTHING).unwrap();
+    cluster.answer(0, &append(3, 1, NOTHING, &[], 0), true).unwrap();
+    (0..2).for_each(|server| cluster.restart(server));
+    violates(cluster.votes(1, 2, 3, NOTHING), OneVoteATerm, "itself, before it led that term");
+    violates(cluster.votes(0, 2, 3, NOTHING), OneVoteATerm, "before it followed that term's");
+
+    let mut cluster = Cluster::new();
     cluster.asks(1, 3, NOTHING).unwrap();
     violates(cluster.votes(1, 2, 3, NOTHING), OneVoteATerm, "but had voted for itself");
 }
