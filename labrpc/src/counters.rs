@@ -8,6 +8,7 @@ pub(crate) struct Counters {
     calls: AtomicU64,
     bytes: AtomicU64,
     copies: AtomicU32,
+    one_way: AtomicU64,
 }
 
 impl Counters {
@@ -26,6 +27,16 @@ impl Counters {
     /// Counts the body of a reply that reached its caller.
     pub(crate) fn replied(&self, bytes: usize) {
         self.bytes.fetch_add(bytes as u64, Ordering::Relaxed);
+    }
+
+    /// Counts a one-way message that has reached a server.
+    pub(crate) fn arrived_one_way(&self) {
+        self.one_way.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// One-way messages that have reached a server.
+    pub(crate) fn one_way(&self) -> u64 {
+        self.one_way.load(Ordering::Relaxed)
     }
 
     /// Calls sent.

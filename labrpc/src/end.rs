@@ -68,6 +68,8 @@ pub(crate) struct NetworkEnd {
     pub(crate) id: EndId,
     pub(crate) name: Name,
     pub(crate) sender: Option<usize>,
+    /// The methods whose one-way messages are not reordered.
+    pub(crate) requests: &'static [&'static str],
     pub(crate) tap: Option<Arc<dyn SendTap>>,
     pub(crate) interceptor: Option<Arc<dyn Interceptor>>,
 }
@@ -186,6 +188,16 @@ impl ClientEnd {
                 }
             }
         }
+    }
+
+    /// Says that messages of `methods` never answer another. A network that reorders replies then
+    /// does not delay them, also if they are [sent one way](Self::send).
+    #[must_use]
+    pub fn with_requests(mut self, methods: &'static [&'static str]) -> Self {
+        if let Transport::Here(end) = &mut self.way {
+            end.requests = methods;
+        }
+        self
     }
 
     /// Lets [handlers](crate::Service::method_with_sender) know that the messages of this handle

@@ -97,6 +97,7 @@ impl Network {
             id,
             name,
             sender: None,
+            requests: &[],
             tap: None,
             interceptor: None,
         })
@@ -289,6 +290,11 @@ impl Network {
     pub fn rpc_count(&self, server: &str) -> u64 {
         let board = self.0.board();
         board.server(server).map_or(0, |id| board.incoming(id))
+    }
+
+    /// One-way messages that arrived at any server. [`rpc_count`](Self::rpc_count) includes them.
+    pub fn one_way_count(&self) -> u64 {
+        self.0.counters.one_way()
     }
 
     /// Calls sent, also those that were lost or reached nobody.

@@ -27,7 +27,7 @@ impl NetworkEnd {
             Fate::RequestLost { .. } => return lose(call, TraceEvent::RequestLost),
             // It may well be the answer to another, so it is reordered as replies are.
             Fate::Delivered { after, reply: ReplyFate::Delivered { after: late } }
-                if self.network.reorders() =>
+                if self.network.reorders() && !self.requests.contains(&method) =>
             {
                 after + late
             }
@@ -50,10 +50,9 @@ impl NetworkEnd {
             return lose(call, TraceEvent::RequestHeld);
         }
         let route = self.network.board().arrive_one_way(self.id);
-        match route {
-            Some(route) => self.start_handler(call, &route, method, message, Recipient::OneWay),
-            None => lose(call, TraceEvent::CutOff),
-        }
+        let Some(route) = route else { return lose(call, TraceEvent::CutOff) };
+        self.network.counters.arrived_one_way();
+        self.start_handler(call, &route, method, message, Recipient::OneWay);
     }
 }
 

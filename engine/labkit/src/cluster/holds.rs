@@ -30,6 +30,7 @@ pub struct Messages {
     from: Option<Vec<ServerId>>,
     to: Option<Vec<ServerId>>,
     method: Option<String>,
+    excepted: Vec<String>,
     predicate: Option<Predicate>,
     most: Option<usize>,
     during: Option<Duration>,
@@ -73,6 +74,11 @@ impl Messages {
         Self { method: Some(method.to_owned()), ..self }
     }
 
+    /// Leaves out the messages of `methods`, which are named as for [`method`](Self::method).
+    pub fn except_methods(self, methods: &[&str]) -> Self {
+        Self { excepted: methods.iter().map(ToString::to_string).collect(), ..self }
+    }
+
     /// Keeps only the messages that `predicate` accepts. It gets the encoded request, and the
     /// encoded reply if the message is one. It must not wait.
     pub fn matching(
@@ -96,6 +102,7 @@ impl Messages {
         let method = request.method();
         let is_method = |name: &str| name == method || method.rsplit('.').next() == Some(name);
         self.are_replies == reply.is_some()
+            && !self.excepted.iter().any(|name| is_method(name))
             && self.from.as_ref().is_none_or(|it| it.contains(from))
             && self.to.as_ref().is_none_or(|it| it.contains(to))
             && self.method.as_deref().is_none_or(is_method)
@@ -108,6 +115,9 @@ impl fmt::Display for Messages {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(if self.are_replies { "replies" } else { "requests" })?;
         self.method.iter().try_for_each(|method| write!(f, " of {method}"))?;
+        if !self.excepted.is_empty() {
+            write!(f, " other than {}", self.excepted.join(", "))?;
+        }
         for (word, parties) in [(" from", &self.from), (" to", &self.to)] {
             let Some(parties) = parties else { continue };
             f.write_str(word)?;

@@ -50,7 +50,7 @@ enum Try {
 pub fn rpc_efficiency(cluster: &Cluster) -> Result {
     cluster.step(1);
     cluster.one_leader()?;
-    let received = cluster.rpcs_received();
+    let received = rpcs(cluster);
     let most = FIRST_LEADER_RPCS.count();
     if !(1..=most).contains(&received) {
         return Err(cluster
@@ -62,7 +62,7 @@ pub fn rpc_efficiency(cluster: &Cluster) -> Result {
 
     cluster.step(5);
     thread::sleep(election_time());
-    let idle = cluster.rpcs_received() - received;
+    let idle = rpcs(cluster) - received;
     let most = IDLE_RPCS.count();
     if idle > most {
         return Err(cluster.ctx().failure(format!(
@@ -71,6 +71,12 @@ pub fn rpc_efficiency(cluster: &Cluster) -> Result {
         )));
     }
     Ok(())
+}
+
+/// The RPCs received so far. An RPC is two messages, so a one-way message counts as half of one.
+fn rpcs(cluster: &Cluster) -> u64 {
+    let one_way = cluster.ctx().network().one_way_count();
+    cluster.rpcs_received().saturating_sub(one_way / 2)
 }
 
 /// RPCs received in total when the commands of the first undisturbed try were committed.
@@ -96,7 +102,7 @@ fn commit_in_one_term(cluster: &Cluster) -> Result<u64> {
 fn try_once(cluster: &Cluster) -> Result<Try> {
     cluster.step(2);
     let leader = cluster.one_leader()?;
-    let before = cluster.rpcs_received();
+    let before = rpcs(cluster);
 
     cluster.step(3);
     let commands: Vec<Command> = {
@@ -123,7 +129,7 @@ fn try_once(cluster: &Cluster) -> Result<Try> {
     if !cluster.all_in(term) {
         return Ok(Try::TermChanged);
     }
-    let received = cluster.rpcs_received();
+    let received = rpcs(cluster);
     let most = AGREEMENT_RPCS.count();
     if received - before > most {
         return Err(cluster.ctx().failure(format!(

@@ -194,6 +194,13 @@ impl Observers {
         }
     }
 
+    /// The request of the current thread is over, with a reply or without.
+    pub(super) fn request_ends(&self, has_reply: bool) {
+        if let Some(demands) = &self.demands {
+            demands.request_ends(has_reply);
+        }
+    }
+
     /// Notes the part of a leaving request that could not be read.
     pub(super) fn unread_leaves(&self, from: ServerId, call: u32, method: &str, unread: &Unread) {
         if let Unread::Unreadable(why) = unread {

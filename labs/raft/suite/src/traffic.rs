@@ -10,7 +10,7 @@ use labkit::bookkeeping::Lock;
 use labkit::cluster::{Incarnation, Sent};
 use labrpc::tap::{HandleTap, SendTap};
 use labrpc::{Answer, RpcError, describe};
-use raft_api::ServerId;
+use raft_api::{APPEND_ENTRIES, INSTALL_SNAPSHOT, PRE_VOTE, REQUEST_VOTE, ServerId};
 pub use raft_checkers::{
     Append, AppendEntriesReply, EntrySeen, Install, Position, Reply, Request, RequestVoteArgs,
     RequestVoteReply,
@@ -19,6 +19,9 @@ use raft_checkers::{Encoded, PendingRequest, Unread};
 
 use super::observe::Observers;
 use super::safety::Inspector;
+
+/// The contract's methods. A message of any other may be the answer to one of these.
+pub(super) const REQUESTS: &[&str] = &[REQUEST_VOTE, PRE_VOTE, APPEND_ENTRIES, INSTALL_SNAPSHOT];
 
 /// A message of labrpc's, for the checkers to read.
 pub(super) fn encoded(message: &[u8]) -> Encoded<'_> {
@@ -59,6 +62,7 @@ impl SendTap for Outgoing {
 
     fn returned(&self, call: u32, answer: Result<&[u8], &RpcError>) {
         let Some(asked) = self.asked.lock().remove(&call) else { return };
+        self.observers.request_ends(answer.is_ok());
         let (reply, unread) = Reply::read(&asked, answer.ok().map(encoded));
         self.observers.returned_to(self.from, self.to, &asked, &reply, &unread);
     }

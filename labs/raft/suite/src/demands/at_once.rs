@@ -1,7 +1,7 @@
 //! The calls into the submission that are under way.
 //!
-//! They must return at once, and send no RPC themselves: whoever does so waits for the reply. While
-//! one is under way, it may have given a server something to do already.
+//! They must return at once, and so wait for no RPC; they may send one-way messages. While one is
+//! under way, it may have given a server something to do already.
 
 use labrt::time::Duration;
 use raft_api::ServerId;
@@ -28,6 +28,26 @@ struct Call {
     began: Duration,
     /// Whether somebody was told that it takes too long.
     told: bool,
+    /// The request that it has sent itself, until that is over.
+    request: Option<OwnRequest>,
+}
+
+/// A request that the thread of a call has sent.
+#[derive(Debug)]
+struct OwnRequest {
+    method: String,
+    to: ServerId,
+    sent_at: Duration,
+}
+
+impl Call {
+    fn waits_for(&self, OwnRequest { method, to, .. }: &OwnRequest) -> String {
+        let Self { server, name, .. } = self;
+        format!(
+            "server {server}: {name} calls {method} at server {to} itself, and waits for the \
+             reply; it must return at once"
+        )
+    }
 }
 
 /// A call that takes too long.
@@ -48,7 +68,7 @@ impl Calls {
         name: &'static str,
         now: Duration,
     ) {
-        self.0.push(Call { thread, server, name, began: now, told: false });
+        self.0.push(Call { thread, server, name, began: now, told: false, request: None });
     }
 
     /// Finds a call that takes too long: once when it should have returned, and again when it never
@@ -59,10 +79,13 @@ impl Calls {
         let is_late = |call: &&mut Call| now.saturating_sub(call.began) > limit(call);
         let call = self.0.iter_mut().find(is_late)?;
         let limit = limit(call).as_secs_f64();
-        let Call { server, name, .. } = call;
-        let message = format!(
-            "server {server}: {name} has not returned for {limit} s; it must return at once"
-        );
+        let Call { server, name, .. } = *call;
+        let message = match call.request.take() {
+            Some(request) => call.waits_for(&request),
+            None => format!(
+                "server {server}: {name} has not returned for {limit} s; it must return at once"
+            ),
+        };
         let is_lost = std::mem::replace(&mut call.told, true);
         Some(Late { message, is_lost, is_question: call.name == STATE })
     }
@@ -80,27 +103,34 @@ impl Calls {
         self.0.iter().any(|call| call.name != STATE)
     }
 
-    /// `thread` sends a request for the server `from`. Says what is wrong when one of the calls
-    /// does so; a server that is asked for its state may ask others.
+    /// `thread` sends a request for the server `from`. A server that is asked for its state may ask
+    /// others.
     pub(super) fn sent(
-        &self,
-        thread: impl FnOnce() -> u32,
+        &mut self,
+        thread: u32,
         from: ServerId,
         to: ServerId,
         request: &Request<'_>,
-    ) -> Option<String> {
-        if self.0.is_empty() {
-            return None;
-        }
-        let thread = thread();
+        now: Duration,
+    ) {
         let sends =
-            |call: &&Call| call.thread == thread && call.server == from && call.name != STATE;
-        let Call { server, name, .. } = self.0.iter().find(sends)?;
-        Some(format!(
-            "server {server}: {name} calls {} at server {to} itself, and waits for the reply; it \
-             must return at once",
-            request.method()
-        ))
+            |call: &&mut Call| call.thread == thread && call.server == from && call.name != STATE;
+        if let Some(call) = self.0.iter_mut().find(sends) {
+            let method = request.method().to_owned();
+            call.request = Some(OwnRequest { method, to, sent_at: now });
+        }
+    }
+
+    /// The request of `thread` is over. Says what is wrong if a call `has_waited` for it since it
+    /// was sent.
+    pub(super) fn request_ends(
+        &mut self,
+        thread: u32,
+        has_waited: impl FnOnce(Duration) -> bool,
+    ) -> Option<String> {
+        let call = self.0.iter_mut().find(|call| call.thread == thread)?;
+        let request = call.request.take()?;
+        has_waited(request.sent_at).then(|| call.waits_for(&request))
     }
 }
 
@@ -108,32 +138,36 @@ impl Calls {
 mod tests {
     use super::*;
 
+    /// What is said when `thread` sends a request for `from`, and `waits` for it or not.
+    fn sends(calls: &mut Calls, thread: u32, from: ServerId, waits: bool) -> Option<String> {
+        calls.sent(thread, from, 2, &Request::Other("Raft.Forward"), Duration::ZERO);
+        calls.request_ends(thread, |_| waits)
+    }
+
     #[test]
     fn only_the_thread_of_the_call_is_meant_and_only_until_it_returns() {
         let mut calls = Calls::default();
-        let request = Request::Other("Raft.Forward");
-        assert_eq!(calls.sent(|| unreachable!("nobody calls"), 1, 2, &request), None);
-
         assert!(!calls.any());
         calls.begins(7, 1, "start", Duration::ZERO);
         assert!(calls.any());
-        assert_eq!(calls.sent(|| 8, 1, 2, &request), None);
-        assert_eq!(calls.sent(|| 7, 0, 2, &request), None, "another server's request");
+        assert_eq!(sends(&mut calls, 8, 1, true), None);
+        assert_eq!(sends(&mut calls, 7, 0, true), None, "another server's request");
+        assert_eq!(sends(&mut calls, 7, 1, false), None, "a one-way message");
         assert_eq!(
-            calls.sent(|| 7, 1, 2, &request).unwrap(),
+            sends(&mut calls, 7, 1, true).unwrap(),
             "server 1: start calls Raft.Forward at server 2 itself, and waits for the reply; it \
              must return at once"
         );
         assert!(!calls.ends(7));
         assert!(!calls.any());
-        assert_eq!(calls.sent(|| 7, 1, 2, &request), None);
+        assert_eq!(sends(&mut calls, 7, 1, true), None);
     }
 
     #[test]
     fn who_is_asked_for_its_state_may_ask_others() {
         let mut calls = Calls::default();
         calls.begins(7, 1, STATE, Duration::ZERO);
-        assert_eq!(calls.sent(|| 7, 1, 2, &Request::Other("Raft.Confirm")), None);
+        assert_eq!(sends(&mut calls, 7, 1, true), None);
     }
 
     #[test]

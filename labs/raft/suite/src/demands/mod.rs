@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | [`values`] | the demands of each course |
 //! | `up` | who is up and can talk, and since when |
-//! | `at_once` | calls that must return at once send no RPC themselves |
+//! | `at_once` | calls that must return at once wait for no RPC |
 //! | `heartbeats` | how many requests a leader sends while nothing happens |
 //! | `repeats` | whether a leader goes on sending what its followers have acknowledged |
 //! | `succession` | how soon a majority that can talk has a new leader |
@@ -143,9 +143,24 @@ impl Watcher {
     }
 
     pub(super) fn sent(&self, from: Incarnation, to: ServerId, request: &Request<'_>) {
-        self.judge(|state, now| match state.calls.sent(caller, from.server, to, request) {
-            Some(found) => Err(Finding::check(self.demands.at_once, None, found)),
-            None => state.sent(from.server, to, request, now),
+        self.judge(|state, now| {
+            if state.calls.any() {
+                state.calls.sent(caller(), from.server, to, request, now);
+            }
+            state.sent(from.server, to, request, now)
+        });
+    }
+
+    /// The request of the current thread is over. A one-way message is over at once, and has no
+    /// reply; on the real clock, only a reply shows that its sender has waited.
+    pub(super) fn request_ends(&self, has_reply: bool) {
+        self.judge(|state, now| {
+            let has_waited =
+                |since| has_reply || world::clock() == labrt::Clock::Sim && now > since;
+            match state.calls.request_ends(caller(), has_waited) {
+                Some(found) => Err(Finding::check(self.demands.at_once, None, found)),
+                None => Ok(()),
+            }
         });
     }
 

@@ -1,16 +1,18 @@
 //! Nobody is cut off, but no answer comes back.
 
 use labkit::Result;
+use labkit::cluster::Messages;
 use labrt::thread;
 use raft_api::{Command, ServerId};
 
 use super::super::{Cluster, election_time};
 use super::settle;
+use crate::traffic::REQUESTS;
 
 /// The steps of [`lost_answers`].
 pub const LOST_ANSWERS_STEPS: &[&str] = &[
     "1. Agree on a command on five servers",
-    "2. Lose every reply",
+    "2. Lose every reply, and the followers' messages of methods that are not in the contract",
     "3. Start three commands on the leader",
     "4. Expect nobody to apply them, although all may hold them",
     "5. Crash the leader",
@@ -27,6 +29,10 @@ pub fn lost_answers(cluster: &Cluster) -> Result {
     cluster.step(2);
     let known = cluster.applied().progress();
     cluster.reliable(false);
+    // An answer may travel as a message of its own.
+    let others: Vec<ServerId> = cluster.servers().filter(|server| *server != leader).collect();
+    let requests = Messages::requests().sent_by_any(others.clone());
+    let answers = cluster.hold(requests.except_methods(REQUESTS));
 
     cluster.step(3);
     // At once: later the leader may take the others for dead, and send them nothing.
@@ -46,13 +52,13 @@ pub fn lost_answers(cluster: &Cluster) -> Result {
     cluster.crash(leader);
 
     cluster.step(6);
-    let others: Vec<ServerId> = cluster.servers().filter(|server| *server != leader).collect();
     for _ in 0..6 {
         thread::sleep(election_time() / 2);
         cluster.nobody_elected(&others, term)?;
     }
 
     cluster.step(7);
+    answers.discard();
     cluster.reliable(true);
     cluster.start(leader)?;
     cluster.connect(leader);

@@ -51,8 +51,8 @@ impl Cluster {
             return Ok(());
         }
         Err(self.ctx().failure(format!(
-            "expected server {server}, which is cut off, to have applied nothing after index \
-             {index}; it has applied up to index {now}, although no message can have told it to"
+            "expected server {server} to have applied nothing after index {index}; it has applied \
+             up to index {now}, although no message can have told it to"
         )))
     }
 
