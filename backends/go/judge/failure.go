@@ -273,7 +273,7 @@ func waits(all []goroutine) []string {
 	})
 	lines, count := []string{}, map[string]int{}
 	for _, one := range all {
-		line := fmt.Sprintf("%s at %s (%s)", one.frames[0].function, one.frames[0].place, one.state)
+		line := one.String()
 		if count[line]++; count[line] == 1 {
 			lines = append(lines, line)
 		}

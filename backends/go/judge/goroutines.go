@@ -10,12 +10,19 @@ import (
 
 // A goroutine is one of those that the runtime lists when a process dies.
 type goroutine struct {
+	id string
 	// state says what it was doing: running, or what it waited for.
 	state string
 	// durable tells whether a virtual clock may go on while it waits.
 	durable bool
 	// frames are its calls in the submission and its tests, the innermost first.
 	frames []frame
+	lock   lockWait
+}
+
+// String says where it is and what it does there.
+func (one goroutine) String() string {
+	return one.frames[0].function + " at " + one.frames[0].place + " (" + one.state + ")"
 }
 
 // isOutside tells whether it waits for a file, a socket or another process.
@@ -59,7 +66,8 @@ func goroutines(lines []string) []goroutine {
 		} else if found := header.FindStringSubmatch(line); found != nil {
 			state, _, _ := strings.Cut(found[1], ",")
 			state, durable := strings.CutSuffix(state, " (durable)")
-			all = append(all, goroutine{state: state, durable: durable})
+			id, lock := strings.Fields(line)[1], readLockWait(found[1])
+			all = append(all, goroutine{id: id, state: state, durable: durable, lock: lock})
 		} else if found := place.FindStringSubmatch(line); found != nil && len(all) > 0 {
 			file, ok := ofSubmission(found[1])
 			if ok && !strings.HasPrefix(function, creator) {

@@ -42,7 +42,7 @@ created by lab/raft.Make in goroutine 6
 goroutine 1 gp=0xc000002380 m=nil [chan receive (durable)]:
 lab/raft.TestMain(0x1)
 	lab/raft/grader_entry_test.go:9 +0x1`, "\n")
-	expected := []goroutine{{state: "sync.Mutex.Lock", frames: []frame{
+	expected := []goroutine{{id: "7", state: "sync.Mutex.Lock", frames: []frame{
 		{"raft.(*Raft).tick", "raft.go:88"},
 		{"network.(*Network).Call", "network/network.go:9"},
 	}}}

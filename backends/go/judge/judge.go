@@ -76,6 +76,7 @@ func (asked *request) carryOut(about string) *record {
 		left = order.carryOut(asked.setUp(about), os.Stderr)
 		told.Failure = left.failure(asked.Limits)
 	}
+	told.Failure = left.explainLocks(told.Failure)
 	told.WallSeconds, told.VirtualSeconds = time.Since(begun).Seconds(), left.seconds()
 	used := left.state.UserTime() + left.state.SystemTime()
 	told.CPUSeconds = max(used, left.trace.ProcessorTime).Seconds()
@@ -154,8 +155,8 @@ func (o order) carryOut(at site, shown io.Writer) remains {
 	left.stopped, left.state = <-stopped, command.ProcessState
 	_, _ = left.printed.Write(rest(log))
 	left.printed.end()
-	if len(left.printed.crash) > 0 && len(left.printed.last) > 0 {
-		// Reports quote the end of a log.
+	if len(left.printed.crash) > 0 {
+		// Reports quote only what follows this heading.
 		last := strings.Join(left.printed.last, "\n")
 		fmt.Fprintf(shown, "\nbefore the list of goroutines, it printed:\n%s\n", last)
 	}

@@ -98,6 +98,8 @@ func noteWait(gp *g, reason waitReason) {
 		if sim.busySince != 0 && isOfTest(gp) {
 			sim.progress = faketime
 		}
+	case waitReasonSyncMutexLock, waitReasonSyncRWMutexRLock, waitReasonSyncRWMutexLock:
+		noteLockWait(gp)
 	}
 }
 

@@ -187,6 +187,9 @@ fn warning(result: &RunResult) -> Option<Failure> {
     Some(Failure::new(FailureKind::Check, format!("warning: {warning}")))
 }
 
+/// The heading under which the judge of a lab in Go repeats its last output, after a crash.
+const AFTER_GOROUTINES: &str = "before the list of goroutines, it printed:";
+
 /// The last lines that a failed run printed, for people who do not have its log. What the failure
 /// itself tells is not among them: all that the runtime says, and the rest of a panic's message.
 fn last_words(result: &RunResult) -> Vec<String> {
@@ -197,6 +200,9 @@ fn last_words(result: &RunResult) -> Vec<String> {
     let told = result.failure().map(|failure| &failure.details[..]).unwrap_or_default();
     let is_told = |line: &String| line.starts_with(PREFIX) || told.contains(line);
     let mut lines = result.log.last_lines(OUTPUT_LINES + told.len());
+    if let Some(heading) = lines.iter().rposition(|line| line == AFTER_GOROUTINES) {
+        lines.drain(..=heading);
+    }
     lines.retain(|line| !is_told(line));
     lines.split_off(lines.len().saturating_sub(OUTPUT_LINES))
 }

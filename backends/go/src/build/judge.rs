@@ -25,6 +25,7 @@ use crate::terminal::Activity;
 const FILES: &[(&str, &str)] = &[
     ("bubble.go", go_source!("judge/bubble.go")),
     ("clock.go", go_source!("judge/clock.go")),
+    ("deadlock.go", go_source!("judge/deadlock.go")),
     ("environment.go", go_source!("judge/environment.go")),
     ("example.go", go_source!("judge/example.go")),
     ("failure.go", go_source!("judge/failure.go")),

@@ -35,10 +35,11 @@ const CHANGES: &str = go_source!("runtime/changes.toml");
 const CLOCK: (&str, &str) = ("runtime/time_fake.go", go_source!("runtime/clock.go"));
 
 /// Files that are added.
-const ADDED: [(&str, &str); 14] = [
+const ADDED: [(&str, &str); 15] = [
     ("runtime/grader_blocking.go", go_source!("runtime/blocking.go")),
     ("runtime/grader_fairness.go", go_source!("runtime/fairness.go")),
     ("runtime/grader_kernel.go", go_source!("runtime/kernel.go")),
+    ("runtime/grader_locks.go", go_source!("runtime/locks.go")),
     ("runtime/grader_pace.go", go_source!("runtime/pace.go")),
     ("runtime/grader_process.go", go_source!("runtime/process.go")),
     ("runtime/grader_record.go", go_source!("runtime/record.go")),

@@ -1,0 +1,49 @@
+//! Goroutines that wait for a lock for good, while others go on.
+
+use needs::needs;
+use serde_json::Value;
+
+use super::{TESTS_FAILED, dir, failure, reported};
+
+/// The failure of a test that runs `holder` in a goroutine from line 6, then `rest` in line 8,
+/// while another goroutine keeps the run alive.
+fn failure_of(holder: &str, rest: &str) -> Value {
+    let dir = dir();
+    let test = format!(
+        "package raft\nimport (\"sync\"; \"testing\"; \"time\")\nfunc TestLocks(t *testing.T) {{\n\
+         var mu sync.Mutex; var rw sync.RWMutex; mu.Lock(); mu.Unlock(); rw.Lock(); rw.Unlock()\n\
+         go func() {{ for {{ time.Sleep(time.Second) }} }}()\n\
+         go func() {{ {holder} }}()\n\
+         time.Sleep(time.Second)\n{rest} }}\n"
+    );
+    dir.write("lab/raft/locks_test.go", &test);
+    failure(&reported(&dir, "go/locks --count 1 --seed 1", TESTS_FAILED))
+}
+
+#[needs(seeded_go)]
+#[test]
+#[ignore = "slow"]
+fn the_holder_of_the_lock_comes_first() {
+    let holds = "(chan send) holds the lock that it took at locks_test.go:6";
+    for (holder, rest, line, first) in [
+        ("mu.Lock()\nmake(chan int) <- 1", "mu.Lock()", 7, holds),
+        ("mu.TryLock()\nmake(chan int) <- 1", "mu.Lock()", 7, holds),
+        ("rw.Lock()\nmake(chan int) <- 1", "rw.RLock()", 7, holds),
+        ("mu.Lock()\nmu.Lock()", "mu.Lock()", 7, "that it took itself at locks_test.go:6"),
+        ("mu.Lock()", "mu.Lock()", 6, "and ended without unlocking it"),
+    ] {
+        let failure = failure_of(holder, rest);
+        let place = format!("locks_test.go:{line}");
+        assert_eq!((&failure["kind"], &failure["location"]), (&"deadlock".into(), &place.into()));
+        assert!(failure["details"][0].as_str().expect("a line").ends_with(first), "{failure:#}");
+    }
+}
+
+#[needs(seeded_go)]
+#[test]
+fn a_late_wait_is_no_deadlock_and_the_last_output_is_the_labs_own() {
+    let rest = "println(`my words`); time.Sleep(100 * time.Second); mu.Lock()";
+    let failure = failure_of("mu.Lock()", rest);
+    assert_eq!(failure["kind"], "time-limit", "{failure:#}");
+    assert_eq!(failure["output"], serde_json::json!(["my words"]), "{failure:#}");
+}
