@@ -11,6 +11,12 @@ import (
 // user is the name of whoever runs a test, on every machine.
 const user = "student"
 
+// switches returns the variables that a replay passes on, such as VERBOSE=1. They are the judge's
+// arguments after the lab; a graded run has none.
+func switches() []string {
+	return os.Args[min(3, len(os.Args)):]
+}
+
 // environment returns the variables of a test's process. Of two with one name, the later counts.
 func (o order) environment(at site) []string {
 	temp := tempVariables(at)
@@ -26,7 +32,7 @@ func (o order) environment(at site) []string {
 			}
 		}
 	}
-	all := slices.Concat(login, inherited, temp, []string{
+	all := slices.Concat(login, inherited, switches(), temp, []string{
 		"PWD=" + at.folder,
 		"GRADER_SOURCES=" + tested.Module + "=" + labFolder(),
 		roleMarker + "=test",

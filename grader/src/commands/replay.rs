@@ -3,7 +3,9 @@
 mod account;
 mod log;
 mod recorded;
+mod switches;
 mod views;
+mod window;
 
 use protocol::{Clock, FailureKind, Request, SuiteInfo, SuiteKind, TestInfo};
 use runner::{Ending, RunResult, run_once};
@@ -61,7 +63,9 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     let screen = views.screen();
     screen.print(&heading(&title, planned.clock, recorded.as_ref()))?;
     let request = Request { trace: views.file(), ..request(&planned, &args, &world)? };
-    let program = harness.programs().remove(&planned.id).unwrap_or_else(|| harness.program());
+    let mut program = harness.programs().remove(&planned.id).unwrap_or_else(|| harness.program());
+    let switches = switches::passed_to(&source);
+    program.args.extend(switches.iter().map(Into::into));
     let views = match &program.observer {
         Some(observer) if !observer.wants(&request) => views.without_trace(),
         _ => views,
@@ -78,13 +82,19 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
 
     let is_told = views.tells_the_story();
     let origin = Origin::new(&source, &harness, base);
-    views.show(&title, &result, &line(&origin, &planned, &args, &world))?;
+    let command = [&switches[..], &[line(&origin, &planned, &args, &world)]].concat().join(" ");
+    views.show(&title, &result, &command)?;
     screen.print(&account::account(&result, is_told, screen))?;
     suggest_the_real_clock(&result);
     let Some(Recorded { report, failure }) = recorded else { return Ok(code(&result)) };
-    let (verdict, code) =
-        account::compare(&report, &failure, &result, planned.clock, changed(&source));
+    let switches = (!switches.is_empty()).then(|| switches.join(" "));
+    let switched = switches.map(|switches| format!("the report's run did not have {switches}"));
+    let changed = switched.as_deref().unwrap_or(changed(&source));
+    let (verdict, code) = account::compare(&report, &failure, &result, planned.clock, changed);
     screen.print(&format!("{verdict}\n"))?;
+    if let Some(switched) = switched.filter(|_| code == exit::NOT_REPRODUCED) {
+        terminal::warn(&format!("{switched}, and that may be why"));
+    }
     Ok(code)
 }
 

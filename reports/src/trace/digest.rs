@@ -132,7 +132,9 @@ impl<'a> Digest<'a> {
             self.push(step, step + 1, DigestEntry::One(&self.events[step]));
         }
         if let Some(end) = &trace.end {
-            self.pause(end.at_ns, self.events.len());
+            // What lies beyond the selection was not quiet.
+            let until_ns = self.selection.to_ns.map_or(end.at_ns, |to_ns| to_ns.min(end.at_ns));
+            self.pause(until_ns, self.events.len());
         }
         self.entries
     }

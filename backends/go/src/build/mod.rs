@@ -13,6 +13,7 @@
 //! | `module` | its `go.mod` |
 //! | `imports` | import paths, and the folders that they mean |
 //! | `data` | the files that its tests read |
+//! | `variables` | the environment variables that it reads |
 //! | `refusals` | what a submission may not have in it |
 //! | `suites` | the suites, by the names of the tests |
 //! | `labs` | a whole course: several labs in one catalogue |
@@ -72,6 +73,7 @@ mod spins;
 mod stage;
 mod suites;
 pub mod toolchain;
+pub mod variables;
 
 use std::ffi::OsString;
 use std::fmt::Write;

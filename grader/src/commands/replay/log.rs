@@ -1,8 +1,10 @@
 //! `grader replay --log`: what happened in the run, in columns.
 
 use reports::trace::{Selection, Trace, columns};
+use reports::units::count;
 use reports::{Writer, terminal::Options};
 
+use super::window::{self, Window};
 use crate::cli::LogArgs;
 use crate::exit::{self, Result, Stop};
 use crate::session::logs::page_files;
@@ -11,6 +13,9 @@ use crate::terminal::{self, Screen};
 /// The log shows whole microseconds, so an event may be so far from the time that is copied from
 /// it.
 const ROUNDING_NS: u64 = 500;
+
+/// A log on the screen with more lines than this opens on the failure.
+const MOST_LINES: usize = 400;
 
 /// A log that was asked for.
 pub(super) struct Log<'a> {
@@ -57,13 +62,39 @@ impl<'a> Log<'a> {
         };
         // Escapes that the screen does not want are taken out when they are printed.
         let color = to_screen || terminal::always_colors();
-        let mut text = Vec::new();
-        columns::write(trace, &self.selection(), Options { width, color }, &mut text)
-            .expect("a vector takes all");
-        if to_screen {
-            return Screen::Stdout.print(&String::from_utf8_lossy(&text));
+        let options = Options { width, color };
+        let text = render(trace, &self.selection(), options);
+        if !to_screen {
+            return exit::unless_closed(self.to.write(text.as_bytes()));
         }
-        exit::unless_closed(self.to.write(&text))
+        let lines = text.lines().count();
+        let has_times = self.args.from.is_some() || self.args.to.is_some();
+        let may_cut = lines > MOST_LINES && !has_times && !self.args.all;
+        let Some((window, part)) = may_cut.then(|| self.opening(trace, options)).flatten() else {
+            return Screen::Stdout.print(&text);
+        };
+        let (from, to) = (seconds(window.from_ns), seconds(window.to_ns));
+        let note = format!(
+            "this is the log from {from:.3} s to {to:.3} s, around the failure; `--from 0` shows \
+             all {} lines",
+            count(lines as u64)
+        );
+        Screen::Stdout.print(&(part + &Screen::Stdout.wrapped(&note)))
+    }
+
+    /// The widest window around the failure that is short enough, or else the narrowest, and its
+    /// text.
+    fn opening(&self, trace: &Trace, options: Options) -> Option<(Window, String)> {
+        let mut opening = None;
+        for window in window::around_failure(trace) {
+            let Window { from_ns, to_ns } = window;
+            let selection = Selection { from_ns, to_ns: Some(to_ns), ..self.selection() };
+            let (_, text) = opening.insert((window, render(trace, &selection, options)));
+            if text.lines().count() <= MOST_LINES {
+                break;
+            }
+        }
+        opening
     }
 
     fn check_servers(&self, servers: usize) -> Result<()> {
@@ -88,6 +119,12 @@ impl<'a> Log<'a> {
             all: *all,
         }
     }
+}
+
+fn render(trace: &Trace, selection: &Selection, options: Options) -> String {
+    let mut text = Vec::new();
+    columns::write(trace, selection, options, &mut text).expect("a vector takes all");
+    String::from_utf8_lossy(&text).into_owned()
 }
 
 fn seconds(ns: u64) -> f64 {
