@@ -70,7 +70,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     let locks = request.node.as_ref().map_or(&request.locks, |program| &program.locks).clone();
     let adapt = move |context: Context| {
         let context = context.with_verbosity(vlevel).with_program(program).with_schedule(schedule);
-        let context = context.with_locks(locks);
+        let context = context.with_locks(locks).with_slow_starts(has_command);
         match lives {
             Some(nodes) => context.with_lives(move || host::stand_still(|| nodes.threads())),
             // The threads that talk to a command's servers are ours, and tell a student nothing.

@@ -170,6 +170,8 @@ pub struct Context {
     submission: Submission,
     network: Network,
     checkers: bool,
+    /// Whether each start of a server starts a program, such as an interpreter.
+    pub(crate) has_slow_starts: bool,
     verbosity: u8,
     program: PathBuf,
     schedule: Option<PathBuf>,

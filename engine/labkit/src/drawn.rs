@@ -17,10 +17,11 @@ pub const TEST: Test = Test {
     ..Test::DEFAULT
 };
 
-/// Draws `count` scenarios with `options`, and lets `explorer` play each to a fresh cluster. The
-/// real clock has time for only one. If `options` allows snapshots, all scenarios have them.
+/// Draws `count` scenarios with `options`, and lets `explorer` play each to a fresh cluster. On
+/// the real clock, and with servers in other languages, a run has time for only one. If `options`
+/// allows snapshots, all scenarios have them.
 pub fn play(ctx: &Context, explorer: Explorer, options: Options, count: u32) -> Result {
-    let count = if world::clock() == Clock::Real { 1 } else { count };
+    let count = if world::clock() == Clock::Real || ctx.has_slow_starts { 1 } else { count };
     let mut rng = labrt::rand::rng();
     // The scenarios share the columns of the log, so all have the same size.
     let servers = vec![options.servers[rng.random_range(0..options.servers.len())]];

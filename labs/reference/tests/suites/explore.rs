@@ -53,7 +53,7 @@ fn the_reference_passes_and_exploration_is_not_idle() {
         let has = |text: &str| history.iter().any(|line| line.contains(text));
         committed += u64::from(!has("committed so far: 0"));
         changed_leader += u64::from(terms(&history).len() > 1);
-        crashed_leader += u64::from(has("crash leader: server"));
+        crashed_leader += u64::from(has("crash leader: server") || has("restart leader: server"));
     }
     eprintln!(
         "of {RUNS} runs {committed} committed in the safety phase, {changed_leader} had commands \
