@@ -12,7 +12,7 @@ use crate::verdict::PropertyVerdict;
 pub(crate) const PROPERTY_CAP: usize = 50;
 
 /// Why runs say nothing that left no record, or one without the property.
-const NO_WORD: &str = "the run ended before it could report this";
+pub(crate) const NO_WORD: &str = "the run ended before it could report this";
 
 /// The properties of a test.
 #[derive(Clone, Debug, Default)]

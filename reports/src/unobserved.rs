@@ -1,9 +1,12 @@
-//! Properties that went unobserved because of a submission's own choices: one line for its readers,
-//! and the course's rule for the points.
+//! Properties that went unobserved although a run had occasion to check them: one line for its
+//! readers, and the course's rule for the points where that was the submission's own choice.
 
+use protocol::{NOT_SHOWN, Observation, Watched};
+use raft_trace::{AFTER_A_VIOLATION, Property};
 use serde::{Deserialize, Serialize};
 
 use crate::model::{PropertyReport, Report, TestReport};
+use crate::properties::NO_WORD;
 use crate::units::plural;
 
 /// Most properties that the line names.
@@ -20,12 +23,25 @@ pub enum Unobserved {
     Withhold,
 }
 
-/// "commit rule and log matching, because …; send …"; none where nothing was avoidable. Of several
+/// What kept `property` out of sight in some run: a choice of the submission, or whatever Raft's
+/// checkers could not follow.
+fn hidden_by(property: &PropertyReport) -> Option<&str> {
+    let no_occasion = Watched::default();
+    let is_news = |reason: &&str| {
+        ![NOT_SHOWN, NO_WORD, AFTER_A_VIOLATION].contains(reason)
+            && no_occasion.observation(None) != Observation::NotObserved(reason)
+    };
+    property.avoidable.as_deref().or_else(|| {
+        Property::named(&property.property)?;
+        property.reasons.iter().map(|reason| &*reason.reason).find(is_news)
+    })
+}
+
+/// "commit rule and log matching, because …; send …"; none where nothing was hidden. Of several
 /// reasons it gives the one that hides the most.
 pub fn describe<'a>(properties: impl Iterator<Item = &'a PropertyReport>) -> Option<String> {
-    let hidden: Vec<(&str, &str)> = properties
-        .filter_map(|of| Some((of.property.as_str(), of.avoidable.as_deref()?)))
-        .collect();
+    let hidden: Vec<(&str, &str)> =
+        properties.filter_map(|of| Some((of.property.as_str(), hidden_by(of)?))).collect();
     let times = |reason: &&str| hidden.iter().filter(|(_, other)| other == reason).count();
     let reason = hidden.iter().map(|(_, reason)| *reason).max_by_key(times)?;
     let mut names: Vec<&str> = Vec::new();
@@ -50,10 +66,12 @@ impl TestReport {
 }
 
 impl Report {
-    /// The line on what the submission's own choices left unobserved, with the remedy.
+    /// The line on what was not checked, with the reason.
     pub fn unobserved(&self) -> Option<String> {
         let what = describe(self.tests().flat_map(|test| &test.properties))?;
-        let tests = self.tests().filter(|test| test.has_unobserved()).count() as u64;
+        let has_hidden =
+            |test: &&TestReport| test.properties.iter().any(|of| hidden_by(of).is_some());
+        let tests = self.tests().filter(has_hidden).count() as u64;
         Some(format!("not checked in {}: {what}", plural(tests, "test")))
     }
 }

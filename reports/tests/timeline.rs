@@ -175,6 +175,16 @@ fn a_log_that_ends_like_another_is_the_same_before_that() {
 }
 
 #[test]
+fn logs_whose_entries_were_not_read_are_not_drawn() {
+    let mut trace = TraceWriter::default();
+    trace.up(3);
+    trace.request(0, 1, &format!("to=1 {}", protocol::trace::Text("Push {Packed:[9 bytes]}")));
+    assert!(Timeline::of(&trace.read()).logs.is_some());
+    trace.line("x", TraceEvent::Apply, 1, 0, "index=1 command=a");
+    assert_eq!(Timeline::of(&trace.read()).logs, None);
+}
+
+#[test]
 fn a_log_that_fits_in_no_memory_is_not_kept() {
     for fields in [
         "vote term=4 last=18446744073709551615@2",

@@ -1,271 +1,148 @@
-//! The messages of a Raft that no contract binds, turned into those that the checkers read.
+//! How the Rafts of a run, which no contract binds, are read.
 //!
-//! Such a Raft names its methods and fields as it likes, may leave out who sends, and may count
-//! entries from 0. A message whose numbers fit no log is unreadable, and so never a violation.
+//! A message whose numbers fit no log is unreadable, and so never a violation.
 
-use std::fmt;
+use std::borrow::Cow;
+use std::collections::HashMap;
 
 use raft_checkers::{
-    APPEND_ENTRIES, Encoded, EntrySeen, INSTALL_SNAPSHOT, PRE_VOTE, PendingRequest, Position,
-    REQUEST_VOTE, Reply, Request, ServerId, Unread, hashes,
+    APPEND_ENTRIES, Encoded, Fields, INSTALL_SNAPSHOT, Part, PendingRequest, Position, Reading,
+    Reply, Request, ServerId, Term, Unread, opaque,
 };
-use serde::de::{Deserialize, Deserializer, Error, MapAccess, Visitor};
-use serde_json::{Map, Value};
 
-use crate::values::{bare, normal};
-
-/// The contract's names of fields, each with other usual spellings. The checkers know some more.
-const SPELLINGS: [(&str, &[&str]); 12] = [
-    (
-        "term",
-        &[
-            "currentterm",
-            "curterm",
-            "leaderterm",
-            "candidateterm",
-            "replyterm",
-            "followerterm",
-            "voterterm",
-        ],
-    ),
-    ("lastlogindex", &["lastlogidx", "lastindex", "lastentryindex"]),
-    ("lastlogterm", &["lastterm", "lastentryterm"]),
-    ("prevlogindex", &["prevlogidx", "prelogindex", "previndex", "previouslogindex"]),
-    ("prevlogterm", &["prelogterm", "prevterm", "previouslogterm"]),
-    ("entries", &["logentries", "logs", "log", "entry", "entrys", "entires"]),
-    (
-        "leadercommit",
-        &["leadercommitindex", "leadercommitidx", "leadercommitted", "commitindex", "commit"],
-    ),
-    ("lastincludedindex", &["lastincludeindex", "lastincludedidx", "snapshotindex"]),
-    ("lastincludedterm", &["lastincludeterm", "snapshotterm"]),
-    ("votegranted", &["votegrant", "isgranted", "granted", "voted"]),
-    ("success", &["succeed", "succeeded", "issuccess", "succ"]),
-    ("sender", &["leaderid", "leader", "candidateid", "candidate"]),
-];
-
-/// The fields that hold an index, each with the one that holds its term.
-const INDICES: [(&str, &str); 4] = [
-    ("lastlogindex", "lastlogterm"),
-    ("prevlogindex", "prevlogterm"),
-    ("lastincludedindex", "lastincludedterm"),
-    ("leadercommit", ""),
-];
+use crate::inference::by_names;
+use crate::methods::proposed_kind;
+use crate::record::Record;
+use crate::values::{bare, read};
 
 /// No log of a lab gets so long, and the checkers' sums stay far from overflowing.
 const MOST_NUMBER: u64 = 1 << 40;
 
-/// The usual name of a Raft's method, whatever it is called: `Raft.AppendEntries`.
-pub(crate) fn usual_name(method: &str) -> &str {
-    let name = normal(bare(method));
-    let usual = [
-        ("prevote", PRE_VOTE),
-        ("vote", REQUEST_VOTE),
-        ("append", APPEND_ENTRIES),
-        ("snapshot", INSTALL_SNAPSHOT),
-    ];
-    usual.into_iter().find(|(part, _)| name.contains(part)).map_or(method, |(_, usual)| usual)
+#[derive(Debug, Default)]
+pub(crate) struct Dialect {
+    /// The methods of the sample, without their service; none for one of the Raft's own.
+    pub(crate) methods: HashMap<String, Option<Method>>,
+    /// What is added to the indices of other methods.
+    pub(crate) offset: i128,
+    pub(crate) start: Start,
+    /// Whether the indices that clients are told leave out entries of the Raft's own.
+    pub(crate) renumbers: bool,
+    /// The place of the term among the results of `GetState`; none if they are not read.
+    pub(crate) state_term: Option<usize>,
 }
 
-/// Reads a request of `sender` for the `method` of this usual name. The `offset` is added to its
-/// indices: it is 1 where the first entry has index 0.
-pub(crate) fn request<'a>(
-    method: &'a str,
-    json: &[u8],
-    sender: ServerId,
-    offset: i64,
-) -> (Request<'a>, Unread) {
-    let unreadable = |why: &str| (Request::Other(method), Unread::Unreadable(why.to_owned()));
-    let own = Encoded { bytes: json, json: Some(json) };
-    let role = match method {
-        REQUEST_VOTE | PRE_VOTE => "candidateid",
-        APPEND_ENTRIES | INSTALL_SNAPSHOT => "leaderid",
-        _ => return Request::read(method, own),
-    };
-    let Ok(Message { mut fields, entries }) = serde_json::from_slice(json) else {
-        return unreadable("has entries without a term and a command");
-    };
-    // Some first heartbeats are not filled in. Everybody refuses them, and they carry nothing.
-    if method == APPEND_ENTRIES && entries.is_empty() && fields.get("term") == Some(&0.into()) {
-        return (Request::Other(method), Unread::Nothing);
+/// How a method is read.
+#[derive(Clone, Debug)]
+pub(crate) struct Method {
+    /// The contract's name for it.
+    pub(crate) kind: &'static str,
+    pub(crate) request: Reading,
+    pub(crate) reply: Reading,
+    /// How the requests of an AppendEntries are read that carry a snapshot in place of entries.
+    pub(crate) snapshot: Option<Reading>,
+}
+
+/// The method that gives a Raft a command, and returns an index, a term and whether it leads.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Start {
+    pub(crate) method: String,
+    pub(crate) is_term_first: bool,
+}
+
+impl Default for Start {
+    fn default() -> Self {
+        Self { method: "Start".to_owned(), is_term_first: false }
     }
-    fields.remove("sender");
-    fields.insert(role.to_owned(), sender.into());
-    for (index, term) in INDICES {
-        let Some(number) = fields.get(index).and_then(Value::as_i64) else { continue };
-        fields.insert(index.to_owned(), number.saturating_add(offset).into());
-        // Many write -1 for the term of no entry.
-        if let Some(of_nothing) = fields.get_mut(term).filter(|it| it.as_i64() == Some(-1)) {
-            *of_nothing = 0.into();
+}
+
+impl Dialect {
+    /// How `method` is read, of which `json` is a request; none for one of the Raft's own.
+    fn method(&self, method: &str, json: &[u8]) -> Option<Cow<'_, Method>> {
+        if let Some(known) = self.methods.get(bare(method)) {
+            return known.as_ref().map(Cow::Borrowed);
         }
-    }
-    let (mut request, unread) =
-        Request::read(method, Encoded { json: Some(&canonical(fields)), ..own });
-    let fits = |it: Position| (it.index == 0) == (it.term == 0) && it.index < MOST_NUMBER;
-    let (term, fit) = match &mut request {
-        Request::Vote(it) => {
-            (it.term, fits(Position { index: it.last_log_index, term: it.last_log_term }))
-        }
-        Request::Append(it) => {
-            it.entries.extend(entries);
-            (it.term, fits(it.prev) && it.entries.iter().all(|entry| entry.term > 0))
-        }
-        Request::Install(it) => (it.term, fits(it.last)),
-        Request::PreVote | Request::Other(_) => (1, true),
-    };
-    // A term that has gone below zero is no dialect, and the checkers blame its sender.
-    if fit && ((1..MOST_NUMBER).contains(&term) || term.cast_signed() < 0) {
-        return (request, unread);
-    }
-    unreadable("numbers its terms or entries in a way of its own")
-}
-
-/// Reads the reply to a request.
-pub(crate) fn reply(asked: &PendingRequest, json: &[u8]) -> (Reply, Unread) {
-    let own = Encoded { bytes: json, json: Some(json) };
-    match (Reply::read(asked, Some(own)), serde_json::from_slice(json)) {
-        ((_, Unread::Unreadable(_)), Ok(Message { fields, .. })) => {
-            Reply::read(asked, Some(Encoded { json: Some(&canonical(fields)), ..own }))
-        }
-        (read, _) => read,
-    }
-}
-
-fn canonical(fields: Map<String, Value>) -> Vec<u8> {
-    serde_json::to_vec(&fields).unwrap_or_default()
-}
-
-/// The fields of a message under the contract's names. Its entries are kept apart, since they may
-/// be thousands.
-struct Message {
-    fields: Map<String, Value>,
-    entries: Vec<EntrySeen>,
-}
-
-impl<'de> Deserialize<'de> for Message {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        from.deserialize_map(Self { fields: Map::new(), entries: Vec::new() })
-    }
-}
-
-impl<'de> Visitor<'de> for Message {
-    type Value = Self;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a struct")
+        // There is only one vote and one AppendEntries.
+        let is_new = |kind: &&str| self.methods.values().flatten().all(|other| other.kind != *kind);
+        // A name does not say which of two kinds of index it means.
+        let kind = proposed_kind(method).filter(|kind| is_new(kind) && !self.renumbers)?;
+        Some(Cow::Owned(by_names(kind, &Fields::parse(json)?, self.offset)))
     }
 
-    fn visit_map<A: MapAccess<'de>>(mut self, mut from: A) -> Result<Self, A::Error> {
-        while let Some(name) = from.next_key::<&str>()? {
-            let own = normal(name);
-            let usual = SPELLINGS.iter().find(|(_, others)| others.contains(&&*own));
-            let usual = usual.map(|(it, _)| *it).filter(|it| !self.fields.contains_key(*it));
-            let name = usual.map_or(own, str::to_owned);
-            let value = if name == "entries" {
-                self.entries =
-                    from.next_value::<Vec<Entry>>()?.into_iter().map(|it| it.0).collect();
-                Value::Null
-            } else {
-                from.next_value()?
-            };
-            self.fields.insert(name, value);
-        }
-        Ok(self)
-    }
-}
-
-/// An entry. Its term and its command are found by name, or else as the only fields that are left.
-struct Entry(EntrySeen);
-
-impl<'de> Deserialize<'de> for Entry {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        from.deserialize_map(Self(EntrySeen { term: 0, command: 0 }))
-    }
-}
-
-impl<'de> Visitor<'de> for Entry {
-    type Value = Self;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a struct")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut from: A) -> Result<Self, A::Error> {
-        let (mut term, mut command, mut others) = (None, None, Vec::new());
-        while let Some((name, value)) = from.next_entry::<&str, Scalar>()? {
-            let has = |part: &str| {
-                name.as_bytes()
-                    .windows(part.len())
-                    .any(|it| it.eq_ignore_ascii_case(part.as_bytes()))
-            };
-            if term.is_none() && has("term") {
-                term = Some(value);
-            } else if command.is_none()
-                && (has("command") || has("cmd"))
-                && !has("index")
-                && !has("valid")
-            {
-                command = Some(value);
-            } else if !has("index") && !has("idx") {
-                others.push(value);
-            }
-        }
-        let ((Some(term), Some(command), _)
-        | (Some(term), None, &[command])
-        | (None, Some(command), &[term])) = (term, command, &*others)
-        else {
-            return Err(A::Error::custom("no term or no command"));
+    /// Reads a request of `sender`. Its method becomes the contract's, unless it is the Raft's own.
+    pub(crate) fn request<'a>(
+        &self,
+        method: &'a str,
+        json: &[u8],
+        sender: ServerId,
+    ) -> (Request<'a>, Unread) {
+        let Some(known) = self.method(method, json) else {
+            return (Request::Other(method), opaque(Encoded { bytes: json, json: None }));
         };
-        let term = term
-            .number
-            .filter(|it| *it < MOST_NUMBER)
-            .ok_or_else(|| A::Error::custom("no term"))?;
-        Ok(Self(EntrySeen { term, command: command.hash }))
-    }
-}
-
-/// A number, a text, a flag or nothing.
-#[derive(Clone, Copy)]
-pub(crate) struct Scalar {
-    /// By this the checkers know it as a command.
-    pub(crate) hash: u64,
-    number: Option<u64>,
-}
-
-impl Scalar {
-    const NOTHING: Self = Self { hash: 0, number: None };
-}
-
-impl<'de> Deserialize<'de> for Scalar {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        from.deserialize_any(Self::NOTHING)
-    }
-}
-
-impl Visitor<'_> for Scalar {
-    type Value = Self;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a number or a text")
-    }
-
-    fn visit_unit<E>(self) -> Result<Self, E> {
-        Ok(self)
+        let read = |kind, reading| Request::read_as(kind, json, reading, sender);
+        let (request, unread) = match (read(known.kind, &known.request), &known.snapshot) {
+            ((_, Unread::Unreadable(_)), Some(snapshot)) => read(INSTALL_SNAPSHOT, snapshot),
+            (read, _) => read,
+        };
+        let fits =
+            |place: Position| (place.index == 0) == (place.term == 0) && place.index < MOST_NUMBER;
+        let (term, fit) = match &request {
+            // Some first heartbeats are not filled in. Everybody refuses them.
+            Request::Append(append) if append.term == 0 && append.entries.is_empty() => {
+                return (Request::Other(known.kind), Unread::Nothing);
+            }
+            Request::Vote(vote) => {
+                (vote.term, fits(Position { index: vote.last_log_index, term: vote.last_log_term }))
+            }
+            Request::Append(append) => {
+                let mut terms = append.entries.iter().map(|entry| entry.term);
+                (
+                    append.term,
+                    fits(append.prev) && terms.all(|term| (1..MOST_NUMBER).contains(&term)),
+                )
+            }
+            Request::Install(install) => (install.term, fits(install.last)),
+            Request::PreVote | Request::Other(_) => (1, true),
+        };
+        // A term that has gone below zero is no dialect, and the checkers blame its sender.
+        if fit && ((1..MOST_NUMBER).contains(&term) || term.cast_signed() < 0) {
+            return (request, unread);
+        }
+        let why = "numbers its terms or entries in a way of its own";
+        (Request::Other(known.kind), Unread::Unreadable(why.to_owned()))
     }
 
-    fn visit_bool<E>(self, flag: bool) -> Result<Self, E> {
-        Ok(Self { hash: flag.into(), number: None })
+    /// Reads the reply to a request of `method`.
+    pub(crate) fn reply(
+        &self,
+        method: &str,
+        asked: &PendingRequest,
+        json: &[u8],
+    ) -> (Reply, Unread) {
+        match self.methods.get(bare(method)) {
+            Some(Some(known)) => Reply::read_as(asked, json, &known.reply),
+            _ => Reply::read_as(asked, json, &Reading::default()),
+        }
     }
 
-    fn visit_i64<E>(self, number: i64) -> Result<Self, E> {
-        Ok(Self { hash: hashes::int_hash(number), number: None })
+    /// The term in which the sender of a request leads, even if the rest of it cannot be read.
+    pub(crate) fn leaders_term(&self, method: &str, json: &[u8]) -> Option<Term> {
+        let known = self.method(method, json).filter(|known| known.kind == APPEND_ENTRIES)?;
+        let path = known.request.paths.get(&Part::Term)?.as_ref()?;
+        Fields::parse(json)?.get(path)?.number()?.try_into().ok().filter(|term| *term > 0)
     }
 
-    fn visit_u64<E>(self, number: u64) -> Result<Self, E> {
-        Ok(Self { hash: hashes::int_hash(number.cast_signed()), number: Some(number) })
+    /// The place that a call of `Start` ends with, if its server leads.
+    pub(crate) fn accepted(&self, end: &Record<'_>) -> Option<Position> {
+        let result =
+            |is_second: bool| read(end.field(is_second.into())).filter(|number| *number > 0);
+        let (index, term) = (result(self.start.is_term_first)?, result(!self.start.is_term_first)?);
+        (end.field(2) == b"true").then_some(Position { index, term })
     }
 
-    fn visit_str<E>(self, text: &str) -> Result<Self, E> {
-        Ok(Self { hash: hashes::text_hash(text), number: None })
+    /// The term that a call of `GetState` ends with, and whether its server leads.
+    pub(crate) fn state(&self, end: &Record<'_>) -> Option<(Term, bool)> {
+        let term = read(end.field(self.state_term?))?;
+        let mut flags = end.fields().filter_map(read::<bool>);
+        Some((term, flags.next() == Some(true) && flags.next().is_none()))
     }
 }

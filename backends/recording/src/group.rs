@@ -12,15 +12,15 @@ use std::time::Duration;
 use protocol::Failure;
 use protocol::cluster::Incarnation;
 use raft_checkers::{
-    Append, AppliedLog, Checkers, INSTALL_SNAPSHOT, PendingRequest, Position, Property,
-    REQUEST_VOTE, Reply, Request, ServerId, Term, Unread, Violation, Watched,
+    Append, AppliedLog, Checkers, INSTALL_SNAPSHOT, PendingRequest, Property, Reply, Request,
+    ServerId, Term, Unread, Violation, Watched,
 };
 
 use crate::budget::{Budget, Charge, SPENT};
-use crate::dialect::{self, usual_name};
+use crate::dialect::Dialect;
 use crate::groups::Raft;
 use crate::record::{Hook, Kind, Record};
-use crate::values::{self, Applied, Command, read, request_hash};
+use crate::values::{Applied, Command, request_hash};
 
 /// The longest log that is checked, which bounds the checkers' memory.
 const MOST_ENTRIES: u64 = 500_000;
@@ -49,14 +49,17 @@ type Checked = Result<(), End>;
 const UNSEEN: &str = "a Raft gets or answers requests in a way that grader does not see";
 const OTHER_INDICES: &str =
     "the log has entries of the Raft's own, which its indices may leave out";
+const DEPARTS: &str = "followers accept heartbeats that do not fit their logs: a departure from \
+                       Figure 2, from which no harm was seen";
+const VOTES_AGAIN: &str = "a server gives a second vote to a leader that has won already: a \
+                           departure from Figure 2, from which no harm was seen";
 const TOO_LONG: &str = "the log has more than 500 000 entries";
 
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Group {
     /// Its service, with its id if it has one.
     pub(crate) name: String,
-    /// What is added to the indices in its messages: 1 where the first entry has index 0.
-    pub(crate) offset: Option<i64>,
+    dialect: Rc<Dialect>,
     checkers: Checkers,
     applied: AppliedLog<Command>,
     servers: Vec<Server>,
@@ -68,13 +71,19 @@ pub(crate) struct Group {
     lost: Option<(&'static str, u64)>,
     alive_ns: u64,
     hides_applies: bool,
-    has_appends: bool,
+    /// The applies that were compared only with each other, since their indices are not the log's.
+    renumbered_applies: u64,
     /// Whether the log has entries that no client has started.
     has_blanks: bool,
     /// The part of the log of a term's leader that was searched for them.
     searched: (Term, Range<u64>),
     /// Whether its followers refuse entries for reasons of their own.
     refuses_freely: bool,
+    /// The first heartbeat that was accepted after an entry which its follower lacks. That is a
+    /// violation only if harm follows.
+    departure: Option<Failure>,
+    /// Whether a server has changed its vote to the leader of that term.
+    votes_for_leaders: bool,
     budget: Budget,
     /// The memory of its tables. Each message has a charge of its own.
     charge: Charge,
@@ -86,11 +95,15 @@ struct Server {
     has_saved: bool,
     /// Whether a snapshot or a restart may have let its state machine skip entries.
     may_skip: bool,
+    /// The latest term in which an AppendEntries has come to it, with the leader.
+    followed: Option<(Term, ServerId)>,
 }
 
-/// A request as the checkers read it, under the method's usual name.
+/// A request as the checkers read it.
 struct Message {
+    /// The contract's name for its method, if it has one, and the Raft's.
     method: Box<str>,
+    own_name: Box<str>,
     /// None for one of the Raft's own.
     known: Option<Request<'static>>,
     unread: Unread,
@@ -126,11 +139,20 @@ enum Pending {
 }
 
 impl Group {
-    pub(crate) fn new(name: String, servers: usize, budget: &Budget) -> Self {
-        let checkers = Checkers::new(servers, true, true);
+    pub(crate) fn new(
+        name: String,
+        servers: usize,
+        dialect: &Rc<Dialect>,
+        budget: &Budget,
+    ) -> Self {
+        let mut checkers = Checkers::new(servers, true, true);
+        checkers.have_no_contract();
+        if dialect.renumbers {
+            checkers.submissions_are_unseen();
+        }
         Self {
             name,
-            offset: None,
+            dialect: Rc::clone(dialect),
             budget: budget.clone(),
             charge: budget.charge(size_of::<Self>() + checkers.bytes()),
             checkers,
@@ -141,10 +163,12 @@ impl Group {
             lost: None,
             alive_ns: 0,
             hides_applies: false,
-            has_appends: false,
+            renumbered_applies: 0,
             has_blanks: false,
             searched: (0, 0..0),
             refuses_freely: false,
+            departure: None,
+            votes_for_leaders: false,
         }
     }
 
@@ -214,7 +238,19 @@ impl Group {
             _ => Ok(()),
         };
         match checked.err()? {
-            End::Violated(violation) => return Some(self.checkers.failure(&violation)),
+            End::Violated(violation) => match (self.departure.take(), violation.property) {
+                // These rest on what followers have acknowledged.
+                (Some(_), Property::AcknowledgedEntriesStay | Property::ElectionRestriction) => {
+                    self.lost = Some((DEPARTS, 0));
+                }
+                (Some(mut cause), harm)
+                    if harm.needs_entries() || harm == Property::StateMachineSafety =>
+                {
+                    cause.details.insert(0, format!("later, {}", violation.message));
+                    return Some(cause);
+                }
+                _ => return Some(self.checkers.failure(&violation)),
+            },
             End::Lost(why) => self.lost = Some((why, record.ns)),
         }
         (self.sent, self.pending) = Default::default();
@@ -237,21 +273,21 @@ impl Group {
         for watched in &mut all {
             let of_applies =
                 matches!(watched.property, Property::NoGaps | Property::StateMachineSafety);
+            watched.checks += if of_applies { self.renumbered_applies } else { 0 };
             let shared = (self.hides_applies && of_applies).then(|| "Rafts share a channel".into());
-            watched.hidden = watched.hidden.take().or(lost.clone()).or(shared);
+            let departs = match watched.property {
+                Property::LogMatching if self.departure.is_some() => Some(DEPARTS.to_owned()),
+                Property::OneVoteATerm if self.votes_for_leaders => Some(VOTES_AGAIN.to_owned()),
+                _ => None,
+            };
+            watched.hidden = watched.hidden.take().or(lost.clone()).or(shared).or(departs);
         }
         all
     }
 
-    fn read(&mut self, method: &str, json: &[u8], sender: ServerId) -> Message {
-        let method = usual_name(method);
-        let read = |offset| dialect::request(method, json, sender, offset);
-        // The first candidate's log is empty, and shows what the index of nothing is.
-        if self.offset.is_none() && method == REQUEST_VOTE {
-            let is_read = |offset: &i64| !matches!(read(*offset).1, Unread::Unreadable(_));
-            self.offset = [0, 1].into_iter().find(is_read).or(Some(0));
-        }
-        let (request, unread) = read(self.offset.unwrap_or(0));
+    fn read(&self, own_name: &str, json: &[u8], sender: ServerId) -> Message {
+        let (request, unread) = self.dialect.request(own_name, json, sender);
+        let method = request.method();
         let known = match request {
             Request::Vote(vote) => Some(Request::Vote(vote)),
             Request::Append(append) => Some(Request::Append(append)),
@@ -263,8 +299,8 @@ impl Group {
             Some(Request::Append(append)) => size_of_val(&*append.entries),
             _ => 0,
         };
-        let charge = self.budget.charge(method.len() + entries);
-        Message { method: method.into(), known, unread, _charge: charge }
+        let charge = self.budget.charge(own_name.len() + method.len() + entries);
+        Message { method: method.into(), own_name: own_name.into(), known, unread, _charge: charge }
     }
 
     fn sends(&mut self, record: &Record<'_>, raft: &Raft) -> Checked {
@@ -289,11 +325,6 @@ impl Group {
             if append.last().index > MOST_ENTRIES {
                 return Err(End::Lost(TOO_LONG));
             }
-            // An index for nothing other than that of the first vote would shift each commit.
-            if append.commit > 0 && self.offset == Some(1) && !self.has_appends {
-                return Err(End::Lost("the Raft counts entries from 0, but commits from 1"));
-            }
-            self.has_appends = true;
             self.look_for_blanks(append);
         }
         // Where a Raft asks itself, it has done so inside.
@@ -337,6 +368,10 @@ impl Group {
         if message.method.as_ref() == INSTALL_SNAPSHOT {
             self.servers[at.server].may_skip = true;
         }
+        if let Some(Request::Append(append)) = &message.known {
+            let followed = &mut self.servers[at.server].followed;
+            *followed = Some((append.term, append.leader)).max(*followed);
+        }
         let ticket = self.checkers.begins(at, &message.request());
         self.pending.insert(record.number, Pending::Handler { hash, message, ticket });
         Ok(())
@@ -344,10 +379,9 @@ impl Group {
 
     fn is_called(&mut self, record: &Record<'_>, at: Incarnation) {
         let term = self.checkers.term_of(at.server);
-        let pending = match (record.name(), read(record.field(1))) {
+        let pending = match (record.name(), Command::read(record.field(1))) {
             ("GetState", _) => Pending::GetState(term),
-            ("Start", Some(command)) => {
-                let command = Command::of(&command);
+            (name, Some(command)) if name == self.dialect.start.method => {
                 self.checkers.submission_begins(at.server, command.hash);
                 Pending::Start(term, command)
             }
@@ -367,17 +401,19 @@ impl Group {
             }
             Some(Pending::Start(asked, command)) => {
                 self.checkers.submission_ends(life.server);
-                let Some((index, term)) = values::accepted(record.fields()) else { return Ok(()) };
-                if index > MOST_ENTRIES {
+                let Some(place) = self.dialect.accepted(record) else { return Ok(()) };
+                if self.dialect.renumbers {
+                    return Ok(self.checkers.state(life, asked, place.term, true)?);
+                }
+                if place.index > MOST_ENTRIES {
                     return Err(End::Lost(TOO_LONG));
                 }
-                let verdict =
-                    self.checkers.accepted(life, asked, Position { index, term }, command.hash);
+                let verdict = self.checkers.accepted(life, asked, place, command.hash);
                 verdict.map_err(|violation| self.unless_renumbered(violation))
             }
             Some(Pending::GetState(asked)) => {
-                let Some(term) = read(record.field(0)) else { return Ok(()) };
-                Ok(self.checkers.state(life, asked, term, record.field(1) == b"true")?)
+                let Some((term, leads)) = self.dialect.state(record) else { return Ok(()) };
+                Ok(self.checkers.state(life, asked, term, leads)?)
             }
             None => Ok(()),
         }
@@ -391,13 +427,21 @@ impl Group {
         ticket: u64,
     ) -> Checked {
         let request = message.request();
-        let (mut reply, unread) = dialect::reply(&(&*request).into(), record.field(0));
+        let (mut reply, unread) =
+            self.dialect.reply(&message.own_name, &(&*request).into(), record.field(0));
         if matches!(message.unread, Unread::Opaque(_)) {
             self.checkers.opaque_request_ends(at.server);
         }
         if let Unread::Unreadable(why) = &unread {
             self.checkers.unreadable(&message.method, "reply to", why);
         }
+        let is_heartbeat =
+            matches!(&*request, Request::Append(append) if append.entries.is_empty());
+        let followed = self.servers[at.server].followed;
+        let is_of_leader = match &*request {
+            Request::Vote(vote) => followed == Some((vote.term, vote.candidate_id)),
+            _ => false,
+        };
         let refuses = matches!(&reply, Reply::Append(it) if !it.success);
         // Some courses let the service install a snapshot after the handler has answered.
         if matches!(*request, Request::Install(_)) || refuses && self.refuses_freely {
@@ -412,6 +456,15 @@ impl Group {
                     && at.number == 1 =>
             {
                 self.refuses_freely = true;
+                Ok(())
+            }
+            Err(violation) if is_heartbeat && violation.property == Property::LogMatching => {
+                self.departure.get_or_insert_with(|| self.checkers.failure(&violation));
+                Ok(())
+            }
+            // Many note the leader as their vote, and then grant its late request.
+            Err(violation) if violation.property == Property::OneVoteATerm && is_of_leader => {
+                self.votes_for_leaders = true;
                 Ok(())
             }
             verdict => Ok(verdict?),
@@ -434,7 +487,7 @@ impl Group {
             return Err(End::Lost(UNSEEN));
         }
         let asked = PendingRequest::from(&*message.request());
-        let (reply, unread) = dialect::reply(&asked, record.field(0));
+        let (reply, unread) = self.dialect.reply(&message.own_name, &asked, record.field(0));
         self.checkers.unread_comes(from, to.server, &message.method, &unread);
         self.checkers.returned(to, from, &asked, &reply);
         Ok(())
@@ -458,6 +511,10 @@ impl Group {
         }
         let shown = raft_checkers::Command { hash: command.hash, shown: &command };
         let verdict = match self.applied.record(life.server, index, &command) {
+            Ok(_) if self.dialect.renumbers => {
+                self.renumbered_applies += 1;
+                Ok(())
+            }
             Ok(_) => self.checkers.applied(life, index, shown),
             Err(violation) => {
                 self.checkers.applied_wrongly(life.server, index);

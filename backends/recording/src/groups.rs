@@ -4,6 +4,7 @@
 //! A test may make several such clusters in turn, and the storage tells a new one from a restart.
 
 use std::collections::HashMap;
+use std::rc::Rc;
 
 use protocol::cluster::Incarnation;
 use protocol::{Failure, Watched};
@@ -11,6 +12,7 @@ use raft_checkers::Property;
 
 use crate::Findings;
 use crate::budget::{Budget, Charge, SPENT};
+use crate::dialect::Dialect;
 use crate::group::Group;
 use crate::participants::{NodeId, Participants, parameters};
 use crate::record::{Class, Hook, Kind, MANY, Object, Record};
@@ -33,6 +35,7 @@ pub(crate) struct Raft {
 
 #[derive(Default)]
 pub(crate) struct Groups {
+    pub(crate) dialect: Rc<Dialect>,
     pub(crate) all: Vec<Group>,
     /// The Rafts, by the numbers of their constructors' calls.
     pub(crate) rafts: HashMap<u64, Raft>,
@@ -50,7 +53,6 @@ pub(crate) struct Groups {
 impl Groups {
     /// Takes in a record, and returns the run's first violation if this is it.
     pub(crate) fn take(&mut self, record: &Record<'_>, who: &Participants) -> Option<&Failure> {
-        let raft_of = |object| who.of(object).and_then(|it| it.raft);
         let of_node = |node: Option<NodeId>| self.of_nodes.get(&node?).copied();
         let number = match record.kind {
             Kind::Begin(Hook::Constructor) if record.class == Class::Raft => {
@@ -61,17 +63,10 @@ impl Groups {
                 self.all.iter_mut().for_each(Group::hide_applies);
                 None
             }
-            Kind::Begin(Hook::Call) | Kind::End(Hook::Call) | Kind::Receive => {
-                raft_of(record.caller)
-            }
             Kind::Begin(Hook::Save) => of_node(who.node(record.caller)),
             Kind::Begin(Hook::Copy) => self.of_storages.get(&record.object).copied(),
             Kind::Exit => of_node(who.process(record.object.address as u32)),
-            // What a Raft asks of itself may find it halfway through a change.
-            Kind::Begin(Hook::Method | Hook::Handler) | Kind::End(Hook::Method | Hook::Handler) => {
-                raft_of(record.object).filter(|raft| raft_of(record.caller) != Some(*raft))
-            }
-            _ => None,
+            _ => who.acting_raft(record),
         };
         let raft = self.rafts.get(&number?)?;
         let group = &mut self.all[raft.group];
@@ -115,7 +110,7 @@ impl Groups {
         let group = group.unwrap_or_else(|| {
             let id = told.group.iter().map(|id| format!(" {id}"));
             let name = id.fold(told.service.clone(), |a, b| a + &b);
-            self.all.push(Group::new(name, peers.len(), &self.budget));
+            self.all.push(Group::new(name, peers.len(), &self.dialect, &self.budget));
             self.latest.insert(key, self.all.len() - 1);
             self.all.len() - 1
         });
@@ -141,6 +136,11 @@ impl Groups {
             let broken = (!is_whole).then(|| "the run's recording breaks off".to_owned());
             let cut = self.is_cut.then(|| SPENT.to_owned());
             all.not_observed = all.not_observed.take().or(seen.hidden).or(broken).or(cut);
+        }
+        for unchecked in
+            watched.iter_mut().filter(|all| all.checks == 0 && self.violation.is_some())
+        {
+            unchecked.not_observed.get_or_insert_with(|| raft_trace::AFTER_A_VIOLATION.into());
         }
         let violated =
             self.violation.as_ref().and_then(Failure::violated).and_then(Property::named);

@@ -66,6 +66,21 @@ impl Participants {
         self.of(object).map(|it| it.node).or_else(|| self.process(object.process))
     }
 
+    /// The Raft that sends, applies or answers in `record`, as in [`Participant::raft`].
+    pub(crate) fn acting_raft(&self, record: &Record<'_>) -> Option<u64> {
+        let raft_of = |object| self.of(object)?.raft;
+        match record.kind {
+            Kind::Begin(Hook::Call) | Kind::End(Hook::Call) | Kind::Receive => {
+                raft_of(record.caller)
+            }
+            // What a Raft asks of itself may find it halfway through a change.
+            Kind::Begin(Hook::Method | Hook::Handler) | Kind::End(Hook::Method | Hook::Handler) => {
+                raft_of(record.object).filter(|raft| raft_of(record.caller) != Some(*raft))
+            }
+            _ => None,
+        }
+    }
+
     pub(crate) fn process(&self, id: u32) -> Option<NodeId> {
         self.processes.get(&id).copied()
     }

@@ -145,6 +145,24 @@ impl<'a> Record<'a> {
     }
 }
 
+/// A record that outlives its reader.
+pub(crate) struct OwnedRecord {
+    head: Record<'static>,
+    fields: Box<[u8]>,
+}
+
+impl From<&Record<'_>> for OwnedRecord {
+    fn from(record: &Record<'_>) -> Self {
+        Self { head: Record { fields: &[], ..*record }, fields: record.fields.into() }
+    }
+}
+
+impl OwnedRecord {
+    pub(crate) fn get(&self) -> Record<'_> {
+        Record { fields: &self.fields, ..self.head }
+    }
+}
+
 /// Reads one record after the other.
 pub(crate) struct Records<'a> {
     from: &'a mut dyn BufRead,

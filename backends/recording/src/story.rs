@@ -2,13 +2,15 @@
 //! taken part and what became of each call.
 
 use std::collections::HashMap;
+use std::rc::Rc;
 
 use protocol::Failure;
 use serde_json::Value;
 
+use crate::dialect::Dialect;
 use crate::participants::{NodeId, Participants};
 use crate::record::{Class, Hook, Kind, Object, Record};
-use crate::values::{self, Applied, Command, Pointer, bare, read, request_hash, shown, stops};
+use crate::values::{Applied, Command, Pointer, bare, read, request_hash, shown, stops};
 
 /// Bytes of memory that the events may take, about. No reader shows as many.
 const ROOM: usize = 256 << 20;
@@ -40,6 +42,8 @@ pub(crate) enum What {
         command: Command,
     },
     Applies(u64, Command),
+    /// A server says that it leads this term.
+    Leads(u64),
     /// A client's method begins, or the one that began at this event ends; each in words.
     Invokes(String),
     Completes(usize, String),
@@ -74,6 +78,7 @@ enum Pending {
     Call(usize),
     Handler(usize),
     Start(Command),
+    GetState,
     Operation(usize),
     /// One that makes the end of this name.
     MakeEnd(String),
@@ -81,6 +86,7 @@ enum Pending {
 
 #[derive(Debug, Default)]
 pub(crate) struct Story {
+    pub(crate) dialect: Rc<Dialect>,
     pub(crate) events: Vec<Event>,
     pub(crate) calls: Vec<Call>,
     /// The names of the network's ends, and those of the servers that they lead to.
@@ -168,8 +174,12 @@ impl Story {
         let name = record.name();
         match (record.class, name) {
             (_, name) if stops(name) => Some(What::Crashes),
-            (Class::Raft, "Start") => {
-                let command = Command::of(&read(record.field(1))?);
+            (Class::Raft, "GetState") => {
+                self.pending.insert(record.number, Pending::GetState);
+                None
+            }
+            (Class::Raft, name) if name == self.dialect.start.method => {
+                let command = Command::read(record.field(1))?;
                 self.pending.insert(record.number, Pending::Start(command));
                 None
             }
@@ -210,8 +220,12 @@ impl Story {
             }
             Pending::Handler(begun) => What::Answers(begun, record.field(0).into()),
             Pending::Start(command) => {
-                let (index, term) = values::accepted(record.fields())?;
-                What::Accepts { index, term, command }
+                let place = self.dialect.accepted(record)?;
+                What::Accepts { index: place.index, term: place.term, command }
+            }
+            Pending::GetState => {
+                let (term, leads) = self.dialect.state(record)?;
+                leads.then_some(What::Leads(term))?
             }
             Pending::Operation(begun) => What::Completes(begun, listed(record.fields())),
             Pending::MakeEnd(name) => {

@@ -74,6 +74,8 @@ impl Tape {
     }
 }
 
+mod dialects;
+
 #[test]
 fn groups_have_checkers_and_lanes_of_their_own() {
     let mut tape = Tape::default();
@@ -141,7 +143,9 @@ fn what_cannot_be_read_is_not_observed() {
     let Findings { violation, watched } = tape.findings();
     assert_eq!(violation, None);
     let votes = watched.iter().find(|it| it.property == "one vote a term").expect("watched");
-    assert!(votes.not_observed.as_ref().is_some_and(|why| why.contains("no field `term`")));
+    assert!(
+        votes.not_observed.as_ref().is_some_and(|why| why.contains("no field that behaves like"))
+    );
     assert!(!votes.avoidable, "it must not cost points");
 }
 

@@ -9,7 +9,6 @@ use protocol::trace::{self, Accepted, Lane, Line, NetworkMode, ServerName, Step,
 use raft_checkers::Request;
 
 use crate::calls::Deliveries;
-use crate::dialect::{self, usual_name};
 use crate::groups::{Groups, Raft};
 use crate::lanes::Lanes;
 use crate::links::Links;
@@ -41,6 +40,7 @@ pub(crate) fn write(
         started: HashSet::new(),
         fates: HashMap::new(),
         operations: HashMap::new(),
+        leaders: HashSet::new(),
         is_changed: false,
         ns: 0,
         lines: Vec::new(),
@@ -70,6 +70,8 @@ struct Writer<'a> {
     fates: HashMap<usize, TraceEvent>,
     /// The number of each operation, by the event at which it began.
     operations: HashMap<usize, usize>,
+    /// The lanes that the trace has shown as leading, each with its term.
+    leaders: HashSet<(usize, u64)>,
     /// Whether links have changed that the trace has not told.
     is_changed: bool,
     ns: u64,
@@ -176,7 +178,9 @@ impl<'a> Writer<'a> {
             What::Answers(begun, reply) => {
                 self.answers(lane, *self.deliveries.calls.get(begun)?, reply);
             }
+            What::Leads(term) => self.leads(lane, *term),
             &What::Accepts { index, term, ref command } => {
+                self.leads(lane, term);
                 self.line(TraceEvent::Accept, lane, 0, Accepted { index, term, command });
             }
             What::Applies(index, command) => {
@@ -200,6 +204,12 @@ impl<'a> Writer<'a> {
         Some(())
     }
 
+    fn leads(&mut self, lane: usize, term: u64) {
+        if self.leaders.insert((lane, term)) {
+            self.line(TraceEvent::Leader, lane, term as usize, "");
+        }
+    }
+
     /// Tells what has changed about the links, unless the tester is still at it.
     fn tell_links(&mut self, place: usize) {
         let soon =
@@ -215,9 +225,8 @@ impl<'a> Writer<'a> {
     /// The request of `call`, if a Raft has made it and the checkers can read it.
     fn of_raft(&self, call: &'a Call) -> Option<Request<'a>> {
         let raft = self.groups.rafts.get(&call.raft?)?;
-        let offset = self.groups.all[raft.group].offset.unwrap_or(0);
         let (request, _) =
-            dialect::request(usual_name(&call.method), &call.arguments, raft.life.server, offset);
+            self.story.dialect.request(&call.method, &call.arguments, raft.life.server);
         (!matches!(request, Request::Other(_) | Request::PreVote)).then_some(request)
     }
 
@@ -238,7 +247,15 @@ impl<'a> Writer<'a> {
         };
         let message = match self.of_raft(call) {
             Some(request) => (&request).into(),
-            None => raft_trace::Message::Other { method: call.words() },
+            None => {
+                let dialect = call.raft.map(|_| &self.story.dialect);
+                if let Some(term) =
+                    dialect.and_then(|dialect| dialect.leaders_term(&call.method, &call.arguments))
+                {
+                    self.leads(lane, term);
+                }
+                raft_trace::Message::Other { method: call.words() }
+            }
         };
         self.line(TraceEvent::Request, lane, number, raft_trace::Request { to, message });
         let gets_through = self.is_open(call) && self.links.runs(to);
@@ -254,7 +271,9 @@ impl<'a> Writer<'a> {
 
     fn answers(&mut self, lane: usize, number: usize, json: &[u8]) {
         let call = &self.story.calls[number];
-        let read = |request: Request<'_>| dialect::reply(&(&request).into(), json).0;
+        let read = |request: Request<'_>| {
+            self.story.dialect.reply(&call.method, &(&request).into(), json).0
+        };
         let known = self.of_raft(call).map(|request| raft_trace::Reply::from(&read(request)));
         let known = known.filter(|reply| *reply != raft_trace::Reply::Other);
         let reply = known.unwrap_or_else(|| raft_trace::Reply::Text(shown(json)));

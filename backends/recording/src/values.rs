@@ -7,8 +7,6 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-use crate::dialect::Scalar;
-
 pub(crate) fn read<T: DeserializeOwned>(json: &[u8]) -> Option<T> {
     serde_json::from_slice(json).ok()
 }
@@ -62,12 +60,17 @@ pub(crate) struct Command {
 }
 
 impl Command {
-    pub(crate) fn of(value: &Value) -> Self {
+    fn of(value: &Value) -> Self {
         let shown = match value {
             Value::String(text) if text.starts_with('{') => text.clone(),
             other => other.to_string(),
         };
-        Self { hash: Scalar::deserialize(value).map_or(0, |it| it.hash), shown: shown.into() }
+        let hash = raft_checkers::Value::deserialize(value).ok().and_then(|value| value.hash());
+        Self { hash: hash.unwrap_or(0), shown: shown.into() }
+    }
+
+    pub(crate) fn read(json: &[u8]) -> Option<Self> {
+        read(json).as_ref().map(Self::of)
     }
 }
 
@@ -105,12 +108,6 @@ impl Applied {
             _ => Self::Other,
         }
     }
-}
-
-/// The index and the term that `Start` has returned, if its server leads.
-pub(crate) fn accepted<'a>(mut results: impl Iterator<Item = &'a [u8]>) -> Option<(u64, u64)> {
-    let (index, term) = (read(results.next()?)?, read(results.next()?)?);
-    (results.next()? == b"true" && index > 0 && term > 0).then_some((index, term))
 }
 
 /// Whether a method of this name ends the life of its server.

@@ -44,8 +44,11 @@ pub struct Logs {
 
 impl Logs {
     /// How they change in a run from `start_us` on, which is when the event `first` happens; none
-    /// when there are too many entries.
+    /// when there are too many entries, or when they travel unread.
     pub(super) fn of(trace: &Trace, first: usize, start_us: u64) -> Option<Self> {
+        if entries_travel_unread(trace) {
+            return None;
+        }
         let mut reader = Reader {
             room: ROOM,
             groups: (0..trace.servers).map(|it| trace.group(it)).collect(),
@@ -104,6 +107,26 @@ impl Logs {
         let is_whole = is_even && added == self.terms.len();
         (!is_whole).then(|| "the columns of its logs do not fit together".to_owned())
     }
+}
+
+/// Whether servers apply entries that no message was read to carry, beside messages that were not
+/// read.
+fn entries_travel_unread(trace: &Trace) -> bool {
+    let (mut applied, mut carried, mut has_unread) = (0, 0, false);
+    for event in &trace.events {
+        match &event.what {
+            EventKind::Applied { index, .. } => applied = applied.max(*index),
+            EventKind::Request(Request { message, .. }) => match message {
+                Message::Append { last, .. } | Message::Snapshot { last, .. } => {
+                    carried = carried.max(last.index);
+                }
+                Message::Other { .. } => has_unread = true,
+                Message::Vote { .. } => {}
+            },
+            _ => {}
+        }
+    }
+    has_unread && applied > carried
 }
 
 /// The log of one server.

@@ -8,6 +8,7 @@ use std::fmt::Write;
 
 use needs::needs;
 use serde::Deserialize;
+use serde_json::Value;
 
 use super::{TESTS_FAILED, dir, reported};
 use crate::{TestDir, files, fixture, read};
@@ -45,6 +46,19 @@ impl Bug {
         format!("go/{}", self.name.replace('-', "_"))
     }
 
+    /// That test in a `report`.
+    fn test_in<'a>(&self, report: &'a Value) -> &'a Value {
+        let tests = report["suites"][0]["tests"].as_array().expect("tests");
+        tests.iter().find(|test| test["id"] == self.planted_test()).expect(&self.name)
+    }
+
+    /// Whether that test has violated the bug's property, if it has one.
+    fn is_named_in(&self, report: &Value) -> bool {
+        let properties = self.test_in(report)["properties"].as_array().expect("properties");
+        let mut violated = properties.iter().filter(|of| of["violated"] != 0);
+        self.property.as_deref().is_none_or(|name| violated.any(|of| of["property"] == name))
+    }
+
     /// The Go function of that test.
     fn function(&self) -> String {
         let (suite, test) = self.tests[0].split_once('/').expect("an id");
@@ -55,6 +69,8 @@ impl Bug {
         format!("func Test_{function}(t *testing.T) {{ bug = {name:?}; Test{words}{suite}(t) }}")
     }
 }
+
+const ALL_BUGS: &str = "--suite go --count 2 --seed 1";
 
 const PICK: &str = "package raft
 
@@ -115,15 +131,31 @@ fn replace_each_once(text: &str, pieces: &BTreeMap<String, String>) -> String {
 fn the_checkers_name_the_property_that_each_bug_violates() {
     let dir = dir();
     let bugs = plant_all(&dir);
-    let report = reported(&dir, "--suite go --count 2 --seed 1", TESTS_FAILED);
-    let tests = report["suites"][0]["tests"].as_array().expect("tests");
+    let report = reported(&dir, ALL_BUGS, TESTS_FAILED);
     for bug in bugs {
-        let test = tests.iter().find(|test| test["id"] == bug.planted_test()).expect(&bug.name);
+        let test = bug.test_in(&report);
         assert_eq!(test["verdict"], if bug.warns { "pass" } else { "fail" }, "{test:#}");
-        let properties = test["properties"].as_array().expect("properties");
-        let violated = properties.iter().filter(|it| it["violated"] != 0);
-        let violated: Vec<_> = violated.map(|it| it["property"].as_str()).collect();
-        let is_named = violated.contains(&bug.property.as_deref());
-        assert!(is_named || bug.property.is_none(), "{}: {violated:?}", bug.name);
+        assert!(bug.is_named_in(&report), "{test:#}");
     }
+}
+
+/// A bug can spoil the facts by which a field would be read. That field is then left unread.
+#[needs(go)]
+#[test]
+fn they_name_most_whatever_the_fields_are_called() {
+    let dir = dir();
+    let bugs = plant_all(&dir);
+    let names = ["LeaderCommit", "PrevLogIndex", "PrevLogTerm", "LastLogIndex", "VoteGranted"];
+    for file in files(&dir.path("lab/raft")) {
+        let file = format!("lab/raft/{file}");
+        let renames = names.iter().zip(["Alpha", "Beta", "Gamma", "Delta", "Epsilon"]);
+        let text = renames.fold(read(&dir.path(&file)), |text, (old, new)| text.replace(old, new));
+        dir.write(&file, &text);
+    }
+    let correct = reported(&dir, "--test 4b/fail-agree --count 2 --seed 1", 0).to_string();
+    assert!(!correct.contains("behaves like") && !correct.contains("safety violated"), "{correct}");
+    let report = reported(&dir, ALL_BUGS, TESTS_FAILED);
+    let unnamed = bugs.iter().filter(|bug| !bug.is_named_in(&report));
+    let unnamed: Vec<_> = unnamed.map(|bug| &bug.name).collect();
+    assert!(3 * unnamed.len() <= bugs.len(), "{unnamed:?}");
 }

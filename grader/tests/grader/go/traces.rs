@@ -101,3 +101,19 @@ fn without_a_trace_one_line_says_so_and_a_course_can_name_its_calls() {
     has(&replayed(&dir, words, 0).0, &["Call {", "Done:true"]);
     assert!(fs::metadata(dir.path("run.html")).is_ok());
 }
+
+#[needs(go)]
+#[test]
+fn what_was_not_read_is_said_in_one_line_and_costs_no_points() {
+    let dir = dir();
+    change(&dir, "log.go", &[["Command any", "Command [1]any"]]);
+    let wrapped = ["Entry{rf.term, command}", "Entry{rf.term, [1]any{command}}"];
+    change(&dir, "raft.go", &[wrapped, ["entry(index).Command", "entry(index).Command[0]"]]);
+    dir.write("grader.toml", "[points]\nunobserved = 'withhold'");
+    let words = "run --test 4b/fail-agree --count 1 --seed 1 --json report.json";
+    let ended = grader(&dir, words).assert().success();
+    let told = String::from_utf8_lossy(&ended.get_output().stdout).into_owned();
+    let told = told.split_whitespace().collect::<Vec<_>>().join(" ");
+    has(&told, &["not checked in 1 test", "entries without a `term` and a `command`"]);
+    assert!(!told.contains("contract") && !read(&dir.path("report.json")).contains("avoidable"));
+}

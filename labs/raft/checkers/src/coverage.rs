@@ -29,6 +29,8 @@ pub(crate) struct Coverage {
     hidden_votes: Option<String>,
     /// Why entries are out of sight, with the remedy.
     hidden_entries: Option<String>,
+    /// Whether no contract binds the servers. A reason then has no remedy.
+    pub(crate) is_unbound: bool,
 }
 
 impl Coverage {
@@ -52,9 +54,9 @@ impl Coverage {
     pub(crate) fn unreadable(&mut self, method: &str, part: &str, why: &str) {
         let hidden =
             if method == REQUEST_VOTE { &mut self.hidden_votes } else { &mut self.hidden_entries };
-        hidden.get_or_insert_with(|| {
-            format!("a {part} {method} {why}; give it the contract's fields, beside your own")
-        });
+        let remedy =
+            if self.is_unbound { "" } else { "; give it the contract's fields, beside your own" };
+        hidden.get_or_insert_with(|| format!("a {part} {method} {why}{remedy}"));
     }
 
     pub(crate) fn votes_may_be_hidden(&mut self) {
@@ -75,11 +77,11 @@ impl Coverage {
         };
         let named: Vec<_> = self.opaque.iter().take(NAMED_METHODS).map(|it| name(it)).collect();
         let others = if self.opaque.len() > NAMED_METHODS { " and others" } else { "" };
-        format!(
-            "{what} may travel in {}{others}, which the checkers cannot read; send them in a plain \
-             {method}",
+        let reason = format!(
+            "{what} may travel in {}{others}, which the checkers cannot read",
             named.join(", ")
-        )
+        );
+        if self.is_unbound { reason } else { format!("{reason}; send them in a plain {method}") }
     }
 
     pub(crate) fn sees_votes(&self) -> bool {

@@ -1,6 +1,7 @@
 //! Reads the messages between servers. One rule holds for every language and every type:
 //!
-//! - The contract's fields are found by name, in any order and among any others.
+//! - The contract's fields are found by name, in any order and among any others. Where no contract
+//!   binds a Raft, a [`Reading`] says which fields they are.
 //! - Extra numbers may pass on whatever their sender knows, but change no known field's meaning.
 //! - Everything else is *opaque*: other methods, extra lists, and requests that an extra flag marks
 //!   as another kind. An opaque message may carry votes and entries.
@@ -8,12 +9,13 @@
 //!
 //! Messages in the contract's own types are decoded directly; all others come as JSON.
 
+use std::collections::BTreeMap;
+
 use raft_trace::Chunk;
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
-use serde_json::Value;
 use xxhash_rust::xxh3::xxh3_64;
 
+use crate::fields::{Field, Fields, List, Part, Value, normal};
 use crate::traffic::{
     APPEND_ENTRIES, Append, AppendEntriesReply, EntrySeen, INSTALL_SNAPSHOT, Install, PRE_VOTE,
     PendingRequest, Position, REQUEST_VOTE, Reply, Request, RequestVoteArgs, RequestVoteReply,
@@ -42,29 +44,63 @@ pub enum Unread {
     Unreadable(String),
 }
 
+/// How the requests or the replies of a method are read where no contract binds them.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Reading {
+    /// The [path](crate::Field::path) of each part; none if no field plays it. A part that is not
+    /// listed is found by its names in the contract.
+    pub paths: BTreeMap<Part, Option<String>>,
+    /// What is added to the index of an entry: 1 where the first entry has index 0.
+    pub offset: i128,
+    /// What is added to the commit index.
+    pub commit_offset: i128,
+    /// The value by which a reply grants or accepts; none for `true`.
+    pub yes: Option<Value<'static>>,
+    /// The field that tells a vote from a pre-vote, with its value in a vote.
+    pub real_vote: Option<(String, Value<'static>)>,
+}
+
 impl<'a> Request<'a> {
     /// Reads a request of `method`, and returns what is left unread of it, too.
     pub fn read(method: &'a str, message: Encoded<'_>) -> (Self, Unread) {
+        Self::read_by(method, Source { message, reading: None, sender: None })
+    }
+
+    /// Reads a request of `sender` by a `reading`. Its `method` has the contract's name.
+    pub fn read_as(
+        method: &'a str,
+        json: &[u8],
+        reading: &Reading,
+        sender: ServerId,
+    ) -> (Self, Unread) {
+        let message = Encoded { bytes: json, json: Some(json) };
+        Self::read_by(method, Source { message, reading: Some(reading), sender: Some(sender) })
+    }
+
+    fn read_by(method: &'a str, source: Source<'_>) -> (Self, Unread) {
+        let message = source.message;
         let known = match method {
-            REQUEST_VOTE => read(message, Fields::ballot).map(|(args, of)| (Self::Vote(args), of)),
-            APPEND_ENTRIES => read(message, Fields::append)
+            REQUEST_VOTE => source.read(Reader::ballot).map(|(args, extras)| {
+                (if extras.is_pre_vote { Self::PreVote } else { Self::Vote(args) }, extras)
+            }),
+            APPEND_ENTRIES => source
+                .read(Reader::append)
                 .map(|(append, extras)| (Self::Append(append.into()), extras)),
-            INSTALL_SNAPSHOT => read(message, Fields::snapshot).map(|(args, extras)| {
+            INSTALL_SNAPSHOT => source.read(Reader::snapshot).map(|(args, extras)| {
                 let InstallSnapshotArgs { term, leader_id: leader, chunk, .. } = args;
-                let is_whole = chunk.is_none() && extras.is_empty();
+                let is_whole = chunk.is_none() && !extras.has_any;
                 let last =
                     Position { index: args.last_included_index, term: args.last_included_term };
                 (Self::Install(Install { term, leader, last, chunk, is_whole }), extras)
             }),
             // Whatever it holds, it changes nothing that the checkers follow.
-            PRE_VOTE => return (Self::PreVote, opaque_unless(message, Fields::ballot)),
+            PRE_VOTE => return (Self::PreVote, source.opaque_unless(Reader::ballot)),
             _ => return (Self::Other(method), opaque(message)),
         };
         match known {
-            Ok((_, extras)) if extras.iter().any(marks_another_kind) => {
-                (Self::Other(method), opaque(message))
-            }
-            Ok((request, extras)) => (request, unread(message, &extras)),
+            Ok((_, extras)) if extras.mark_another_kind => (Self::Other(method), opaque(message)),
+            Ok((request, extras)) => (request, extras.unread(message)),
             Err(why) => (Self::Other(method), Unread::Unreadable(why)),
         }
     }
@@ -74,51 +110,39 @@ impl Reply {
     /// Reads the `answer` to `request`, which is none where the call has failed.
     pub fn read(request: &PendingRequest, answer: Option<Encoded<'_>>) -> (Self, Unread) {
         let Some(message) = answer else { return (Self::Error, Unread::Nothing) };
+        Self::read_by(request, Source { message, reading: None, sender: None })
+    }
+
+    /// Reads the answer to `request` by a `reading`.
+    pub fn read_as(request: &PendingRequest, json: &[u8], reading: &Reading) -> (Self, Unread) {
+        let message = Encoded { bytes: json, json: Some(json) };
+        Self::read_by(request, Source { message, reading: Some(reading), sender: None })
+    }
+
+    fn read_by(request: &PendingRequest, source: Source<'_>) -> (Self, Unread) {
         let known = match *request {
             PendingRequest::Vote(_) => {
-                read(message, Fields::vote).map(|(vote, of)| (Self::Vote(vote), of))
+                source.read(Reader::vote).map(|(vote, extras)| (Self::Vote(vote), extras))
             }
-            PendingRequest::Append(..) => read(message, Fields::acknowledgement)
+            PendingRequest::Append(..) => source
+                .read(Reader::acknowledgement)
                 .map(|(reply, extras)| (Self::Append(reply), extras)),
             PendingRequest::Install(asked, _) => {
-                read(message, Fields::installed).map(|(reply, extras)| {
+                source.read(Reader::installed).map(|(reply, extras)| {
                     // Figure 13 has no `success`, but a reply of the submission's own may.
-                    let success = reply.term <= asked && !extras.contains(&Value::Bool(false));
+                    let success = reply.term <= asked && !extras.has_false;
                     let reply = AppendEntriesReply { term: reply.term, success, next_index: 0 };
                     (Self::Append(reply), extras)
                 })
             }
-            PendingRequest::PreVote => {
-                return (Self::PreVote, opaque_unless(message, Fields::vote));
-            }
-            PendingRequest::Other(_) => return (Self::Other, opaque(message)),
+            PendingRequest::PreVote => return (Self::PreVote, source.opaque_unless(Reader::vote)),
+            PendingRequest::Other(_) => return (Self::Other, opaque(source.message)),
         };
         match known {
-            Ok((reply, extras)) => (reply, unread(message, &extras)),
+            Ok((reply, extras)) => (reply, extras.unread(source.message)),
             Err(why) => (Self::Other, Unread::Unreadable(why)),
         }
     }
-}
-
-/// A message and the values of its extra fields, or why it cannot be read.
-type Read<T> = Result<(T, Vec<Value>), String>;
-
-/// Takes the known fields of a message.
-type ByName<T> = fn(&mut Fields) -> Result<T, String>;
-
-fn read<'a, T: Deserialize<'a>>(message: Encoded<'a>, by_name: ByName<T>) -> Read<T> {
-    let no_fields = || "has no named fields".to_owned();
-    let Some(json) = message.json else {
-        // Bytes that are left over mean that another type was sent.
-        let Ok((known, [])) = postcard::take_from_bytes(message.bytes) else {
-            return Err(no_fields());
-        };
-        return Ok((known, Vec::new()));
-    };
-    let value = serde_json::from_slice(json).map_err(|_| no_fields())?;
-    let mut fields = Fields::of(value);
-    let known = by_name(&mut fields)?;
-    Ok((known, fields.0.into_iter().map(|(_, value)| value).collect()))
 }
 
 /// Leaves all of `message` unread.
@@ -126,168 +150,236 @@ pub fn opaque(message: Encoded<'_>) -> Unread {
     Unread::Opaque(xxh3_64(message.bytes))
 }
 
-fn opaque_unless<'a, T: Deserialize<'a>>(message: Encoded<'a>, by_name: ByName<T>) -> Unread {
-    read(message, by_name).map_or_else(|_| opaque(message), |(_, extras)| unread(message, &extras))
+/// A message, with what is known about it from elsewhere.
+#[derive(Clone, Copy)]
+struct Source<'a> {
+    message: Encoded<'a>,
+    /// None where the contract binds it.
+    reading: Option<&'a Reading>,
+    /// None where the message must name its sender.
+    sender: Option<ServerId>,
 }
 
-fn unread(message: Encoded<'_>, extras: &[Value]) -> Unread {
-    match extras {
-        [] => Unread::Nothing,
-        extras if extras.iter().any(has_list) => opaque(message),
-        _ => Unread::Fields,
-    }
-}
+/// Takes the known fields of a message, or says why it cannot.
+type Parts<'a, T> = fn(&mut Reader<'a>) -> Result<T, String>;
 
-fn has_list(value: &Value) -> bool {
-    match value {
-        Value::Array(items) => !items.is_empty(),
-        Value::Object(fields) => fields.values().any(has_list),
-        _ => false,
-    }
-}
-
-/// Whether an extra field reads like `pre_vote: true`, `heartbeat: true` or `kind: "PreVote"`.
-fn marks_another_kind(value: &Value) -> bool {
-    match value {
-        Value::Bool(is_set) => *is_set,
-        Value::String(text) => {
-            ["pre", "heartbeat"].iter().any(|kind| normal(text).starts_with(kind))
-        }
-        _ => false,
-    }
-}
-
-/// A name without case and underscores: `prevLogIndex` and `prev_log_index` are the same field.
-fn normal(name: &str) -> String {
-    name.chars().filter(|c| *c != '_').map(|c| c.to_ascii_lowercase()).collect()
-}
-
-/// The fields of a message that are not read yet, by their [normal] names.
-struct Fields(Vec<(String, Value)>);
-
-impl Fields {
-    /// The fields of `value`, followed by those of the structs in it: a type may wrap the
-    /// contract's.
-    fn of(value: Value) -> Self {
-        let members: Vec<(String, Value)> = match value {
-            Value::Object(fields) => fields.into_iter().collect(),
-            Value::Array(items) => items.into_iter().map(|item| (String::new(), item)).collect(),
-            _ => Vec::new(),
+impl<'a> Source<'a> {
+    fn read<T: Deserialize<'a>>(self, parts: Parts<'a, T>) -> Result<(T, Extras), String> {
+        let no_fields = || "has no named fields".to_owned();
+        let Some(json) = self.message.json else {
+            // Bytes that are left over mean that another type was sent.
+            let Ok((known, [])) = postcard::take_from_bytes(self.message.bytes) else {
+                return Err(no_fields());
+            };
+            return Ok((known, Extras::default()));
         };
-        let (mut own, mut inner) = (Vec::new(), Vec::new());
-        for (name, value) in members {
-            match value {
-                Value::Object(fields) => {
-                    // The name may be that of an enum's variant, and so mark a kind.
-                    own.push((String::new(), Value::String(name)));
-                    inner.push(fields);
-                }
-                value => own.push((normal(&name), value)),
+        let fields = Fields::parse(json).ok_or_else(no_fields)?;
+        let mut reader = Reader { taken: vec![false; fields.0.len()], fields, source: self };
+        let known = parts(&mut reader)?;
+        Ok((known, reader.extras()))
+    }
+
+    fn opaque_unless<T: Deserialize<'a>>(self, parts: Parts<'a, T>) -> Unread {
+        let read = self.read(parts);
+        read.map_or_else(|_| opaque(self.message), |(_, extras)| extras.unread(self.message))
+    }
+}
+
+/// What the fields are like that play no part.
+#[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
+struct Extras {
+    has_any: bool,
+    has_list: bool,
+    has_false: bool,
+    /// Whether one reads like `pre_vote: true`, `heartbeat: true` or `kind: "PreVote"`.
+    mark_another_kind: bool,
+    /// Whether [`Reading::real_vote`] says so.
+    is_pre_vote: bool,
+}
+
+impl Extras {
+    fn unread(&self, message: Encoded<'_>) -> Unread {
+        match self {
+            Self { has_list: true, .. } => opaque(message),
+            Self { has_any: true, .. } => Unread::Fields,
+            _ => Unread::Nothing,
+        }
+    }
+}
+
+fn names_another_kind(name: &str) -> bool {
+    let is_pre =
+        name.starts_with("pre") && !name.starts_with("prev") && !name.starts_with("prelog");
+    is_pre || name.starts_with("prevote") || name.starts_with("heartbeat")
+}
+
+/// Takes the fields of a message one by one.
+struct Reader<'a> {
+    source: Source<'a>,
+    fields: Fields<'a>,
+    taken: Vec<bool>,
+}
+
+impl<'a> Reader<'a> {
+    fn extras(&self) -> Extras {
+        let mut extras = Extras::default();
+        let real_vote = self.source.reading.and_then(|reading| reading.real_vote.as_ref());
+        let left = self.fields.0.iter().zip(&self.taken).filter(|(_, taken)| !**taken);
+        for (Field { path, value }, _) in left {
+            if let Some((_, real)) = real_vote.filter(|(marker, _)| marker == path) {
+                extras.is_pre_vote = value != real;
+                continue;
             }
+            extras.has_any = true;
+            extras.has_false |= *value == Value::Flag(false);
+            extras.has_list |= matches!(value, Value::List(list) if list.length > 0);
+            extras.mark_another_kind |= match value {
+                Value::Flag(is_set) => *is_set,
+                Value::Text(text) => names_another_kind(&normal(text)),
+                // The name of a struct may be that of an enum's variant.
+                Value::Other => path.split('.').any(names_another_kind),
+                _ => false,
+            };
         }
-        // The contract's struct goes first, since a hint may have a `term` of its own.
-        let is_main = |fields: &serde_json::Map<String, Value>| {
-            ["success", "vote_granted", "leader_id", "candidate_id"]
-                .iter()
-                .any(|name| fields.contains_key(*name))
+        extras
+    }
+
+    /// What the reading says of `part`, if it lists it.
+    fn listed(&self, part: Part) -> Option<&'a Option<String>> {
+        self.source.reading?.paths.get(&part)
+    }
+
+    fn value(&mut self, part: Part) -> Result<&Value<'a>, String> {
+        let place = match self.listed(part) {
+            Some(path) => self.fields.0.iter().position(|field| Some(&field.path) == path.as_ref()),
+            None => self.fields.named(part),
         };
-        inner.sort_by_key(|fields| !is_main(fields));
-        own.extend(inner.into_iter().flatten().map(|(name, value)| (normal(&name), value)));
-        Self(own)
+        let place = place.ok_or_else(|| match self.source.reading {
+            Some(_) => format!("has no field that behaves like `{}`", part.names()[0]),
+            None => format!("has no field `{}`", part.names()[0]),
+        })?;
+        self.taken[place] = true;
+        Ok(&self.fields.0[place].value)
     }
 
-    /// Removes the field of one of these names; the first is the contract's.
-    fn value(&mut self, names: &[&str]) -> Result<Value, String> {
-        let place = names
-            .iter()
-            .map(|name| normal(name))
-            .find_map(|wanted| self.0.iter().position(|(name, _)| *name == wanted));
-        let place = place.ok_or_else(|| format!("has no field `{}`", names[0]))?;
-        Ok(self.0.remove(place).1)
+    /// The number that plays `part`, as the contract counts.
+    fn number<T: TryFrom<i128>>(&mut self, part: Part) -> Result<T, String> {
+        let number = self.value(part)?.number();
+        let number = number.map(|number| match (self.source.reading, part) {
+            (Some(own), Part::LastIndex | Part::PrevIndex | Part::IncludedIndex) => {
+                number + own.offset
+            }
+            (Some(own), Part::Commit) => (number + own.commit_offset).max(0),
+            // Many write -1 for the term of no entry.
+            (Some(_), Part::LastTerm | Part::PrevTerm | Part::IncludedTerm) if number == -1 => 0,
+            _ => number,
+        });
+        number.and_then(|number| number.try_into().ok()).ok_or_else(|| outside_the_range(part))
     }
 
-    fn take<T: DeserializeOwned>(&mut self, names: &[&str]) -> Result<T, String> {
-        let value = self.value(names)?;
-        T::deserialize(value)
-            .map_err(|_| format!("has a `{}` outside the contract's range", names[0]))
+    fn says_yes(&mut self, part: Part) -> Result<bool, String> {
+        match (self.source.reading.and_then(|reading| reading.yes.as_ref()), self.value(part)?) {
+            (Some(yes), value) => Ok(value == yes),
+            (None, Value::Flag(flag)) => Ok(*flag),
+            _ => Err(outside_the_range(part)),
+        }
     }
 
-    fn term(&mut self) -> Result<Term, String> {
-        self.take(&["term", "current_term"])
+    fn sender(&mut self, part: Part) -> Result<ServerId, String> {
+        let named = self.number(part);
+        self.source.sender.map_or(named, Ok)
+    }
+
+    /// The term in a reply. Without a contract it may be left out, and 0 says nothing.
+    fn replied_term(&mut self) -> Result<Term, String> {
+        self.number(Part::Term).or_else(|why| self.source.reading.map(|_| 0).ok_or(why))
     }
 
     fn ballot(&mut self) -> Result<RequestVoteArgs, String> {
         Ok(RequestVoteArgs {
-            term: self.term()?,
-            candidate_id: self.take(&["candidate_id", "candidate"])?,
-            last_log_index: self.take(&["last_log_index", "last_index"])?,
-            last_log_term: self.take(&["last_log_term", "last_term"])?,
+            term: self.number(Part::Term)?,
+            candidate_id: self.sender(Part::Candidate)?,
+            last_log_index: self.number(Part::LastIndex)?,
+            last_log_term: self.number(Part::LastTerm)?,
         })
     }
 
     fn vote(&mut self) -> Result<RequestVoteReply, String> {
-        let term = self.term()?;
-        Ok(RequestVoteReply { term, vote_granted: self.take(&["vote_granted", "granted"])? })
+        let term = self.replied_term()?;
+        Ok(RequestVoteReply { term, vote_granted: self.says_yes(Part::Granted)? })
     }
 
     fn append(&mut self) -> Result<AppendArgs, String> {
         Ok(AppendArgs {
-            term: self.term()?,
-            leader_id: self.take(&["leader_id", "leader"])?,
-            prev_log_index: self.take(&["prev_log_index", "prev_index"])?,
-            prev_log_term: self.take(&["prev_log_term", "prev_term"])?,
-            entries: match self.value(&["entries"])? {
-                Value::Null => Some(Vec::new()),
-                Value::Array(entries) => entries.iter().map(entry).collect(),
-                _ => None,
-            }
-            .ok_or("has entries without a `term` and a `command`")?,
-            leader_commit: self.take(&["leader_commit", "commit_index", "commit"])?,
+            term: self.number(Part::Term)?,
+            leader_id: self.sender(Part::Leader)?,
+            prev_log_index: self.number(Part::PrevIndex)?,
+            prev_log_term: self.number(Part::PrevTerm)?,
+            entries: self.entries()?,
+            leader_commit: self.number(Part::Commit)?,
         })
     }
 
+    fn entries(&mut self) -> Result<Vec<EntrySeen>, String> {
+        let is_bound = self.source.reading.is_none();
+        let parts = [Part::EntryTerm, Part::Command].map(|part| (part, self.listed(part)));
+        let entries = |list: &List<'_>| {
+            let [terms, commands] = parts.map(|(part, listed)| {
+                let column = list.columns.iter().find(|column| match listed {
+                    Some(name) => name.as_ref() == Some(&column.name),
+                    None => part.rank(&column.name).is_some(),
+                });
+                column.map_or(&[][..], |column| &column.values)
+            });
+            let entries = terms.iter().zip(commands).map(|(term, command)| {
+                let is_command = !is_bound || matches!(command, Value::Number(_) | Value::Text(_));
+                let command = command.hash().filter(|_| is_command)?;
+                Some(EntrySeen { term: term.number()?.try_into().ok()?, command })
+            });
+            entries.collect::<Option<Vec<_>>>().filter(|all| all.len() == list.length)
+        };
+        match self.value(Part::Entries)? {
+            Value::Nothing => Some(Vec::new()),
+            Value::List(list) => entries(list),
+            _ => None,
+        }
+        .ok_or_else(|| "has entries without a `term` and a `command`".to_owned())
+    }
+
     /// The data is left out.
-    fn snapshot<'a>(&mut self) -> Result<InstallSnapshotArgs<'a>, String> {
-        let _ = self.value(&["data", "snapshot"]);
-        let chunk = match (self.take(&["offset"]).ok(), self.take(&["done"]).ok()) {
+    fn snapshot(&mut self) -> Result<InstallSnapshotArgs<'a>, String> {
+        let _ = self.value(Part::Data);
+        let chunk = match (self.number(Part::Offset).ok(), self.says_yes(Part::Done).ok()) {
             (None, None) | (Some(0), Some(true)) => None,
             (offset, done) => Some(Chunk { offset: offset.unwrap_or(0), done: done == Some(true) }),
         };
         Ok(InstallSnapshotArgs {
-            term: self.term()?,
-            leader_id: self.take(&["leader_id", "leader"])?,
-            last_included_index: self.take(&["last_included_index", "last_index"])?,
-            last_included_term: self.take(&["last_included_term", "last_term"])?,
+            term: self.number(Part::Term)?,
+            leader_id: self.sender(Part::Leader)?,
+            last_included_index: self.number(Part::IncludedIndex)?,
+            last_included_term: self.number(Part::IncludedTerm)?,
             _data: &[],
             chunk,
         })
     }
 
     fn installed(&mut self) -> Result<InstallSnapshotReply, String> {
-        Ok(InstallSnapshotReply { term: self.term()? })
+        Ok(InstallSnapshotReply { term: self.replied_term()? })
     }
 
     /// Figure 2 has no `next_index`, and other hints take its place; 0 says nothing.
     fn acknowledgement(&mut self) -> Result<AppendEntriesReply, String> {
         Ok(AppendEntriesReply {
-            term: self.term()?,
-            success: self.take(&["success", "ok"])?,
-            next_index: self.take(&["next_index"]).unwrap_or_default(),
+            term: self.replied_term()?,
+            success: self.says_yes(Part::Success)?,
+            next_index: self.number(Part::NextIndex).unwrap_or_default(),
         })
     }
 }
 
-/// Reads a described entry. Its command is plain in JSON lines, and a variant of an enum in Rust.
-fn entry(entry: &Value) -> Option<EntrySeen> {
-    let field = |wanted: &str| {
-        entry.as_object()?.iter().find(|(name, _)| name.eq_ignore_ascii_case(wanted))
-    };
-    let ((_, term), (_, command)) = (field("term")?, field("command")?);
-    let command = match command.get("Int").or_else(|| command.get("Text")).unwrap_or(command) {
-        Value::String(text) => hashes::text_hash(text),
-        number => hashes::int_hash(number.as_i64()?),
-    };
-    Some(EntrySeen { term: term.as_u64()?, command })
+fn outside_the_range(part: Part) -> String {
+    format!("has a `{}` outside its range", part.names()[0])
 }
 
 /// The arguments of AppendEntries, with commands hashed where they lie.
@@ -346,7 +438,7 @@ pub(crate) fn hash_of_command<'de, D: Deserializer<'de>>(from: D) -> Result<u64,
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
 
