@@ -95,7 +95,7 @@ struct Server {
     has_saved: bool,
     /// Whether a snapshot or a restart may have let its state machine skip entries.
     may_skip: bool,
-    /// The latest term in which an AppendEntries has come to it, with the leader.
+    /// The latest term in which a leader's request has come to it, with that leader.
     followed: Option<(Term, ServerId)>,
 }
 
@@ -368,10 +368,12 @@ impl Group {
         if message.method.as_ref() == INSTALL_SNAPSHOT {
             self.servers[at.server].may_skip = true;
         }
-        if let Some(Request::Append(append)) = &message.known {
-            let followed = &mut self.servers[at.server].followed;
-            *followed = Some((append.term, append.leader)).max(*followed);
-        }
+        let leader = match &message.known {
+            Some(Request::Append(append)) => Some((append.term, append.leader)),
+            Some(Request::Install(install)) => Some((install.term, install.leader)),
+            _ => None,
+        };
+        self.servers[at.server].followed = leader.max(self.servers[at.server].followed);
         let ticket = self.checkers.begins(at, &message.request());
         self.pending.insert(record.number, Pending::Handler { hash, message, ticket });
         Ok(())
