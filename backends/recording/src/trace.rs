@@ -245,17 +245,16 @@ impl<'a> Writer<'a> {
                 format_args!("→ ?: {}{end}", call.words()),
             );
         };
-        let message = match self.of_raft(call) {
-            Some(request) => (&request).into(),
-            None => {
-                let dialect = call.raft.map(|_| &self.story.dialect);
-                if let Some(term) =
-                    dialect.and_then(|dialect| dialect.leaders_term(&call.method, &call.arguments))
-                {
-                    self.leads(lane, term);
-                }
-                raft_trace::Message::Other { method: call.words() }
+        let message = if let Some(request) = self.of_raft(call) {
+            (&request).into()
+        } else {
+            let dialect = call.raft.map(|_| &self.story.dialect);
+            if let Some(term) =
+                dialect.and_then(|dialect| dialect.leaders_term(&call.method, &call.arguments))
+            {
+                self.leads(lane, term);
             }
+            raft_trace::Message::Other { method: call.words() }
         };
         self.line(TraceEvent::Request, lane, number, raft_trace::Request { to, message });
         let gets_through = self.is_open(call) && self.links.runs(to);

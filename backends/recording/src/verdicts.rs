@@ -76,7 +76,9 @@ impl<'a> Verdict<'a> {
         for (reply, is_yes) in replies {
             let value = reply.get(path).filter(|value| !is_count || value.number().is_none())?;
             let (_, evidence) = values.entry(value.hash()?).or_insert((value, Evidence::default()));
-            is_yes.iter().for_each(|is_yes| evidence.add(*is_yes));
+            if let Some(is_yes) = is_yes {
+                evidence.add(*is_yes);
+            }
         }
         let mut yeses = values.values().filter(|(_, evidence)| evidence.agree > evidence.disagree);
         let (yes, _) = yeses.next().filter(|_| yeses.next().is_none())?;

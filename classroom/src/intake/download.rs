@@ -189,7 +189,8 @@ impl Download {
             };
             // Whichever member hands in for a group on the list, it is an attempt of one upload.
             if let Some(group) = group_of(&upload).filter(|group| groups.contains_key(group)) {
-                upload.name = of_groups.entry(group).or_insert(upload.name).clone();
+                let name = of_groups.entry(group).or_insert_with(|| upload.name.clone());
+                upload.name.clone_from(name);
             }
             // Moodle numbers its groups apart from its participants, so two may have one number.
             let is_moodle = upload.handed_in.platform == Some(Platform::Moodle);

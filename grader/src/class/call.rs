@@ -228,7 +228,9 @@ fn write_summary(plan: &ClassPlan, summary: &mut Class, folders: &ReportFolders)
     let wanted = if plan.shard == Shard::ALL { &plan.exports[..] } else { &[] };
     let mut facts = plan.facts();
     let exports = Exports::of(wanted, summary, folders, &facts, &plan.intake.answers);
-    exports.iter().for_each(|exports| exports.hold(summary));
+    if let Ok(exports) = &exports {
+        exports.hold(summary);
+    }
     summary::write(summary, folders, plan.html)?;
     let options = Options { width: Screen::Stdout.width(), color: true };
     let out = folders.folder().display();

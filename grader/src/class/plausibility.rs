@@ -64,7 +64,9 @@ pub(crate) fn questions<'a>(
         }
     }
     for (what, losers) in by_cause {
-        what.into_iter().for_each(|what| ask(losers.clone(), &graded, what));
+        if let Some(what) = what {
+            ask(losers, &graded, what);
+        }
     }
     all.extend((!missing.is_empty()).then(|| ask_about_missing(&missing, due.as_deref())));
     all

@@ -16,6 +16,7 @@ fake: exploring for 3 runs, 1 at a time, 5 servers, fifo, seed 7
 Properties checked throughout:
   election safety  not violated  9 checks in 3 runs
   log matching     not observed  cannot tell: no traffic
+note: not checked in every run: log matching, because no traffic
 
 3 runs in [..], 4.50 s of simulated time, 3 distinct combinations of faults, workloads[..]
 [..]

@@ -247,7 +247,6 @@ impl History {
             Topic::Student if students[owners[0]].is_enrolled => {
                 return (self.named_lab == *lab).then(|| self.course.id(owners[0]).to_string());
             }
-            Topic::Student => true,
             Topic::Time | Topic::Late => rows.iter().zip(&owners).all(|(row, at)| {
                 latest(at).is_some_and(|work| work.days_late as u64 == row.days_late.unwrap_or(0))
             }),
@@ -259,10 +258,12 @@ impl History {
             Topic::Gradebook if has("keep") && keeps => return Some("keep".to_owned()),
             Topic::Gradebook if self.named_lab != *lab => false,
             Topic::Gradebook if has("keep") => {
-                owners.iter().for_each(|at| students[*at].has_own_grade = false);
+                for at in owners {
+                    students[at].has_own_grade = false;
+                }
                 true
             }
-            Topic::Gradebook => true,
+            Topic::Student | Topic::Gradebook => true,
             _ => rows.iter().zip(&owners).all(|(row, at)| row.runs == 0 && latest(at).is_none()),
         };
         is_true.then(|| "accept".to_owned())

@@ -139,7 +139,7 @@ fn what_keeps_a_command_from_being_applied_is_told() {
 
     cluster.0.leaders.get_mut(&1).unwrap().told[2].snapshot = Some((at(3, 1), Duration::ZERO));
     assert!(told(&cluster, 4, &[0, 1]).ends_with("its last 5 messages"));
-    cluster.0.set_time(Duration::from_secs(60));
+    cluster.0.set_time(Duration::from_mins(1));
     let why = cluster.0.stuck_after_snapshot(&[2]).unwrap();
     assert!(why.contains("got no answer, and has not been sent again for 60.0 s"), "{why}");
 }

@@ -58,6 +58,8 @@ pub(super) struct Late {
     pub(super) is_lost: bool,
     /// Whether it asks a server for its state. No course says how long that may take.
     pub(super) is_question: bool,
+    /// Whether it is seen to wait for the reply to its own request.
+    pub(super) awaits_reply: bool,
 }
 
 impl Calls {
@@ -80,6 +82,7 @@ impl Calls {
         let call = self.0.iter_mut().find(is_late)?;
         let limit = limit(call).as_secs_f64();
         let Call { server, name, .. } = *call;
+        let awaits_reply = call.request.is_some();
         let message = match call.request.take() {
             Some(request) => call.waits_for(&request),
             None => format!(
@@ -87,7 +90,7 @@ impl Calls {
             ),
         };
         let is_lost = std::mem::replace(&mut call.told, true);
-        Some(Late { message, is_lost, is_question: call.name == STATE })
+        Some(Late { message, is_lost, is_question: call.name == STATE, awaits_reply })
     }
 
     /// The call of this thread has returned. Answers whether somebody was told that it takes too
@@ -179,7 +182,7 @@ mod tests {
             let message = format!(
                 "server {server}: {call} has not returned for {limit} s; it must return at once"
             );
-            Some(Late { message, is_lost, is_question: call == STATE })
+            Some(Late { message, is_lost, is_question: call == STATE, awaits_reply: false })
         };
         assert_eq!(calls.late(AT_ONCE.time()), None);
         assert_eq!(calls.late(AT_ONCE.time() * 2), late(1, "start", 1, false));

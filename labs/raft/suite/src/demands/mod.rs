@@ -329,13 +329,14 @@ impl State {
     /// Finds something that should have happened by now. Nothing watches the clock: it is looked at
     /// whenever anything happens, and the driver's looks at its servers are never far apart.
     fn late(&mut self, ctx: &Context, at_once: Severity, now: Duration) -> Result<(), Finding> {
-        if let Some(Late { message, is_lost, is_question }) = self.calls.late(now) {
+        if let Some(Late { message, is_lost, is_question, awaits_reply }) = self.calls.late(now) {
             let severity = match (is_lost, is_question) {
                 (true, _) => Severity::Failure,
                 (false, true) => Severity::Warning,
                 (false, false) => at_once,
             };
-            return Err(Finding { severity, kind: FailureKind::Liveness, property: None, message });
+            let kind = if awaits_reply { FailureKind::Check } else { FailureKind::Liveness };
+            return Err(Finding { severity, kind, property: None, message });
         }
         if let Some(late) = self.winner.as_mut().and_then(|winner| winner.late(now)) {
             ctx.warn(late);
