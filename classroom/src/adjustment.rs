@@ -127,6 +127,11 @@ impl Rules {
         exception.or_else(|| self.listed.get(id)?.0.as_ref()).map(Zoned::timestamp)
     }
 
+    /// Whether an exception says when the submission `id` was handed in.
+    pub(crate) fn has_own_time(&self, id: &str) -> bool {
+        self.exceptions.get(id).is_some_and(|exception| exception.submitted.is_some())
+    }
+
     /// The adjustment of the submission `id`, which was `handed_in` so.
     pub fn adjustment(&self, id: &str, handed_in: &HandedIn) -> Adjustment {
         let exception = self.exceptions.get(id).cloned().unwrap_or_default();

@@ -402,6 +402,8 @@ impl<F: Finder> Chooser<'_, F> {
         let kept = answer(ACCEPT, "keep the branch that is checked out");
         let answers = others.iter().map(grade).chain([kept]).collect();
         let asked = Question { answers, ..doubt(topic, &facts, text, "") };
+        let head = self.history.head.map_or("", |head| &commits[head].id);
+        let asked = self.intake.answers.resting_on(asked, &[head]);
         let chosen = self.intake.answers.settle(asked, &mut entry.questions);
         others.into_iter().find(|(_, tip)| Some(choice(*tip)) == chosen.as_deref())
     }

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use jiff::Zoned;
 use reports::class::Topic;
 use serde::{Deserialize, Serialize};
 
@@ -74,22 +75,43 @@ impl Facts {
                 }
             }
             let content = entry.content();
+            let given = self.noted.given.entry(entry.id.clone()).or_default();
+            let submitted = rules.late.as_ref().zip(rules.submitted(&entry.id));
+            // A list may be newer than the download; an exception was written for what was there.
+            let submitted =
+                submitted.filter(|_| entry.package.is_ok() || rules.has_own_time(&entry.id));
+            let submitted = submitted.map(|(late, at)| at.to_zoned(late.due.time_zone().clone()));
+            let is_ahead =
+                |at: &Zoned| !rules.has_own_time(&entry.id) && is_ahead(given, at, &content);
+            let is_open = submitted.as_ref().is_some_and(is_ahead) && {
+                let text = "The list has a later time for it than before, but its files are the \
+                            same: is the download as new as the list?";
+                let facts = [
+                    &*entry.id,
+                    &content,
+                    &submitted.as_ref().map(time::shown).unwrap_or_default(),
+                ];
+                let asked = doubt(Topic::Untested, &facts, text, "the same files came again");
+                answers.settle(asked, &mut entry.questions).is_none()
+            };
+            let submitted = submitted.filter(|_| !is_open);
+            if let Some(at) = &submitted {
+                given.insert(local(at), String::new());
+            }
             let mut ask = |fact: String, topic, text: String| {
-                let given = self.noted.given.entry(entry.id.clone()).or_default();
                 if *given.entry(fact.clone()).or_insert_with(|| content.clone()) != content {
                     let facts = [&*entry.id, &fact, &content];
                     let asked = doubt(topic, &facts, &text, "it holds for the new files, too");
                     answers.settle(asked, &mut entry.questions);
                 }
             };
-            let submitted = rules.late.as_ref().zip(rules.submitted(&entry.id));
-            if let Some((late, at)) = submitted.filter(|_| entry.package.is_ok()) {
+            if let Some(at) = submitted {
                 let text = format!(
                     "Its files have changed, but its time is still {}: does that hold? If not, \
                      download the list again, or correct `submitted`.",
-                    time::shown(&at.to_zoned(late.due.time_zone().clone()))
+                    time::shown(&at)
                 );
-                ask(format!("submitted {at}"), Topic::Late, text);
+                ask(instant(&at), Topic::Late, text);
             }
             if let Some(points) = rules.decided(&entry.id) {
                 let text = format!(
@@ -102,11 +124,12 @@ impl Facts {
                 self.noted.uploads.insert(entry.id.clone(), content);
             }
         }
+        self.noted.given.retain(|_, given| !given.is_empty());
     }
 
-    /// Whether nothing was ever stored, as in a class of version 1.0.
+    /// Whether no upload was ever noted, as in a class of version 1.0.
     pub fn is_new(&self) -> bool {
-        self.stored == Noted::default()
+        self.stored.uploads.is_empty()
     }
 
     /// Stores what was noted.
@@ -117,4 +140,21 @@ impl Facts {
         }
         Ok(())
     }
+}
+
+/// The key of a time. The keys of later times sort later.
+fn instant(at: &Zoned) -> String {
+    format!("submitted {}", at.timestamp())
+}
+
+/// The key of a time as a table has it, which stays when the class's time zone is corrected.
+fn local(at: &Zoned) -> String {
+    format!("written {}", at.datetime())
+}
+
+/// Whether `at` is a new time for `content`, which was `given` with an earlier one.
+fn is_ahead(given: &BTreeMap<String, String>, at: &Zoned, content: &str) -> bool {
+    let mut earlier = given.range("submitted".to_owned()..instant(at));
+    let is_known = given.contains_key(&instant(at)) || given.contains_key(&local(at));
+    !is_known && earlier.any(|(_, first)| first == content)
 }

@@ -149,6 +149,11 @@ impl Answers {
         Some(choice)
     }
 
+    /// Whether no answer is stored.
+    pub fn is_empty(&self) -> bool {
+        self.stored.is_empty()
+    }
+
     /// Answers `question` with [`ACCEPT`] on the instructor's behalf.
     pub fn accept(&self, question: &Question) {
         let (text, choice) = (question.text.clone(), ACCEPT.to_owned());

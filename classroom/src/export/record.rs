@@ -1,7 +1,7 @@
 //! An export is a change to a gradebook. It replaces only the grades that we exported ourselves;
 //! any other may have been given by hand, or for another assignment.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use reports::class::{Line, Question, Row, Topic};
 use serde::{Deserialize, Serialize};
@@ -28,6 +28,9 @@ pub(crate) struct Exported {
     column: String,
     /// `last` as it was when that list came. The list cannot know of later exports.
     before: Grades,
+    /// Each student's cell as the last list had it, and how often it has changed. An answer about
+    /// a grade does not hold when that grade is entered again.
+    cells: BTreeMap<String, (String, u64)>,
     /// The content of the rows, by their ids.
     uploads: BTreeMap<String, String>,
 }
@@ -70,13 +73,14 @@ impl Changes {
         let foreign = wanted.iter().filter(|change| record.is_foreign(sheet, change));
         let foreign: Vec<_> = foreign.filter(|change| !change.is_absent).collect();
         let is_most = foreign.len() > 1 && foreign.len() * 2 > wanted.len();
-        let for_all = is_most.then(|| ask_to_replace(sheet, &foreign));
+        let for_all = is_most.then(|| ask_to_replace(sheet, &record, &foreign));
         let (mut lines, mut refused, mut questions) = (Vec::new(), Vec::new(), BTreeMap::new());
         for change in &wanted {
             let Line { id, cells } = change.line;
             let (there, is_foreign) = (&cells[sheet.grades], record.is_foreign(sheet, change));
             let asked = of_assignment.clone().or_else(|| {
-                let own = || for_all.clone().unwrap_or_else(|| ask_to_replace(sheet, &[change]));
+                let own =
+                    || for_all.clone().unwrap_or_else(|| ask_to_replace(sheet, &record, &[change]));
                 (is_foreign && !change.is_absent).then(own)
             });
             match asked.map(|asked| (answers.choice(&asked), asked)) {
@@ -119,6 +123,12 @@ impl Exported {
         if this.column != column {
             (this.column, this.before) = (column, this.last.clone());
         }
+        for Line { cells, .. } in &sheet.list.lines {
+            let there = &cells[sheet.grades];
+            let (cell, changes) = this.cells.entry(cells[sheet.ids].clone()).or_default();
+            *changes += u64::from(cell != there);
+            cell.clone_from(there);
+        }
         this
     }
 
@@ -138,7 +148,9 @@ impl Exported {
     /// Asks if most uploads differ from those of the last export, as for the next assignment.
     fn ask_about_assignment(&self, sheet: &Sheet, facts: &Facts) -> Option<Question> {
         let today = &facts.noted.uploads;
-        let changed = self.uploads.iter().filter(|(id, content)| today.get(*id) != Some(content));
+        // A row may have another id by now.
+        let kept: BTreeSet<&String> = today.values().collect();
+        let changed = self.uploads.values().filter(|content| !kept.contains(content));
         let (changed, column) = (changed.count(), sheet.column());
         let text = format!(
             "{changed} of {} uploads differ from those of the last export: are they still for the \
@@ -159,7 +171,7 @@ impl Sheet {
 }
 
 /// Asks whether `changes` replace what the platform has.
-fn ask_to_replace(sheet: &Sheet, changes: &[&Change<'_>]) -> Question {
+fn ask_to_replace(sheet: &Sheet, record: &Exported, changes: &[&Change<'_>]) -> Question {
     let column = sheet.column();
     let text = match changes {
         [Change { line, grade, .. }] => format!(
@@ -173,11 +185,14 @@ fn ask_to_replace(sheet: &Sheet, changes: &[&Change<'_>]) -> Question {
             changes.len()
         ),
     };
-    let cells = changes.iter().flat_map(|Change { line, grade, .. }| {
-        [&line.cells[sheet.ids], &line.cells[sheet.grades], grade].map(String::as_str)
-    });
-    let facts: Vec<&str> = [column].into_iter().chain(cells).collect();
-    let mut asked = doubt(Topic::Gradebook, &facts, &text, "replace what the platform has");
+    let fact = |Change { line, grade, .. }: &&Change<'_>| {
+        let id = &line.cells[sheet.ids];
+        let (there, changes) = &record.cells[id];
+        format!("{id} {there} {changes} {grade}\0")
+    };
+    let cells: String = changes.iter().map(fact).collect();
+    let mut asked =
+        doubt(Topic::Gradebook, &[column, &cells], &text, "replace what the platform has");
     asked.answers.insert(0, answer(KEEP, "keep what the platform has"));
     asked
 }

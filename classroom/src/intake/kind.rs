@@ -42,6 +42,8 @@ pub(super) enum Language {
     Python,
     Java,
     JavaScript,
+    /// A patch or a bundle of git's, which may change a file in any language.
+    Changes,
 }
 
 impl Kind {
@@ -72,12 +74,20 @@ impl Kind {
             return Self::Archive;
         }
         let text = files::decoded(head).0;
+        let is_patch = text.contains("\n+++ ") && text.contains("\n@@ -") && !text.contains("```");
+        if is_patch || has(0, b"# v2 git bundle") || has(0, b"# v3 git bundle") {
+            return Self::Source(Language::Changes);
+        }
+        // GitHub Classroom puts a badge with an address into each repository.
+        let leads_on = |line: &str| {
+            line.starts_with("```") || (line.contains("://") && !line.starts_with("[!["))
+        };
         let ending = name.extension().unwrap_or_default().to_ascii_lowercase();
         let shown = Language::of(&text).filter(|_| is_source(name) || is_mostly_code(&text));
         match (shown, ending.to_str()) {
             (Some(language), _) => Self::Source(language),
             (None, Some("rs")) => Self::Source(Language::Rust),
-            (None, Some("md")) => Self::Document,
+            (None, Some("md")) if !text.lines().any(leads_on) => Self::Document,
             _ => Self::Unknown,
         }
     }
@@ -92,6 +102,10 @@ impl Language {
             lines().any(|line| begins(line) && line.contains(part))
         };
         let package = lines().find_map(|line| line.strip_prefix("package ")?.split(' ').next());
+        // Java's ends with a semicolon, and Go's may.
+        let has_functions = declares(&["func "], "(");
+        let package =
+            package.map(|name| name.strip_suffix(';').filter(|_| has_functions).unwrap_or(name));
         let package = package.filter(|name| name.chars().all(|c| c.is_alphanumeric() || c == '_'));
         Some(match package {
             Some(name) => Self::Go(name.to_owned()),
@@ -130,6 +144,7 @@ mod tests {
             (b"PK\x03\x04", Kind::Archive),
             (b"pub fn vote() {\n    todo!()\n}\n", Kind::Source(Language::Rust)),
             (b"package raft\n\nfunc Make() {\n}\n", go),
+            (b"--- a/x\n+++ b/x\n@@ -1 +1 @@\n-a\n+b\n", Kind::Source(Language::Changes)),
             (b"def vote():\n    pass\n", Kind::Source(Language::Python)),
         ] {
             for name in ["a", "a.pdf", "a.md", "a.txt", "a.zip", "a.rs"] {
@@ -137,7 +152,7 @@ mod tests {
             }
         }
         let report = b"# Design\nWe vote so:\n```\nfn vote() {\n    todo!()\n}\n```\n";
-        assert_eq!(Kind::of_bytes(report, "README.md".as_ref()), Kind::Document);
-        assert_eq!(Kind::of_bytes(report, "notes.txt".as_ref()), Kind::Unknown);
+        assert_eq!(Kind::of_bytes(report, "README.md".as_ref()), Kind::Unknown);
+        assert_eq!(Kind::of_bytes(b"# Design\nWe vote.", "README.md".as_ref()), Kind::Document);
     }
 }

@@ -41,11 +41,12 @@ impl Tested {
     /// not, and neither could the other packages that come with a lab in Go.
     fn is_akin(&self, language: &Language) -> bool {
         let main = Language::Go("main".to_owned());
-        self.files.iter().any(|file| match Kind::of(file) {
-            Kind::Source(own @ Language::Go(_)) => own == *language && own != main,
-            Kind::Source(own) => own == *language || !self.is_work,
-            _ => false,
-        })
+        *language == Language::Changes
+            || self.files.iter().any(|file| match Kind::of(file) {
+                Kind::Source(own @ Language::Go(_)) => own == *language && own != main,
+                Kind::Source(own) => own == *language || !self.is_work,
+                _ => false,
+            })
     }
 }
 

@@ -92,6 +92,13 @@ impl OtherResults {
                 terminal::warn(&format!("{id} is graded anew: {why}"));
                 continue;
             }
+            if done.is_exception && !writer.rules.adjustment(id, &entry.handed_in).is_exception {
+                let shard = self.folder.display();
+                let remedy = "name the file with --exceptions in this call, too";
+                terminal::warn(&format!(
+                    "the exception for {id} in {shard} does not count; {remedy}"
+                ));
+            }
             self.copy_reports(writer.folders, id)?;
             let mut done = done.clone();
             if entry.later.is_empty() {

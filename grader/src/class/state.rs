@@ -124,8 +124,11 @@ pub(crate) fn check_found(
     let there = roster.entries.iter().filter(|entry| is_there(entry));
     let there: names::Ids<'_> = there.map(|entry| entry.id.as_str()).collect();
     let graded: Vec<&Done> = graded.iter().filter(|done| is_grade(done)).collect();
-    // An answer may have given an upload another id since.
-    let is_found = |id: &String| there.overlap(id) || roster.settled.contains(id);
+    // An answer may have given an upload another id since, and so may another column of the list.
+    let listed = roster.entries.iter().filter(|entry| is_there(entry));
+    let cells: BTreeSet<&String> = listed.flat_map(|entry| entry.columns.values()).collect();
+    let is_found =
+        |id: &String| there.overlap(id) || roster.settled.contains(id) || cells.contains(id);
     let found = graded.iter().filter(|done| is_found(&done.row.id)).count();
     let out = out.display();
     refuse_few(found, graded.len(), folder, &format!("of the submissions graded into {out}"))

@@ -10,7 +10,7 @@ use std::path::Path;
 
 use protocol::harmless;
 use reports::Report;
-use reports::class::{Question, Row, Topic};
+use reports::class::{Question, Row, Status, Topic};
 use reports::counts::SuiteCounts;
 use reports::score::Scheme;
 use serde::Deserialize;
@@ -118,7 +118,10 @@ pub(super) fn keep_settled(plan: &ClassPlan, entries: &mut [Entry], grades: &Gra
         let is_settled = grades.get(&entry.id).is_some_and(|done| {
             let is_same =
                 done.digest == entry.digest || entry.former_digests.contains(&done.digest);
-            is_same && settled.contains(&*done.row.id)
+            // Those versions asked nothing about work that does not build.
+            let was_seen =
+                !plan.intake.answers.is_empty() || done.row.status == Status::DoesNotBuild;
+            is_same && was_seen && settled.contains(&*done.row.id)
         });
         let is_untested = |question: &mut Question| is_settled && question.topic == Topic::Untested;
         for question in entry.questions.extract_if(.., is_untested) {

@@ -41,7 +41,7 @@ pub(super) struct Student {
     pub(super) has_own_grade: bool,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Course {
     pub(super) platform: Platform,
     /// Lab `n` is due on the first of the month `n`.

@@ -3,7 +3,7 @@
 //!
 //! After each step, every exported grade is the true one, and the class is as a first call with the
 //! same files and answers would leave it, except for questions. `LAB_HISTORIES=N` tries N of them,
-//! and `LAB_HISTORY=SEED` one.
+//! and `LAB_HISTORY=SEED` those of one seed.
 
 mod course;
 mod stand_in;
@@ -21,7 +21,9 @@ use crate::exit::{CLASS_UNFINISHED, PASSED, USAGE};
 use course::{Course, NAMES, Platform, Student, Work};
 
 const HISTORIES: u64 = 2000;
-const STEPS: usize = 4;
+/// The ways in which a history goes on at each step. Histories share their beginnings, since a call
+/// takes over ten milliseconds, and most mistakes need several steps.
+const FORKS: [u64; 4] = [1, 1, 2, 5];
 
 #[derive(Clone, Copy, Debug)]
 enum Step {
@@ -56,6 +58,7 @@ const CHOICES: [Step; 13] = {
     ]
 };
 
+#[derive(Clone)]
 struct History {
     seed: u64,
     draws: u64,
@@ -79,11 +82,12 @@ fn every_exported_grade_is_true_after_any_history() {
     let number = |name| env::var(name).ok().map(|text: String| text.parse().expect("a number"));
     let (cores, all) = (runner::shares::cores() as u64, number("LAB_HISTORIES"));
     if let Some(first) = number("LAB_FIRST_HISTORY") {
-        let seeds = (first..all.unwrap_or(HISTORIES)).step_by(cores as usize);
+        let of_seed: u64 = FORKS.iter().product();
+        let seeds = (first..all.unwrap_or(HISTORIES).div_ceil(of_seed)).step_by(cores as usize);
         let seeds: Vec<u64> = number("LAB_HISTORY").map_or(seeds.collect(), |seed| vec![seed]);
         let exported: usize = seeds.iter().map(|seed| History::check(*seed)).sum();
         // A class that holds every row exports no wrong grade, either.
-        assert!(seeds.len() < 100 || exported > seeds.len() * STEPS * 2, "only {exported} grades");
+        assert!(seeds.len() < 20 || exported > seeds.len() * 25, "only {exported} grades");
         return;
     }
     let name = concat!(module_path!(), "::every_exported_grade_is_true_after_any_history");
@@ -106,7 +110,7 @@ fn every_exported_grade_is_true_after_any_history() {
 }
 
 impl History {
-    /// Goes through the history of `seed`, and returns the number of grades that it exported.
+    /// Goes through the histories of `seed`, and returns the number of grades that they exported.
     fn check(seed: u64) -> usize {
         let folder = seed.to_string();
         fs::create_dir(&folder).and_then(|()| env::set_current_dir(&folder)).expect("a folder");
@@ -128,15 +132,30 @@ impl History {
         };
         this.begin_lab();
         this.course.write_list();
-        let mut exported = this.call("");
-        for _ in 0..STEPS {
+        let exported = this.call("") + this.go_on(&FORKS);
+        env::set_current_dir("..").and_then(|()| fs::remove_dir_all(folder)).expect("removed");
+        exported
+    }
+
+    /// Goes on from the files in the current folder, in as many ways as `forks` say.
+    fn go_on(&self, forks: &[u64]) -> usize {
+        let Some((ways, later)) = forks.split_first() else { return 0 };
+        let (here, saved) = (Path::new("."), format!("../saved-{}", later.len()));
+        if *ways > 1 {
+            replace_files(here, saved.as_ref());
+        }
+        let go = |way: u64| {
+            if way > 0 {
+                replace_files(saved.as_ref(), here);
+            }
+            let mut this = self.clone();
+            this.seed = xxh3_64_with_seed(&way.to_le_bytes(), self.seed);
             let step = CHOICES[this.draw(CHOICES.len())];
             let _ = writeln!(this.log, "{step:?}");
             let words = this.take(step);
-            exported += this.call(&words);
-        }
-        env::set_current_dir("..").and_then(|()| fs::remove_dir_all(folder)).expect("removed");
-        exported
+            this.call(&words) + this.go_on(later)
+        };
+        (0..*ways).map(go).sum()
     }
 
     fn draw(&mut self, of: usize) -> usize {
@@ -312,12 +331,12 @@ impl History {
         self.exported = exported(&Path::new(&out).join(format!("{export}.csv")));
         self.check_export();
 
-        let _ = fs::remove_dir_all("first");
         fs::create_dir("first").expect("a folder");
         let _ = fs::copy(format!("{out}/answers.json"), "first/answers.json");
         if self.class(&format!("{} --list list.csv", words(self, "first"))).is_some() {
             self.compare(&summary, &Class::read("first".as_ref()).expect("a summary"));
         }
+        let _ = fs::remove_dir_all("first");
         self.summary = Some(summary);
         self.exported.len()
     }
@@ -368,7 +387,7 @@ impl History {
         let (own, others): (Vec<String>, Vec<String>) = (ids(history), ids(first));
         assert_eq!(own, others, "{}", self.log);
         for (row, first) in history.submissions.iter().zip(&first.submissions) {
-            let of_changes = [Topic::Late, Topic::Exception, Topic::Class];
+            let of_changes = [Topic::Late, Topic::Exception, Topic::Class, Topic::Untested];
             let agrees = match (&topics(row)[..], &topics(first)[..]) {
                 ([], []) => row.score == first.score,
                 ([], _) => false,
@@ -376,6 +395,22 @@ impl History {
                 _ => true,
             };
             assert!(agrees, "{}{row:?}\nbut at first\n{first:?}", self.log);
+        }
+    }
+}
+
+/// Gives the folder `to` the content of the folder `from`.
+fn replace_files(from: &Path, to: &Path) {
+    fs::create_dir_all(to).expect("a folder");
+    for old in fs::read_dir(to).expect("a folder").flatten().map(|entry| entry.path()) {
+        fs::remove_file(&old).or_else(|_| fs::remove_dir_all(&old)).expect("removed");
+    }
+    for entry in fs::read_dir(from).expect("a folder").flatten() {
+        let (from, to) = (entry.path(), to.join(entry.file_name()));
+        if from.is_dir() {
+            replace_files(&from, &to);
+        } else {
+            fs::copy(from, to).expect("copied");
         }
     }
 }

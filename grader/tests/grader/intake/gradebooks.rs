@@ -1,6 +1,7 @@
 //! Exported grades, read by the rules of the platforms' importers.
 
 use std::collections::BTreeMap;
+use std::fmt::Write;
 
 use snapbox::{assert_data_eq, str};
 
@@ -192,7 +193,7 @@ fn a_group_on_moodle_may_have_a_participants_number() {
 fn write_gradebook(dir: &TestDir, grades: [&str; 3]) {
     let mut text = "Student,ID,Section,Lab (72)\nPoints Possible,,,4\n".to_owned();
     for ((name, id), grade) in [("ann", 501), ("bob", 502), ("cy", 503)].into_iter().zip(grades) {
-        text += &format!("{name},{id},A,{grade}\n");
+        let _ = writeln!(text, "{name},{id},A,{grade}");
     }
     dir.write("list.csv", &text);
 }
@@ -217,6 +218,11 @@ fn an_export_replaces_only_its_own_grades() {
     assert_eq!(exported(), "501=4 502=4");
     said(&dir, &format!("{command} --answer all=accept"), 0);
     assert_eq!(exported(), "501=4 502=4 503=3");
+    // The answer is used up: after an appeal, the same grade is entered again.
+    for (grade, code) in [("3.00", 0), ("3.50", 124), ("3.00", 0)] {
+        write_gradebook(&dir, ["4.00", "4.00", grade]);
+        said(&dir, command, code);
+    }
 
     dir.write("ex.csv", "id,points\nbob,40\n");
     let said = said(&dir, &format!("{command} --exceptions ex.csv"), 0);

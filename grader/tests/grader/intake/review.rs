@@ -192,9 +192,9 @@ fn a_clone_with_work_elsewhere_or_without_history_is_held() {
 
   ann: Another branch has work that the one which is checked out lacks: which counts?
     grade the branch lab3:
-      … --answer 'a37c390a=796e6ad600'
+      … --answer '8bdea14d=796e6ad600'
     keep the branch that is checked out:
-      … --answer 'a37c390a=accept'
+      … --answer '8bdea14d=accept'
 
   cy: The clone lacks the history before the due time: can you run `git fetch --unshallow` in it?
     the commits that it has count:
@@ -324,4 +324,19 @@ fn work_that_was_on_time_before_a_squash_or_a_rebase_is_asked_about() {
     assert_eq!(asked(&dir, ""), "ann bob");
     paste(&dir, &said(&dir, "class class", 124), "written", 124);
     assert!(rows(&dir).contains("bob||4.0|"), "{}", rows(&dir));
+}
+
+#[test]
+fn a_time_and_the_files_that_it_came_with_change_together() {
+    let dir = dir_with_toolkit();
+    dir.write("grader.toml", LATE);
+    let call = |way, hour: u8, code| {
+        put(&dir, &[package("class/ann/", way)]);
+        dir.write("list.csv", &format!("login,submitted\nann,2026-12-01 {hour}:00\n"));
+        said(&dir, "class class --list list.csv", code)
+    };
+    call("half", 10, 0);
+    assert!(call("good", 10, 124).contains("Its files have changed, but its time"));
+    assert!(call("half", 11, 124).contains("The list has a later time for it"));
+    call("good", 11, 0);
 }
