@@ -95,6 +95,8 @@ pub(crate) fn watch(
     let mut stderr = Pipe::new(child.stderr.take());
     let start = stall::now();
     let (mut looked, mut starved, mut stopped) = (start, Duration::ZERO, Duration::ZERO);
+    // The wait for a processor that `lose` was told of; none before the first look.
+    let mut told = None::<Duration>;
     let mut keep_output = |piece: &[u8]| {
         if output.len() <= MAX_RECORD_BYTES {
             output.extend_from_slice(piece);
@@ -137,7 +139,9 @@ pub(crate) fn watch(
                 stopped += span;
                 lose(span);
             } else {
-                lose(span.mul_f64(stall::contention()));
+                let (before, waited) = (told.unwrap_or_default(), meter.starved(elapsed));
+                lose(waited.saturating_sub(before).min(span));
+                told = Some(waited.max(before));
             }
             looked = stall::now();
         }
@@ -149,7 +153,10 @@ pub(crate) fn watch(
     // Before the child is waited for: until then its id, and with it the group's, stays its own.
     let _ = kill_process_group(pid, Signal::KILL);
     let status = child.wait()?;
-    lose(stall::elapsed(looked).mul_f64(stall::contention()));
+    if told.is_none() {
+        // It was too short to be looked at, so it has hardly slept.
+        lose(stall::elapsed(looked).mul_f64(stall::contention()));
+    }
     let is_ours = cause == Cause::Ended && cancel.explains(status);
     let cause = if is_ours { Cause::Cancelled } else { cause };
     stdout.read(MAX_LAST_PIECES, &mut keep_output);
