@@ -140,11 +140,12 @@ impl<S: Servers> Cluster<S> {
         let text = format_args!("the network repeats an earlier request");
         trace::remark(TraceEvent::Told, from.server as u32, 0, text);
         let (end, name) = self.fresh_end(from, to);
-        self.ctx().network().enable(&name, true);
+        self.ctx().network().enable(&name, self.topology().has_link(from.server, to));
         Builder::new().name("repeated request").spawn(move || drop(end.exchange(&method, request)));
     }
 
-    /// Ends all cuts and partitions. [`heal`](Self::heal) also ends the other faults.
+    /// Ends all cuts and partitions. [`heal`](Self::heal) also ends the other faults. For links
+    /// that must never exist, see [`Topology::links`](super::Topology::links).
     pub fn heal_links(&self) {
         trace::emit(TraceEvent::Mend, 0, 0, format_args!("mend all links"));
         self.heal_replies();
@@ -156,7 +157,7 @@ impl<S: Servers> Cluster<S> {
                     && places[to].connected
                     && let Some(end) = places[from].ends.get(to)
                 {
-                    network.enable(end, true);
+                    network.enable(end, self.topology().has_link(from, to));
                 }
             }
         }
@@ -179,7 +180,7 @@ impl<S: Servers> Cluster<S> {
         let connected = connected && !matches!(places[server].save_crash, SaveCrash::Struck(_));
         places[server].connected = connected;
         for (peer, place) in places.iter().enumerate() {
-            if connected && !place.connected {
+            if (connected && !place.connected) || !self.topology().has_link(server, peer) {
                 continue;
             }
             let here = &places[server];

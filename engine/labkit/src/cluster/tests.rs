@@ -242,3 +242,25 @@ fn a_second_cluster_takes_no_messages_of_the_first() {
         assert_eq!(it.heard(), [(1, 7)]);
     });
 }
+
+#[test]
+fn faults_and_healing_leave_fixed_links_alone() {
+    on_cluster(|echoes| {
+        let line = Topology::new().group("", 3).clients(1).links([(0, 1), (2, 1)]);
+        let objects = || Objects::new(|_| (), |_, _| Ok(()));
+        let cluster = Cluster::with_topology(echoes.cluster.ctx(), &line, objects).unwrap();
+        let line = Echoes { cluster, heard: Arc::default() };
+        let cluster = &line.cluster;
+        let pairs = [(0, 1), (1, 2), (2, 1), (0, 0), (3, 2), (0, 2), (2, 0)];
+        let reached = || pairs.map(|(from, to)| line.send(from, to, 7));
+        let whole = [true, true, true, true, true, false, false];
+        assert_eq!(reached(), whole);
+        cluster.partition(&[vec![0, 2]]);
+        assert_eq!(reached(), [false, false, false, true, true, false, false]);
+        cluster.partition(&[vec![0]]);
+        cluster.heal();
+        assert_eq!(reached(), whole);
+        cluster.restart(0).unwrap();
+        assert_eq!(reached(), whole);
+    });
+}

@@ -1,5 +1,6 @@
-//! The groups of a cluster's servers, and the roles that they take.
+//! The groups of a cluster's servers, their fixed links, and the roles that they take.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -40,6 +41,8 @@ pub struct Topology {
     groups: Vec<(String, Range<ServerId>)>,
     pub(super) clients: usize,
     roles: Vec<(String, Arc<Lock<Vec<ServerId>>>)>,
+    /// The pairs of servers that have a link; `None` if all have.
+    links: Option<BTreeSet<(ServerId, ServerId)>>,
 }
 
 impl Topology {
@@ -61,6 +64,37 @@ impl Topology {
     /// Sets the number of clients. They are numbered after all servers.
     pub fn clients(self, clients: usize) -> Self {
         Self { clients, ..self }
+    }
+
+    /// Gives the servers only these links, each in both directions. Faults may cut a link, but
+    /// neither healing nor a restart adds one. Clients still reach every server.
+    ///
+    /// ```
+    /// # use labkit::cluster::Topology;
+    /// let ring = Topology::new().group("", 5).links((0..5).map(|one| (one, (one + 1) % 5)));
+    /// assert!(ring.has_link(0, 4) && !ring.has_link(0, 2));
+    /// ```
+    ///
+    /// # Panics
+    /// If a number is not that of a server. Add the groups first.
+    #[track_caller]
+    pub fn links(self, pairs: impl IntoIterator<Item = (ServerId, ServerId)>) -> Self {
+        let links: BTreeSet<_> = pairs.into_iter().collect();
+        if let Some((one, other)) = links.iter().find(|(a, b)| *a.max(b) >= self.size()) {
+            let size = self.size();
+            panic!("cannot link {one} and {other} among {size} servers; add the groups first");
+        }
+        Self { links: Some(links), ..self }
+    }
+
+    /// Returns whether `one` and `other` have a [link](Self::links), even if a fault has cut it.
+    /// A server has one to itself, and a client to every server.
+    pub fn has_link(&self, one: ServerId, other: ServerId) -> bool {
+        let Some(links) = &self.links else { return true };
+        one == other
+            || one.max(other) >= self.size()
+            || links.contains(&(one, other))
+            || links.contains(&(other, one))
     }
 
     /// Adds the role `name`, which no server has yet. Add roles before you clone the topology.
