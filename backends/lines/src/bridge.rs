@@ -264,7 +264,13 @@ impl Bridge {
                 (state.report)(action)?;
             }
             Action::Log { text } => tracing::info!("{text}"),
-            Action::Save { .. } | Action::Done => {}
+            // A greeting only asks whether there is a server, and a starter package is one.
+            Action::Todo { text, location } if self.mode != Mode::Greeting => {
+                let message = format!("`todo` was reached: {text}");
+                let failure = Failure::new(FailureKind::NotImplemented, message);
+                world::end(Failure { location, ..failure })
+            }
+            Action::Todo { .. } | Action::Save { .. } | Action::Done => {}
         }
         Ok(())
     }

@@ -74,6 +74,8 @@ pub(super) enum Action {
     Restore { index: u64, data: String },
     /// Writes a line to the log.
     Log { text: String },
+    /// Says that code is not written yet, as `todo!()` does. `location` is `FILE:LINE`.
+    Todo { text: String, location: Option<String> },
     /// Serves a method.
     Serve { method: String },
     /// Nothing more is to be done about the event.

@@ -38,6 +38,7 @@ func begin(node *lab.Node) lab.Server {
 	// goroutine. With the votes of a majority it leads.
 	// It adds no blank entry (§8): the courses' tests expect the first command at index 1.
 	// A leader calls "Raft.AppendEntries" on all others, some ten times a second.
+	r.Todo("start elections, and remove this line")
 	return r
 }
 

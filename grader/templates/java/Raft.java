@@ -39,6 +39,7 @@ public final class Raft extends Server {
         // to all others. With the votes of a majority it leads.
         // It adds no blank entry (§8): the courses' tests expect the first command at index 1.
         // A leader's timer: send "Raft.AppendEntries" to all others, some ten times a second.
+        todo("start elections, and remove this line");
     }
 
     private void persist() {

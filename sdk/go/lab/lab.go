@@ -53,6 +53,7 @@ import (
 	"fmt"
 	"math/rand"
 	"os"
+	"path"
 	"runtime"
 )
 
@@ -215,6 +216,13 @@ func (n *Node) Save(key string, value any) { n.actions.save(key, value) }
 
 // Load reads what an earlier life saved under a key, and returns whether there is something.
 func (n *Node) Load(key string, value any) bool { return decode(key, n.first.Saved[key], value) }
+
+// Todo ends the run as "not implemented", with text and the place of this call.
+func (n *Node) Todo(text string) {
+	_, file, line, _ := runtime.Caller(1)
+	location := fmt.Sprintf("%s:%d", path.Base(file), line)
+	n.actions.add(`{"type":"todo","text":%s,"location":%s}`, text, location)
+}
 
 // encode writes JSON. A value that has none is an error in the program, which ends.
 func encode(value any) json.RawMessage {

@@ -217,6 +217,12 @@ public abstract class Node {
         return Optional.ofNullable(Shape.as(type, saved.get(key), key));
     }
 
+    /** Ends the run as "not implemented", with {@code text} and the place of this call. */
+    public final void todo(String text, Void... none) {
+        var caller = new Throwable().getStackTrace()[1];
+        act("todo", "text", text, "location", caller.getFileName() + ":" + caller.getLineNumber());
+    }
+
     // How it works.
 
     private static <T> T known(T value) {

@@ -3,7 +3,6 @@ package main
 
 import (
 	"encoding/json"
-	"log"
 
 	"server/lab"
 )
@@ -29,7 +28,6 @@ func begin(node *lab.Node) {
 // number, a struct, or lab.Variant if there are several kinds.
 func (s *Server) call(call json.RawMessage) any {
 	// Report the lab's events with s.Emit. Return the answer, or nil if it has no data.
-	log.Println("not written yet, so this call never returns:", string(call))
-	s.Until(func() bool { return false })
+	s.Todo("answer the test's calls")
 	return nil
 }

@@ -1,10 +1,6 @@
 package main
 
-import (
-	"log"
-
-	"raft/lab"
-)
+import "raft/lab"
 
 // A key/value service to be written, on your Raft (§8).
 
@@ -57,8 +53,7 @@ func beginClient(node *lab.Node) {
 	lab.OnCall(node, func(call lab.KVCall) string {
 		// Ask one server after the other with node.Call, until one has done it. Return the value of
 		// a get: "" for a key that has none.
-		log.Println("not written yet, so this call never returns:", call.Op)
-		node.Until(func() bool { return false })
+		node.Todo("send the call to the servers")
 		return ""
 	})
 }

@@ -24,6 +24,6 @@ public final class Main extends Node {
     private void call(Request<Object> call) {
         // Report the lab's events with `emit`. Answer with `call.reply`, now or in a later event;
         // the answer is null if it has no data.
-        System.out.println("not written yet, so this call never returns: " + call.args());
+        todo("answer the test's calls");
     }
 }

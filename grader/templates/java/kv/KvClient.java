@@ -12,6 +12,6 @@ final class KvClient extends Node {
     private void call(Request<Kv.Call> call) {
         // `send` "Kv.Execute" to one server after the other, until one has done it. Then answer
         // with `call.reply`: for a get the value, or "" for a key that has none.
-        System.out.println("not written yet, so this call never returns: " + call.args().op());
+        todo("send the call to the servers");
     }
 }

@@ -16,8 +16,7 @@ class Server(Node):
     async def on_call(self, call: Any) -> Any:
         """Answers a call of the test. If there are several kinds, use `lab_server.variant`."""
         # Report the lab's events with `self.emit`. Return the answer, or None if it has no data.
-        print("not written yet, so this call never returns:", call)
-        await self.until(lambda: False)
+        self.todo("answer the test's calls")
 
 
 if __name__ == "__main__":

@@ -47,8 +47,7 @@ class KvClient(Server):
     async def on_call(self, op: str, key: str, value: str | None) -> str | None:
         # Ask one server after the other with `self.call`, until one has done the "get", "put" or
         # "append". Return the value of a get: "" for a key that has none.
-        print("not written yet, so this call never returns:", op)
-        await self.until(lambda: False)
+        self.todo("send the call to the servers")
         return None
 
 
