@@ -92,7 +92,7 @@ pub(crate) fn main(harness: Harness) -> ExitCode {
 fn run(harness: Harness, args: RunArgs) -> io::Result<ExitCode> {
     let Some(name) = args.test else {
         if io::stdin().is_terminal() {
-            let what = "`run` needs `--test TEST`, or a request on standard input";
+            let what = serve::RUN_IS_A_COMMAND;
             let error = Cli::command().error(ErrorKind::MissingRequiredArgument, what);
             error.exit();
         }

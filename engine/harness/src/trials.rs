@@ -6,8 +6,8 @@
 //!
 //! Only the suites that the submission implements are there, and those that a filter names.
 //!
-//! With `--nocapture` or `--show-output`, a test that passed says on standard error what its run
-//! took: time on the clock in use, servers, RPCs, bytes and commits.
+//! With `--nocapture` or `--show-output`, what each run printed goes to standard output. A test
+//! that passed also says on standard error what it took: time, servers, RPCs, bytes and commits.
 //!
 //! A test that takes a minute is ignored where no filter is given: students run all others after
 //! each change.
@@ -15,11 +15,11 @@
 //! No code of the submission runs in this process: it only starts runs and judges them.
 
 use std::fmt::Write;
-use std::io;
+use std::io::{self, Write as _};
 use std::process::{Command, ExitCode};
 
-use clap::builder::Resettable;
-use clap::error::ErrorKind;
+use clap::builder::{PossibleValuesParser, Resettable, TypedValueParser};
+use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, CommandFactory, FromArgMatches};
 use labkit::{Suite, Test};
 use libtest_mimic::{Arguments, Completion, Failed, Trial};
@@ -80,7 +80,25 @@ pub(crate) fn main(harness: Harness) -> ExitCode {
             .with_ignored_flag(is_wanted || (test.is_long && leaves_out_long))
     });
     let trials: Vec<Trial> = trials.collect();
+    if !arguments.list {
+        let is_used = |filter: &&String| trials.iter().any(|trial| trial.name().contains(*filter));
+        for filter in filters.iter().filter(|filter| !is_used(filter)) {
+            let tests = harness.tests().filter(|(suite, _)| is_shown(suite));
+            let names = tests.flat_map(|(suite, test)| [suite.id, test.id, test.course_name]);
+            let hint = hint(filter, names);
+            eprintln!("note: no test of the package's labs has `{filter}` in its name{hint}");
+        }
+    }
     libtest_mimic::run(&filtered(arguments, &filters, &trials), trials).exit_code()
+}
+
+/// Suggests the one of `names` that is nearest to `filter`; empty if all are far. It asks clap,
+/// which is here anyway, so that students need not compile the crate `reports`.
+fn hint(filter: &str, names: impl Iterator<Item = &'static str>) -> String {
+    let parser = PossibleValuesParser::new(names);
+    let error = parser.parse_ref(&clap::Command::new("test"), None, filter.as_ref()).err();
+    let nearest = error.as_ref().and_then(|error| error.get(ContextKind::SuggestedValue));
+    nearest.map_or_else(String::new, |name| format!(" (did you mean `{name}`?)"))
 }
 
 /// Reads the command line as libtest does. Returns the filters apart, since libtest-mimic has only
@@ -169,6 +187,10 @@ fn trial(
         let settings = Settings { isolation, ..settings };
         let result =
             run(suite, test, seed, settings).map_err(|error| Failed::from(error.to_string()))?;
+        if is_verbose {
+            // One write, since tests run side by side. A closed pipe does not fail the test.
+            let _ = io::stdout().write_all(&result.log.to_bytes());
+        }
         let failed = |why: &str| {
             let run = Run { number, seed };
             let mut text = account(why, &result, &name(suite, test), run, settings);

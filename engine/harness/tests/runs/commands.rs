@@ -15,6 +15,8 @@ pub(crate) fn trials() -> Vec<Trial> {
         check("nextest_can_list", nextest_can_list),
         check("cargo_test_passes", cargo_test_passes),
         check("cargo_test_takes_several_filters", cargo_test_takes_several_filters),
+        check("cargo_test_shows_prints_on_request", cargo_test_shows_prints_on_request),
+        check("a_filter_that_matches_nothing_gets_a_hint", a_filter_without_a_match),
         check("cargo_test_fails_with_a_replay", cargo_test_fails),
         check("cargo_test_is_not_fooled", cargo_test_is_not_fooled),
         check("a_long_test_runs_for_those_who_name_one", a_long_test_runs_for_those_who_name_one),
@@ -72,7 +74,8 @@ fn run_refuses_what_is_wrong() {
     }
     let output = harness(&["run"], &[]);
     assert_eq!(output.status.code(), Some(2));
-    assert!(text(&output).1.contains("no request"), "{output:?}");
+    let (_, err) = text(&output);
+    assert!(err.contains("no request") && err.contains("type `cargo test` alone"), "{err}");
 }
 
 fn nextest_can_list() {
@@ -95,6 +98,24 @@ fn cargo_test_passes() {
         let (out, err) = text(&output);
         assert!(output.status.success() && out.contains("1 passed"), "{output:?}");
         assert!(err.contains("tiny/passes: seed 3, simulated clock"), "{err}");
+    }
+}
+
+fn cargo_test_shows_prints_on_request() {
+    for flag in ["--nocapture", "--no-capture", "--show-output", "--quiet"] {
+        let (out, _) = text(&harness(&["--exact", "tiny/closes-its-streams", flag], &[]));
+        assert!(out.contains("1 passed"), "{out}");
+        assert_eq!(out.contains("to stdout\nto stderr\n"), flag != "--quiet", "{flag}: {out}");
+    }
+}
+
+fn a_filter_without_a_match() {
+    for (filter, meant) in [("tniy", "tiny"), ("takes_long", "takes-long")] {
+        let output = harness(&[filter, "tiny/passes"], &[]);
+        let (_, err) = text(&output);
+        let note = format!("has `{filter}` in its name (did you mean `{meant}`?)");
+        assert!(output.status.success() && err.contains(&note), "{err}");
+        assert!(!err.contains("`tiny/passes`"), "{err}");
     }
 }
 

@@ -271,6 +271,8 @@ fn reads_everything(_: &Context) -> Result<(), Failure> {
 }
 
 fn closes_its_streams(_: &Context) -> Result<(), Failure> {
+    println!("to stdout");
+    eprintln!("to stderr");
     let nothing = fs::File::create("/dev/null").map_err(failure)?;
     rustix::stdio::dup2_stdin(&nothing).map_err(failure)?;
     rustix::stdio::dup2_stdout(&nothing).map_err(failure)?;
