@@ -231,7 +231,7 @@ pub fn be_quiet() {
 const NOTABLE_WAIT: Duration = Duration::from_secs(2);
 
 /// Something that takes a while. A terminal shows a spinner, which ends without a trace; elsewhere
-/// one line tells when it really takes a while.
+/// one line tells when it really takes a while, and now and then another one how far it is.
 pub struct Activity {
     what: String,
     spinner: Progress,
@@ -289,7 +289,9 @@ impl Activity {
             self.spinner.message(format!("{}: {step}", self.what));
         } else if !self.told {
             self.told = true;
-            tell(&format!("{} …\n", self.what));
+            self.spinner.line(&format!("{} …", self.what));
+        } else {
+            self.spinner.heartbeat(|| format!("{}: {step} …", self.what));
         }
     }
 }

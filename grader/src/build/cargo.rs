@@ -113,6 +113,8 @@ struct CargoOutput {
     diagnosis: Diagnosis,
     /// Lines that cargo itself wrote.
     cargo: Vec<String>,
+    /// How many of its steps cargo has finished, as it last said: `12 of 96`.
+    done: Option<String>,
 }
 
 /// Builds a command of the toolkit: the executable of the package of that name.
@@ -192,13 +194,12 @@ impl Order<'_> {
         let end = process::run(&mut self.command(), interrupt, None, |line| match line {
             Line::Out(line) => heard.message(&line),
             Line::Err(line) => {
-                let line = line.trim();
+                let line = heard.own_line(&line);
                 if line.starts_with("Blocking") {
                     activity.waits(OTHER_BUILDS);
-                } else if line.starts_with("Compiling") {
-                    activity.at(line);
+                } else if let Some(step) = heard.step(line) {
+                    activity.at(&step);
                 }
-                heard.cargo.push(harmless::line(line));
             }
         });
         drop(activity);
@@ -220,6 +221,8 @@ impl Order<'_> {
         command.args(["build", "--release", "--message-format", format, "--manifest-path"]);
         command.arg(&self.manifest).arg("--target-dir").arg(&self.target);
         command.current_dir(&self.folder);
+        // Only its progress bar says how much there is to do.
+        command.envs([("CARGO_TERM_PROGRESS_WHEN", "always"), ("CARGO_TERM_PROGRESS_WIDTH", "80")]);
         for package in &self.packages {
             command.args(["-p", package]);
         }
@@ -236,6 +239,25 @@ pub(crate) fn program() -> OsString {
 }
 
 impl CargoOutput {
+    /// Takes in a line of standard error, and returns it without the progress bars before it.
+    fn own_line<'a>(&mut self, line: &'a str) -> &'a str {
+        let (bars, line) = line.trim_end().rsplit_once('\r').unwrap_or(("", line));
+        let done = |bar: &str| {
+            let (_, count) = bar.trim_start().strip_prefix("Building [")?.split_once("] ")?;
+            Some(count.split([':', ' ']).next()?.replace('/', " of "))
+        };
+        self.done = bars.rsplit('\r').find_map(done).or(self.done.take());
+        self.cargo.push(harmless::line(line.trim()));
+        line.trim()
+    }
+
+    /// Says how far the build is, if cargo begins to compile something with this `line`.
+    fn step(&self, line: &str) -> Option<String> {
+        let name = line.strip_prefix("Compiling ")?.split(' ').next()?;
+        let done = self.done.as_ref().map(|done| format!("{done} steps done, "));
+        Some(format!("{}compiling {name}", done.unwrap_or_default()))
+    }
+
     fn message(&mut self, line: &str) {
         match serde_json::from_str(line) {
             Ok(Message::Artifact {
@@ -350,6 +372,20 @@ mod tests {
         assert_eq!(library(&files), Some(hashed));
         assert_eq!(library(&[file("libderive-2c.so")]), Some(file("libderive-2c.so")));
         assert_eq!(library(&[file("harness")]), None);
+    }
+
+    #[test]
+    fn a_step_says_how_far_cargo_is_and_an_error_has_no_bar() {
+        let mut heard = CargoOutput::default();
+        let mut step = |line| {
+            let line = heard.own_line(line);
+            heard.step(line)
+        };
+        assert_eq!(step("   Compiling libc v0.2.1").as_deref(), Some("compiling libc"));
+        let bars = "  Building [  ] 3/96: libc  \r  Building [> ] 12/96: a, b \r  Compiling kv v1";
+        assert_eq!(step(bars).as_deref(), Some("12 of 96 steps done, compiling kv"));
+        assert_eq!(step("  Building [=>] 13/96: kv \r   \rerror: no space left"), None);
+        assert_eq!(heard.told().0, "no space left");
     }
 
     #[test]

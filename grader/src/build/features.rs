@@ -99,6 +99,18 @@ impl Choice {
         }
         Ok(Self { features: (features != all).then_some(features), _lock: Some(list) })
     }
+
+    /// What is built, for people: "the suites of raft, kv".
+    pub(super) fn what(&self) -> String {
+        let features = self.features.as_deref().unwrap_or_default();
+        let is_on = |lab: &&str| features.contains(&format!("{HARNESS}/{lab}"));
+        let labs: Vec<&str> = Labs::built_in().each().map(|lab| lab.name).filter(is_on).collect();
+        if labs.is_empty() {
+            "the suites".to_owned()
+        } else {
+            format!("the suites of {}", labs.join(", "))
+        }
+    }
 }
 
 /// Locks `file`, unless a signal comes first.
@@ -143,6 +155,13 @@ mod tests {
                 labs.with_bases().map(|lab| format!("harness/{}", lab.name)).collect();
             assert_eq!(built, own);
         }
+    }
+
+    #[test]
+    fn a_build_names_its_labs() {
+        let features = ["harness/raft", "harness/kv", "submission-deps/rand"].map(str::to_owned);
+        let choice = Choice { features: Some(features.into()), ..Choice::default() };
+        assert_eq!(choice.what(), "the suites of raft, kv");
     }
 
     #[test]

@@ -312,7 +312,7 @@ fn run_cargo(
     let choice = toolkit.is_embedded.then(|| Choice::new(wanted, toolkit, interrupt).ok());
     let choice = choice.flatten().unwrap_or_default();
     let order = Order {
-        what: "the suites",
+        what: &choice.what(),
         manifest: manifest.clone(),
         packages: packages.iter().map(|&name| name.to_owned()).collect(),
         features: choice.features.as_deref(),

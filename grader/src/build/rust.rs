@@ -269,12 +269,16 @@ struct Stage<'a> {
 }
 
 impl Stage<'_> {
-    fn build(&self) -> Result<(), NotBuilt> {
-        let mut activity = if self.builder.shows {
+    fn activity(&self) -> Activity {
+        if self.builder.shows {
             Activity::new(format!("building `{}`", self.parts.name))
         } else {
             Activity::unseen()
-        };
+        }
+    }
+
+    fn build(&self) -> Result<(), NotBuilt> {
+        let mut activity = self.activity();
         let failed = |error: io::Error| {
             let here = self.here.display();
             machine::fault(format_args!("cannot write the sources to {here}"), error)
@@ -304,6 +308,8 @@ impl Stage<'_> {
 
     /// Links the library of the program `node` with the judge's, `harness`.
     fn join(&self, node: &Path, harness: &Path) -> Result<(), NotBuilt> {
+        let mut activity = self.activity();
+        activity.waits("linking it with the suites");
         let Some(sources) = &self.parts.sources else {
             let library = self.parts.library.as_ref().expect("a program has sources or a library");
             return self.link(library, ("harness", harness));

@@ -217,6 +217,7 @@ fn a_test_that_is_none_is_named() {
     add_bug(&dir, "halves", "half", "bank/won");
     grader(&dir, "audit").assert().code(96).stdout_eq("").stderr_eq(str![[r#"
 building the suites …
+...
 error: bug.toml of bank/halves names an unknown test, `bank/won` (did you mean `bank/one`?)
 
 "#]]);
