@@ -17,6 +17,7 @@ use crate::exit::{self, NO_TESTS, Result, SETUP, Stop};
 use crate::intake;
 use crate::plan::Base;
 use crate::plan::isolation;
+use crate::plan::select::names_unbuilt_lab;
 use crate::plan::submission::Source;
 use crate::plan::world::World;
 use crate::session::replay_line::{Origin, ReplayLine, ReplayTarget};
@@ -51,7 +52,10 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     };
     isolation::check(world.isolation, &source)?;
     let needs = build::Needs { suites: &wanted, isolation: world.isolation };
-    let has_test = |all: &protocol::Catalogue| args.scenario.is_some() || !wanted(all).is_empty();
+    let has_test = |all: &protocol::Catalogue| {
+        let test = args.test.as_deref().unwrap_or_default();
+        args.scenario.is_some() || !wanted(all).is_empty() || !names_unbuilt_lab(test, all)
+    };
     let harness =
         build::harness_with(&source, needs, base, &interrupt, has_test)?.checking_determinism();
     warn_of_missing_protections(&harness, world.clock);

@@ -241,6 +241,11 @@ impl Call<'_> {
             _ => {}
         }
         written.and(shown)?;
+        // Only the full report lists them, and they decide the exit code.
+        let absent = report.totals.absent;
+        if base.detail == Detail::Failures && plan.tests.selection.is_named() && absent > 0 {
+            terminal::warn(&format!("named, but not in this package: {}", plural(absent, "test")));
+        }
         if is_over && base.detail != Detail::Failures && terminal::is_watched() {
             let next = next_step::after(report, plan.tests.count, &harness.catalogue.suites);
             terminal::tell(&next);

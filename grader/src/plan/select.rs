@@ -53,9 +53,7 @@ impl Selection {
     /// Whether tests of `suite` may be meant. Sources are read, scenarios explored, and the toolkit
     /// itself is tested only where somebody asks for it.
     fn takes_suite(&self, suite: &SuiteInfo) -> bool {
-        // A course in Go may have a package of that name.
-        let is_ours = suite.id == OF_TOOLKIT && go_parts(suite).is_none();
-        let is_usual = suite.kind == SuiteKind::Runs && !is_ours;
+        let is_usual = suite.kind == SuiteKind::Runs && !is_of_toolkit(suite);
         match self.suites.as_slice() {
             _ if self.must_explore(suite) => true,
             [] => is_usual || self.test.is_some() || !self.names.is_empty(),
@@ -82,10 +80,21 @@ impl Selection {
         let means =
             |name: &String| match catalogue.suites.iter().find(|suite| is_suite(suite, name)) {
                 Some(named) => named.id == suite.id,
-                None => lab_means(catalogue, name, suite, self.whole_labs)
-                    .unwrap_or_else(|| has(&test.id, name) || has(&test.course_name, name)),
+                None => lab_means(catalogue, name, suite, self.whole_labs).unwrap_or_else(|| {
+                    has_word(test, name) && (suite.implemented || !self.narrows(catalogue, name))
+                }),
             };
         self.names.is_empty() || self.names.iter().any(means)
+    }
+
+    /// Whether `word` means only tests that the submission implements: it does if it matches one.
+    /// Where points are given it never does, so that every submission has the same maximum.
+    fn narrows(&self, catalogue: &Catalogue, word: &str) -> bool {
+        let is_own = |suite: &&SuiteInfo| {
+            suite.implemented && !is_of_toolkit(suite) && self.takes_suite(suite)
+        };
+        let mut tests = catalogue.suites.iter().filter(is_own).flat_map(|suite| &suite.tests);
+        !self.whole_labs && tests.any(|test| has_word(test, word) && self.takes(test))
     }
 
     /// The selected suites of `catalogue`, in its order, and in each the selected tests.
@@ -98,10 +107,14 @@ impl Selection {
         if suites.is_empty() { Err(meant.nothing(catalogue)) } else { Ok(suites) }
     }
 
-    /// Whether `catalogue` has tests for each name, so that no other lab needs to be built.
+    /// Whether no lab needs to be built besides those of `catalogue`: it has tests for each name,
+    /// or nothing names another lab. So a mistyped name costs no build.
     pub(crate) fn is_within(&self, catalogue: &Catalogue) -> bool {
-        self.check_suites(catalogue).and_then(|()| self.check_names(catalogue)).is_ok()
-            && !self.select(catalogue).is_empty()
+        let is_known = self.check_suites(catalogue).and_then(|()| self.check_names(catalogue));
+        let names = self.names.iter().chain(&self.suites).chain(self.only.iter().flatten());
+        let mut names = names.map(String::as_str).chain(self.test.as_ref().map(Regex::as_str));
+        (is_known.is_ok() && !self.select(catalogue).is_empty())
+            || (self.is_limited() && !names.any(|name| names_unbuilt_lab(name, catalogue)))
     }
 
     /// The ids of the selected suites. What is wrong with the selection shows when it is applied.
@@ -322,6 +335,28 @@ fn is_of_lab(suite: &SuiteInfo, name: &str) -> bool {
     Labs::all().each().any(|lab| lab.name.eq_ignore_ascii_case(name) && lab.has(suite))
 }
 
+/// Whether a word of `text` is the name of a lab that `catalogue` lacks, or of one of its suites.
+pub(crate) fn names_unbuilt_lab(text: &str, catalogue: &Catalogue) -> bool {
+    let is_built = |lab: &&Lab| catalogue.suites.iter().any(|suite| lab.has(suite));
+    let names = Labs::built_in()
+        .each()
+        .filter(|lab| !is_built(lab))
+        .flat_map(|lab| lab.starter.suites.iter().map(String::as_str).chain([lab.name]));
+    let mut names = names.filter(|name| !catalogue.suites.iter().any(|suite| suite.id == *name));
+    let words = || text.split(|letter: char| !letter.is_alphanumeric());
+    names.any(|name| words().any(|word| word.eq_ignore_ascii_case(name)))
+}
+
+/// Whether `suite` tests the toolkit. A course in Go may have a package of the same name.
+fn is_of_toolkit(suite: &SuiteInfo) -> bool {
+    suite.id == OF_TOOLKIT && go_parts(suite).is_none()
+}
+
+/// Whether `word` stands in the id of `test`, or in its name in the course.
+fn has_word(test: &TestInfo, word: &str) -> bool {
+    has(&test.id, word) || has(&test.course_name, word)
+}
+
 /// Whether `part` stands in `name`, in capitals or not.
 fn has(name: &str, part: &str) -> bool {
     name.to_ascii_lowercase().contains(&part.to_ascii_lowercase())
@@ -337,5 +372,33 @@ fn listed(ids: &[&str]) -> String {
     match ids.len() {
         0..=LISTED => format!("the tests are {}", ids.join(", ")),
         many => format!("`grader list` shows the {many} tests"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_name_of_another_lab_or_of_its_suite_builds_it() {
+        let text = include_str!("../../tests/fixtures/catalogue.json").replace("PROTOCOL", "1");
+        let mut catalogue: Catalogue = serde_json::from_str(&text).expect("a catalogue");
+        catalogue.suites[0].needs = Some("bank".into());
+        for (name, builds) in [
+            ("steady", false),
+            ("election_no_failure", false),
+            ("bank/fwe", false),
+            ("weather", true),
+            ("KV/basic", true),
+            ("part2", true),
+            ("raft-plus", true),
+        ] {
+            let by_name = Selection { names: vec![name.into()], ..Selection::default() };
+            let by_suite = Selection::new(vec![name.into()], None).expect("valid");
+            let by_pattern = Selection::new(Vec::new(), Some(name)).expect("valid");
+            for selection in [by_name, by_suite, by_pattern] {
+                assert_eq!(!selection.is_within(&catalogue), builds, "{selection:?}");
+            }
+        }
     }
 }

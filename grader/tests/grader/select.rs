@@ -47,6 +47,21 @@ error: `stead*` is not a part of a name; for a regular expression, use --test, a
 }
 
 #[test]
+fn a_word_selects_among_the_tests_that_are_implemented() {
+    let dir = TestDir::new();
+    let catalogue = fs::read_to_string(dir.path("catalogue.json")).expect("a catalogue");
+    dir.write("catalogue.json", &catalogue.replace("absent/never", "absent/never-first"));
+    assert_eq!(ids(&dir.report("run first", 0)), ["steady/first"]);
+    assert_eq!(ids(&dir.report("run never", 100)), ["absent/never-first"], "it has no other");
+    let for_points = dir.report("run first --gradescope results.json", 100);
+    assert_eq!(ids(&for_points).len(), 2, "everybody has the same maximum");
+    dir.grader("run steady absent --quiet").assert().code(100).stderr_eq(str![[r#"
+warning: named, but not in this package: 1 test
+
+"#]]);
+}
+
+#[test]
 fn those_that_failed_last_time() {
     let dir = TestDir::new();
     dir.grader("run --rerun-failed").assert().code(2).stderr_eq(str![[r#"
