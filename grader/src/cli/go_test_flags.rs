@@ -18,7 +18,7 @@ const OTHERS: [(&str, &str); 10] = [
     ("shuffle", "here, each test runs in a process of its own, so their order does not matter"),
     ("skip", "here, --test takes a regular expression for the tests to run"),
     ("test.v", OF_TESTS),
-    ("timeout", "here, --time-limit SECONDS says how long each run may take"),
+    ("timeout", "here, --session-time limits all runs together, and --time-limit each run"),
 ];
 
 const JOBS: &str = "here, --jobs NUMBER says how many tests run at once";
@@ -59,8 +59,8 @@ mod tests {
         ] {
             assert_eq!(understood(word).expect(word), same);
         }
-        let why = "-timeout is an option of `go test`; here, --time-limit SECONDS says how long \
-                   each run may take";
+        let why = "-timeout is an option of `go test`; here, --session-time limits all runs \
+                   together, and --time-limit each run";
         assert_eq!(understood("-timeout=30s").expect_err("another").to_string(), why);
     }
 }

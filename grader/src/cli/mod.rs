@@ -13,6 +13,7 @@ mod docs;
 mod explore;
 mod go;
 mod go_test_flags;
+mod help;
 mod linearizable;
 mod list;
 mod log;
@@ -70,8 +71,8 @@ fn version() -> String {
 #[derive(Debug, Parser)]
 #[command(name = "grader", version = version(), max_term_width = 100)]
 #[command(
-    after_help = "Exit codes, settings and examples are in toolkit/docs/grader.md of each package \
-                  that `grader new` made."
+    after_help = "`grader help COMMAND` lists a command's options. Exit codes, settings and \
+                  examples are in toolkit/docs/grader.md of each package that `grader new` made."
 )]
 pub(crate) struct Cli {
     /// The command.
@@ -91,7 +92,7 @@ pub(crate) fn parse<W>(words: impl IntoIterator<Item = W>) -> Result<Cli, clap::
 where
     W: Into<OsString> + Clone,
 {
-    let mut command = Cli::command();
+    let mut command = help::grouped();
     let words: Result<Vec<_>, _> =
         words.into_iter().map(|w| go_test_flags::understand(w.into())).collect();
     let words = words.map_err(|why| command.error(ErrorKind::ArgumentConflict, why))?;
@@ -150,26 +151,33 @@ fn of_environment(error: &clap::Error) -> String {
 
 /// What is missing, or was not expected.
 fn misfit(error: &clap::Error) -> String {
-    let text = |kind, between| match error.get(kind) {
-        Some(ContextValue::Strings(all)) => all.join(between),
-        Some(ContextValue::String(one)) => one.clone(),
-        _ => String::new(),
+    let all = |kind| match error.get(kind) {
+        Some(ContextValue::Strings(all)) => all.clone(),
+        Some(ContextValue::String(one)) => vec![one.clone()],
+        _ => Vec::new(),
     };
     let (what, meant) = match error.kind() {
         ErrorKind::MissingSubcommand => return "a command is missing".to_owned(),
         ErrorKind::MissingRequiredArgument => {
-            return format!("missing: {}", text(ContextKind::InvalidArg, " "));
+            return format!("missing: {}", all(ContextKind::InvalidArg).join(" "));
         }
-        ErrorKind::InvalidSubcommand => (
-            format!("there is no command {}", text(ContextKind::InvalidSubcommand, " or ")),
-            text(ContextKind::SuggestedSubcommand, " or "),
-        ),
-        _ => (
-            format!("unexpected argument {}", text(ContextKind::InvalidArg, " or ")),
-            text(ContextKind::SuggestedArg, " or "),
-        ),
+        ErrorKind::InvalidSubcommand => {
+            let word = all(ContextKind::InvalidSubcommand).concat();
+            let similar = all(ContextKind::SuggestedSubcommand);
+            let is_first = command_of(error) == "grader";
+            let meant = if is_first { help::commands_like(&word, similar) } else { similar };
+            (format!("there is no command {word}"), meant)
+        }
+        _ => {
+            let flag = all(ContextKind::InvalidArg).concat();
+            let meant = help::with_its_command(&flag).into_iter();
+            (
+                format!("unexpected argument {flag}"),
+                meant.chain(all(ContextKind::SuggestedArg)).collect(),
+            )
+        }
     };
-    if meant.is_empty() { what } else { format!("{what} (did you mean {meant}?)") }
+    if meant.is_empty() { what } else { format!("{what} (did you mean {}?)", meant.join(" or ")) }
 }
 
 /// The name of the command that `error` is about: `grader new`.

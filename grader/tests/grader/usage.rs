@@ -38,6 +38,31 @@ fn help_of_every_command() {
     }
 }
 
+#[test]
+fn the_help_groups_the_commands() {
+    let dir = TestDir::new();
+    for word in ["--help", "help"] {
+        let page = snapbox::Data::read_from(&fixture("help.txt"), None);
+        dir.bare(word).assert().success().stdout_eq(page.raw());
+    }
+}
+
+#[test]
+fn a_wrong_word_leads_to_the_command_that_was_meant() {
+    let dir = TestDir::new();
+    for (words, why) in [
+        ("test part1", "there is no command test (did you mean run?); see `grader --help`"),
+        ("test-prog", "there is no command test-prog; see `grader --help`"),
+        (
+            "run part1 --log",
+            "unexpected argument --log (did you mean `grader replay --log` or --logs?); see \
+             `grader run --help`",
+        ),
+    ] {
+        refused(&dir, dir.bare(words), 2, format!("error: {why}\n"));
+    }
+}
+
 /// Runs and checks that no run was started.
 fn refused(dir: &TestDir, command: Command, code: i32, why: impl snapbox::IntoData) {
     command.assert().code(code).stdout_eq("").stderr_eq(why);
