@@ -34,6 +34,7 @@ fn main() -> ExitCode {
         ("tests_are_filtered_and_linked", tests_are_filtered_and_linked),
         ("a_timeline_is_zoomed_panned_and_filtered", a_timeline_is_zoomed_panned_and_filtered),
         ("a_timeline_is_used_with_keys_alone", a_timeline_is_used_with_keys_alone),
+        ("an_arrow_is_labelled_with_its_message", an_arrow_is_labelled_with_its_message),
         ("logs_are_those_at_the_cursor", logs_are_those_at_the_cursor),
         ("a_failure_is_compared_with_other_runs", a_failure_is_compared_with_other_runs),
         ("a_huge_run_stays_usable", a_huge_run_stays_usable),
@@ -263,6 +264,29 @@ fn a_timeline_is_zoomed_panned_and_filtered(tools: &BrowserTools) {
     page.click(".tl-list button");
     assert!(page.text(".tl-detail").contains("unreachable: 2"), "{}", page.text(".tl-detail"));
     page.is_fine("timeline-filtered");
+}
+
+/// One of the story's requests reaches nobody, so its words have a colon before the message.
+fn an_arrow_is_labelled_with_its_message(tools: &BrowserTools) {
+    let mut timeline = Timeline::of(&traces::story(3));
+    timeline.is_sequence = true;
+    let page = open(tools, &html::run(&FAILED, &timeline), Appearance::LAPTOP);
+    page.drawn(".timeline");
+    page.eval(
+        "window.labels = [];
+         CanvasRenderingContext2D.prototype.strokeText = (text) => labels.push(text);",
+    );
+    page.click("[data-do='whole']");
+    let end = page.line("window().to_us").as_f64().expect("a number") as u64;
+    for from in (0..end).step_by(4000) {
+        page.line(&format!("show({from}, {from} + 8000)"));
+        page.drawn(".timeline");
+    }
+    let labels = page.eval("return labels");
+    let labels: Vec<_> =
+        labels.as_array().expect("a list").iter().filter_map(Value::as_str).collect();
+    assert!(labels.iter().any(|label| label.starts_with("entry 2 ")), "{labels:#?}");
+    assert!(!labels.iter().any(|label| label.contains("): entry")), "{labels:#?}");
 }
 
 fn a_timeline_is_used_with_keys_alone(tools: &BrowserTools) {

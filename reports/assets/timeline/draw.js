@@ -248,7 +248,9 @@ class Painter {
     if (line.server[i] < 0 || x < GUTTER || stride < 30) return;
     const isMessage = line.fate[i] !== Fate.none;
     const down = isMessage ? (line.peer[i] > line.server[i] ? 1 : -1) : 0;
-    const text = isMessage ? line.words(i).replace(/^[^:]*: /, "") : line.words(i);
+    // The arrow shows the receivers, which end at the first colon outside of parentheses.
+    const receivers = /^(?:[^:(]|\([^)]*\))*: /;
+    const text = isMessage ? line.words(i).replace(receivers, "") : line.words(i);
     const room = Math.min(4 * stride, place.width - GUTTER);
     const from = Math.min(x + 5, place.width - Math.min(room, ctx.measureText(text).width) - 4);
     ctx.fillStyle = ink(isMessage ? "soft" : "ink");
