@@ -194,7 +194,9 @@ impl Answers {
             return Err(Error::input(format!("--answer: {why}")));
         }
         let before = self.stored.clone();
-        self.stored.retain(|id, _| !asked.former.values().any(|former| former == id));
+        for former in asked.former.values() {
+            self.stored.remove(former);
+        }
         self.stored.extend(asked.records);
         if self.stored == before && !self.is_merged {
             return Ok(());

@@ -43,7 +43,7 @@ const JOB_THREADS: usize = 16;
 /// Files that `grader` has open for each run.
 const JOB_FILES: u64 = 8;
 
-/// What compilers say when they get no thread or no process.
+/// Compilers print these words when they get no thread or no process.
 const NO_THREAD: &[&str] = &[
     "failed to create new OS thread",
     "pthread_create failed",

@@ -54,8 +54,8 @@ pub struct GoSettings {
     /// The result of a run that its test passes and in which a checker finds a violation: `warn`,
     /// which is the default, or `fail`. With `ignore` they do not run.
     pub violations: Violations,
-    /// What counts where a test fails in simulation and passes on the real clock: `real`, which is
-    /// the default and marks the test as disputed, or `simulated`.
+    /// The clock that counts if a test fails in simulation and passes on the real clock: `real`,
+    /// which is the default and marks the test as disputed, or `simulated`.
     pub disputes: Disputes,
     /// Further functions that send a request, by name: `["call"]`. Their calls are recorded like
     /// those of a network's `Call`.

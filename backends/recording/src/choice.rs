@@ -8,7 +8,7 @@ use raft_checkers::{Fields, Part, Reading, Value};
 /// No message of a Raft has more fields.
 const MOST_FIELDS: usize = 64;
 
-/// What the facts of a run say of one way to read a field.
+/// The evidence in a run for and against one way to read a field.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Evidence {
     first: Option<bool>,

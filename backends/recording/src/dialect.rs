@@ -22,7 +22,7 @@ const MOST_NUMBER: u64 = 1 << 40;
 pub(crate) struct Dialect {
     /// The methods of the sample, without their service; none for one of the Raft's own.
     pub(crate) methods: HashMap<String, Option<Method>>,
-    /// What is added to the indices of other methods.
+    /// The offset that is added to the indices of other methods.
     pub(crate) offset: i128,
     pub(crate) start: Start,
     /// Whether the indices that clients are told leave out entries of the Raft's own.

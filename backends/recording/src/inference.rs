@@ -82,7 +82,7 @@ struct Known<'a> {
     /// The terms in which each Raft has asked for votes, and those in which anybody has.
     stood: HashSet<(u64, i128)>,
     terms: HashSet<i128>,
-    /// What is added to indices, as the last method showed.
+    /// The offset of indices, as the last method showed it.
     offset: i128,
     renumbers: bool,
     /// The index before the entries of each AppendEntries, by sender, receiver and moment.

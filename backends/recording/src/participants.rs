@@ -73,7 +73,7 @@ impl Participants {
             Kind::Begin(Hook::Call) | Kind::End(Hook::Call) | Kind::Receive => {
                 raft_of(record.caller)
             }
-            // What a Raft asks of itself may find it halfway through a change.
+            // A Raft that calls itself may be halfway through a change.
             Kind::Begin(Hook::Method | Hook::Handler) | Kind::End(Hook::Method | Hook::Handler) => {
                 raft_of(record.object).filter(|raft| raft_of(record.caller) != Some(*raft))
             }
