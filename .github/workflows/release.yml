@@ -25,14 +25,17 @@ jobs:
     strategy:
       matrix:
         include:
-          - {runner: ubuntu-latest, processor: x86_64}
-          - {runner: ubuntu-24.04-arm, processor: aarch64}
+          # The judge needs a C library as new as theirs. Gradescope's base image is 22.04.
+          - {runner: ubuntu-22.04, processor: x86_64}
+          - {runner: ubuntu-22.04-arm, processor: aarch64}
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with: {go-version: "1.25", cache: false}
+      - uses: actions/setup-java@v4
+        with: {distribution: temurin, java-version: "17"}
       - name: install the Rust that the tests had, and musl's notice
         run: |
           rustup default "$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)"

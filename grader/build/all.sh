@@ -1,13 +1,33 @@
 #!/usr/bin/env bash
 # Builds the command, and what all submissions are linked with, so that grading takes seconds. For
 # machines that keep what was built: it goes to target/release in the toolkit's folder.
+#
+# A packaged command brings its judge, so an argument can narrow what is built for it:
+#
+#   all.sh node      only what submissions in Rust are linked with
+#   all.sh nothing   for servers in other languages
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
+# Lets the command unpack or build its judge, and note that this has all labs.
+finish() {
+    local grader=$PWD/target/release/grader empty
+    empty=$(mktemp -d)
+    (cd "$empty" && "$grader" list >/dev/null)
+    rmdir "$empty"
+}
+
 # A packaged grader sends itself along. It does not start on another kind of processor.
 if bin/grader --version 2>/dev/null; then
-    cargo build --release --target-dir target --package submission-deps --package harness
+    build=(cargo build --release --target-dir target --package submission-deps)
+    case ${1-} in
+    nothing) ;;
+    node) "${build[@]}" --package node --package shared-features ;;
+    *) "${build[@]}" --package harness ;;
+    esac
+    mkdir -p target/release
     mv bin/grader target/release/grader
+    finish
     exit
 fi
 
@@ -27,3 +47,4 @@ done
 mv target/release/grader target/grader.kept
 cargo clean --release --target-dir target "${alone[@]}"
 mv target/grader.kept target/release/grader
+finish

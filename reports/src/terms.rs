@@ -35,11 +35,14 @@ pub fn check(file: &Path, was: &Terms, expected: &Terms) -> Result<(), PartError
     difference(was, expected).map_or(Ok(()), |why| Err(PartError::mismatch(file, &why)))
 }
 
+/// The term for the compiler's version. It is absent where grading needed none.
+pub const COMPILER: &str = "compiler";
+
 /// The terms that say which grader did the work. An update changes them, and no setting can.
 const OF_THE_GRADER: [&str; 6] = [
     "version",
     "the grader's version",
-    "compiler",
+    COMPILER,
     "the toolkit",
     "the toolkit's content",
     "the judge",

@@ -99,7 +99,7 @@ impl Defect {
 }
 
 /// The reason why a command ends early: what to tell the person, and the exit code.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Stop {
     /// One of this module's codes.
     pub code: u8,

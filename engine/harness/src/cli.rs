@@ -137,11 +137,15 @@ fn run(harness: Harness, args: RunArgs) -> io::Result<ExitCode> {
 /// Code of the submission runs here, so the list goes out the way a record does.
 fn print_list(harness: Harness, json: bool, suites_only: bool) -> io::Result<ExitCode> {
     let output = PrivateOutput::take()?;
-    let submission = if suites_only { None } else { Some(offer::make(harness.submission)) };
-    let Some(submission) = submission.map_or(Some(None), |made| made.map(Some)) else {
-        return Ok(ExitCode::FAILURE);
+    let offer = match judge::node() {
+        _ if suites_only => None,
+        Some(node) => judge::offer_of(&node),
+        None => offer::of(harness.submission),
     };
-    let catalogue = list::catalogue(harness, submission.as_ref());
+    if offer.is_none() && !suites_only {
+        return Ok(ExitCode::FAILURE);
+    }
+    let catalogue = list::catalogue(harness, offer.as_ref());
     let text =
         if json { serde_json::to_string(&catalogue)? + "\n" } else { list::for_people(&catalogue) };
     output.write(text.as_bytes())?;

@@ -4,15 +4,14 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::PathBuf;
 
-use labapi::Submission;
 use labkit::{Limit, Suite, Test};
-use protocol::{Catalogue, NamedLimit, PROTOCOL, SuiteInfo, SuiteKind, TestInfo, Together};
+use protocol::{Catalogue, NamedLimit, Offer, PROTOCOL, SuiteInfo, SuiteKind, TestInfo, Together};
 
 use crate::{Harness, full_id, own_limits};
 
 /// The catalogue of `harness`, seen from `submission`; without one, nothing is implemented, and
 /// nothing of what is said can be the submission's doing.
-pub(crate) fn catalogue(harness: Harness, submission: Option<&Submission>) -> Catalogue {
+pub(crate) fn catalogue(harness: Harness, submission: Option<&Offer>) -> Catalogue {
     let suite_info = |suite: &Suite| SuiteInfo {
         id: suite.id.into(),
         title: suite.title.into(),
@@ -25,8 +24,9 @@ pub(crate) fn catalogue(harness: Harness, submission: Option<&Submission>) -> Ca
         processes: suite.processes,
         nodes: suite.has_nodes(),
         needs: suite.needs.map(str::to_owned),
-        implemented: submission
-            .is_some_and(|submission| suite.needs.is_none_or(|kind| submission.has(kind))),
+        implemented: submission.is_some_and(|submission| {
+            suite.needs.is_none_or(|kind| submission.contracts.iter().any(|own| own == kind))
+        }),
         tests: suite.tests.iter().map(|test| info(suite, test)).collect(),
     };
     let (mut suites, mut limits) = (Vec::<SuiteInfo>::new(), BTreeMap::<_, Vec<_>>::new());
@@ -47,7 +47,7 @@ pub(crate) fn catalogue(harness: Harness, submission: Option<&Submission>) -> Ca
     let explorers = harness.labs.iter().filter_map(|lab| lab.explorer);
     Catalogue {
         protocol: PROTOCOL,
-        submission: submission.map_or("", Submission::name).into(),
+        submission: submission.map_or("", |offer| &offer.submission).into(),
         sources: harness.sources.iter().map(PathBuf::from).collect(),
         suites,
         limits,

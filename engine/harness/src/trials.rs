@@ -182,7 +182,7 @@ fn trial(
     let mut warned = false;
     for number in 0..settings.count {
         let seed = first.wrapping_add(number);
-        let is_first = number == 0 || protocol::is_ci();
+        let is_first = number == 0 || protocol::is_ci() || judge::node().is_some();
         let isolation = settings.isolation.of_run(is_first, settings.clock);
         let settings = Settings { isolation, ..settings };
         let result =

@@ -20,17 +20,18 @@ pub fn make(submission: impl FnOnce() -> Submission) -> Option<Submission> {
     panic::catch_unwind(panic::AssertUnwindSafe(submission)).ok()
 }
 
+/// Returns the name and the contracts of `submission`; `None` if [`make`] fails.
+pub fn of(submission: Make) -> Option<Offer> {
+    let made = make(submission)?;
+    Some(Offer { protocol: PROTOCOL, submission: made.name().into(), contracts: made.kinds() })
+}
+
 /// Prints an [`Offer`] as a line of JSON. Code of the submission runs here, so it goes out the way
 /// a record does.
 pub(crate) fn print(submission: Make) -> ExitCode {
     let print = || {
         let output = PrivateOutput::take()?;
-        let Some(submission) = make(submission) else { return Ok(ExitCode::FAILURE) };
-        let offer = Offer {
-            protocol: PROTOCOL,
-            submission: submission.name().into(),
-            contracts: submission.kinds(),
-        };
+        let Some(offer) = of(submission) else { return Ok(ExitCode::FAILURE) };
         output.write((serde_json::to_string(&offer)? + "\n").as_bytes())?;
         io::Result::Ok(ExitCode::SUCCESS)
     };

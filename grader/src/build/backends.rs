@@ -15,7 +15,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::prebuilt::BuildFor;
 use super::rust::RustBuilder;
 use super::sources::Sources;
-use super::{Harness, Needs, changed, given, is_reference, trial, with_builder};
+use super::{Harness, Needs, changed, given, is_reference, reference, trial, with_builder};
 use crate::exit::{Result, Stop};
 use crate::lab;
 use crate::machine::tools::Tool;
@@ -65,9 +65,7 @@ impl<'a> Tools<'a> {
         if let Some(package) = source.package().filter(|_| self.shared.is_none())
             && is_reference(package, self.base)?
         {
-            return with_builder(BuildFor::Reference, self.base, self.interrupt, |builder| {
-                builder.hosted(&builder.reference(needs.isolation)?, needs.isolation)
-            });
+            return reference(None, needs, self.base, self.interrupt);
         }
         dispatch!(source, it => it.with_builder(self, |builder| builder.build(it, needs)))
     }
@@ -150,8 +148,11 @@ impl Buildable for Package {
 }
 
 impl Build<Package> for RustBuilder<'_> {
-    /// Adds the suite that only reads the package's sources.
+    /// Adds the suite that only reads the package's sources. `auto` becomes `full` where runs in one
+    /// process would wait for a build.
     fn build(&self, package: &Package, Needs { isolation, .. }: Needs<'_>) -> Result<Harness> {
+        let would_wait = isolation == Isolation::Auto && self.artifacts.lacks_suites()?;
+        let isolation = if would_wait { Isolation::Full } else { isolation };
         let mut harness = self.hosted(&self.programs(package, isolation)?, isolation)?;
         harness.catalogue.suites.push(style::suite::info(style::Rule::default_points));
         Ok(harness)

@@ -188,7 +188,7 @@ impl Order<'_> {
         failed: impl FnOnce(String) -> Stop,
     ) -> Result<Built> {
         let is_first = terminal::is_watched() && !self.target.join("release").exists();
-        let time = if is_first { " (only once; it takes some two minutes)" } else { "" };
+        let time = if is_first { " (only once)" } else { "" };
         let mut activity = Activity::new(format!("building {}{time}", self.what));
         let mut heard = CargoOutput::default();
         let end = process::run(&mut self.command(), interrupt, None, |line| match line {

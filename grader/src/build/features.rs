@@ -1,8 +1,7 @@
-//! Chooses the labs and libraries that an installed grader compiles.
+//! Chooses the labs and libraries that cargo compiles.
 //!
-//! Each is a default feature of `harness` or `submission-deps`. A feature that was built once stays
-//! on, so a running session never finds a smaller judge than it began with. A clone has them all,
-//! because cargo builds them beside the command.
+//! Each is a default feature of `harness`, `reference` or `submission-deps`. A feature that was
+//! built once stays on, so a running session never finds a smaller judge than it began with.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
@@ -13,7 +12,7 @@ use toml::Table;
 
 use super::cache::OTHER_BUILDS;
 use super::manifest::Manifest;
-use super::prebuilt::{HARNESS, SUBMISSION_DEPS};
+use super::prebuilt::{HARNESS, REFERENCE, SUBMISSION_DEPS};
 use super::sources::Sources;
 use crate::lab::{Labs, course};
 use crate::plan::submission::Source;
@@ -45,6 +44,17 @@ pub(crate) fn wanted(source: &Source, settings: &BuildSettings) -> Option<Wanted
     Some(texts.iter().flat_map(|text| named_in(text)).chain(bridge).collect())
 }
 
+/// The features for the reference solutions of these `labs`.
+pub(super) fn of_labs(labs: &[&str]) -> Wanted {
+    labs.iter().map(|lab| format!("{HARNESS}/{lab}")).collect()
+}
+
+/// The names of our labs among the features `wanted`; all if that is `None`.
+pub(super) fn labs_in(wanted: Option<&Wanted>) -> impl Iterator<Item = &'static str> {
+    let names = Labs::built_in().each().map(|lab| lab.name);
+    names.filter(move |lab| wanted.is_none_or(|all| all.contains(&format!("{HARNESS}/{lab}"))))
+}
+
 /// Whether the test with this full `id` is in a suite of the course's own labs.
 fn is_of_own_lab(id: &str) -> bool {
     let own = Labs::of_course().into_iter().flat_map(Labs::each);
@@ -71,12 +81,13 @@ pub(super) struct Choice {
 }
 
 impl Choice {
-    /// Adds `wanted`, or else all features, to those that `toolkit` was built with before.
+    /// Adds `wanted`, or else all features of `packages`, to those that `toolkit` was built with.
     ///
     /// # Errors
     /// If that list cannot be locked or written. The default, all features, is always right.
     pub(super) fn new(
         wanted: Option<&Wanted>,
+        packages: &[&str],
         toolkit: &Toolkit,
         interrupt: &Interrupt,
     ) -> io::Result<Self> {
@@ -86,7 +97,10 @@ impl Choice {
             File::options().read(true).append(true).create(true).open(folder.join("features"))?;
         lock(&list, interrupt)?;
         let before = io::read_to_string(&list)?;
-        let all = [defaults(toolkit, HARNESS)?, defaults(toolkit, SUBMISSION_DEPS)?].concat();
+        let of = |package| {
+            if packages.contains(&package) { defaults(toolkit, package) } else { Ok(Vec::new()) }
+        };
+        let all = [of(HARNESS)?, of(SUBMISSION_DEPS)?].concat();
         let mut features = Vec::new();
         for feature in &all {
             if !before.lines().any(|line| line == feature) {
@@ -97,14 +111,18 @@ impl Choice {
             }
             features.push(feature.clone());
         }
-        Ok(Self { features: (features != all).then_some(features), _lock: Some(list) })
+        let is_part = features != all;
+        // The reference solves each lab that the judge has.
+        let mut solutions = of(REFERENCE)?;
+        solutions.retain(|solution| features.contains(&solution.replacen(REFERENCE, HARNESS, 1)));
+        features.extend(solutions);
+        Ok(Self { features: is_part.then_some(features), _lock: Some(list) })
     }
 
     /// What is built, for people: "the suites of raft, kv".
     pub(super) fn what(&self) -> String {
-        let features = self.features.as_deref().unwrap_or_default();
-        let is_on = |lab: &&str| features.contains(&format!("{HARNESS}/{lab}"));
-        let labs: Vec<&str> = Labs::built_in().each().map(|lab| lab.name).filter(is_on).collect();
+        let features = self.features.iter().flatten().cloned().collect();
+        let labs: Vec<&str> = labs_in(Some(&features)).collect();
         if labs.is_empty() {
             "the suites".to_owned()
         } else {

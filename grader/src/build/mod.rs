@@ -3,8 +3,10 @@
 //! | module | what |
 //! | --- | --- |
 //! | [`backends`] | the builder of each kind of submission |
+//! | [`artifacts`] | the judge and the libraries, each built when it is first needed |
+//! | [`packaged`] | the judge that a packaged command brings |
 //! | [`prebuilt`] | the libraries that submissions are linked to, built once by `cargo` |
-//! | [`features`] | the labs and libraries that an installed grader builds of them |
+//! | [`features`] | the labs and libraries that are built of them |
 //! | `extra_libraries` | libraries that a course adds to them |
 //! | `course` | compiles a course's own labs and tests, and links a judge with them |
 //! | `changes` | a course's scenarios and limits, applied to the suites |
@@ -24,6 +26,7 @@
 //! | [`servers`] | servers in other languages: builds them, and talks to one |
 //! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
 
+pub(crate) mod artifacts;
 pub(crate) mod backends;
 pub(crate) mod cargo;
 mod changes;
@@ -37,6 +40,7 @@ mod list;
 mod locks;
 pub(crate) mod manifest;
 mod memo;
+pub(crate) mod packaged;
 pub(crate) mod prebuilt;
 pub(crate) mod rust;
 mod rustc;
@@ -60,15 +64,17 @@ use runner::{Judge, Program};
 use sha2::{Digest, Sha256};
 
 use crate::exit::{Result, SETUP, Stop, USAGE};
-use crate::machine;
 use crate::package::{NoPackage, Package};
 use crate::plan::command::Servers;
+use crate::plan::select::Selection;
 use crate::plan::submission::Source;
 use crate::plan::{Base, embedded};
 use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
+use artifacts::Artifacts;
 use backends::{Builder, Tools};
-use prebuilt::{BuildFor, Prebuilt};
+use features::Wanted;
+use prebuilt::BuildFor;
 use rust::{Programs, RustBuilder};
 use servers::Ready;
 
@@ -133,7 +139,8 @@ fn with_exploration(mut catalogue: Catalogue) -> Catalogue {
 /// Builds the submission, unless a harness is given, and asks it for its tests. If that fails in a
 /// way that points at the machine, a [trial] decides who is to blame.
 pub(crate) fn harness(source: &Source, base: &Base, interrupt: &Interrupt) -> Result<Harness> {
-    harness_with(source, Needs::all(Isolation::Full), base, interrupt, |_| true)
+    let all = Selection::default();
+    harness_with(source, Needs::all(Isolation::Full), &all, base, interrupt, |_| true)
 }
 
 /// Like [`harness`], for the runs that `needs` names, and with the suites of all labs.
@@ -146,31 +153,63 @@ pub(crate) fn harness_for(
     build_or_blame(Tools::new(base, interrupt), source, needs)
 }
 
-/// Like [`harness_for`], but an installed grader builds only the labs of `source`, if their
-/// catalogue `is_enough` for the command.
+/// Like [`harness_for`], but builds only the labs of `source`, if their catalogue `is_enough` for
+/// the command. Of the reference solutions, it builds those that `selection` names.
 pub(crate) fn harness_with(
     source: &Source,
     needs: Needs<'_>,
+    selection: &Selection,
     base: &Base,
     interrupt: &Interrupt,
     is_enough: impl Fn(&Catalogue) -> bool,
 ) -> Result<Harness> {
     let settings = &base.settings.build;
-    if let Some(wanted) = features::wanted(source, settings)
-        && let toolkit = base.toolkit()?
-        && toolkit.is_embedded
-    {
-        let prebuilt = Prebuilt::build(BuildFor::One(&wanted), &toolkit, settings, interrupt)?;
-        let builder = RustBuilder::quiet(&toolkit, &prebuilt, base, settings, interrupt);
-        let shared = Some(&Builder::Rust(RustBuilder { shows: true, ..builder }));
-        match build_or_blame(Tools { base, interrupt, shared }, source, needs) {
-            Ok(harness) if !is_enough(&harness.catalogue) => {}
-            // The course's settings may name another lab's suite.
-            Err(stop) if stop.code == USAGE => {}
-            built => return built,
+    let built = match source.package() {
+        Some(package) if is_reference(package, base)? => {
+            let labs = selection.labs().filter(|_| !settings.has_course());
+            labs.map(|labs| reference(Some(&features::of_labs(&labs)), needs, base, interrupt))
         }
+        _ => features::wanted(source, settings).map(|wanted| {
+            with_builder(BuildFor::One(&wanted), base, interrupt, |builder| {
+                let shared = Some(&Builder::Rust(RustBuilder { ..*builder }));
+                build_or_blame(Tools { base, interrupt, shared }, source, needs)
+            })
+        }),
+    };
+    match built {
+        Some(Ok(harness)) if is_enough(&harness.catalogue) => Ok(harness),
+        // With that code, the course's settings may have named another lab's suite.
+        Some(Err(stop)) if stop.code != USAGE => Err(stop),
+        _ => harness_for(source, needs, base, interrupt),
     }
-    harness_for(source, needs, base, interrupt)
+}
+
+/// Builds the reference solutions with at least the features `wanted`, or else of all labs.
+fn reference(
+    wanted: Option<&Wanted>,
+    needs: Needs<'_>,
+    base: &Base,
+    interrupt: &Interrupt,
+) -> Result<Harness> {
+    with_builder(BuildFor::Reference(wanted), base, interrupt, |builder| {
+        builder.hosted(&builder.reference(needs.isolation)?, needs.isolation)
+    })
+}
+
+/// Lets `check` refuse a mistyped name before the Rust package `source` is built. That is possible
+/// where the judge is packaged.
+pub(crate) fn check_names(
+    source: &Source,
+    base: &Base,
+    interrupt: &Interrupt,
+    check: impl FnOnce(&Catalogue) -> Result<()>,
+) -> Result<()> {
+    if source.package().is_none() {
+        return Ok(());
+    }
+    with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
+        if builder.artifacts.is_packaged() { check(&builder.suites()?) } else { Ok(()) }
+    })
 }
 
 fn build_or_blame(tools: Tools<'_>, source: &Source, needs: Needs<'_>) -> Result<Harness> {
@@ -219,7 +258,7 @@ pub(crate) fn look(
     })
 }
 
-/// Does something for which the suites must be built.
+/// Does `work` with a builder that shows its progress.
 pub(crate) fn with_builder<T>(
     whose: BuildFor<'_>,
     base: &Base,
@@ -227,38 +266,26 @@ pub(crate) fn with_builder<T>(
     work: impl FnOnce(&RustBuilder<'_>) -> Result<T>,
 ) -> Result<T> {
     let toolkit = base.toolkit()?;
-    let settings = &base.settings.build;
-    let prebuilt = Prebuilt::build(whose, &toolkit, settings, interrupt)?;
-    let sandbox = &base.sandbox;
-    work(&RustBuilder {
-        toolkit: &toolkit,
-        prebuilt: &prebuilt,
-        sandbox,
-        settings,
-        interrupt,
-        shows: true,
-    })
+    let artifacts = Artifacts::new(whose, &toolkit, &base.settings.build, interrupt);
+    work(&RustBuilder { shows: true, ..RustBuilder::quiet(&artifacts, base) })
 }
 
 impl RustBuilder<'_> {
     /// The harness of a `program` that it has made, and of its judge.
     fn built(&self, program: &Path) -> Result<Harness> {
-        let Self { sandbox, interrupt, prebuilt, settings, .. } = self;
+        let Self { sandbox, interrupt, artifacts, settings, .. } = self;
         let placed = place(program, sandbox)?;
-        let judge = place(&prebuilt.judge, sandbox)?;
+        let judge = place(artifacts.judge()?, sandbox)?;
         adopt_orphans();
         let catalogue = list::ask_both(judge.path(), placed.path(), sandbox, interrupt)?;
         let catalogue = with_exploration(catalogue);
         changes::check_labs(&catalogue, settings)?;
-        let locks = rust::locks_of(program).map_err(|error| {
-            let program = program.display();
-            machine::fault(format_args!("cannot read the files beside {program}"), error)
-        })?;
+        let locks = rust::locks_of(program)?;
         let (path, anew) = (judge.path().to_owned(), settings.may_run_before_main());
         let how = Some(Judge { path, locks, anew, obeys: true });
         let program = Program { judge: how, ..Program::confined(placed.path(), sandbox) };
         let harness = Harness::new(program, (vec![placed, judge], None), sandbox, catalogue);
-        Ok(Harness { isolation: Some(Isolation::Full), toolkit_time: prebuilt.time, ..harness })
+        Ok(Harness { isolation: Some(Isolation::Full), toolkit_time: artifacts.time(), ..harness })
     }
 
     /// Creates the harness for a submission's `programs`, for runs with this isolation.
@@ -277,7 +304,7 @@ impl RustBuilder<'_> {
         // Those of a whole class would fill a disk.
         let kept = self.shows.then(|| self.toolkit.target().join("grader/servers"));
         let Ready { command, reads, stage } = servers::prepare(servers, kept.as_deref(), self)?;
-        let placed = place(&self.prebuilt.judge, self.sandbox)?;
+        let placed = place(self.artifacts.judge()?, self.sandbox)?;
         adopt_orphans();
         let mut catalogue = list::alone(placed.path(), self.sandbox, self.interrupt)?;
         changes::check_labs(&catalogue, self.settings)?;
@@ -293,7 +320,7 @@ impl RustBuilder<'_> {
         let program = Program { sources: reads, command: Some(command), ..program };
         let harness = Harness {
             notes: servers::not_apart(self.sandbox).into_iter().collect(),
-            toolkit_time: self.prebuilt.time,
+            toolkit_time: self.artifacts.time(),
             ..Harness::new(
                 program,
                 (vec![placed], stage),
@@ -307,7 +334,7 @@ impl RustBuilder<'_> {
 
     /// The suites that submissions are graded by.
     pub(crate) fn suites(&self) -> Result<Catalogue> {
-        let judge = place(&self.prebuilt.judge, self.sandbox)?;
+        let judge = place(self.artifacts.judge()?, self.sandbox)?;
         let catalogue = list::alone(judge.path(), self.sandbox, self.interrupt)?;
         let mut catalogue = with_exploration(catalogue);
         changes::check_labs(&catalogue, self.settings)?;

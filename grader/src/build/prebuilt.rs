@@ -14,6 +14,7 @@ use semver::{Version, VersionReq};
 use serde::Deserialize;
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::artifacts::Artifacts;
 use super::cargo::{Artifact, Built, Order};
 use super::course::{self, Tools};
 use super::extra_libraries;
@@ -23,8 +24,6 @@ use super::manifest::{Dependency, Manifest, Refusal};
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 use crate::plan::toolkit::Toolkit;
-use crate::settings::BuildSettings;
-use crate::signals::Interrupt;
 use crate::suggest::hint;
 
 /// The package whose dependencies are the list of what a submission may depend on.
@@ -35,6 +34,8 @@ pub(super) const HARNESS: &str = "harness";
 const JUDGE: &str = "judge";
 /// The library with the program that hosts a submission.
 const NODE: &str = "node";
+/// The package that gives each library the same features on both sides.
+const SHARED_FEATURES: &str = "shared-features";
 /// The library with the type of a submission.
 pub(super) const CONTRACTS: &str = "contracts";
 /// The reference solutions of all labs.
@@ -52,12 +53,8 @@ pub(crate) struct Prebuilt {
     pub(crate) contracts: PathBuf,
     /// The library that hosts a submission.
     pub(crate) node: PathBuf,
-    /// The library that judges it, for runs in one process.
-    pub(crate) harness: PathBuf,
-    /// The executable that judges it.
-    pub(crate) judge: PathBuf,
-    /// The toolkit's own judge, which has none of a course's labs.
-    toolkit_judge: PathBuf,
+    /// `None` if only the node's side was built.
+    suites: Option<Suites>,
     /// The reference solutions, where they are what is graded.
     pub(crate) reference: Option<PathBuf>,
     /// Libraries that a submission may depend on, by package.
@@ -77,6 +74,26 @@ pub(crate) struct Prebuilt {
     lock: Lock,
 }
 
+/// The judge's side, built.
+#[derive(Debug)]
+pub(crate) struct Suites {
+    /// The library that judges a submission, for runs in one process.
+    pub(crate) harness: PathBuf,
+    /// The executable that judges isolated runs.
+    pub(crate) judge: PathBuf,
+    /// The toolkit's own judge, which has none of a course's labs.
+    toolkit_judge: PathBuf,
+}
+
+/// How much of the toolkit cargo builds.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Sides {
+    /// What a submission's own processes are linked to.
+    Node,
+    /// That, and the judge with its suites.
+    Both,
+}
+
 /// The owner of the programs that are to be built.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BuildFor<'a> {
@@ -85,9 +102,19 @@ pub(crate) enum BuildFor<'a> {
     Submissions(&'a [String]),
     /// That of one submission, which needs at most these features.
     One(&'a Wanted),
-    /// That of the reference solutions. Somebody who only tries the toolkit waits for no more than
-    /// this.
-    Reference,
+    /// That of the reference solutions, with at least these features; `None` for all labs.
+    Reference(Option<&'a Wanted>),
+}
+
+impl<'a> BuildFor<'a> {
+    /// The features that are needed; `None` for all.
+    pub(super) fn wanted(self) -> Option<&'a Wanted> {
+        match self {
+            Self::Submissions(_) => None,
+            Self::One(wanted) => Some(wanted),
+            Self::Reference(wanted) => wanted,
+        }
+    }
 }
 
 /// The toolchain, without the proxy in front of it, which obeys files in the current folder.
@@ -123,21 +150,20 @@ pub(crate) struct Library {
 
 impl Prebuilt {
     /// Builds what is not built yet.
-    pub(crate) fn build(
-        whose: BuildFor<'_>,
-        toolkit: &Toolkit,
-        settings: &BuildSettings,
-        interrupt: &Interrupt,
-    ) -> Result<Self> {
+    pub(super) fn build(artifacts: &Artifacts<'_>, sides: Sides) -> Result<Self> {
+        let Artifacts { toolkit, settings, .. } = *artifacts;
         let start = Instant::now();
-        let compiler = compiler(toolkit)?;
-        let (built, lock, own) = run_cargo(whose, toolkit, &compiler, settings, interrupt)?;
+        let compiler = artifacts.compiler()?.clone();
+        let (built, lock, own) = run_cargo(artifacts, sides)?;
         let file = |package: &str| built.find(package, None).map(|library| library.file.clone());
         let missing = |what| Stop::new(SETUP, format!("cargo built no `{what}` in the toolkit"));
         let node = file(NODE).ok_or_else(|| missing(NODE))?;
-        let mut harness = file(HARNESS).ok_or_else(|| missing(HARNESS))?;
-        let mut judge = built.executable(JUDGE).ok_or_else(|| missing(JUDGE))?.to_owned();
-        let toolkit_judge = judge.clone();
+        let mut suites = None;
+        if sides == Sides::Both {
+            let harness = file(HARNESS).ok_or_else(|| missing(HARNESS))?;
+            let judge = built.executable(JUDGE).ok_or_else(|| missing(JUDGE))?.to_owned();
+            suites = Some(Suites { harness, toolkit_judge: judge.clone(), judge });
+        }
         let mut libraries = lock.dependencies_of(SUBMISSION_DEPS, &built);
         libraries.extend(lock.dependencies_of(extra_libraries::NAME, &built));
         libraries.extend(own.iter().filter_map(|package| lock.library(package, &built)));
@@ -151,7 +177,7 @@ impl Prebuilt {
         };
         let (mut lent, mut files) = (lock.files_of(&libraries, &built), built.files());
         let mut own_apis = Vec::new();
-        if !settings.labs.is_empty() {
+        if let Some(suites) = suites.as_mut().filter(|_| !settings.labs.is_empty()) {
             let mut for_apis = lock.dependencies_of(CONTRACTS, &built);
             for_apis.extend(libraries.clone());
             let mut all = lock.dependencies_of(HARNESS, &built);
@@ -160,12 +186,12 @@ impl Prebuilt {
             let all = all.into_iter().chain(for_apis).map(|(package, it)| (package, it.file));
             let tools = Tools {
                 rustc: compiler.tool("rustc"),
-                libraries: all.chain([(HARNESS.to_owned(), harness)]).collect(),
+                libraries: all.chain([(HARNESS.to_owned(), suites.harness.clone())]).collect(),
                 only_for_suites,
                 folder: &gather(&files, &target).map_err(not_copied)?,
             };
             let course = course::build(&settings.labs, tools, &target)?;
-            (harness, judge) = (course.harness, course.judge);
+            (suites.harness, suites.judge) = (course.harness, course.judge);
             files.extend(course.files);
             for (package, file) in course.apis {
                 lent.push(file.clone());
@@ -186,9 +212,7 @@ impl Prebuilt {
             compiler,
             contracts,
             node,
-            harness,
-            judge,
-            toolkit_judge,
+            suites,
             reference: file(REFERENCE),
             libraries,
             own_apis,
@@ -198,6 +222,14 @@ impl Prebuilt {
             built,
             lock,
         })
+    }
+
+    /// The judge's side.
+    ///
+    /// # Panics
+    /// Unless this came from [`Artifacts::both_sides`].
+    pub(crate) fn suites(&self) -> &Suites {
+        self.suites.as_ref().expect("both sides are built")
     }
 
     /// The features and the dependencies that `package` was built with; `None` if it was not built.
@@ -214,7 +246,8 @@ impl Prebuilt {
     pub(crate) fn content(&self) -> Result<String> {
         let mut hashes = Vec::new();
         let ours = self.libraries.iter().filter(|(package, _)| !self.own_apis.contains(package));
-        for file in ours.map(|(_, library)| &library.file).chain([&self.node, &self.toolkit_judge])
+        for file in
+            ours.map(|(_, library)| &library.file).chain([&self.node, &self.suites().toolkit_judge])
         {
             let content = std::fs::read(file).map_err(|error| {
                 Stop::new(SETUP, format!("cannot read {}: {error}", file.display()))
@@ -281,19 +314,14 @@ impl Prebuilt {
 
 /// Lets cargo build the libraries. Returns them, their lock file, and the toolkit's further
 /// packages that submissions may depend on.
-fn run_cargo(
-    whose: BuildFor<'_>,
-    toolkit: &Toolkit,
-    compiler: &Compiler,
-    settings: &BuildSettings,
-    interrupt: &Interrupt,
-) -> Result<(Built, Lock, Vec<String>)> {
+fn run_cargo(artifacts: &Artifacts<'_>, sides: Sides) -> Result<(Built, Lock, Vec<String>)> {
+    let Artifacts { whose, toolkit, settings, interrupt, .. } = *artifacts;
     let (first, own): (_, &[String]) = match whose {
         BuildFor::Submissions(own) => (SUBMISSION_DEPS, own),
         BuildFor::One(_) => (SUBMISSION_DEPS, &[]),
-        BuildFor::Reference => (REFERENCE, &[]),
+        BuildFor::Reference(_) => (REFERENCE, &[]),
     };
-    let needs_all = whose != BuildFor::Reference || !settings.labs.is_empty();
+    let needs_all = first != REFERENCE || !settings.labs.is_empty();
     let (more, members) = match extra_libraries::in_workspace(toolkit, settings) {
         _ if !needs_all => (None, Vec::new()),
         Some(members) => (None, members),
@@ -301,30 +329,37 @@ fn run_cargo(
     };
     let own = [own, &members].concat();
     let manifest = more.clone().unwrap_or_else(|| toolkit.root().join(Manifest::FILE));
-    let mut packages = vec![first, HARNESS];
+    let mut packages = match sides {
+        Sides::Node => vec![first, NODE, SHARED_FEATURES],
+        Sides::Both => vec![first, HARNESS],
+    };
     packages.extend((needs_all && first != SUBMISSION_DEPS).then_some(SUBMISSION_DEPS));
     packages.extend(more.is_some().then_some(extra_libraries::NAME));
     packages.extend(own.iter().map(String::as_str));
-    let wanted = match whose {
-        BuildFor::One(wanted) if settings.dependencies.is_empty() => Some(wanted),
-        _ => None,
-    };
-    let choice = toolkit.is_embedded.then(|| Choice::new(wanted, toolkit, interrupt).ok());
-    let choice = choice.flatten().unwrap_or_default();
+    let wanted = whose.wanted().filter(|_| settings.dependencies.is_empty());
+    let choice = Choice::new(wanted, &packages, toolkit, interrupt).unwrap_or_default();
     let order = Order {
-        what: &choice.what(),
+        what: &match sides {
+            Sides::Node => "the runtime and the network".to_owned(),
+            Sides::Both => choice.what(),
+        },
         manifest: manifest.clone(),
         packages: packages.iter().map(|&name| name.to_owned()).collect(),
         features: choice.features.as_deref(),
         target: toolkit.target(),
         folder: toolkit.root().to_owned(),
     };
-    let built = order.bring_up_to_date(&compiler.tool("rustc"), interrupt, |why| match more {
-        None => machine::fault("the toolkit does not build", why),
-        Some(_) => Stop::usage(format!(
-            "what grader.toml adds in [build.dependencies] does not build: {why}"
-        )),
-    })?;
+    let built =
+        order.bring_up_to_date(
+            &artifacts.compiler()?.tool("rustc"),
+            interrupt,
+            |why| match more {
+                None => machine::fault("the toolkit does not build", why),
+                Some(_) => Stop::usage(format!(
+                    "what grader.toml adds in [build.dependencies] does not build: {why}"
+                )),
+            },
+        )?;
     Ok((built, Lock::read(&manifest.with_file_name("Cargo.lock"))?, own))
 }
 

@@ -18,6 +18,7 @@ use confine::Sandbox;
 use protocol::{Isolation, Locks};
 use sha2::{Digest, Sha256};
 
+use super::artifacts::Artifacts;
 use super::cache::{PROGRAM, keep, prune, short_name, touch};
 use super::code::Code;
 use super::locks;
@@ -41,8 +42,8 @@ use crate::terminal::Activity;
 pub(crate) struct RustBuilder<'a> {
     /// The toolkit.
     pub(crate) toolkit: &'a Toolkit,
-    /// The libraries to link to.
-    pub(crate) prebuilt: &'a Prebuilt,
+    /// The judge, and the libraries to link to.
+    pub(crate) artifacts: &'a Artifacts<'a>,
     /// How the compiler is confined.
     pub(crate) sandbox: &'a Sandbox,
     /// The course's settings for builds: what it allows.
@@ -54,7 +55,9 @@ pub(crate) struct RustBuilder<'a> {
 }
 
 /// The parts that a program is made of.
-struct Parts {
+struct Parts<'a> {
+    /// The toolkit's libraries.
+    prebuilt: &'a Prebuilt,
     /// The name that people see, and that the program's folder begins with.
     name: String,
     /// Sources to be compiled to the submission's library; none when it is there already.
@@ -87,14 +90,9 @@ const KEY_VERSION: u8 = 5;
 
 impl<'a> RustBuilder<'a> {
     /// One that shows nothing, since several submissions are built at a time.
-    pub(crate) fn quiet(
-        toolkit: &'a Toolkit,
-        prebuilt: &'a Prebuilt,
-        base: &'a Base,
-        settings: &'a BuildSettings,
-        interrupt: &'a Interrupt,
-    ) -> Self {
-        Self { toolkit, prebuilt, sandbox: &base.sandbox, settings, interrupt, shows: false }
+    pub(crate) fn quiet(artifacts: &'a Artifacts<'a>, base: &'a Base) -> Self {
+        let Artifacts { toolkit, settings, interrupt, .. } = *artifacts;
+        Self { toolkit, artifacts, sandbox: &base.sandbox, settings, interrupt, shows: false }
     }
 }
 
@@ -105,9 +103,8 @@ impl RustBuilder<'_> {
             ("sandbox", self.sandbox.mode().to_string()),
             ("build.allow-unsafe", self.settings.allow_unsafe.to_string()),
             ("build.dependencies", self.settings.dependencies.to_string()),
-            ("compiler", self.prebuilt.compiler.version()?),
-            ("the toolkit's content", self.prebuilt.content()?),
         ];
+        terms.extend(self.artifacts.terms()?);
         terms.extend(course_terms(self.settings)?.map(|course| (COURSE, course)));
         Ok(terms)
     }
@@ -116,15 +113,19 @@ impl RustBuilder<'_> {
     pub(crate) fn programs(&self, package: &Package, isolation: Isolation) -> Result<Programs> {
         let refused = |refusals: Vec<Refusal>| refused(&package.name, &package.path, &refusals);
         let sources = Sources::read(&package.path).map_err(refused)?;
-        let uses = self.uses(&sources).map_err(refused)?;
+        let prebuilt = match isolation {
+            Isolation::Full => self.artifacts.node_side()?,
+            Isolation::Auto | Isolation::None => self.artifacts.both_sides()?,
+        };
+        let uses = uses(&sources, prebuilt).map_err(refused)?;
         let name = sources.manifest.name.clone();
-        let parts = Parts { name, sources: Some(sources), uses, library: None };
+        let parts = Parts { prebuilt, name, sources: Some(sources), uses, library: None };
         self.make_all(&parts, isolation)
             .map_err(|why| why.stop(|error| does_not_build(package, &error)))
     }
 
     /// The parts of a program whose submission implements nothing.
-    fn nothing(&self) -> Result<Parts> {
+    fn nothing(&self) -> Result<Parts<'_>> {
         let text = "[package]\nname = \"nothing\"\nedition = \"2024\"\n[dependencies]\ncontracts = \
                     \"*\"\n";
         let library = "pub fn submission() -> contracts::Submission {\n    \
@@ -135,10 +136,10 @@ impl RustBuilder<'_> {
             (manifest.library.clone(), library.to_owned()),
         ];
         let sources = Sources { manifest, files, rustfmt: None };
-        let uses = self
-            .uses(&sources)
+        let prebuilt = self.artifacts.node_side()?;
+        let uses = uses(&sources, prebuilt)
             .map_err(|refusals| broken(CompileError::Other(refusals[0].to_string())))?;
-        Ok(Parts { name: "nothing".into(), sources: Some(sources), uses, library: None })
+        Ok(Parts { prebuilt, name: "nothing".into(), sources: Some(sources), uses, library: None })
     }
 
     /// Compiles, links and starts a submission that implements nothing. It is never taken from the
@@ -158,8 +159,10 @@ impl RustBuilder<'_> {
     /// The programs of the toolkit's own solutions.
     pub(crate) fn reference(&self, isolation: Isolation) -> Result<Programs> {
         let missing = || Stop::new(SETUP, "this toolkit has no reference solutions");
-        let library = self.prebuilt.reference.clone().ok_or_else(missing)?;
+        let prebuilt = self.artifacts.both_sides()?;
+        let library = prebuilt.reference.clone().ok_or_else(missing)?;
         let parts = Parts {
+            prebuilt,
             name: "reference".into(),
             sources: None,
             uses: Vec::new(),
@@ -172,27 +175,15 @@ impl RustBuilder<'_> {
         self.make_all(&parts, isolation).map_err(|why| why.stop(broken))
     }
 
-    /// The libraries that `sources` uses: name in the source, file.
-    pub(super) fn uses(&self, sources: &Sources) -> Result<Vec<(String, PathBuf)>, Vec<Refusal>> {
-        let (mut uses, mut refusals) = (Vec::new(), Vec::new());
-        for dependency in &sources.manifest.dependencies {
-            match self.prebuilt.find(dependency) {
-                Ok(library) => uses.push((dependency.name.clone(), library.file.clone())),
-                Err(refusal) => refusals.push(refusal),
-            }
-        }
-        if refusals.is_empty() { Ok(uses) } else { Err(refusals) }
-    }
-
     /// The isolated runs keep their own program, so that addresses, and with them the order of some
     /// hash maps, are those of a run that is graded.
-    fn make_all(&self, parts: &Parts, isolation: Isolation) -> Result<Programs, NotBuilt> {
+    fn make_all(&self, parts: &Parts<'_>, isolation: Isolation) -> Result<Programs, NotBuilt> {
         #[expect(clippy::redundant_closure_for_method_calls, reason = "it takes any lifetime")]
-        let node = self.make(parts, &self.prebuilt.node, |stage| stage.build())?;
+        let node = self.make(parts, &parts.prebuilt.node, |stage| stage.build())?;
         if isolation == Isolation::Full {
             return Ok(Programs { node, joined: None });
         }
-        let harness = &self.prebuilt.harness;
+        let harness = &parts.prebuilt.suites().harness;
         let joined = self.make(parts, harness, |stage| stage.join(&node, harness))?;
         Ok(Programs { node, joined: Some(joined) })
     }
@@ -201,7 +192,7 @@ impl RustBuilder<'_> {
     /// unless it is there.
     fn make(
         &self,
-        parts: &Parts,
+        parts: &Parts<'_>,
         host: &Path,
         build: impl FnOnce(&Stage<'_>) -> Result<(), NotBuilt>,
     ) -> Result<PathBuf, NotBuilt> {
@@ -226,7 +217,7 @@ impl RustBuilder<'_> {
     }
 
     /// A hash of everything that the program is made of.
-    fn key(&self, parts: &Parts, host: &Path) -> io::Result<String> {
+    fn key(&self, parts: &Parts<'_>, host: &Path) -> io::Result<String> {
         let mut hash = Sha256::new();
         let mut add = |bytes: &[u8]| {
             hash.update((bytes.len() as u64).to_le_bytes());
@@ -235,7 +226,7 @@ impl RustBuilder<'_> {
         add(&[KEY_VERSION, u8::from(self.settings.allow_unsafe)]);
         // What a compiler that is not confined has read, a confined one might not have.
         add(self.sandbox.mode().to_string().as_bytes());
-        add(self.prebuilt.compiler.sysroot.as_os_str().as_encoded_bytes());
+        add(parts.prebuilt.compiler.sysroot.as_os_str().as_encoded_bytes());
         let libraries = parts.uses.iter().map(|(_, file)| file).chain(&parts.library);
         for file in libraries.map(PathBuf::as_path).chain([host]) {
             let found = file.metadata()?;
@@ -261,7 +252,7 @@ impl RustBuilder<'_> {
 /// A program in the making.
 struct Stage<'a> {
     builder: &'a RustBuilder<'a>,
-    parts: &'a Parts,
+    parts: &'a Parts<'a>,
     /// Where it is made.
     here: &'a Path,
     /// Where it will be.
@@ -301,7 +292,7 @@ impl Stage<'_> {
         std::fs::remove_dir_all(self.here.join(SOURCE)).map_err(failed)?;
         let found = serde_json::to_vec(&locks).map_err(|error| failed(error.into()))?;
         std::fs::write(self.here.join(LOCKS), found).map_err(failed)?;
-        self.link(&library, ("node", &self.builder.prebuilt.node))?;
+        self.link(&library, ("node", &self.parts.prebuilt.node))?;
         self.write_sources().map_err(failed)?;
         Ok(())
     }
@@ -335,9 +326,9 @@ impl Stage<'_> {
 
     /// Compiles the submission's library.
     fn compile(&self, sources: &Sources) -> Result<(), NotBuilt> {
-        let Parts { uses, .. } = self.parts;
+        let Parts { uses, prebuilt, .. } = self.parts;
         let mut arguments = rustc::messages();
-        arguments.extend(library_arguments(sources, uses, self.builder));
+        arguments.extend(library_arguments(sources, uses, prebuilt, self.builder.settings));
         arguments.extend(option("--emit", "link"));
         arguments.extend(option("--out-dir", self.here));
         arguments.extend(as_if_in(self.here, self.folder));
@@ -350,7 +341,7 @@ impl Stage<'_> {
         }
         let call = Call {
             folder: &self.here.join(SOURCE),
-            libraries: &self.builder.prebuilt.library_folder,
+            libraries: &self.parts.prebuilt.library_folder,
             variables: &variables(&sources.manifest),
             ..self.call(arguments)
         };
@@ -383,7 +374,7 @@ impl Stage<'_> {
         );
         std::fs::write(self.here.join(MAIN), main)
             .map_err(|error| machine::fault("cannot link", error))?;
-        let prebuilt = self.builder.prebuilt;
+        let prebuilt = self.parts.prebuilt;
         let mut arguments = rustc::messages();
         arguments.extend(rustc::flags("2024"));
         arguments.extend(option("--crate-name", PROGRAM));
@@ -404,7 +395,7 @@ impl Stage<'_> {
 
     /// A call of the compiler that may read all libraries, as the linker must.
     fn call(&self, arguments: Vec<OsString>) -> Call<'_> {
-        let RustBuilder { prebuilt, sandbox, .. } = self.builder;
+        let (prebuilt, sandbox) = (self.parts.prebuilt, self.builder.sandbox);
         Call {
             tool: "rustc",
             compiler: &prebuilt.compiler,
@@ -419,10 +410,27 @@ impl Stage<'_> {
     }
 }
 
+/// The libraries that `sources` uses: name in the source, file.
+pub(super) fn uses(
+    sources: &Sources,
+    prebuilt: &Prebuilt,
+) -> Result<Vec<(String, PathBuf)>, Vec<Refusal>> {
+    let (mut uses, mut refusals) = (Vec::new(), Vec::new());
+    for dependency in &sources.manifest.dependencies {
+        match prebuilt.find(dependency) {
+            Ok(library) => uses.push((dependency.name.clone(), library.file.clone())),
+            Err(refusal) => refusals.push(refusal),
+        }
+    }
+    if refusals.is_empty() { Ok(uses) } else { Err(refusals) }
+}
+
 /// The locks of a submission that the runtime does not see, as they were found when this program
 /// was made of it.
-pub(super) fn locks_of(program: &Path) -> io::Result<Locks> {
-    Ok(serde_json::from_slice(&std::fs::read(program.with_file_name(LOCKS))?)?)
+pub(crate) fn locks_of(program: &Path) -> Result<Locks> {
+    let file = program.with_file_name(LOCKS);
+    let locks = std::fs::read(&file).and_then(|text| Ok(serde_json::from_slice(&text)?));
+    locks.map_err(|error| machine::fault(format_args!("cannot read {}", file.display()), error))
 }
 
 /// Whether there may be weather stations in the submission, which are the only ones that may not
@@ -439,15 +447,16 @@ const MOST_CODE: u64 = 256 << 20;
 pub(super) fn library_arguments(
     sources: &Sources,
     uses: &[(String, PathBuf)],
-    builder: &RustBuilder<'_>,
+    prebuilt: &Prebuilt,
+    settings: &BuildSettings,
 ) -> Vec<OsString> {
     let manifest = &sources.manifest;
     let mut arguments = rustc::flags(&manifest.edition);
     arguments.extend(option("--crate-name", &manifest.crate_name));
     arguments.extend(option("--crate-type", "lib"));
     arguments.extend(option("-C", "metadata=submission"));
-    arguments.extend(option("-L", in_folder("dependency", &builder.prebuilt.library_folder)));
-    if !builder.settings.allow_unsafe {
+    arguments.extend(option("-L", in_folder("dependency", &prebuilt.library_folder)));
+    if !settings.allow_unsafe {
         for lint in UNSAFE {
             arguments.extend(option("-F", lint));
         }

@@ -28,7 +28,8 @@ pub(crate) fn pages(
 ) -> Result<PathBuf> {
     let failed = |error: io::Error| machine::fault("cannot write the documentation", error);
     // The judge is built on all of them, so it changes whenever they do.
-    let changed = prebuilt.harness.metadata().and_then(|it| it.modified()).map_err(failed)?;
+    let changed =
+        prebuilt.suites().harness.metadata().and_then(|it| it.modified()).map_err(failed)?;
     let all = toolkit.target().join("grader/docs");
     let folder = all.join(short_name(Sha256::new_with_prefix(format!("{changed:?}"))));
     if !folder.is_dir() {

@@ -286,8 +286,8 @@ pub(crate) fn tests_of<'a>(kind: &str, catalogue: &'a Catalogue) -> Vec<&'a str>
 /// # Errors
 /// When the lab can be solved only in Rust.
 pub(crate) fn examples(lab: &Lab, builder: &RustBuilder<'_>) -> Result<Vec<String>> {
-    let RustBuilder { sandbox, interrupt, prebuilt, .. } = *builder;
-    let judge = place(&prebuilt.judge, sandbox)?;
+    let RustBuilder { sandbox, interrupt, artifacts, .. } = *builder;
+    let judge = place(artifacts.judge()?, sandbox)?;
     let catalogue = list::alone(judge.path(), sandbox, interrupt)?;
     let program = Program::confined(judge.path(), sandbox);
     let refusal = |why: &str| Stop::usage(format!("the lab `{}` needs Rust: {why}", lab.name));

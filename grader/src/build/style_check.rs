@@ -13,7 +13,8 @@ use std::process::Stdio;
 
 use style::{ToolError, ToolOutput, tools};
 
-use super::rust::{RustBuilder, library_arguments, variables};
+use super::prebuilt::Prebuilt;
+use super::rust::{RustBuilder, library_arguments, uses, variables};
 use super::rustc::{Call, Ended, option};
 use super::sources::Sources;
 use crate::exit::Result;
@@ -39,12 +40,13 @@ impl RustBuilder<'_> {
     pub(crate) fn look(&self, package: &Package) -> Result<style::Findings> {
         let refuse = |refusals: Vec<_>| refused(&package.name, &package.path, &refusals);
         let sources = Sources::read(&package.path).map_err(refuse)?;
-        let uses = self.uses(&sources).map_err(refuse)?;
+        let prebuilt = self.artifacts.node_side()?;
+        let uses = uses(&sources, prebuilt).map_err(refuse)?;
         let failed = |error: io::Error| machine::fault("cannot look at the sources", error);
         let all = self.toolkit.programs();
         fs::create_dir_all(&all).map_err(failed)?;
         let place = tempfile::Builder::new().prefix("looking-").tempdir_in(&all).map_err(failed)?;
-        let look = StyleCheck { builder: self, sources: &sources, place: place.path() };
+        let look = StyleCheck { builder: self, prebuilt, sources: &sources, place: place.path() };
         look.write().map_err(failed)?;
 
         let mut activity = if self.shows {
@@ -66,6 +68,7 @@ impl RustBuilder<'_> {
 
 struct StyleCheck<'a> {
     builder: &'a RustBuilder<'a>,
+    prebuilt: &'a Prebuilt,
     sources: &'a Sources,
     /// The folder of this look.
     place: &'a Path,
@@ -120,8 +123,9 @@ impl StyleCheck<'_> {
 
     /// The lines that clippy has to say, or why it says nothing.
     fn lint(&self, uses: &[(String, PathBuf)]) -> Result<Result<String, ToolError>> {
-        let sysroot = self.builder.prebuilt.compiler.sysroot.clone();
-        let mut arguments = library_arguments(self.sources, uses, self.builder);
+        let sysroot = self.prebuilt.compiler.sysroot.clone();
+        let mut arguments =
+            library_arguments(self.sources, uses, self.prebuilt, self.builder.settings);
         arguments.extend(option("--sysroot", sysroot));
         arguments.extend(option("--emit", "metadata"));
         arguments.extend(option("--out-dir", self.place));
@@ -153,7 +157,7 @@ impl StyleCheck<'_> {
         arguments: Vec<OsString>,
         variables: &'a [(&'static str, String)],
     ) -> Call<'a> {
-        let RustBuilder { prebuilt, sandbox, .. } = self.builder;
+        let (prebuilt, sandbox) = (self.prebuilt, self.builder.sandbox);
         Call {
             tool,
             compiler: &prebuilt.compiler,

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use protocol::harmless;
 use reports::class::{Question, Row};
 use reports::counts::SuiteCounts;
-use reports::terms::{difference, of_the_grader};
+use reports::terms::{COMPILER, difference, of_the_grader};
 use serde::{Deserialize, Serialize};
 
 use super::grades::Grades;
@@ -96,13 +96,22 @@ impl Terms {
     /// which get the seed from here unless one was given. If not, `advice` says what to do.
     fn agree(&self, terms: &mut Self, seed_given: bool, folder: &Path, advice: &str) -> Result<()> {
         let folder = folder.display();
+        // To install or remove Rust changes no run of a class that needs none.
+        let mut earlier = self.clone();
+        if let Some(compiler) =
+            self.settings.get(COMPILER).or(terms.settings.get(COMPILER)).cloned()
+        {
+            for settings in [&mut earlier.settings, &mut terms.settings] {
+                settings.entry(COMPILER.to_owned()).or_insert_with(|| compiler.clone());
+            }
+        }
         if !std::mem::replace(&mut terms.is_binding, true) {
-            terms.adopt_grader_of(self);
+            terms.adopt_grader_of(&earlier);
         }
         if !seed_given {
             terms.seed = self.seed;
         }
-        let why = match difference(&self.settings, &terms.settings) {
+        let why = match difference(&earlier.settings, &terms.settings) {
             Some(why) => why,
             None if self.seed != terms.seed => {
                 format!("the seed was {} and is {}", self.seed, terms.seed)

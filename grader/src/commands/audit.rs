@@ -12,7 +12,8 @@ use crate::audit::earlier;
 use crate::audit::outputs::Outputs;
 use crate::audit::packages::{AnyEntry, Packages};
 use crate::audit::plan::AuditPlan;
-use crate::build::prebuilt::{BuildFor, Prebuilt};
+use crate::build::artifacts::Artifacts;
+use crate::build::prebuilt::BuildFor;
 use crate::build::rust::RustBuilder;
 use crate::cli::AuditArgs;
 use crate::cli::values::Seed;
@@ -38,9 +39,10 @@ pub(crate) fn audit(args: AuditArgs, base: &Base) -> Result<u8> {
 
     let settings = packages.settings(&base.settings.build, &toolkit)?;
     let breakable = packages.breakable(&toolkit);
-    let built = Prebuilt::build(BuildFor::Submissions(&breakable), &toolkit, &settings, &interrupt);
-    let prebuilt = built.map_err(|stop| packages.blame(stop))?;
-    let builder = RustBuilder::quiet(&toolkit, &prebuilt, base, &settings, &interrupt);
+    let artifacts =
+        Artifacts::new(BuildFor::Submissions(&breakable), &toolkit, &settings, &interrupt);
+    artifacts.node_side().map_err(|stop| packages.blame(stop))?;
+    let builder = RustBuilder::quiet(&artifacts, base);
     let catalogue = builder.suites()?;
     packages.check(&catalogue)?;
     if no_run {

@@ -5,7 +5,8 @@ use std::time::Instant;
 
 use go_labs::CourseTests;
 
-use crate::build::prebuilt::{BuildFor, Prebuilt};
+use crate::build::artifacts::Artifacts;
+use crate::build::prebuilt::BuildFor;
 use crate::build::rust::RustBuilder;
 use crate::build::servers;
 use crate::class::Entry;
@@ -17,7 +18,6 @@ use crate::cli::ClassArgs;
 use crate::exit::{CLASS_UNFINISHED, PASSED, Result};
 use crate::intake::finder::Lab;
 use crate::plan::Base;
-use crate::plan::toolkit::Toolkit;
 use crate::signals::Interrupt;
 use crate::terminal;
 use crate::workers::environment::{Builder, Environment};
@@ -38,8 +38,14 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     let interrupt = &Interrupt::listen()?;
 
     let (lab, toolkit) = (plan.intake.finder.lab.clone(), base.toolkit()?);
-    let mut prebuilt = None;
-    let builder = builder(&lab, &base, &toolkit, &mut prebuilt, interrupt)?;
+    let artifacts =
+        Artifacts::new(BuildFor::Submissions(&[]), &toolkit, &base.settings.build, interrupt);
+    let builder = builder(&lab, &base, &artifacts, interrupt)?;
+    let mut sources = roster.entries.iter().flat_map(|entry| &entry.package);
+    if lab.course().is_none() && sources.any(|source| source.package().is_some()) {
+        // A machine that cannot build these fails before any row is written.
+        artifacts.node_side()?;
+    }
     let catalogue = &builder.suites()?;
     plan.marking.check(catalogue)?;
     if no_run {
@@ -63,20 +69,16 @@ fn warn_of_servers(entries: &[Entry], base: &Base) {
     }
 }
 
-/// Builds what submissions are linked to, which stays in `prebuilt`.
+/// Creates the builder that all submissions share.
 fn builder<'a>(
     lab: &'a Lab,
     base: &'a Base,
-    toolkit: &'a Toolkit,
-    prebuilt: &'a mut Option<Prebuilt>,
+    artifacts: &'a Artifacts<'a>,
     interrupt: &'a Interrupt,
 ) -> Result<Builder<'a>> {
     if let Some(course) = lab.course() {
         course.left_out.iter().for_each(|remark| crate::terminal::warn(remark));
         return Ok(Builder::Go(CourseTests { course, builder: base.go(false, interrupt, false)? }));
     }
-    let settings = &base.settings.build;
-    let built = Prebuilt::build(BuildFor::Submissions(&[]), toolkit, settings, interrupt)?;
-    let prebuilt = prebuilt.insert(built);
-    Ok(Builder::Rust(RustBuilder::quiet(toolkit, prebuilt, base, settings, interrupt)))
+    Ok(Builder::Rust(RustBuilder::quiet(artifacts, base)))
 }

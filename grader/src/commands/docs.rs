@@ -4,7 +4,8 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::{env, fs, io};
 
-use crate::build::prebuilt::{BuildFor, Prebuilt};
+use crate::build::artifacts::Artifacts;
+use crate::build::prebuilt::BuildFor;
 use crate::build::{features, rustdoc};
 use crate::cli::{DOCUMENTED, DocsArgs};
 use crate::exit::{PASSED, Result, Stop, WRITE_FAILED};
@@ -26,8 +27,8 @@ pub(crate) fn docs(args: &DocsArgs, base: &Base) -> Result<u8> {
     // Without the course's crates: their author needs these pages most when they do not compile.
     let settings = BuildSettings::default();
     let wanted = features::named_in(&DOCUMENTED.join(" "));
-    let prebuilt = Prebuilt::build(BuildFor::One(&wanted), &toolkit, &settings, &interrupt)?;
-    let pages = rustdoc::pages(&toolkit, &prebuilt, &interrupt)?;
+    let artifacts = Artifacts::new(BuildFor::One(&wanted), &toolkit, &settings, &interrupt);
+    let pages = rustdoc::pages(&toolkit, artifacts.both_sides()?, &interrupt)?;
     let page = args.out.as_ref().unwrap_or(&pages).join(args.name.replace('-', "_"));
     let page = page.join("index.html");
     match &args.out {

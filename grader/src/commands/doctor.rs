@@ -52,8 +52,22 @@ pub(crate) fn doctor(base: &Base) -> Result<u8> {
     let jobs = Jobs::new(base.settings.jobs)?.simulated();
     show("machine", limits(jobs))?;
     show("toolkit", toolkit(base))?;
-    show("compiler", compiler(base))?;
-    show("linker", linker())?;
+    let is_packaged =
+        build::with_builder(BuildFor::Submissions(&[]), base, &interrupt, |builder| {
+            Ok(builder.artifacts.is_packaged())
+        });
+    // Whoever has no compiler, and needs none for the judge, works in another language.
+    let compiler = compiler(base);
+    let needs_rust = matches!(compiler, Fine(_))
+        || !is_packaged.unwrap_or(false)
+        || base.settings.build.rust_only
+        || Path::new("Cargo.toml").exists();
+    for (what, finding) in [("compiler", compiler), ("linker", linker())] {
+        match finding {
+            Missing(why) if !needs_rust => show(what, Lacking(format!("for labs in Rust: {why}")))?,
+            finding => show(what, finding)?,
+        }
+    }
     show("style", style_tools(base))?;
     show("disk", disk(base))?;
     show("sandbox", sandbox(base))?;
@@ -61,7 +75,10 @@ pub(crate) fn doctor(base: &Base) -> Result<u8> {
     show("clock", clock())?;
     show("history", history(base))?;
     let built = build::with_builder(BuildFor::Submissions(&[]), base, &interrupt, |builder| {
-        show("rust", tried(trial::rust(builder), true))?;
+        if needs_rust {
+            builder.artifacts.node_side()?;
+            show("rust", tried(trial::rust(builder), true))?;
+        }
         let used = base.settings.node.as_deref().and_then(Tool::started_by);
         for language in language::all().iter().filter(|_| !base.settings.build.rust_only) {
             let is_used = used.is_some_and(|tool| tool.language == Some(language.name));

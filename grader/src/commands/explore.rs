@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 use protocol::Clock;
+use protocol::{Clock, Isolation};
 use reports::exploration::{self, Conclusion, Exploration, Violation};
 use reports::terms::Terms;
 use reports::units::plural;
@@ -24,10 +25,27 @@ use crate::explore::shards::{self, OtherShards};
 use crate::explore::shrink::shrink;
 use crate::lab::{Lab, Labs};
 use crate::plan::Base;
+use crate::plan::select::Selection;
 use crate::session::about;
 use crate::session::replay_line::Origin;
 use crate::signals::Interrupt;
 use crate::terminal::{self, Progress, Screen};
+
+/// Builds the submission for the runs of `plan`.
+fn harness(plan: &ExplorePlan, base: &Base, interrupt: &Interrupt) -> Result<Harness> {
+    let (needs, lab) = (build::Needs::all(plan.isolation), plan.search.lab);
+    let selection = Selection::of(lab.name);
+    let harness = build::harness_with(&plan.source, needs, &selection, base, interrupt, |all| {
+        all.suites.iter().any(|suite| lab.has(suite))
+    })?;
+    build::exploration::check(lab, &harness.catalogue)?;
+    if (plan.isolation, harness.isolation) == (Isolation::Auto, Some(Isolation::Full)) {
+        terminal::tell("note: --isolation none explores faster, after one build of the suites\n");
+    }
+    // An exploration has no tests, and so no first runs.
+    let isolation = harness.isolation.map(|isolation| isolation.of_run(false, Clock::Sim));
+    Ok(Harness { isolation, ..harness })
+}
 
 /// Builds, explores, joins that with what others found, shrinks, reports.
 pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
@@ -36,11 +54,7 @@ pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
     let json = plan.json.as_deref().map(Writer::open).transpose().map_err(exit::write_failed)?;
     let screen = Screen::beside(json.as_ref());
     let interrupt = Interrupt::listen()?;
-    let needs = build::Needs::all(plan.isolation);
-    let harness = build::harness_with(&plan.source, needs, base, &interrupt, |all| {
-        all.suites.iter().any(|suite| plan.search.lab.has(suite))
-    })?;
-    build::exploration::check(plan.search.lab, &harness.catalogue)?;
+    let harness = harness(&plan, base, &interrupt)?;
     if plan.no_run {
         return Ok(PASSED);
     }

@@ -32,7 +32,8 @@ pub(crate) fn list(args: ListArgs, base: &Base) -> Result<u8> {
     let catalogue = match &source {
         Some(source) => {
             let needs = Needs { suites: &|_| Vec::new(), isolation: Isolation::Full };
-            let harness = build::harness_with(source, needs, base, interrupt, |all| {
+            build::check_names(source, base, interrupt, |all| selection.check(all))?;
+            let harness = build::harness_with(source, needs, &selection, base, interrupt, |all| {
                 selection.is_within(all) && check(all).is_ok()
             })?;
             for note in &harness.notes {

@@ -17,7 +17,7 @@ use crate::exit::{self, NO_TESTS, Result, SETUP, Stop};
 use crate::intake;
 use crate::plan::Base;
 use crate::plan::isolation;
-use crate::plan::select::names_unbuilt_lab;
+use crate::plan::select::{Selection, names_unbuilt_lab};
 use crate::plan::submission::Source;
 use crate::plan::world::World;
 use crate::session::replay_line::{Origin, ReplayLine, ReplayTarget};
@@ -52,12 +52,16 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     };
     isolation::check(world.isolation, &source)?;
     let needs = build::Needs { suites: &wanted, isolation: world.isolation };
+    let test = args.test.as_deref().unwrap_or_default();
+    if args.scenario.is_none() {
+        build::check_names(&source, base, &interrupt, |all| find(all, test).map(drop))?;
+    }
     let has_test = |all: &protocol::Catalogue| {
-        let test = args.test.as_deref().unwrap_or_default();
         args.scenario.is_some() || !wanted(all).is_empty() || !names_unbuilt_lab(test, all)
     };
     let harness =
-        build::harness_with(&source, needs, base, &interrupt, has_test)?.checking_determinism();
+        build::harness_with(&source, needs, &Selection::of(test), base, &interrupt, has_test)?
+            .checking_determinism();
     warn_of_missing_protections(&harness, world.clock);
     fix_addresses();
 

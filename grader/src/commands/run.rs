@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use protocol::Isolation;
 use reports::model::TestReport;
 use reports::part::{self, Head, Part};
 use reports::units::{clocks, count, plural};
@@ -28,7 +29,7 @@ use crate::session::part::PartFile;
 use crate::session::progress::ProgressReporter;
 use crate::session::queue::Order;
 use crate::session::second_opinion::{Budget, RealClock};
-use crate::session::{Session, timelines};
+use crate::session::{Session, probe, timelines};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity, Detail};
 
@@ -140,14 +141,35 @@ impl Call<'_> {
             return build::harness_for_points(source, needs, base, interrupt)
                 .map_err(|stop| autograder::blame(stop, source, base, interrupt));
         }
+        build::check_names(source, base, interrupt, |all| tests.selection.check(all))?;
         // The points that there are must not depend on what happens to be built.
         if marking.is_set {
             return build::harness_for(source, needs, base, interrupt);
         }
-        build::harness_with(source, needs, base, interrupt, |all| {
-            tests.selection.is_within(all)
-                && tests.world.limits.check(all).and(marking.check(all)).is_ok()
-        })
+        let build = |needs| {
+            build::harness_with(source, needs, &tests.selection, base, interrupt, |all| {
+                tests.selection.is_within(all)
+                    && tests.world.limits.check(all).and(marking.check(all)).is_ok()
+            })
+        };
+        let first = build(needs)?;
+        let is_put_off =
+            (needs.isolation, first.isolation) == (Isolation::Auto, Some(Isolation::Full));
+        if !is_put_off || self.plan.no_run || self.plan.session_time.is_some() {
+            return Ok(first);
+        }
+        let session = Grading::new(tests, source, &first, base)?.session();
+        if !probe::pays_for_build(&session, interrupt.cancel()) {
+            return Ok(first);
+        }
+        if base.detail != Detail::Failures {
+            terminal::tell(
+                "each test passes its first simulated run\nnote: so many runs are faster in one \
+                 process, which needs one build; --isolation full skips it\n",
+            );
+        }
+        let joined = build(Needs { isolation: Isolation::None, ..needs })?;
+        Ok(Harness { isolation: Some(Isolation::Auto), ..joined })
     }
 
     /// Finds out before anything is built whether points can be given, and the part be written.

@@ -183,8 +183,7 @@ impl ExplorePlan {
         let is_shared = shard.is_some() || !args.merge.is_empty();
         let is_own = isolation::is_own(&source, &args.submission, settings) && !is_shared;
         let asked = args.isolation.isolation.or(settings.isolation).unwrap_or_default();
-        // An exploration has no tests, and so no first runs.
-        let isolation = isolation::resolve(asked, is_own).of_run(false, Clock::Sim);
+        let isolation = isolation::resolve(asked, is_own);
         isolation::check(isolation, &source)?;
         Ok(Self {
             source,

@@ -50,16 +50,23 @@ pub(crate) fn name() -> String {
 fn unpack(root: &Path) -> io::Result<()> {
     for (path, contents) in files()? {
         let place = root.join(&path);
-        // Cargo takes out of it what is not packed.
-        if path == Path::new(LOCK)
-            && std::fs::read(&place).is_ok_and(|there| is_part(&there, &contents))
-        {
-            continue;
+        if !holds(&place, &contents) {
+            std::fs::create_dir_all(place.parent().unwrap_or(root))?;
+            write_if_changed(&place, contents)?;
         }
-        std::fs::create_dir_all(place.parent().unwrap_or(root))?;
-        write_if_changed(&place, contents)?;
     }
     Ok(())
+}
+
+/// Whether `root` has all files of the archive, unchanged.
+pub(crate) fn is_in(root: &Path) -> bool {
+    files().is_ok_and(|all| all.iter().all(|(path, contents)| holds(&root.join(path), contents)))
+}
+
+/// Whether `file` has these `contents`. Cargo takes out of the lock file what is not packed.
+fn holds(file: &Path, contents: &[u8]) -> bool {
+    std::fs::read(file)
+        .is_ok_and(|there| there == contents || (file.ends_with(LOCK) && is_part(&there, contents)))
 }
 
 /// Name of the file with the versions of all packages.

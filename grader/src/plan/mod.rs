@@ -16,6 +16,7 @@ pub(crate) mod toolkit;
 pub(crate) mod world;
 
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use confine::Sandbox;
@@ -57,6 +58,8 @@ pub(crate) struct Base {
     folder: PathBuf,
     /// The toolkit, if it was named.
     named_toolkit: Option<PathBuf>,
+    /// The toolkit, once it is found: to check the embedded one means to read all its files.
+    toolkit: OnceLock<Result<Toolkit>>,
     /// The folder of the history, if it was named.
     named_history: Option<PathBuf>,
 }
@@ -83,7 +86,17 @@ impl Base {
             terminal::be_quiet();
         }
         let date = StartDate::default();
-        Ok(Self { settings, sandbox, progress, detail, date, folder, named_toolkit, named_history })
+        Ok(Self {
+            settings,
+            sandbox,
+            progress,
+            detail,
+            date,
+            folder,
+            named_toolkit,
+            toolkit: OnceLock::new(),
+            named_history,
+        })
     }
 
     /// The toolkit's folder, absolute, if it was named.
@@ -93,7 +106,7 @@ impl Base {
 
     /// The toolkit.
     pub(crate) fn toolkit(&self) -> Result<Toolkit> {
-        Toolkit::find(self.named_toolkit.as_deref())
+        self.toolkit.get_or_init(|| Toolkit::find(self.named_toolkit.as_deref())).clone()
     }
 
     /// The toolkit that a package is linked to.

@@ -117,6 +117,32 @@ impl Selection {
             || (self.is_limited() && !names.any(|name| names_unbuilt_lab(name, catalogue)))
     }
 
+    /// Refuses names that `catalogue` does not know, whatever a submission implements.
+    pub(crate) fn check(&self, catalogue: &Catalogue) -> Result<()> {
+        self.check_suites(catalogue)?;
+        self.check_names(catalogue)?;
+        let mut tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
+        let is_in_vain = self.only.is_none() && !tests.any(|test| self.takes(test));
+        if is_in_vain { Err(self.nothing(catalogue)) } else { Ok(()) }
+    }
+
+    /// The selection of one suite or test, by its name.
+    pub(crate) fn of(name: &str) -> Self {
+        Self { names: vec![name.to_owned()], ..Self::default() }
+    }
+
+    /// The names of our labs that have all selected tests. `None` if only a catalogue can tell, as
+    /// for a word or a pattern.
+    pub(crate) fn labs(&self) -> Option<Vec<&'static str>> {
+        let lab = |name: &String| {
+            let suite = name.split('/').next()?.to_ascii_lowercase();
+            let has = |lab: &&Lab| lab.name == suite || lab.starter.suites.contains(&suite);
+            Labs::built_in().each().find(has).map(|lab| lab.name)
+        };
+        let names = if self.suites.is_empty() { &self.names } else { &self.suites };
+        (!names.is_empty() && !self.explores).then(|| names.iter().map(lab).collect())?
+    }
+
     /// The ids of the selected suites. What is wrong with the selection shows when it is applied.
     pub(crate) fn ids(&self, catalogue: &Catalogue) -> Vec<String> {
         let suites = self.with_ids(catalogue).map(|meant| meant.select(catalogue));
@@ -378,6 +404,14 @@ fn listed(ids: &[&str]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn suites_name_their_labs_and_words_do_not() {
+        assert_eq!(Selection::of("Part2/rpc").labs(), Some(vec!["raft"]));
+        let two = Selection::new(vec!["4b".into(), "bank".into()], Some("a")).expect("valid");
+        assert_eq!(two.labs(), Some(vec!["raft", "bank"]));
+        assert_eq!([Selection::of("leader").labs(), Selection::default().labs()], [None, None]);
+    }
 
     #[test]
     fn only_the_name_of_another_lab_or_of_its_suite_builds_it() {

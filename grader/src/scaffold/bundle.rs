@@ -7,6 +7,7 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 
 use super::draft::File;
+use crate::build::packaged;
 use crate::plan::embedded;
 use crate::{cli, terminal};
 
@@ -15,9 +16,9 @@ pub(super) fn sources(path: &str) -> File {
     File::new(path, archive(None).expect("the embedded archive is whole"))
 }
 
-/// Like [`sources`], with this command if it is static, and so runs on any Linux for its processor.
+/// Like [`sources`], with this command if it is packaged or static, and so made for other machines.
 pub(super) fn with_command(path: &str) -> File {
-    if !cfg!(target_feature = "crt-static") {
+    if !cfg!(target_feature = "crt-static") && !packaged::is_present() {
         return sources(path);
     }
     match fs::read("/proc/self/exe").and_then(|command| archive(Some(command))) {

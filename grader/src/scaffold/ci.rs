@@ -16,9 +16,9 @@ pub(super) const GITLAB: &str = include_str!("../../templates/ci/gitlab-grader.y
 /// The settings file of an autograder.
 const SETTINGS: &str = include_str!("../../templates/ci/grader.toml");
 
-/// The template `text`, with the beginning of its jobs.
-pub(super) fn with_grader(text: &str, setup: &str) -> String {
-    text.replace("{{ setup }}\n", setup)
+/// The template `text`, with the beginning of its jobs, which builds this `part` of the toolkit.
+pub(super) fn with_grader(text: &str, setup: &str, part: &str) -> String {
+    text.replace("{{ setup }}\n", setup).replace("{{ part }}", part)
 }
 
 /// The sources of the grader, for the workflows of GitHub and GitLab.
@@ -45,8 +45,14 @@ pub(crate) fn files(service: Ci, draft: &Draft<'_>, settings: &Settings) -> Resu
         let moved = |file: &File| File::new(format!("{folder}/{}", file.path), &*file.contents);
         graded_by.iter().map(moved).collect()
     };
+    // The argument of `all.sh`. Only a course's own crates need more than the packaged judge.
+    let part = match draft.language {
+        _ if settings.build.changes_judge() => "all",
+        Some(_) => "nothing",
+        None => "node",
+    };
     let workflow = |path: &str, text: &str, setup: &str| {
-        let text = draft.render(&with_grader(text, setup));
+        let text = draft.render(&with_grader(text, setup, part));
         if !settings.build.has_course() {
             return vec![File::new(path, text), sources()];
         }
@@ -65,7 +71,8 @@ pub(crate) fn files(service: Ci, draft: &Draft<'_>, settings: &Settings) -> Resu
             vec![File::new("autograder.zip", gradescope::for_drafts(draft, graded_by.clone()))]
         }
         Ci::Classroom50 => {
-            let script = draft.render(include_str!("../../templates/ci/autograder.py"));
+            let script = include_str!("../../templates/ci/autograder.py");
+            let script = draft.render(&with_grader(script, "", part));
             let script = File::new("classroom50/autograder.py", script);
             let toolkit = bundle::with_command("classroom50/toolkit.tar.gz");
             [vec![script, toolkit], within("classroom50")].concat()

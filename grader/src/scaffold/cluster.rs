@@ -152,7 +152,7 @@ impl Work {
             }
             Engine::Github => {
                 let workflow = include_str!("../../templates/cluster/github.yml");
-                let workflow = ci::with_grader(workflow, ci::GITHUB);
+                let workflow = ci::with_grader(workflow, ci::GITHUB, "all");
                 // GitHub would compute what stands in `${{ … }}`.
                 let values = self.values(ON_GITHUB, |text| text.replace("${{", "${{ '${{' }}"));
                 let workflow = render(&workflow, values);
@@ -160,7 +160,7 @@ impl Work {
             }
             Engine::Gitlab => {
                 let pipeline = include_str!("../../templates/cluster/gitlab.yml");
-                let pipeline = ci::with_grader(pipeline, ci::GITLAB);
+                let pipeline = ci::with_grader(pipeline, ci::GITLAB, "all");
                 let pipeline = render(&pipeline, self.values(ON_GITLAB, str::to_owned));
                 vec![File::new(".gitlab-ci.yml", pipeline), ci::sources()]
             }

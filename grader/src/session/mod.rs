@@ -15,6 +15,7 @@ pub(crate) mod interim;
 pub(crate) mod logs;
 pub(crate) mod part;
 pub(crate) mod pool;
+pub(crate) mod probe;
 pub(crate) mod progress;
 pub(crate) mod queue;
 pub(crate) mod repeat;

@@ -70,6 +70,12 @@ impl BuildSettings {
         !self.labs.is_empty() || !self.changes.is_empty()
     }
 
+    /// Whether the course needs a judge of its own: its labs are part of that, and its libraries
+    /// may turn on features of ours.
+    pub(crate) fn changes_judge(&self) -> bool {
+        !self.labs.is_empty() || !self.dependencies.is_empty()
+    }
+
     /// The scenarios that are tests, by their full ids.
     pub(crate) fn scenarios(&self) -> impl Iterator<Item = (&String, &Scenario)> {
         self.changes.iter().filter_map(|(id, change)| Some((id, change.scenario.as_ref()?)))

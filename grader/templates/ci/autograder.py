@@ -28,7 +28,7 @@ def build_grader() -> Path:
     toolkit = here / "toolkit"
     toolkit.mkdir(exist_ok=True)
     subprocess.run(["tar", "xzf", "toolkit.tar.gz", "-C", toolkit], check=True)
-    subprocess.run(["bash", toolkit / "grader/build/all.sh"], check=True)
+    subprocess.run(["bash", toolkit / "grader/build/all.sh", "{{ part }}"], check=True)
     return toolkit / "target/release/grader"
 
 

@@ -17,7 +17,7 @@
         run: |
           mkdir -p ~/toolkit
           tar xzf ci/grader.tar.gz -C ~/toolkit
-          bash ~/toolkit/grader/build/all.sh
+          bash ~/toolkit/grader/build/all.sh {{ part }}
       # Before anything is graded, so that it is kept whatever comes out.
       - name: Keep the grader
         if: steps.kept.outputs.cache-hit != 'true'

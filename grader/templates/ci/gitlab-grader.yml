@@ -10,4 +10,6 @@
   before_script:
     - mkdir -p .ci-cache/toolkit
     - tar xzf ci/grader.tar.gz -C .ci-cache/toolkit
-    - test -x .ci-cache/toolkit/target/release/grader || bash .ci-cache/toolkit/grader/build/all.sh
+    - >-
+      test -x .ci-cache/toolkit/target/release/grader ||
+      bash .ci-cache/toolkit/grader/build/all.sh {{ part }}

@@ -65,10 +65,11 @@ export XDG_DATA_HOME=$root/data
 cd "$root/source/check"
 "$grader" run --config grader.toml
 {% else %}
-bash "$root/toolkit/grader/build/all.sh"
+bash "$root/toolkit/grader/build/all.sh" node
 
 # Whether it works here shows now, and not with the first submission.
 warm=$(mktemp -d)
+(cd "$warm" && "$grader" list --config "$root/source/grader.toml" >/dev/null)
 cd "$root/source"
 "$grader" new {{ lab }} "$warm/warm"
 "$grader" list --submission "$warm/warm" > "$root/source/tests.txt"

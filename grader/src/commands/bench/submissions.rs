@@ -13,7 +13,8 @@ use reports::units::plural;
 use tempfile::TempDir;
 
 use super::{Figures, SEED, figures, not_measured};
-use crate::build::prebuilt::{BuildFor, Prebuilt};
+use crate::build::artifacts::Artifacts;
+use crate::build::prebuilt::BuildFor;
 use crate::build::rust::RustBuilder;
 use crate::build::sources::Sources;
 use crate::exit::{Result, SETUP, Stop};
@@ -102,10 +103,9 @@ fn write_class(toolkit: &Toolkit, folder: &TempDir) -> Result<()> {
 /// of some.
 fn build_s(toolkit: &Toolkit, folder: &TempDir, base: &Base, interrupt: &Interrupt) -> Result<f64> {
     let settings = &base.settings.build;
-    let prebuilt = Prebuilt::build(BuildFor::Submissions(&[]), toolkit, settings, interrupt)?;
-    let sandbox = &base.sandbox;
-    let builder =
-        RustBuilder { toolkit, prebuilt: &prebuilt, sandbox, settings, interrupt, shows: true };
+    let artifacts = Artifacts::new(BuildFor::Submissions(&[]), toolkit, settings, interrupt);
+    artifacts.node_side()?;
+    let builder = RustBuilder { shows: true, ..RustBuilder::quiet(&artifacts, base) };
     let mut seconds = Vec::new();
     let library = folder.path().join("class/right-1/src/lib.rs");
     for number in 0..BUILT {

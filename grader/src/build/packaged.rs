@@ -1,0 +1,83 @@
+//! The judge that a packaged command brings along.
+//!
+//! `.ci/release` appends it to the executable as a zip, so every copy of the command has it. Its
+//! path in the zip names the toolkit that it was built from.
+
+use std::fs::{self, File, Permissions};
+use std::io::{self, Read, Seek, SeekFrom};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::OnceLock;
+
+use anyhow::ensure;
+use flate2::CrcReader;
+use zip::ZipArchive;
+
+use crate::plan::embedded;
+use crate::plan::toolkit::Toolkit;
+use crate::terminal;
+
+/// The length and the signature of the record that ends a zip without a comment.
+const END: (i64, [u8; 4]) = (22, *b"PK\x05\x06");
+
+/// Whether this command brings a judge.
+pub(crate) fn is_present() -> bool {
+    archive().is_some()
+}
+
+/// Returns the packaged judge, unpacked. `None` if there is none, `toolkit` has other sources, or
+/// the judge does not start on this machine. A process has one toolkit, so the answer is kept.
+pub(super) fn judge(toolkit: &Toolkit) -> Option<&'static Path> {
+    static JUDGE: OnceLock<Option<PathBuf>> = OnceLock::new();
+    let find = || {
+        let archive =
+            archive().filter(|_| toolkit.is_embedded || embedded::is_in(toolkit.root()))?;
+        let file = toolkit.target().join("grader/packaged").join(embedded::name()).join("judge");
+        if let Err(why) = unpack(archive, &file).and_then(|()| start(&file)) {
+            terminal::warn(&format!("the package's judge is not used, so Rust builds one: {why}"));
+            return None;
+        }
+        Some(file)
+    };
+    JUDGE.get_or_init(find).as_deref()
+}
+
+fn archive() -> Option<ZipArchive<File>> {
+    let mut command = File::open("/proc/self/exe").ok()?;
+    // Without this check, the reader would search the whole executable.
+    let mut signature = [0; 4];
+    command.seek(SeekFrom::End(-END.0)).and_then(|_| command.read_exact(&mut signature)).ok()?;
+    (signature == END.1).then(|| ZipArchive::new(command).ok())?
+}
+
+/// Writes the judge to `file`, unless it is there and undamaged.
+fn unpack(mut archive: ZipArchive<File>, file: &Path) -> anyhow::Result<()> {
+    let name = format!("{}/release/judge", embedded::name());
+    ensure!(archive.index_for_name(&name).is_some(), "it is for another toolkit");
+    let mut judge = archive.by_name(&name)?;
+    if checksum(file).is_ok_and(|sum| sum == judge.crc32()) {
+        return Ok(());
+    }
+    let folder = file.parent().unwrap_or(file);
+    fs::create_dir_all(folder)?;
+    let mut new = tempfile::NamedTempFile::new_in(folder)?;
+    io::copy(&mut judge, &mut new)?;
+    new.as_file().set_permissions(Permissions::from_mode(0o755))?;
+    // It is closed first: nobody can start a file that is open for writing.
+    Ok(new.into_temp_path().persist(file)?)
+}
+
+fn checksum(file: &Path) -> io::Result<u32> {
+    let mut reader = CrcReader::new(File::open(file)?);
+    io::copy(&mut reader, &mut io::sink())?;
+    Ok(reader.crc().sum())
+}
+
+/// Unlike the command, the judge is linked to the system's C library, which may be too old.
+fn start(judge: &Path) -> anyhow::Result<()> {
+    let ended = Command::new(judge).args(["list", "--help"]).env_clear().output()?;
+    let said = String::from_utf8_lossy(&ended.stderr);
+    ensure!(ended.status.success(), "{}", said.lines().next().unwrap_or("it does not start"));
+    Ok(())
+}
