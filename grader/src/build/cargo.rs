@@ -52,7 +52,7 @@ struct Profile {
 pub(super) struct Built {
     libraries: Vec<Artifact>,
     /// The executables, by name.
-    executables: Vec<(String, PathBuf)>,
+    pub(super) executables: Vec<(String, PathBuf)>,
     /// For each target that was asked for, the file in which cargo lists all its local sources.
     source_lists: Vec<(String, PathBuf)>,
 }

@@ -18,9 +18,25 @@ use super::cache::{prune, short_name, touch};
 /// # Errors
 /// Those of making it.
 pub(super) fn lend(files: &[PathBuf], target: &Path) -> io::Result<PathBuf> {
+    link_into(&name_for(files), files, target)
+}
+
+/// A link to `program` below `target` that no later build replaces. Cargo gives every judge the
+/// same path, and a running judge starts its own file again.
+///
+/// # Errors
+/// Those of making it.
+pub(super) fn pin(program: &Path, target: &Path) -> io::Result<PathBuf> {
+    let file = program.metadata()?;
+    let version = format!("{}-{}.{}", file.len(), file.mtime(), file.mtime_nsec());
+    let folder = link_into(&version, &[program.to_owned()], target)?;
+    Ok(folder.join(program.file_name().unwrap_or_default()))
+}
+
+fn link_into(name: &str, files: &[PathBuf], target: &Path) -> io::Result<PathBuf> {
     let all = target.join("grader/libraries");
     fs::create_dir_all(&all)?;
-    let folder = all.join(name_for(files));
+    let folder = all.join(name);
     fs::create_dir_all(&folder)?;
     touch(&folder);
     prune(&all);
@@ -85,6 +101,17 @@ mod tests {
             entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
         names.sort();
         names
+    }
+
+    #[test]
+    fn a_pinned_program_outlives_the_next_build() {
+        let target = tempfile::tempdir().expect("a folder");
+        let judge = target.path().join("judge");
+        let pinned = ["old", "newer"].map(|text| {
+            crate::files::write_if_changed(&judge, text).expect("written");
+            pin(&judge, target.path()).expect("pinned")
+        });
+        assert_eq!(pinned.map(|file| fs::read_to_string(file).expect("read")), ["old", "newer"]);
     }
 
     #[test]

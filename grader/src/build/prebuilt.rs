@@ -19,7 +19,7 @@ use super::cargo::{Artifact, Built, Order};
 use super::course::{self, Tools};
 use super::extra_libraries;
 use super::features::{Choice, Wanted};
-use super::libraries::{gather, lend};
+use super::libraries::{gather, lend, pin};
 use super::manifest::{Dependency, Manifest, Refusal};
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
@@ -349,17 +349,21 @@ fn run_cargo(artifacts: &Artifacts<'_>, sides: Sides) -> Result<(Built, Lock, Ve
         target: toolkit.target(),
         folder: toolkit.root().to_owned(),
     };
-    let built =
-        order.bring_up_to_date(
-            &artifacts.compiler()?.tool("rustc"),
-            interrupt,
-            |why| match more {
-                None => machine::fault("the toolkit does not build", why),
-                Some(_) => Stop::usage(format!(
-                    "what grader.toml adds in [build.dependencies] does not build: {why}"
-                )),
-            },
-        )?;
+    let mut built = order.bring_up_to_date(
+        &artifacts.compiler()?.tool("rustc"),
+        interrupt,
+        |why| match more {
+            None => machine::fault("the toolkit does not build", why),
+            Some(_) => Stop::usage(format!(
+                "what grader.toml adds in [build.dependencies] does not build: {why}"
+            )),
+        },
+    )?;
+    // Other graders still wait for `choice`, so these are the programs of this build.
+    for (_, program) in &mut built.executables {
+        *program = pin(program, &order.target)
+            .map_err(|error| machine::fault("cannot keep the judge", error))?;
+    }
     Ok((built, Lock::read(&manifest.with_file_name("Cargo.lock"))?, own))
 }
 
