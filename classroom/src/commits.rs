@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use reports::class::{HandedIn, Question, Topic};
-use reports::score::Scheme;
+use reports::score::{Flaky, Scheme};
+use reports::unobserved::Unobserved;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::adjustment::Rules;
@@ -28,9 +29,25 @@ const FILES: &str = "files";
 /// The answer by which the authors' times of commits count.
 const WRITTEN: &str = "written";
 
+/// The text of `scheme` in [`Entry::former_digests`]. Version 1.0 has stored hashes of it, so it
+/// must not follow a change of the types.
+pub fn former_text(scheme: &Scheme) -> String {
+    let flaky = match scheme.flaky {
+        Flaky::AllOrNothing => "AllOrNothing".to_owned(),
+        Flaky::Proportional => "Proportional".to_owned(),
+        Flaky::AtLeast(runs) => format!("AtLeast({runs})"),
+    };
+    let unobserved = match scheme.unobserved {
+        Unobserved::Warn => "Warn",
+        Unobserved::Withhold => "Withhold",
+    };
+    let points = format!("suites: {:?}, tests: {:?}", scheme.suites, scheme.tests);
+    format!("Scheme {{ flaky: {flaky}, unobserved: {unobserved}, {points} }}")
+}
+
 /// Replaces each of `entries` that lies in a repository by its commits. Where nothing is due, or
-/// the course says when it was handed in, its files count as they lie. `scheme` is the `Debug`
-/// text of the course's points, for [`Entry::former_digests`].
+/// the course says when it was handed in, its files count as they lie. `scheme` is the
+/// [`former_text`] of the course's points.
 pub fn choose<F: Finder>(
     entries: &mut [Entry<F::Package>],
     intake: &Intake<F>,
@@ -195,7 +212,7 @@ impl<F: Finder> Chooser<'_, F> {
                 (version.digest.clone(), version.handed_in.commit.clone(), off)
             };
             let all: Vec<_> = [&first].into_iter().chain(&versions).map(terms).collect();
-            let schemes = [scheme, &format!("{:?}", Scheme::default())];
+            let schemes = [scheme, &former_text(&Scheme::default())];
             first.former_digests = schemes.map(|scheme| hash(format!("{all:?} {scheme}"))).into();
             let sources =
                 all.into_iter().map(|(digest, commit, _)| digest + &commit.unwrap_or_default());

@@ -58,7 +58,7 @@ pub(super) struct Tools<'a> {
 pub(super) fn digest(folders: &[PathBuf]) -> Result<Sha256> {
     let mut hash = Sha256::new();
     for folder in folders {
-        hash.update(format!("{:?}", course::files(folder).map_err(Stop::usage)?));
+        hash.update(serde_json::json!(course::files(folder).map_err(Stop::usage)?).to_string());
     }
     Ok(hash)
 }

@@ -61,6 +61,7 @@ use backend::{cache, diagnosis};
 use confine::Sandbox;
 use protocol::{Catalogue, Isolation, SuiteInfo, harmless};
 use runner::{Judge, Program};
+use serde_json::json;
 use sha2::{Digest, Sha256};
 
 use crate::exit::{Result, SETUP, Stop, USAGE};
@@ -126,7 +127,11 @@ const COURSE: &str = "the course's own tests";
 /// A hash of those, if it has any.
 fn course_terms(settings: &BuildSettings) -> Result<Option<String>> {
     let mut hash = course::digest(&settings.labs)?;
-    hash.update(format!("{:?}", settings.changes));
+    for (id, change) in &settings.changes {
+        let limits: Vec<_> = change.limits.iter().map(|(name, amount)| (name, amount.0)).collect();
+        let scenario = change.scenario.as_ref().map(ToString::to_string);
+        hash.update(json!([id, scenario, change.description, limits]).to_string());
+    }
     Ok(settings.has_course().then(|| cache::short_name(hash)))
 }
 

@@ -131,7 +131,13 @@ fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Resul
     let rules = plan.rules(entries, grades, &BTreeSet::new())?;
     let answers = &plan.intake.answers;
     plan.facts().ask(entries, &rules, answers);
-    commits::choose(entries, &plan.intake, &rules, grades, &format!("{:?}", plan.marking.scheme))?;
+    commits::choose(
+        entries,
+        &plan.intake,
+        &rules,
+        grades,
+        &commits::former_text(&plan.marking.scheme),
+    )?;
     mark_reassigned(entries, grades);
     rules.ask(entries, answers);
     upgrade::keep_settled(plan, entries, grades);
@@ -288,8 +294,8 @@ fn grade_all(
     while !jobs.is_empty() {
         let round = std::mem::take(&mut jobs);
         workers.each(&round, grade, |message| match message {
-            Message::Begun(job) if job.best.is_none() => shown.message(job.entry.id.clone()),
-            Message::Begun(_) => {}
+            Message::Started(job) if job.best.is_none() => shown.message(job.entry.id.clone()),
+            Message::Started(_) => {}
             Message::Quiet => {
                 let line = grader.under_way.line();
                 if !line.is_empty() {
@@ -297,7 +303,7 @@ fn grade_all(
                     shown.message(line);
                 }
             }
-            Message::Ended(job, outcome) => {
+            Message::Finished(job, outcome) => {
                 if let Some(rest) = (*outcome).as_ref().ok().and_then(|done| grader.rest(job, done))
                 {
                     return jobs.push(rest);
