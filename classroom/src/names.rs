@@ -4,11 +4,10 @@
 //! takes them apart, so names are put together before they are compared.
 
 use std::collections::BTreeSet;
-use std::ffi::OsString;
-use std::fs;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
+use confine::walk;
 use protocol::harmless;
 use unicode_normalization::UnicodeNormalization;
 
@@ -88,10 +87,9 @@ pub fn folder(class: &Path, path: &str) -> PathBuf {
             return exact;
         }
         let wanted = of_path(part.as_ref());
-        let entries = fs::read_dir(&folder).into_iter().flatten().flatten();
-        let names: Vec<OsString> = entries.map(|entry| entry.file_name()).collect();
+        let names: Vec<PathBuf> = walk::entries(&folder).map(|entry| entry.relative).collect();
         let only = |is_meant: &dyn Fn(&str) -> bool| {
-            let mut meant = names.iter().filter(|name| is_meant(&of_path(name.as_ref())));
+            let mut meant = names.iter().filter(|name| is_meant(&of_path(name)));
             meant.next().filter(|_| meant.next().is_none())
         };
         let found = only(&|name| name == wanted)
@@ -102,6 +100,8 @@ pub fn folder(class: &Path, path: &str) -> PathBuf {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]

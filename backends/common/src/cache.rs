@@ -6,6 +6,7 @@ use std::io;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
+use confine::walk;
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 
@@ -36,11 +37,11 @@ pub fn touch(folder: &Path) {
 /// Removes the folders in `all` that nobody used for long, unfinished ones included. A folder that
 /// cannot be removed stays.
 pub fn prune(all: &Path) {
-    for entry in fs::read_dir(all).into_iter().flatten().flatten() {
-        let used = entry.metadata().and_then(|found| found.modified());
+    for entry in walk::entries(all) {
+        let used = entry.path.symlink_metadata().and_then(|found| found.modified());
         let old = used.is_ok_and(|used| used.elapsed().is_ok_and(|since| since > KEPT));
         if old {
-            let _ = fs::remove_dir_all(entry.path());
+            let _ = fs::remove_dir_all(entry.path);
         }
     }
 }

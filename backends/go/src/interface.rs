@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use backend::interface::{Build, Buildable, Find, List};
+use confine::walk;
 use protocol::Catalogue;
 use reports::model::TestReport;
 use sha2::Sha256;
@@ -52,8 +53,7 @@ impl Buildable for GoPackage {
             let given = fs::read_to_string(course.folder.join(&course.package).join(name));
             own.is_ok_and(|own| given.is_ok_and(|given| own.lines().eq(given.lines())))
         };
-        let entries = fs::read_dir(&self.folder).into_iter().flatten().flatten();
-        let mut names = entries.map(|entry| PathBuf::from(entry.file_name()));
+        let mut names = walk::entries(&self.folder).map(|entry| entry.relative);
         names.all(|it| it.extension() != Some("go".as_ref()) || is_test(&it) || is_same(&it))
     }
 }

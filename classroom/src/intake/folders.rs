@@ -1,15 +1,18 @@
 //! Walks the folders of what somebody handed in, within bounds.
 
 use std::ffi::OsStr;
+use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
+
+use confine::files::Links;
+use confine::walk::{self, Walk};
 
 use super::extract::{MAX_DEPTH, is_clutter};
 
 /// Once so many folders were looked into, no further one is.
 pub const MAX_FOLDERS: usize = 10_000;
-/// Entries of a folder that are looked at.
+/// Entries of an upload that are looked at.
 const MAX_ENTRIES: usize = 100_000;
 
 /// Endings of the files that students write.
@@ -22,13 +25,11 @@ pub(crate) fn is_source(file: &Path) -> bool {
 
 /// `folder` and the folders below it, as far down as `depth` folders; not those that tools make.
 pub fn below(folder: &Path, depth: usize) -> Vec<PathBuf> {
-    let (mut found, mut open) = (Vec::new(), vec![(folder.to_owned(), 1)]);
-    while let Some((next, at)) = open.pop() {
-        if at < depth && found.len() + open.len() < MAX_FOLDERS {
-            open.extend(folders(&next).unwrap_or_default().into_iter().map(|one| (one, at + 1)));
-        }
-        found.push(next);
-    }
+    let is_wanted = |entry: &walk::Entry| is_folder(entry) && entry.depth() < depth;
+    let all = Walk::new(folder, Links::Followed)
+        .entering(|entry| is_wanted(entry) && entry.depth() + 1 < depth);
+    let inner = all.flatten().filter(is_wanted).take(MAX_FOLDERS).map(|entry| entry.path);
+    let mut found: Vec<PathBuf> = inner.chain([folder.to_owned()]).collect();
     found.sort();
     found
 }
@@ -36,17 +37,13 @@ pub fn below(folder: &Path, depth: usize) -> Vec<PathBuf> {
 /// The folders in `folder`, by name; not those that tools make. A package is none of those,
 /// whatever it is called.
 pub fn folders(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    let mut folders = Vec::new();
-    for entry in fs::read_dir(folder)?.take(MAX_ENTRIES) {
-        let entry = entry?;
-        let kind = entry.file_type()?;
-        let is_folder = kind.is_dir() || (kind.is_symlink() && entry.path().is_dir());
-        if is_folder && !is_made_by_tools(&entry.path(), &entry.file_name()) {
-            folders.push(entry.path());
-        }
-    }
-    folders.sort();
-    Ok(folders)
+    let all: Vec<_> = walk::list(folder, Links::Followed).collect::<Result<_, _>>()?;
+    Ok(all.into_iter().filter(is_folder).map(|entry| entry.path).collect())
+}
+
+/// Whether `entry` is a folder that no tool has made.
+fn is_folder(entry: &walk::Entry) -> bool {
+    entry.kind.is_dir() && !is_made_by_tools(&entry.path, entry.name())
 }
 
 /// Whether a tool made `folder`, which is called `name`.
@@ -61,23 +58,18 @@ pub fn is_made_by_tools(folder: &Path, name: &OsStr) -> bool {
 /// All files and links in `folder` and below it, in the order of their paths. No link is followed,
 /// and a folder that cannot be listed stands for its files.
 pub fn files_below(folder: &Path) -> Vec<PathBuf> {
-    let (mut files, mut open) = (Vec::new(), vec![(folder.to_owned(), 0)]);
-    let mut left = MAX_ENTRIES;
-    while let Some((next, depth)) = open.pop() {
-        let entries = fs::read_dir(&next).ok().filter(|_| depth <= MAX_DEPTH && left > 0);
-        let Some(entries) = entries else {
-            files.push(next);
-            continue;
-        };
-        for entry in entries.flatten().take(left).filter(|it| !is_clutter(&it.file_name())) {
-            left -= 1;
-            if !entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-                files.push(entry.path());
-            } else if !is_made_by_tools(&entry.path(), &entry.file_name()) {
-                open.push((entry.path(), depth + 1));
-            }
-        }
-    }
+    let all = Walk::new(folder, Links::Refused).limit(MAX_ENTRIES).entering(|entry| {
+        is_folder(entry) && !is_clutter(entry.name()) && entry.depth() <= MAX_DEPTH
+    });
+    let counts = |entry: &walk::Entry| {
+        let is_too_deep = entry.depth() > MAX_DEPTH && is_folder(entry);
+        !is_clutter(entry.name()) && (!entry.kind.is_dir() || is_too_deep)
+    };
+    let paths = all.filter_map(|entry| match entry {
+        Ok(entry) => counts(&entry).then_some(entry.path),
+        Err(unlisted) => Some(unlisted.folder),
+    });
+    let mut files: Vec<PathBuf> = paths.collect();
     files.sort();
     files
 }

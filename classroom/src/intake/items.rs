@@ -5,6 +5,9 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
+use confine::files::Links;
+use confine::walk;
+
 use super::archive::{self, Failure, Kind};
 use super::extract::{Extraction, Usage, is_clutter};
 use super::file_names::FileName;
@@ -58,8 +61,8 @@ pub(super) fn of(
         warnings.extend(strays.notes().map(|note| format!("{shown}: {note}")));
         folder = to;
     }
-    let entries = fs::read_dir(&folder).map_err(cannot)?.take(MAX_ITEMS + 1);
-    let paths = entries.map(|entry| Ok(entry?.path())).collect::<io::Result<BTreeSet<_>>>();
+    let entries = walk::list(&folder, Links::Refused).take(MAX_ITEMS + 1);
+    let paths = entries.map(|entry| Ok(entry?.path)).collect::<io::Result<BTreeSet<_>>>();
     let paths = paths.map_err(cannot)?;
     if paths.len() > MAX_ITEMS {
         return Err(Error::input(format!("{shown} has over {MAX_ITEMS} files; split the class")));
@@ -163,8 +166,7 @@ fn is_named_by_a_platform(name: &str) -> bool {
 pub(super) fn is_download(path: &Path, is_alone: bool) -> bool {
     let mut paths: Vec<PathBuf> = Vec::new();
     if path.is_dir() {
-        let entries = fs::read_dir(path).into_iter().flatten().flatten();
-        paths.extend(entries.take(SAMPLE).map(|entry| entry.file_name().into()));
+        paths.extend(walk::entries(path).take(SAMPLE).map(|entry| entry.relative));
     } else if archive::is_archive(path) && archive::is_zip(path) {
         // The listing ends early, by a refusal, where it is long enough or a student's.
         let _ = archive::read(path, &mut |entry, _| {

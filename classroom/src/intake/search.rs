@@ -8,6 +8,7 @@ use std::fs::{self, File};
 use std::io::{BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 
+use confine::walk;
 use protocol::harmless;
 use xxhash_rust::xxh3::Xxh3Default;
 
@@ -310,11 +311,8 @@ fn archives_in(place: &Place, depth: usize, has_work: bool) -> Vec<Part> {
     let is_archive = if has_work { archive::has_ending } else { archive::is_archive };
     let is_inside = |it: &PathBuf| it.canonicalize().is_ok_and(|it| it.starts_with(&place.root));
     let folders = below(&place.folder, depth).into_iter().filter(is_inside);
-    let entries = folders.flat_map(|folder| fs::read_dir(folder).into_iter().flatten().flatten());
-    let is_file = |entry: &fs::DirEntry| {
-        entry.file_type().is_ok_and(|kind| kind.is_file()) && !is_clutter(&entry.file_name())
-    };
-    let paths = entries.filter(is_file).map(|entry| entry.path());
+    let is_file = |entry: &walk::Entry| entry.kind.is_file() && !is_clutter(entry.name());
+    let paths = folders.flat_map(walk::entries).filter(is_file).map(|entry| entry.path);
     let mut paths: Vec<PathBuf> =
         paths.filter(|path| is_archive(path)).take(MAX_ARCHIVES + 1).collect();
     paths.sort();

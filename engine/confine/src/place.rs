@@ -8,6 +8,7 @@ use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+use crate::walk;
 use tempfile::{Builder, TempDir};
 
 #[cfg(target_os = "linux")]
@@ -64,8 +65,7 @@ pub fn open_folder(prefix: &str, temp: &Path) -> io::Result<TempDir> {
 pub fn is_public(path: &Path) -> bool {
     match path.symlink_metadata() {
         Ok(of) if of.is_dir() => {
-            let mut entries = fs::read_dir(path).into_iter().flatten().flatten();
-            allows(&of, READ | FOLDER) && entries.all(|entry| is_public(&entry.path()))
+            allows(&of, READ | FOLDER) && walk::entries(path).all(|entry| is_public(&entry.path))
         }
         Ok(of) => allows(&of, READ),
         // It was removed meanwhile, so no job needs it.

@@ -1,9 +1,10 @@
 //! The pages that a course's own tester writes about a failure, as MIT's does.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
+use confine::walk;
 use rustix::fs::{Mode, OFlags};
 
 /// The most pages of a run, and the most bytes of one.
@@ -12,10 +13,8 @@ const MOST_BYTES: u64 = 16 << 20;
 
 /// The contents of the HTML files in a run's `folder`, in the order of their names.
 pub(crate) fn left_in(folder: &Path) -> Vec<Vec<u8>> {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
-    let mut files: Vec<_> = entries.filter(|it| it.extension() == Some("html".as_ref())).collect();
-    files.sort();
-    files.iter().filter_map(|file| read(file)).take(MOST_PAGES).collect()
+    let files = walk::entries(folder).filter(|file| file.path.extension() == Some("html".as_ref()));
+    files.filter_map(|file| read(&file.path)).take(MOST_PAGES).collect()
 }
 
 /// Reads a plain file. A link could lead to one that the run itself may not read.

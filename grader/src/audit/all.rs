@@ -92,9 +92,9 @@ impl EntryAuditor<'_> {
         let mut found: BTreeMap<_, Finding> = BTreeMap::new();
         let mut findings = Findings::default();
         workers.each(&order, try_one, |message| match message {
-            Message::Begun(entry) => shown.message(entry.name()),
+            Message::Started(entry) => shown.message(entry.name()),
             Message::Quiet => {}
-            Message::Ended(entry, outcome) => match *outcome {
+            Message::Finished(entry, outcome) => match *outcome {
                 Ok(finding) => {
                     shown.done(&progress::line(&finding));
                     found.insert(entry.key(), finding);

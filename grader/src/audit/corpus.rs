@@ -5,6 +5,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
+use confine::files::Links;
+use confine::walk;
 use reports::audit::AboutVariant;
 
 use super::about::About;
@@ -54,12 +56,8 @@ pub(crate) fn read<A: About>(toolkit: &Toolkit, labs: Labs) -> (Vec<Entry<A>>, V
 
 /// The names in `folder`, sorted.
 pub(crate) fn names(folder: &Path) -> io::Result<Vec<String>> {
-    let mut names = Vec::new();
-    for entry in fs::read_dir(folder)? {
-        names.push(entry?.file_name().to_string_lossy().into_owned());
-    }
-    names.sort();
-    Ok(names)
+    let entries = walk::list(folder, Links::Refused);
+    entries.map(|entry| Ok(entry?.name().to_string_lossy().into_owned())).collect()
 }
 
 impl<A: About> Entry<A> {

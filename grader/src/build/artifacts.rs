@@ -1,7 +1,7 @@
 //! The judge and the libraries of a command, each built only when it is first needed.
 //!
-//! With a [packaged] judge, servers in other languages need no cargo, and isolated runs in Rust need
-//! only the node's side. Without one, cargo builds both sides at once.
+//! With a [packaged] judge, servers in other languages need no cargo, and isolated runs in Rust
+//! need only the node's side. Without one, cargo builds both sides at once.
 
 use std::fs;
 use std::path::{Path, PathBuf};

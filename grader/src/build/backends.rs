@@ -148,8 +148,8 @@ impl Buildable for Package {
 }
 
 impl Build<Package> for RustBuilder<'_> {
-    /// Adds the suite that only reads the package's sources. `auto` becomes `full` where runs in one
-    /// process would wait for a build.
+    /// Adds the suite that only reads the package's sources. `auto` becomes `full` where runs in
+    /// one process would wait for a build.
     fn build(&self, package: &Package, Needs { isolation, .. }: Needs<'_>) -> Result<Harness> {
         let would_wait = isolation == Isolation::Auto && self.artifacts.lacks_suites()?;
         let isolation = if would_wait { Isolation::Full } else { isolation };

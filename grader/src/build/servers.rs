@@ -8,8 +8,10 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use confine::files::Links;
 use confine::place::{is_public, open_folder};
 use confine::protection::Kind;
+use confine::walk::Walk;
 use confine::{Job, Protection, Rules, Sandbox, children};
 use go_labs::build::library;
 use protocol::{
@@ -249,11 +251,7 @@ impl Build<'_> {
 /// submission has run there.
 fn give(job: &Job, folder: &Path) -> io::Result<()> {
     job.give(folder)?;
-    for entry in fs::read_dir(folder)? {
-        let path = entry?.path();
-        if path.is_dir() { give(job, &path)? } else { job.give(&path)? }
-    }
-    Ok(())
+    Walk::new(folder, Links::Refused).try_for_each(|entry| job.give(&entry?.path))
 }
 
 /// Nothing is fetched, sources are in UTF-8, and whatever a tool keeps for itself goes to `cache`.

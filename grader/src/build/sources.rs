@@ -8,6 +8,8 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use confine::walk::{self, Walk};
+
 use super::manifest::{Manifest, PLAIN, Refusal, inherited_edition, is_plain};
 use crate::files::{self, Links, SETTINGS_CAP};
 
@@ -52,10 +54,10 @@ impl Sources {
         let Some(manifest) = manifest else { return Err(refusals) };
 
         let (files, left) = (Vec::new(), Vec::new());
-        let mut taker = SourceCollector { folder, files, refusals, left, bytes: 0, entries: 0 };
+        let mut taker = SourceCollector { folder, files, refusals, left, bytes: 0 };
         let root =
             manifest.library.components().next().map_or("src".as_ref(), |first| first.as_os_str());
-        taker.take(Path::new(root), 0);
+        taker.take(Path::new(root));
         let SourceCollector { mut files, mut refusals, left, .. } = taker;
         refusals.extend(left.into_iter().filter(|Refusal { file, .. }| {
             *file == manifest.library || files.iter().any(|(_, text)| names(text, file))
@@ -120,7 +122,6 @@ struct SourceCollector<'a> {
     /// other systems leave files behind that cargo never looks at.
     left: Vec<Refusal>,
     bytes: u64,
-    entries: usize,
 }
 
 impl SourceCollector<'_> {
@@ -133,57 +134,43 @@ impl SourceCollector<'_> {
     }
 
     /// Takes the sources below `folder`, which is relative to the package.
-    fn take(&mut self, folder: &Path, depth: usize) {
+    fn take(&mut self, folder: &Path) {
         if !self.folder.join(folder).symlink_metadata().is_ok_and(|found| found.is_dir()) {
             return self.refuse(folder, "this must be a folder of the package, with its sources");
         }
-        let entries = match fs::read_dir(self.folder.join(folder)) {
-            Ok(entries) => entries,
-            Err(error) => return self.refuse(folder, unreadable(&error)),
-        };
-        for entry in entries {
+        let (package, root) = (self.folder, self.folder.join(folder));
+        let all = Walk::new(&root, Links::Refused).limit(MAX_ENTRIES);
+        for entry in all.entering(|entry| !entry.is_hidden() && entry.depth() <= MAX_DEPTH) {
             match entry {
-                Ok(entry) => self.take_entry(&folder.join(entry.file_name()), &entry, depth),
-                Err(error) => self.refuse(folder, unreadable(&error)),
+                Ok(entry) => self.take_entry(&folder.join(&entry.relative), &entry),
+                Err(cut) if cut.error.kind() == io::ErrorKind::QuotaExceeded => {
+                    return self.refuse(Manifest::FILE.as_ref(), cut.error.to_string());
+                }
+                Err(walk::Unlisted { folder, error }) => {
+                    self.refuse(
+                        folder.strip_prefix(package).unwrap_or(&folder),
+                        unreadable(&error),
+                    );
+                }
             }
-            if self.has_seen_enough() {
+            if self.files.len() > MAX_FILES {
+                return self
+                    .refuse(Manifest::FILE.as_ref(), format!("more than {MAX_FILES} files"));
+            } else if self.refusals.len() >= MAX_REFUSALS {
                 return;
             }
         }
     }
 
-    /// Whether there are too many files for a submission, or more refusals than anybody reads.
-    fn has_seen_enough(&mut self) -> bool {
-        self.entries += 1;
-        let many = match () {
-            () if self.files.len() > MAX_FILES => MAX_FILES,
-            () if self.entries > MAX_ENTRIES => MAX_ENTRIES,
-            () => return self.refusals.len() >= MAX_REFUSALS,
-        };
-        // Once, and not for each of the folders that this one lies in.
-        let why = format!("more than {many} files");
-        if !self.refusals.iter().any(|refusal| refusal.why == why) {
-            self.refusals.push(Refusal { file: Manifest::FILE.into(), line: None, why });
-        }
-        true
-    }
-
-    fn take_entry(&mut self, path: &Path, entry: &fs::DirEntry, depth: usize) {
-        let is_source = path.extension().is_some_and(|extension| extension == "rs");
-        match entry.file_type() {
-            Ok(_) if entry.file_name().as_encoded_bytes().starts_with(b".") => {
-                self.leave(path, "the file is hidden; give it a name without a dot in front");
-            }
-            Ok(kind) if kind.is_symlink() => {
-                self.leave(path, "the file is a symbolic link; hand in the file itself");
-            }
-            Ok(kind) if kind.is_dir() && depth < MAX_DEPTH => self.take(path, depth + 1),
-            Ok(kind) if kind.is_dir() => self.refuse(path, "folders are nested too deeply"),
-            // Of what is no file, that is said.
-            Ok(_) if is_source => self.take_file(path),
-            // Nothing of a library needs it.
-            Ok(_) => {}
-            Err(error) => self.refuse(path, unreadable(&error)),
+    fn take_entry(&mut self, path: &Path, entry: &walk::Entry) {
+        if entry.is_hidden() {
+            self.leave(path, "the file is hidden; give it a name without a dot in front");
+        } else if entry.kind.is_symlink() {
+            self.leave(path, "the file is a symbolic link; hand in the file itself");
+        } else if entry.kind.is_dir() && entry.depth() > MAX_DEPTH {
+            self.refuse(path, "folders are nested too deeply");
+        } else if !entry.kind.is_dir() && path.extension() == Some("rs".as_ref()) {
+            self.take_file(path);
         }
     }
 

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use confine::files::Links;
+use confine::walk;
 use reports::Report;
 
 use super::folders::ReportFolders;
@@ -166,12 +168,14 @@ fn try_copy_reports(from: &Path, to: &ReportFolders, id: &str) -> io::Result<()>
 
 /// Copies the files in `from`, if it is there, but no folders.
 fn copy_files(from: &Path, to: &Path) -> io::Result<()> {
-    let Ok(entries) = fs::read_dir(from) else { return Ok(()) };
+    if !from.is_dir() {
+        return Ok(());
+    }
     fs::create_dir_all(to)?;
-    for entry in entries {
+    for entry in walk::list(from, Links::Refused) {
         let entry = entry?;
-        if entry.file_type()?.is_file() {
-            fs::copy(entry.path(), to.join(entry.file_name()))?;
+        if entry.kind.is_file() {
+            fs::copy(entry.path, to.join(entry.relative))?;
         }
     }
     Ok(())

@@ -4,6 +4,9 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::{env, fs, io};
 
+use confine::files::Links;
+use confine::walk::Walk;
+
 use crate::build::artifacts::Artifacts;
 use crate::build::prebuilt::BuildFor;
 use crate::build::{features, rustdoc};
@@ -57,13 +60,12 @@ fn open(page: &Path) {
 /// Copies all that is in the folder `from` into `to`.
 fn copy(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
-    for entry in fs::read_dir(from)? {
-        let name = entry?.file_name();
-        let (from, to) = (from.join(&name), to.join(&name));
-        if from.is_dir() {
-            copy(&from, &to)?;
+    for entry in Walk::new(from, Links::Followed) {
+        let entry = entry?;
+        if entry.kind.is_dir() {
+            fs::create_dir_all(to.join(entry.relative))?;
         } else {
-            fs::write(to, fs::read(from)?)?;
+            fs::write(to.join(entry.relative), fs::read(entry.path)?)?;
         }
     }
     Ok(())

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use jiff::Timestamp;
-use protocol::Clock;
 use protocol::{Clock, Isolation};
 use reports::exploration::{self, Conclusion, Exploration, Violation};
 use reports::terms::Terms;

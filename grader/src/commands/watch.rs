@@ -11,6 +11,8 @@ use std::process::{Command, ExitStatus};
 use std::time::{Duration, SystemTime};
 use std::{env, fs};
 
+use confine::files::Links;
+use confine::walk::{self, Walk};
 use jiff::Zoned;
 
 use crate::cli::{self, RunArgs};
@@ -119,25 +121,14 @@ fn has_failures(end: ExitStatus) -> bool {
 
 /// The state of the files in `folder`, except hidden ones and what cargo builds, and of `settings`.
 fn state(folder: &Path, settings: Option<&Path>) -> State {
-    let mut state = State::new();
-    let mut waiting = vec![folder.to_owned()];
-    waiting.extend(settings.map(Path::to_owned));
-    while let Some(path) = waiting.pop() {
-        // A link may lead anywhere; it counts as what it is.
-        let Ok(found) = fs::symlink_metadata(&path) else { continue };
-        if found.is_dir() {
-            let inside = fs::read_dir(&path).into_iter().flatten().flatten();
-            let counts =
-                |name: &OsString| name != "target" && !name.as_encoded_bytes().starts_with(b".");
-            waiting.extend(inside.filter(|it| counts(&it.file_name())).map(|it| it.path()));
-        } else {
-            state.insert(path, (found.modified().ok(), found.len()));
-        }
-        if state.len() >= MOST_FILES {
-            break;
-        }
-    }
-    state
+    let counts = |entry: &walk::Entry| entry.name() != "target" && !entry.is_hidden();
+    let entries = Walk::new(folder, Links::Refused).entering(counts).flatten().filter(counts);
+    let named = settings.into_iter().chain([folder]).map(Path::to_owned);
+    let stamp = |path: PathBuf| {
+        let found = fs::symlink_metadata(&path).ok().filter(|found| !found.is_dir())?;
+        Some((path, (found.modified().ok(), found.len())))
+    };
+    named.chain(entries.map(|entry| entry.path)).filter_map(stamp).take(MOST_FILES).collect()
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use protocol::{Clock, Isolation, Policy};
+use protocol::{Isolation, Policy};
 use reports::Shard;
 use reports::terms::{self, Terms};
 use scenario::{Options, Scenario};

@@ -20,6 +20,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use confine::walk;
 use etcetera::base_strategy::{BaseStrategy, Xdg};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
@@ -94,14 +95,14 @@ impl Store {
 
     /// All sessions, the latest first. What cannot be read is none.
     pub(crate) fn entries(&self) -> Vec<Entry> {
-        let folders = fs::read_dir(&self.folder).into_iter().flatten().flatten();
+        let folders = walk::entries(&self.folder);
         // Several sessions can begin in one second, so it counts when each was kept, too.
-        let read = |folder: fs::DirEntry| {
-            let file = folder.path().join(ENTRY);
+        let read = |folder: walk::Entry| {
+            let file = folder.path.join(ENTRY);
             let text = files::bytes(&file, SETTINGS_CAP, Links::Followed).ok()?;
             let entry: Entry = serde_json::from_slice(&text).ok()?;
             let kept = fs::metadata(file).and_then(|found| found.modified()).ok()?;
-            (folder.file_name() == *entry.id).then_some((kept, entry))
+            (folder.name() == &*entry.id).then_some((kept, entry))
         };
         let mut entries: Vec<(SystemTime, Entry)> = folders.filter_map(read).collect();
         entries.sort_by_key(|(kept, entry)| Reverse((entry.started, *kept)));

@@ -4,6 +4,7 @@ use std::fs;
 use std::io;
 use std::time::{Duration, SystemTime};
 
+use confine::walk;
 use jiff::{SignedDuration, Timestamp};
 
 use super::{Entry, Store, UNFINISHED};
@@ -57,12 +58,12 @@ impl Store {
 
     /// Removes the unfinished folders that killed graders have left behind.
     fn remove_unfinished(&self) -> io::Result<()> {
-        for folder in fs::read_dir(self.folder())?.flatten() {
+        for folder in walk::entries(self.folder()) {
             let is_old = |changed: SystemTime| changed.elapsed().is_ok_and(|age| age > GIVEN_UP);
-            let changed = folder.metadata().and_then(|metadata| metadata.modified());
-            let is_unfinished = folder.file_name().to_string_lossy().starts_with(UNFINISHED);
+            let changed = folder.path.symlink_metadata().and_then(|metadata| metadata.modified());
+            let is_unfinished = folder.name().to_string_lossy().starts_with(UNFINISHED);
             if is_unfinished && changed.is_ok_and(is_old) {
-                fs::remove_dir_all(folder.path())?;
+                fs::remove_dir_all(folder.path)?;
             }
         }
         Ok(())

@@ -1,11 +1,12 @@
 //! The submission that `-S` names, where it is an archive or only the files that a student wrote.
 
+use std::env;
 use std::path::PathBuf;
-use std::{env, fs};
 
 use classroom::intake::upload::{Opener, Upload};
 use classroom::intake::workspace::Workspace;
 use classroom::review::Answers;
+use confine::walk;
 use etcetera::base_strategy::{BaseStrategy, Xdg};
 use go_labs::plan::course::Course;
 
@@ -65,11 +66,9 @@ pub(crate) fn source(args: &SubmissionArgs, base: &Base) -> Result<Source> {
 
 /// `folder`, or the folder in it as long as there is nothing else.
 fn innermost(folder: PathBuf) -> PathBuf {
-    let mut entries = fs::read_dir(&folder).into_iter().flatten().flatten();
+    let mut entries = walk::entries(&folder);
     match (entries.next(), entries.next()) {
-        (Some(only), None) if only.path().is_dir() && only.file_name() != "src" => {
-            innermost(only.path())
-        }
+        (Some(only), None) if only.kind.is_dir() && only.name() != "src" => innermost(only.path),
         _ => folder,
     }
 }

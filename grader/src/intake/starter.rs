@@ -8,6 +8,7 @@ use std::sync::LazyLock;
 use classroom::intake::folders::files_below;
 use classroom::intake::without_copy_number;
 use classroom::intake::workspace::Workspace;
+use confine::walk;
 use protocol::harmless;
 use regex_lite::Regex;
 use reports::remarks;
@@ -273,14 +274,13 @@ pub(super) fn rust_files(folder: &Path, starters: &[&Path]) -> Files {
     let is_inside =
         |it: &PathBuf| !it.ancestors().take_while(|up| *up != folder).any(Path::is_symlink);
     let folders = search::below(folder, MAX_DEPTH).into_iter().filter(is_inside);
-    let entries = folders.flat_map(|folder| fs::read_dir(folder).into_iter().flatten().flatten());
-    let entries = entries.filter(|entry| !entry.file_name().as_encoded_bytes().starts_with(b"."));
+    let entries = folders.flat_map(walk::entries).filter(|entry| !entry.is_hidden());
     let read = |path: PathBuf| {
         let (name, copy) = without_copy_number(path.file_name()?.to_str()?, true);
         let text = files::text(&path, SETTINGS_CAP, Links::Refused).ok()?;
         Some((copy, path.strip_prefix(folder).ok()?.with_file_name(name), text))
     };
-    let paths = entries.map(|entry| entry.path()).filter(|path| is_rust(path) && !is_given(path));
+    let paths = entries.map(|entry| entry.path).filter(|path| is_rust(path) && !is_given(path));
     let all: BTreeSet<_> = paths.take(MAX_FILES).filter_map(read).collect();
     all.into_iter().map(|(_, file, text)| (file, text)).collect()
 }

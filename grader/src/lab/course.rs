@@ -4,6 +4,8 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use anyhow::{Context, Result};
+use confine::files::Links;
+use confine::walk::Walk;
 use toml::{Table, Value};
 
 use super::FILE;
@@ -79,11 +81,12 @@ fn add(folder: &Path, path: String, files: &mut Vec<(String, String)>) -> io::Re
         files.push((path, fs::read_to_string(place)?));
         return Ok(());
     }
-    for entry in fs::read_dir(place)? {
-        let name = entry?.file_name().to_string_lossy().into_owned();
-        // Editors and file managers leave such files.
-        if !name.starts_with('.') {
-            add(folder, format!("{path}/{name}"), files)?;
+    // Editors and file managers leave hidden files.
+    for entry in Walk::new(&place, Links::Followed).entering(|folder| !folder.is_hidden()) {
+        let entry = entry?;
+        if !entry.kind.is_dir() && !entry.is_hidden() {
+            let name = format!("{path}/{}", entry.relative.display());
+            files.push((name, fs::read_to_string(entry.path)?));
         }
     }
     Ok(())

@@ -6,6 +6,7 @@ use std::{env, fs};
 
 use anyhow::{Context, anyhow, bail, ensure};
 use confine::Sandbox;
+use confine::walk::{self, Walk};
 use protocol::NodeCommand;
 use serde::Deserialize;
 
@@ -134,31 +135,25 @@ struct File {
 
 /// The files in `folder`, except those of Git.
 fn contents(folder: &Path) -> anyhow::Result<Vec<File>> {
+    let cannot = |place: &Path| format!("cannot read {}", place.display());
+    // A build may have put a link in the place of its folder.
+    ensure!(!folder.is_symlink(), "{} {}", folder.display(), confine::files::Unreadable::Link);
+    let mut entries = Vec::new();
+    for entry in Walk::new(folder, Links::Refused).entering(|folder| folder.name() != ".git") {
+        let entry = entry.map_err(|why| anyhow!(why.error).context(cannot(&why.folder)))?;
+        entries.extend((!entry.kind.is_dir() && entry.name() != ".git").then_some(entry));
+        let shown = folder.display();
+        ensure!(entries.len() <= MOST_FILES, "there are over {MOST_FILES} files in {shown}");
+    }
+    // Stored digests have this order.
+    entries.sort_by(|a, b| a.relative.cmp(&b.relative));
     let (mut found, mut left) = (Vec::new(), MOST_BYTES);
-    let mut open = vec![folder.to_owned()];
-    while let Some(place) = open.pop() {
-        let cannot = || format!("cannot read {}", place.display());
-        let meta = place.symlink_metadata().with_context(cannot)?;
-        if meta.is_dir() {
-            let entries = fs::read_dir(&place).with_context(cannot)?;
-            let entries = entries.flatten().take(MOST_FILES + 1);
-            let mut entries: Vec<_> = entries.map(|entry| entry.path()).collect();
-            entries.retain(|entry| !entry.ends_with(".git"));
-            entries.sort();
-            open.extend(entries.into_iter().rev());
-        } else {
-            let bytes = files::bytes(&place, left, Links::Refused)
-                .map_err(|why| anyhow!("{} {why}", place.display()))?;
-            left -= bytes.len() as u64;
-            let path = place.strip_prefix(folder).unwrap_or(&place).to_owned();
-            let is_program = meta.permissions().mode() & 0o100 != 0;
-            found.push(File { path, bytes, is_program });
-        }
-        ensure!(
-            found.len() + open.len() <= MOST_FILES,
-            "there are over {MOST_FILES} files in {}",
-            folder.display()
-        );
+    for walk::Entry { path, relative, .. } in entries {
+        let bytes = files::bytes(&path, left, Links::Refused)
+            .map_err(|why| anyhow!("{} {why}", path.display()))?;
+        left -= bytes.len() as u64;
+        let mode = path.symlink_metadata().with_context(|| cannot(&path))?.permissions().mode();
+        found.push(File { path: relative, bytes, is_program: mode & 0o100 != 0 });
     }
     Ok(found)
 }
@@ -245,9 +240,8 @@ const INSTALLED: [&str; 7] = ["lib", "lib64", "libexec", "conf", "src", "pkg", "
 
 /// Where the system keeps the settings of each Java. Its compiler does not start without them.
 fn settings_of_java() -> impl Iterator<Item = PathBuf> {
-    let settings = fs::read_dir("/etc").into_iter().flatten().flatten();
-    let is_java = |entry: &fs::DirEntry| entry.file_name().as_encoded_bytes().starts_with(b"java");
-    settings.filter(is_java).map(|entry| entry.path())
+    let is_java = |entry: &walk::Entry| entry.name().as_encoded_bytes().starts_with(b"java");
+    walk::entries("/etc").filter(is_java).map(|entry| entry.path)
 }
 
 /// The places that `command` may read, which was read from `text`: its own, those with which its

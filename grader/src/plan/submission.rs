@@ -1,11 +1,11 @@
 //! Finds the package that is the submission.
 
-use std::fs::{self};
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
 use anyhow::Error;
 use backend::interface::Buildable;
+use confine::walk;
 use go_labs::plan::course::Course;
 pub(crate) use go_labs::plan::package::GoPackage;
 use go_labs::plan::{TEST, handed_in};
@@ -181,11 +181,8 @@ const GO_DEPTH: usize = 8;
 fn among_go_packages(folder: &Path) -> Option<String> {
     let with = |ending: &str| -> Vec<String> {
         let has_any = |folder: &PathBuf| {
-            let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-            entries.map(|entry| entry.file_name()).any(|name| {
-                let name = name.to_string_lossy();
-                !name.starts_with('.') && name.ends_with(ending)
-            })
+            walk::entries(folder)
+                .any(|file| !file.is_hidden() && file.name().to_string_lossy().ends_with(ending))
         };
         // A package in Rust has a link to the toolkit.
         let is_own = |found: &PathBuf| {

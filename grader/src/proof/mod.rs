@@ -178,7 +178,7 @@ impl Proof<'_> {
         };
         let mut outcomes = Vec::new();
         workers.each(&numbered, run, |message| {
-            if let Message::Ended((number, _), outcome) = message {
+            if let Message::Finished((number, _), outcome) = message {
                 outcomes.push((*number, *outcome));
             }
         });

@@ -5,6 +5,8 @@ use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+use confine::files::Links;
+use confine::walk;
 use tempfile::TempDir;
 
 use super::draft::File;
@@ -23,9 +25,9 @@ pub(crate) fn check(path: &Path) -> Result<()> {
             Err(Stop::usage(format!("cannot create {shown}: there is no folder {parent}")))
         }
         Err(error) => Err(Stop::usage(format!("cannot create {shown}: {error}"))),
-        Ok(_) => match fs::read_dir(path).map(|mut entries| entries.next().is_none()) {
-            Ok(true) => Ok(()),
-            Ok(false) => Err(Stop::usage(format!("{shown} is not empty; name a new folder"))),
+        Ok(_) => match walk::list(path, Links::Refused).next().transpose() {
+            Ok(None) => Ok(()),
+            Ok(Some(_)) => Err(Stop::usage(format!("{shown} is not empty; name a new folder"))),
             Err(_) => {
                 Err(Stop::usage(format!("{shown} exists and is not a folder; name a new one")))
             }
@@ -100,11 +102,11 @@ pub(crate) fn write(root: &Path, file: &File) -> io::Result<()> {
 
 /// Moves all that is in `from` to `to`; what was moved is taken away again when that fails.
 fn move_all(from: &Path, to: &Path) -> io::Result<()> {
-    let entries = fs::read_dir(from)?.collect::<io::Result<Vec<_>>>()?;
+    let entries = walk::list(from, Links::Refused).collect::<Result<Vec<_>, _>>()?;
     let mut moved: Vec<PathBuf> = Vec::new();
     for entry in entries {
-        let place = to.join(entry.file_name());
-        if let Err(error) = fs::rename(entry.path(), &place) {
+        let place = to.join(entry.relative);
+        if let Err(error) = fs::rename(entry.path, &place) {
             for place in moved {
                 let _ = fs::rename(&place, from.join(place.file_name().unwrap_or_default()));
             }

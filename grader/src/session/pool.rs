@@ -1,9 +1,6 @@
 //! The workers: one harness process per run, some at a time.
 
-use std::thread;
-use std::time::Duration;
-
-use crossbeam_channel::{RecvTimeoutError, Sender, bounded};
+use classroom::parallel;
 use protocol::{Clock, Failure, FailureKind, Request};
 use runner::shares::{Holder, Taken};
 use runner::{Allowance, CancelToken, Ending, Log, Program, RunResult, run_once, stall};
@@ -48,18 +45,8 @@ pub(crate) struct NextClock<'a> {
     pub(crate) allowance: &'a Allowance,
 }
 
-/// A message of a worker.
-pub(crate) enum Message<J> {
-    /// It begins a run.
-    Started(J),
-    /// A run ended; never one that was stopped from outside.
-    Finished(J, Box<RunResult>),
-    /// Nothing has happened for a while.
-    Quiet,
-}
-
-/// Time without a message after which there is [`Message::Quiet`].
-const WHILE: Duration = Duration::from_millis(500);
+/// A message about a run. One that is stopped from outside is never `Finished`.
+pub(crate) type Message<J> = parallel::Message<J, RunResult>;
 
 /// Messages that may wait to be read; more, and the workers wait.
 const BACKLOG: usize = 64;
@@ -71,61 +58,45 @@ pub(crate) fn run_all<W: Work>(
     workers: u64,
     holder: &Holder<'_>,
     cancel: &CancelToken,
-    mut on_message: impl FnMut(Message<W::Job>),
+    on_message: impl FnMut(Message<W::Job>),
 ) {
-    let (sender, messages) = bounded(BACKLOG);
-    thread::scope(|scope| {
-        for _ in 0..workers {
-            let sender = sender.clone();
-            scope.spawn(move || run_worker(work, holder, cancel, &sender));
-        }
-        drop(sender);
-        loop {
-            match messages.recv_timeout(WHILE) {
-                Ok(message) => on_message(message),
-                Err(RecvTimeoutError::Timeout) => on_message(Message::Quiet),
-                Err(RecvTimeoutError::Disconnected) => break,
-            }
-        }
-    });
+    let take = || if cancel.is_cancelled() { None } else { work.take() };
+    let run = |job, send: &dyn Fn(_)| run_job(work, job, holder, cancel, send);
+    parallel::run(workers as usize, BACKLOG, take, run, on_message);
 }
 
-/// One worker: takes runs until there is none.
-fn run_worker<W: Work>(
+/// Makes one run, as soon as `holder` has shares for it.
+fn run_job<W: Work>(
     work: &W,
+    job: W::Job,
     holder: &Holder<'_>,
     cancel: &CancelToken,
-    to: &Sender<Message<W::Job>>,
+    send: &dyn Fn(Message<W::Job>),
 ) {
-    while !cancel.is_cancelled()
-        && let Some(job) = work.take()
-    {
-        let taken = holder.take(work.share(&job));
-        if cancel.is_cancelled() {
-            return;
-        }
-        // The receiver outlives us: it reads until the last worker has ended.
-        let _ = to.send(Message::Started(job.clone()));
-        let request = |nonce| work.request(&job, nonce);
-        let run = || run_judged(work.program(&job), request, &work.allowance(&job), cancel);
-        let result = settled(work.repeats(&job), run, &taken);
-        let (result, _taken) = match work.on_next_clock(&job, &result) {
-            None => (result, taken),
-            Some(next) => {
-                drop(taken);
-                let taken = holder.take(next.share);
-                let request = |nonce| Request { clock: next.clock, ..work.request(&job, nonce) };
-                let run = || run_judged(work.program(&job), request, next.allowance, cancel);
-                let again = settled(work.repeats(&job), run, &taken);
-                (explained(again, &result), taken)
-            }
-        };
-        if result.ending == Ending::Cancelled {
-            return;
-        }
-        work.ended(&job, &result, cancel);
-        let _ = to.send(Message::Finished(job, Box::new(result)));
+    let taken = holder.take(work.share(&job));
+    if cancel.is_cancelled() {
+        return;
     }
+    send(Message::Started(job.clone()));
+    let request = |nonce| work.request(&job, nonce);
+    let run = || run_judged(work.program(&job), request, &work.allowance(&job), cancel);
+    let result = settled(work.repeats(&job), run, &taken);
+    let (result, _taken) = match work.on_next_clock(&job, &result) {
+        None => (result, taken),
+        Some(next) => {
+            drop(taken);
+            let taken = holder.take(next.share);
+            let request = |nonce| Request { clock: next.clock, ..work.request(&job, nonce) };
+            let run = || run_judged(work.program(&job), request, next.allowance, cancel);
+            let again = settled(work.repeats(&job), run, &taken);
+            (explained(again, &result), taken)
+        }
+    };
+    if result.ending == Ending::Cancelled {
+        return;
+    }
+    work.ended(&job, &result, cancel);
+    send(Message::Finished(job, Box::new(result)));
 }
 
 /// Makes a run, and repeats it as `repeats` demand. The holder of `taken` pays for one of them.

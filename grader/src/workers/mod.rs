@@ -6,7 +6,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded, select};
+use classroom::parallel;
+use crossbeam_channel::{Receiver, Sender, bounded, select};
 use runner::CancelToken;
 use runner::shares::{Holder, Shares};
 
@@ -14,18 +15,8 @@ use crate::exit::{Result, SETUP, Stop};
 use crate::session::deadline::extended;
 use crate::signals::Interrupt;
 
-/// A message of a worker about a piece of work.
-pub(crate) enum Message<'a, T, R> {
-    /// It is begun.
-    Begun(&'a T),
-    /// It is done, or something failed that says nothing about it.
-    Ended(&'a T, Box<Result<R>>),
-    /// Nothing has begun or ended for a while.
-    Quiet,
-}
-
-/// Time without a message after which there is [`Message::Quiet`].
-const WHILE: Duration = Duration::from_secs(1);
+/// A message about a piece of work. An error says nothing about that piece.
+pub(crate) type Message<'a, T, R> = parallel::Message<&'a T, Result<R>>;
 
 /// The workers, and the limits for their work.
 pub(crate) struct WorkerPool<'a> {
@@ -63,34 +54,19 @@ impl WorkerPool<'_> {
         &self,
         all: &[T],
         work: impl Fn(&T, Turn<'_>) -> Result<R> + Sync,
-        mut on_message: impl FnMut(Message<'_, T, R>),
+        on_message: impl FnMut(Message<'_, T, R>),
     ) {
         let next = AtomicUsize::new(0);
-        let (sender, messages) = bounded(self.at_once);
-        thread::scope(|scope| {
-            for _ in 0..self.at_once.min(all.len()) {
-                let sender = sender.clone();
-                let (next, work) = (&next, &work);
-                scope.spawn(move || {
-                    while self.goes_on() {
-                        let Some(one) = all.get(next.fetch_add(1, Ordering::Relaxed)) else {
-                            break;
-                        };
-                        let _ = sender.send(Message::Begun(one));
-                        let outcome = self.within_time(|turn| work(one, turn));
-                        let _ = sender.send(Message::Ended(one, Box::new(outcome)));
-                    }
-                });
-            }
-            drop(sender);
-            loop {
-                match messages.recv_timeout(WHILE) {
-                    Ok(message) => on_message(message),
-                    Err(RecvTimeoutError::Timeout) => on_message(Message::Quiet),
-                    Err(RecvTimeoutError::Disconnected) => break,
-                }
-            }
-        });
+        parallel::run(
+            self.at_once.min(all.len()),
+            self.at_once,
+            || all.get(next.fetch_add(1, Ordering::Relaxed)).filter(|_| self.goes_on()),
+            |one, send| {
+                send(Message::Started(one));
+                send(Message::Finished(one, Box::new(self.within_time(|turn| work(one, turn)))));
+            },
+            on_message,
+        );
     }
 
     fn goes_on(&self) -> bool {

@@ -4,6 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use confine::files::Links;
+use confine::walk::Walk;
+
 use super::fetch::{DOWNLOADING, offline};
 use super::lab::Lab;
 use super::{GoBuilder, lab_of, stage};
@@ -67,18 +70,19 @@ impl GoBuilder<'_> {
         if errors.iter().any(|line| !line.starts_with(DOWNLOADING)) {
             return Err(offline(&errors, lab));
         }
-        add_proxy(&cache.join("cache/download"), Path::new(""), modules).map_err(failed)
+        add_proxy(&cache.join("cache/download"), modules).map_err(failed)
     }
 }
 
-/// Adds the files of a proxy that lie in the folder `inside` of `root`, and below.
-fn add_proxy(root: &Path, inside: &Path, files: &mut Files) -> std::io::Result<()> {
-    for entry in fs::read_dir(root.join(inside)).into_iter().flatten() {
-        let path = inside.join(entry?.file_name());
-        if root.join(&path).is_dir() {
-            add_proxy(root, &path, files)?;
-        } else if path.extension().is_some_and(|it| it == "info" || it == "mod" || it == "zip") {
-            files.insert(path.clone(), fs::read(root.join(path))?);
+/// Adds the files of the proxy in `root`, if there is one.
+fn add_proxy(root: &Path, files: &mut Files) -> std::io::Result<()> {
+    for entry in Walk::new(root, Links::Followed).flatten().filter(|entry| entry.kind.is_file()) {
+        if entry
+            .path
+            .extension()
+            .is_some_and(|kind| kind == "info" || kind == "mod" || kind == "zip")
+        {
+            files.insert(entry.relative, fs::read(entry.path)?);
         }
     }
     Ok(())

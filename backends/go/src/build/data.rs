@@ -1,11 +1,12 @@
 //! Files of a lab that are no sources. Its tests read them, and `//go:embed` takes them into the
 //! program.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Cursor, Read, Write};
 use std::path::{Path, PathBuf};
 
+use confine::walk::{self, Walk};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
@@ -40,8 +41,7 @@ impl Data {
     /// many, those in `testdata` come first, and then the small ones: what others leave there is
     /// often large.
     pub(super) fn read(folder: &Path, room: u64) -> Self {
-        let mut found = Vec::new();
-        list(folder, Path::new(""), &mut found, &mut 0);
+        let mut found = list(folder);
         found.sort_by_key(|(path, bytes)| (!path.starts_with(TESTDATA), *bytes, path.clone()));
         let mut data = Self::default();
         data.take(found.into_iter().map(|(path, _)| (folder.join(&path), path)), room);
@@ -57,26 +57,12 @@ impl Data {
     /// Adds the files in all folders of `root`, which is called `seen_as`, that `is_wanted`, the
     /// small ones first. Executables that somebody built there are of no use.
     pub(super) fn add(&mut self, root: &Path, seen_as: &Path, is_wanted: impl Fn(&Path) -> bool) {
-        let (mut found, mut open, mut seen) = (Vec::new(), VecDeque::from([PathBuf::new()]), 0);
-        while let Some(inside) = open.pop_front() {
-            let entries = fs::read_dir(root.join(&inside)).into_iter().flatten().flatten();
-            for entry in entries.take(MAX_ENTRIES - seen) {
-                seen += 1;
-                let (name, Ok(about)) = (entry.file_name(), entry.metadata()) else { continue };
-                let path = seen_as.join(&inside).join(&name);
-                if name.as_encoded_bytes().starts_with(b".") || name == "vendor" {
-                    continue;
-                }
-                if about.is_dir() {
-                    open.push_back(inside.join(name));
-                } else if about.is_file()
-                    && !is_compiled(&path)
-                    && !self.files.contains_key(&path)
-                    && is_wanted(&path)
-                    && !is_executable(&entry.path())
-                {
-                    found.push((about.len(), entry.path(), path));
-                }
+        let mut found = Vec::new();
+        for (file, bytes) in sized(root, |folder| folder.name() != "vendor") {
+            let path = seen_as.join(&file.relative);
+            let is_new = !is_compiled(&path) && !self.files.contains_key(&path);
+            if is_new && file.name() != "vendor" && is_wanted(&path) && !is_executable(&file.path) {
+                found.push((bytes, file.path, path));
             }
         }
         found.sort();
@@ -123,31 +109,24 @@ fn is_executable(file: &Path) -> bool {
     read.is_ok() && start == *b"\x7fELF"
 }
 
-/// Adds the files in the folder `inside` of the package, and below, with their lengths. A folder
-/// with Go files is a package of its own.
-fn list(package: &Path, inside: &Path, found: &mut Vec<(PathBuf, u64)>, seen: &mut usize) {
-    let is_testdata = inside.starts_with(TESTDATA);
-    let is_top = inside == Path::new("");
-    let entries = fs::read_dir(package.join(inside)).into_iter().flatten().flatten();
-    let entries: Vec<_> = entries.take(MAX_ENTRIES - *seen).collect();
-    *seen += entries.len();
-    if !is_testdata && !is_top && entries.iter().any(|one| is_source(Path::new(&one.file_name()))) {
-        return;
-    }
-    for entry in entries {
-        let (name, path) = (entry.file_name(), inside.join(entry.file_name()));
-        let Ok(about) = entry.metadata() else { continue };
-        if name.as_encoded_bytes().starts_with(b".")
-            || (is_top && about.is_file() && is_compiled(&path))
-        {
-            continue;
-        }
-        if about.is_dir() {
-            list(package, &path, found, seen);
-        } else if about.is_file() {
-            found.push((path, about.len()));
-        }
-    }
+/// The data files of `package`, with their lengths. A folder with Go files is a package of its own.
+fn list(package: &Path) -> Vec<(PathBuf, u64)> {
+    let is_data = |folder: &walk::Entry| {
+        folder.relative.starts_with(TESTDATA)
+            || !walk::entries(&folder.path).any(|file| is_source(&file.relative))
+    };
+    let files = sized(package, is_data).into_iter();
+    let files = files.filter(|(file, _)| file.depth() > 1 || !is_compiled(&file.relative));
+    files.map(|(file, bytes)| (file.relative, bytes)).collect()
+}
+
+/// The regular files in `root` and in the folders that it `enters`, with their lengths. None is
+/// hidden.
+fn sized(root: &Path, enters: impl Fn(&walk::Entry) -> bool) -> Vec<(walk::Entry, u64)> {
+    let all = Walk::new(root, Links::Refused).limit(MAX_ENTRIES);
+    let all = all.entering(|folder| !folder.is_hidden() && enters(folder)).flatten();
+    let files = all.filter(|entry| entry.kind.is_file() && !entry.is_hidden());
+    files.filter_map(|file| file.path.metadata().ok().map(|about| (file, about.len()))).collect()
 }
 
 #[cfg(test)]

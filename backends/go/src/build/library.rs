@@ -11,6 +11,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
 use confine::Sandbox;
+use confine::files::Links;
+use confine::walk::Walk;
 use sha2::{Digest, Sha256};
 
 use super::GoBuilder;
@@ -123,13 +125,13 @@ impl GoBuilder<'_> {
 /// Copies the files that `to` lacks. Links would not do, since Go rewrites entries in place.
 fn copy(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
-    for entry in fs::read_dir(from)? {
+    for entry in Walk::new(from, Links::Refused) {
         let entry = entry?;
-        let place = to.join(entry.file_name());
-        if entry.file_type()?.is_dir() {
-            copy(&entry.path(), &place)?;
+        let place = to.join(entry.relative);
+        if entry.kind.is_dir() {
+            fs::create_dir_all(place)?;
         } else if let Ok(mut file) = File::create_new(place) {
-            io::copy(&mut File::open(entry.path())?, &mut file)?;
+            io::copy(&mut File::open(entry.path)?, &mut file)?;
         }
     }
     Ok(())

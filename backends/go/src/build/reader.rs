@@ -4,10 +4,10 @@ mod layout;
 mod programs;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, anyhow, bail, ensure};
+use confine::walk;
 
 use sha2::{Digest, Sha256};
 
@@ -374,12 +374,10 @@ impl<'a> Reader<'a> {
         if !place.canonicalize().is_ok_and(|place| place.starts_with(within)) {
             return BTreeMap::new();
         }
-        let entries = fs::read_dir(place).into_iter().flatten().flatten().take(MAX_FILES);
-        let sources = entries.filter(|entry| is_source(Path::new(&entry.file_name())));
-        let text = |entry: &fs::DirEntry| {
-            files::text(&entry.path(), MAX_BYTES as u64, Links::Refused).ok()
-        };
-        sources.filter_map(|entry| Some((entry.file_name().into(), text(&entry)?))).collect()
+        let entries = walk::entries(place).take(MAX_FILES);
+        let sources = entries.filter(|entry| is_source(&entry.relative));
+        let text = |file: &Path| files::text(file, MAX_BYTES as u64, Links::Refused).ok();
+        sources.filter_map(|entry| Some((entry.relative, text(&entry.path)?))).collect()
     }
 
     /// Remarks for the report.
@@ -420,8 +418,7 @@ fn hash_of_modules(folders: &[PathBuf]) -> String {
     const DEPTH: usize = 16;
     let mut hash = Sha256::new();
     for folder in folders.iter().flat_map(|folder| folders::below(folder, DEPTH)) {
-        let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-        for file in entries.map(|entry| entry.path()).collect::<BTreeSet<_>>() {
+        for file in walk::entries(folder).map(|entry| entry.path) {
             let bytes = files::bytes(&file, MAX_BYTES as u64, Links::Followed).unwrap_or_default();
             lab::add(&mut hash, &name(&file), &bytes);
         }
@@ -431,6 +428,8 @@ fn hash_of_modules(folders: &[PathBuf]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use std::os::unix::fs::symlink;
 
     use super::*;

@@ -2,8 +2,10 @@
 //! change.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
+
+use confine::walk::Walk;
 
 use super::survey::Survey;
 use super::{TEST, is_source, is_test, missing, skeleton, tested_folders};
@@ -182,16 +184,10 @@ fn sources(folder: &Path) -> Result<BTreeMap<PathBuf, String>, String> {
 
 /// The files below `folder`, relative to it.
 fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    let (mut files, mut open) = (Vec::new(), vec![PathBuf::new()]);
-    while let Some(inside) = open.pop() {
-        for entry in fs::read_dir(folder.join(&inside))? {
-            let entry = entry?;
-            let path = inside.join(entry.file_name());
-            if entry.file_name().as_encoded_bytes().starts_with(b".") {
-                continue;
-            }
-            if entry.path().is_dir() { open.push(path) } else { files.push(path) }
-        }
+    let mut files = Vec::new();
+    for entry in Walk::new(folder, Links::Followed).entering(|folder| !folder.is_hidden()) {
+        let entry = entry?;
+        files.extend((!entry.kind.is_dir() && !entry.is_hidden()).then_some(entry.relative));
     }
     files.sort();
     Ok(files)
@@ -199,6 +195,8 @@ fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     fn course(files: &[&str]) -> tempfile::TempDir {

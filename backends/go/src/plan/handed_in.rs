@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use confine::walk;
+
 use super::course::Course;
 use super::survey::Survey;
 use super::syntax::GoFile;
@@ -150,8 +152,7 @@ pub fn is_package(folder: &Path) -> bool {
 
 /// The folder, if there are Go files in it that are no tests.
 fn candidate(folder: &Path) -> Option<Candidate> {
-    let entries = fs::read_dir(folder).ok()?.flatten();
-    let names = entries.map(|entry| PathBuf::from(entry.file_name()));
+    let names = walk::entries(folder).map(|entry| entry.relative);
     let file = names.filter(|name| is_source(name) && !is_test(name)).min()?;
     let text = files::text(&folder.join(file), SETTINGS_CAP, Links::Refused).unwrap_or_default();
     Some(Candidate { folder: folder.to_owned(), package: GoFile::read(&text).package })

@@ -23,8 +23,9 @@ mod survey;
 pub mod syntax;
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::{Path, PathBuf};
+
+use confine::walk;
 
 use crate::folders;
 
@@ -60,9 +61,8 @@ pub(crate) fn tested_folders(root: &Path) -> BTreeSet<PathBuf> {
 
 /// The entries of `folder` that are not hidden, in order.
 fn files_in(folder: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    let shown = entries.filter(|entry| !entry.file_name().as_encoded_bytes().starts_with(b"."));
-    let mut files: Vec<_> = shown.map(|entry| entry.path()).collect();
+    let shown = walk::entries(folder).filter(|entry| !entry.is_hidden());
+    let mut files: Vec<_> = shown.map(|entry| entry.path).collect();
     // So `test-mr.sh` comes before `test-mr-app.sh`.
     files.sort_by_key(|file| (file.with_extension(""), file.clone()));
     files

@@ -1,10 +1,11 @@
 //! How far shards are, from the files that they write: a line for each run, or each submission.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, BufRead, BufReader, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
+use confine::walk;
 use protocol::SuiteKind;
 use reports::part::Part;
 
@@ -27,8 +28,7 @@ impl Parts {
 
     /// Reads what is new. What cannot be read now may be there next time.
     pub(super) fn look(&mut self) -> &Self {
-        let entries = fs::read_dir(&self.folder).into_iter().flatten().flatten();
-        for path in entries.map(|entry| entry.path()) {
+        for path in walk::entries(&self.folder).map(|entry| entry.path) {
             let name = path.file_name().unwrap_or_default().to_string_lossy();
             if !name.starts_with("part-") || name.ends_with(".logs") {
                 continue;
@@ -133,6 +133,8 @@ fn shards(file: &Path) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]
