@@ -23,9 +23,7 @@ fn change(way: &str) -> String {
 
 /// Writes a file of the toolkit.
 fn write(dir: &TestDir, file: &str, text: &str) {
-    let file = dir.path("toolkit").join(file);
-    fs::create_dir_all(file.parent().expect("a folder")).expect("made");
-    fs::write(file, text).expect("written");
+    dir.write(&format!("toolkit/{file}"), text);
 }
 
 /// Adds a bug whose runs end in this way, and for which this test is meant.

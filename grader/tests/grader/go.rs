@@ -38,6 +38,7 @@ use needs::needs;
 use serde_json::Value;
 use snapbox::cmd::Command;
 use snapbox::str;
+use testkit::exit::{BUILD_FAILED, FLAKY, MACHINE, TESTS_FAILED, UNDETERMINED, USAGE};
 
 use crate::{TestDir, fixture, program, read, read_json};
 
@@ -111,13 +112,6 @@ fn change(dir: &TestDir, file: &str, changes: &[[&str; 2]]) {
     }
     fs::write(file, text).expect("written");
 }
-
-const USAGE: i32 = 2;
-const MACHINE: i32 = 97;
-const TESTS_FAILED: i32 = 100;
-const BUILD_FAILED: i32 = 101;
-const FLAKY: i32 = 120;
-const UNDETERMINED: i32 = 122;
 
 const FAULTS: [Fault; 6] = [
     Fault {

@@ -38,19 +38,20 @@ mod usage;
 use std::fs::{self, File};
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::process::{self, Stdio};
+use std::process;
 use std::time::Duration;
 
 use snapbox::cmd::Command;
-use tempfile::TempDir;
+use testkit::{Folder, names as files, read};
 
 /// A folder of its own for one test, and the grader started in it.
-struct TestDir(TempDir);
+struct TestDir(Folder);
+testkit::deref_to_folder!(TestDir, 0);
 
 impl TestDir {
     /// A folder with the fixture for a harness.
     fn new() -> Self {
-        let dir = Self(tempfile::tempdir().expect("a folder"));
+        let dir = Self(Folder::default());
         dir.write("catalogue.json", &versioned(&read(&fixture("catalogue.json"))));
         dir.write_program("fake-harness", &versioned(&read(&fixture("fake-harness"))));
         fs::create_dir(dir.path("pids")).expect("a folder");
@@ -77,44 +78,15 @@ impl TestDir {
         files(&self.path("pids")).is_empty()
     }
 
-    fn path(&self, file: &str) -> PathBuf {
-        self.0.path().join(file)
-    }
-
-    fn write(&self, file: &str, text: &str) -> PathBuf {
-        let path = self.path(file);
-        fs::write(&path, text).expect("written");
-        path
-    }
-
-    /// Writes a program, a script. Another process does it: what this one has open for writing,
-    /// each that another test starts has open, too, until it executes its own program, and nobody
-    /// can start it meanwhile.
-    fn write_program(&self, file: &str, script: &str) -> PathBuf {
-        let path = self.path(file);
-        fs::create_dir_all(path.parent().expect("a folder")).expect("made");
-        let mut writer = process::Command::new("sh")
-            .args(["-c", "cat > \"$0\" && chmod 755 \"$0\""])
-            .arg(&path)
-            .stdin(Stdio::piped())
-            .spawn()
-            .expect("a shell");
-        let mut input = writer.stdin.take().expect("a pipe");
-        input.write_all(script.as_bytes()).expect("written");
-        drop(input);
-        assert!(writer.wait().expect("ended").success());
-        path
-    }
-
     /// `program` here, with an environment that neither a developer's own settings nor those of a
     /// CI service reach.
     fn process(&self, program: &Path) -> process::Command {
         let mut command = process::Command::new(program);
         command
-            .current_dir(self.0.path())
+            .current_dir(self.root())
             .env_clear()
             .env("PATH", std::env::var_os("PATH").unwrap_or_default())
-            .env("TMPDIR", self.0.path())
+            .env("TMPDIR", self.root())
             .env("CARGO_TARGET_DIR", self.path("target"))
             .env("GRADER_HISTORY", self.path("history"))
             .env("XDG_DATA_HOME", self.path("data"));
@@ -154,10 +126,6 @@ fn fixture(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures").join(name)
 }
 
-fn read(file: &Path) -> String {
-    fs::read_to_string(file).expect("a text")
-}
-
 /// A fixture that speaks today's protocol.
 fn versioned(fixture: &str) -> String {
     fixture.replace("PROTOCOL", &protocol::PROTOCOL.to_string())
@@ -176,10 +144,4 @@ fn read_valid(file: &Path, format: &str) -> serde_json::Value {
     let faults: Vec<String> = schema.iter_errors(&json).map(|error| error.to_string()).collect();
     assert_eq!(faults, [""; 0], "{json}");
     json
-}
-
-/// Names of the files in `folder`; none when it does not exist.
-fn files(folder: &Path) -> Vec<String> {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect()
 }

@@ -2,14 +2,9 @@
 
 use serde_json::Value;
 use snapbox::str;
+use testkit::exit::{PASSED, SETUP, TESTS_FAILED, USAGE};
 
 use crate::{TestDir, files, read, read_json};
-
-/// Exit codes of the grader.
-const PASSED: i32 = 0;
-const USAGE: i32 = 2;
-const SETUP: i32 = 96;
-const TESTS_FAILED: i32 = 100;
 
 /// A report without the times that a machine took.
 pub(crate) fn without_times(mut report: Value) -> Value {

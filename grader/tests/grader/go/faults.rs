@@ -83,12 +83,11 @@ fn both_clocks_fail_as_often() {
             let words = format!("run -S {package} {test} --count {runs} --time-limit 30 {words}");
             let _ = grader(&dir, &words).assert();
         }
-        // No seed fixes the real runs, so chance must hardly ever fail this test.
-        let compared = grader(&dir, "compare sim.json real.json --alpha 0.00001").assert();
-        let said = String::from_utf8_lossy(&compared.get_output().stdout).into_owned();
-        eprintln!("{}: {said}", fault.name);
-        assert!(said.contains("nothing got worse"), "{}: {said}", fault.name);
-        let is_same = said.contains("1 of 1 test unchanged");
-        assert!(is_same || package == "lab/bank", "{}: {said}", fault.name);
+        eprintln!("{}", fault.name);
+        // No seed fixes the real runs, so only a difference that chance hardly ever makes counts.
+        grader(&dir, "compare sim.json real.json --alpha 0.00001").assert().success();
+        if package != "lab/bank" {
+            grader(&dir, "compare real.json sim.json --alpha 0.00001").assert().success();
+        }
     }
 }

@@ -14,28 +14,21 @@ mod usage;
 
 use std::fs;
 use std::ops::Range;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use snapbox::cmd::Command;
-use tempfile::TempDir;
+use testkit::{Folder, names};
 
 /// A folder of its own for one test, and the command started in it. Output goes to the folder
 /// `out`.
-struct TestDir(TempDir);
+struct TestDir(Folder);
+testkit::deref_to_folder!(TestDir, 0);
 
 impl TestDir {
     fn new() -> Self {
-        let dir = Self(tempfile::tempdir().expect("a folder"));
+        let dir = Self(Folder::default());
         fs::create_dir(dir.path("out")).expect("made");
         dir
-    }
-
-    fn path(&self, name: &str) -> PathBuf {
-        self.0.path().join(name)
-    }
-
-    fn write(&self, name: &str, contents: impl AsRef<[u8]>) {
-        fs::write(self.path(name), contents).expect("written");
     }
 
     /// `number` books of at least `bytes` bytes each, as words of a command line. Long ones repeat
@@ -46,7 +39,7 @@ impl TestDir {
         for seed in 0..number {
             let name = format!("book-{seed}.txt");
             let text = inputs::book(seed, bytes.min(NEW));
-            self.write(&name, text.repeat(bytes.div_ceil(NEW)));
+            self.write(&name, &text.repeat(bytes.div_ceil(NEW)));
             names.push(name);
         }
         names.join(" ")
@@ -54,13 +47,13 @@ impl TestDir {
 
     /// `mapreduce WORDS`.
     fn mapreduce(&self, words: &str) -> Command {
-        Command::new(program()).current_dir(self.0.path()).args(words.split_whitespace())
+        Command::new(program()).current_dir(self.root()).args(words.split_whitespace())
     }
 
     /// Starts `mapreduce WORDS`, and goes on.
     fn start(&self, words: &str) -> std::process::Child {
         std::process::Command::new(program())
-            .current_dir(self.0.path())
+            .current_dir(self.root())
             .args(words.split_whitespace())
             .stdout(std::process::Stdio::piped())
             .stderr(std::process::Stdio::piped())
@@ -96,12 +89,4 @@ fn words(numbers: Range<u32>) -> String {
 
 fn program() -> &'static Path {
     Path::new(env!("CARGO_BIN_EXE_mapreduce"))
-}
-
-fn names(folder: &Path) -> Vec<String> {
-    let entries = fs::read_dir(folder).expect("a folder").flatten();
-    let mut names: Vec<String> =
-        entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    names.sort();
-    names
 }

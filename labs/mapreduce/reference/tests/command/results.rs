@@ -35,8 +35,8 @@ fn books() {
 #[test]
 fn more_words_than_fit_in_memory() {
     let dir = TestDir::new();
-    dir.write("one.txt", words(0..30_000));
-    dir.write("two.txt", words(20_000..50_000));
+    dir.write("one.txt", &words(0..30_000));
+    dir.write("two.txt", &words(20_000..50_000));
     let output = both(&dir, "--app wc --memory 1MiB one.txt two.txt");
     assert_eq!(output.len(), 50_000);
     assert_eq!(output.iter().filter(|line| line.ends_with(" 2")).count(), 10_000);
@@ -65,8 +65,8 @@ fn only_empty_files() {
 #[test]
 fn tables_as_they_come() {
     let dir = TestDir::new();
-    dir.write("a.csv", inputs::credit(1, 200));
-    dir.write("b.csv", inputs::credit(2, 200).replace('\n', "\r\n"));
+    dir.write("a.csv", &inputs::credit(1, 200));
+    dir.write("b.csv", &inputs::credit(2, 200).replace('\n', "\r\n"));
     dir.write("c.csv", "User ID,Agency,Year,Credit Score\n1,\"Yellow, \"\"Banana\"\"\",2023,401");
     dir.write("d.csv", "");
     let output = both(&dir, "--app credit a.csv b.csv c.csv d.csv");

@@ -132,7 +132,7 @@ fn an_output_folder_that_is_none() {
 #[test]
 fn a_full_disk() {
     let dir = TestDir::new();
-    dir.write("one.txt", words(0..20_000));
+    dir.write("one.txt", &words(0..20_000));
     for command in ["run --workers 2", "sequential"] {
         let script = format!(
             "trap '' XFSZ; ulimit -f 8; exec '{}' {command} --app wc --output out one.txt",

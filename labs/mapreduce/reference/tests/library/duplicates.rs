@@ -10,7 +10,7 @@ use crate::gates::{Gates, gate};
 use crate::{TestDir, ended};
 
 fn inputs(dir: &TestDir) -> Vec<PathBuf> {
-    vec![dir.file("one.txt", "a b a"), dir.file("two.txt", "b c")]
+    vec![dir.write("one.txt", "a b a"), dir.write("two.txt", "b c")]
 }
 
 const COUNTS: [&str; 3] = ["a 2", "b 2", "c 1"];

@@ -20,33 +20,28 @@ use std::time::Duration;
 
 use contracts::mapreduce::{Application, Job, Workplace};
 use mapreduce::{Coordinator, Error};
-use tempfile::TempDir;
+use testkit::{Folder, names};
 
 /// Longer than any test takes on any machine.
 const LONG: Duration = Duration::from_mins(10);
 
 /// A folder with a job's inputs and, in `shared`, what its processes share.
-struct TestDir(TempDir);
+struct TestDir(Folder);
+testkit::deref_to_folder!(TestDir, 0);
 
 impl TestDir {
     fn new() -> Self {
-        let dir = Self(tempfile::tempdir().expect("a folder"));
+        let dir = Self(Folder::default());
         fs::create_dir(dir.shared()).expect("made");
         dir
     }
 
     fn shared(&self) -> PathBuf {
-        self.0.path().join("shared")
+        self.root().join("shared")
     }
 
     fn socket(&self) -> PathBuf {
-        self.0.path().join("mr.sock")
-    }
-
-    fn file(&self, name: &str, text: &str) -> PathBuf {
-        let path = self.0.path().join(name);
-        fs::write(&path, text).expect("written");
-        path
+        self.root().join("mr.sock")
     }
 
     /// A job with one reduce task that hands nothing out twice.
@@ -62,7 +57,7 @@ impl TestDir {
     /// The names of all files that the processes share, and that they talk by.
     fn files(&self) -> Vec<String> {
         let mut files = names(&self.shared());
-        files.extend(names(self.0.path()).into_iter().filter(|name| name.contains("sock")));
+        files.extend(names(self.root()).into_iter().filter(|name| name.contains("sock")));
         files
     }
 
@@ -81,14 +76,6 @@ fn output(folder: &Path) -> Vec<String> {
     }
     lines.sort();
     lines
-}
-
-fn names(folder: &Path) -> Vec<String> {
-    let entries = fs::read_dir(folder).expect("a folder").flatten();
-    let mut names: Vec<String> =
-        entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    names.sort();
-    names
 }
 
 /// Waits until the job has ended.

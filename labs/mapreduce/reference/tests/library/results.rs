@@ -71,7 +71,7 @@ proptest! {
     ) {
         let dir = TestDir::new();
         let names = (0..texts.len()).map(|number| format!("input {number}.txt"));
-        let files: Vec<_> = names.zip(&texts).map(|(name, text)| dir.file(&name, text)).collect();
+        let files: Vec<_> = names.zip(&texts).map(|(name, text)| dir.write(&name, text)).collect();
         let apps: [Arc<dyn Application>; 3] =
             [Arc::new(WordCount), Arc::new(Indexer), Arc::new(Lines)];
         for app in apps {
@@ -87,7 +87,7 @@ proptest! {
 fn tables_of_credit_scores() {
     let dir = TestDir::new();
     let files: Vec<_> =
-        (0..4).map(|seed| dir.file(&format!("{seed}.csv"), &inputs::credit(seed, 300))).collect();
+        (0..4).map(|seed| dir.write(&format!("{seed}.csv"), &inputs::credit(seed, 300))).collect();
     distributed(&dir, Arc::new(Credit), files.clone(), 10, 2);
     let output = dir.output();
     assert_eq!(output.len(), inputs::credit::AGENCIES.len());
@@ -97,7 +97,7 @@ fn tables_of_credit_scores() {
 #[test]
 fn an_output_of_an_earlier_job_is_not_mistaken_for_one() {
     let dir = TestDir::new();
-    let file = dir.file("one.txt", "a b c d e f");
+    let file = dir.write("one.txt", "a b c d e f");
     distributed(&dir, Arc::new(WordCount), vec![file.clone()], 5, 1);
     distributed(&dir, Arc::new(WordCount), vec![file], 2, 1);
     assert_eq!(dir.files(), ["mr-out-0", "mr-out-1"]);
@@ -106,8 +106,8 @@ fn an_output_of_an_earlier_job_is_not_mistaken_for_one() {
 #[test]
 fn a_failure_of_the_application_fails_the_job_and_its_worker() {
     let dir = TestDir::new();
-    let good = dir.file("good.csv", &inputs::credit(1, 10));
-    let bad = dir.file("bad.csv", "User ID,Agency,Year,Credit Score\n1,Equifax,2023\n");
+    let good = dir.write("good.csv", &inputs::credit(1, 10));
+    let bad = dir.write("bad.csv", "User ID,Agency,Year,Credit Score\n1,Equifax,2023\n");
     let why = format!("`{}`, line 2: expected 4 fields, found 3", bad.display());
     let coordinator = Coordinator::make(dir.job(vec![good, bad.clone()])).expect("a coordinator");
     let worker = dir.worker(Arc::new(Credit));
@@ -143,7 +143,7 @@ impl Application for Picky {
 #[test]
 fn an_output_is_whole_or_not_there() {
     let dir = TestDir::new();
-    let file = dir.file("one.txt", "alpha beta gamma delta epsilon");
+    let file = dir.write("one.txt", "alpha beta gamma delta epsilon");
     let mut job = dir.job(vec![file]);
     job.reduces = 3;
     let coordinator = Coordinator::make(job).expect("a coordinator");
@@ -157,7 +157,7 @@ fn an_output_is_whole_or_not_there() {
 #[test]
 fn an_input_that_is_not_utf_8() {
     let dir = TestDir::new();
-    let file = dir.file("bad.txt", "");
+    let file = dir.write("bad.txt", "");
     fs::write(&file, b"good\xff").expect("written");
     let coordinator = Coordinator::make(dir.job(vec![file.clone()])).expect("a coordinator");
     let worker = dir.worker(Arc::new(WordCount));
@@ -171,7 +171,7 @@ fn an_input_that_is_not_utf_8() {
 #[test]
 fn intermediate_files_are_kept_when_they_are_wanted() {
     let dir = TestDir::new();
-    let file = dir.file("one.txt", "a b");
+    let file = dir.write("one.txt", "a b");
     let options = Options { keep_intermediate: true, ..Options::default() };
     let mut job = dir.job(vec![file.clone(), file]);
     job.reduces = 2;

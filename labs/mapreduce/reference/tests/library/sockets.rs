@@ -14,14 +14,14 @@ use crate::{TestDir, ended};
 
 /// Why a coordinator cannot be made.
 fn refused(dir: &TestDir) -> String {
-    let file = dir.file("one.txt", "a");
+    let file = dir.write("one.txt", "a");
     Coordinator::make(dir.job(vec![file])).expect_err("refused").to_string()
 }
 
 #[test]
 fn a_second_coordinator_is_refused_and_the_first_goes_on() {
     let dir = TestDir::new();
-    let file = dir.file("one.txt", "a");
+    let file = dir.write("one.txt", "a");
     let first = Coordinator::make(dir.job(vec![file])).expect("a coordinator");
     let why = refused(&dir);
     let socket = dir.socket();
@@ -31,7 +31,7 @@ fn a_second_coordinator_is_refused_and_the_first_goes_on() {
     ended(&first).expect("done");
     assert_eq!(dir.output(), ["a 1"]);
     // Its place is free at once.
-    let file = dir.file("one.txt", "b");
+    let file = dir.write("one.txt", "b");
     drop(Coordinator::make(dir.job(vec![file])).expect("a coordinator"));
 }
 
@@ -40,7 +40,7 @@ fn a_dead_socket_is_taken_over() {
     let dir = TestDir::new();
     drop(UnixListener::bind(dir.socket()).expect("a socket"));
     assert!(dir.socket().exists());
-    let file = dir.file("one.txt", "a");
+    let file = dir.write("one.txt", "a");
     let coordinator = Coordinator::make(dir.job(vec![file])).expect("a coordinator");
     assert_eq!(dir.worker(Arc::new(WordCount)).join().expect("no panic"), Ok(()));
     ended(&coordinator).expect("done");
@@ -69,7 +69,7 @@ fn what_belongs_to_others_is_left_to_them() {
 #[test]
 fn something_that_is_no_worker_is_told_so_and_does_no_harm() {
     let dir = TestDir::new();
-    let file = dir.file("one.txt", "a");
+    let file = dir.write("one.txt", "a");
     let coordinator = Coordinator::make(dir.job(vec![file])).expect("a coordinator");
     let mut browser = UnixStream::connect(dir.socket()).expect("a connection");
     browser.write_all(b"GET / HTTP/1.1\r\n\r\n").expect("sent");
@@ -119,7 +119,7 @@ fn a_worker_without_a_coordinator_goes() {
 #[test]
 fn a_worker_in_another_folder_is_refused() {
     let dir = TestDir::new();
-    let file = dir.file("one.txt", "a");
+    let file = dir.write("one.txt", "a");
     let _coordinator = Coordinator::make(dir.job(vec![file])).expect("a coordinator");
     let folder = tempfile::tempdir().expect("a folder");
     let workplace = Workplace { folder: folder.path().to_owned(), socket: dir.socket() };
@@ -134,7 +134,7 @@ fn a_worker_in_another_folder_is_refused() {
 #[test]
 fn one_job_has_one_application() {
     let dir = TestDir::new();
-    let file = dir.file("one.txt", "a");
+    let file = dir.write("one.txt", "a");
     let coordinator = Coordinator::make(dir.job(vec![file])).expect("a coordinator");
     let workplace = Workplace { folder: dir.shared(), socket: dir.socket() };
     let work = |app: &Gates, name: &str| {
