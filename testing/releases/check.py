@@ -4,6 +4,11 @@
 Compiles the lines that api.py wrote into the FILEs against the library crates in the folder
 TOOLKIT. Prints each line that fails and is not in the breaks.txt beside its file, and each listed
 one that compiles. The CARGO-COMMAND provides the crates; the default is `build --release`.
+
+An entry of breaks.txt is a recorded line, or `gone PATH` for all lines that name a removed crate,
+module or item. It stands in the folder of the first release that has the item.
+
+    testing/releases/check.py . testing/releases/*/*.rs
 """
 
 import json
