@@ -14,7 +14,7 @@ finish() {
     local grader=$PWD/target/release/grader empty
     empty=$(mktemp -d)
     (cd "$empty" && "$grader" list >/dev/null)
-    rmdir "$empty"
+    rm -r "$empty"
 }
 
 # A packaged grader sends itself along. It does not start on another kind of processor.

@@ -18,7 +18,7 @@ use super::cache::{prune, short_name, touch};
 /// # Errors
 /// Those of making it.
 pub(super) fn lend(files: &[PathBuf], target: &Path) -> io::Result<PathBuf> {
-    link_into(&name_for(files), files, target)
+    link_into(&target.join("grader/libraries"), &name_for(files), files)
 }
 
 /// A link to `program` below `target` that no later build replaces. Cargo gives every judge the
@@ -29,17 +29,15 @@ pub(super) fn lend(files: &[PathBuf], target: &Path) -> io::Result<PathBuf> {
 pub(super) fn pin(program: &Path, target: &Path) -> io::Result<PathBuf> {
     let file = program.metadata()?;
     let version = format!("{}-{}.{}", file.len(), file.mtime(), file.mtime_nsec());
-    let folder = link_into(&version, &[program.to_owned()], target)?;
+    let folder = link_into(&target.join("grader/pinned"), &version, &[program.to_owned()])?;
     Ok(folder.join(program.file_name().unwrap_or_default()))
 }
 
-fn link_into(name: &str, files: &[PathBuf], target: &Path) -> io::Result<PathBuf> {
-    let all = target.join("grader/libraries");
-    fs::create_dir_all(&all)?;
+fn link_into(all: &Path, name: &str, files: &[PathBuf]) -> io::Result<PathBuf> {
     let folder = all.join(name);
     fs::create_dir_all(&folder)?;
     touch(&folder);
-    prune(&all);
+    prune(all);
     for file in files {
         let Some(name) = file.file_name() else { continue };
         put(file, &folder.join(name), &folder)?;

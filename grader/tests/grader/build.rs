@@ -449,8 +449,10 @@ fn a_compiler_reads_what_is_lent_and_not_the_reference() {
         let text = format!("pub const STOLEN: &[u8] = include_bytes!({file:?});\n{MINE}");
         fs::write(dir.path("mine/src/lib.rs"), text).expect("written");
     };
-    for name in ["libreference-", "libharness-"] {
-        includes(&library(name));
+    let pinned = dir.path("target/grader/pinned");
+    let judge = pinned.join(&crate::files(&pinned)[0]).join("judge");
+    for secret in [library("libreference-"), library("libharness-"), judge] {
+        includes(&secret);
         // The attempt is a real one.
         grader(&dir, "list -S mine --sandbox off").assert().success();
         let done = grader(&dir, "list -S mine").output().expect("ended");
