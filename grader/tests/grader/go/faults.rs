@@ -21,6 +21,9 @@ struct Fault {
     old: String,
     new: String,
     test: String,
+    /// Whether the machine's load decides how often the real clock shows it.
+    #[serde(default)]
+    depends_on_load: bool,
 }
 
 impl Fault {
@@ -67,6 +70,7 @@ fn the_tests_of_a_course_catch_the_mistakes_of_students() {
 /// The rates of failure are the same on either clock, as `grader compare` judges. But on the
 /// simulated one, goroutines take turns at every lock, and so get in each other's way far more
 /// often: the two faults of the bank are found in nearly every run there, and here as load has it.
+/// Load also breaks the ties between servers with the same timeout.
 ///
 /// Runs on the real clock sleep most of the time, so all 40 run at once. `LAB_CLOCK_RUNS=200` finds
 /// smaller differences, in a quarter of an hour.
@@ -86,7 +90,7 @@ fn both_clocks_fail_as_often() {
         eprintln!("{}", fault.name);
         // No seed fixes the real runs, so only a difference that chance hardly ever makes counts.
         grader(&dir, "compare sim.json real.json --alpha 0.00001").assert().success();
-        if package != "lab/bank" {
+        if !fault.depends_on_load {
             grader(&dir, "compare real.json sim.json --alpha 0.00001").assert().success();
         }
     }
