@@ -226,15 +226,19 @@ impl Session {
         let workers = runs.min(self.workers() as u64);
         let queue = Queue::new(self.tests.len(), iterations, self.order);
         let runs = Runs { session: self, queue };
+        let mut has_stopped = false;
         pool::run_all(&runs, workers, holder, cancel, |message| {
             match message {
+                // Workers run ahead of this thread. How far must not show in the report.
+                _ if has_stopped => {}
                 Message::Started(job) => {
                     collector.begin(job);
                     reporter.see(&Event::RunStarted { job, seed: self.seed_of(job) });
                 }
                 Message::Finished(job, result) => {
                     let overrun = self.finished(job, &result, collector, reporter);
-                    if self.fail_fast && overrun {
+                    has_stopped = self.fail_fast && overrun;
+                    if has_stopped {
                         cancel.cancel();
                     }
                 }

@@ -214,6 +214,7 @@ fn fail_fast_ends_everything_at_the_first_iteration_over_its_limit() {
     let report = TestDir::new().report(words, 100);
     assert_eq!(report["interrupted"], true);
     assert_eq!(report["iterations"][0]["over"], 1);
+    assert_eq!(report["totals"]["runs"], 2);
     assert_eq!(report["totals"]["failed_runs"], 0);
 }
 
