@@ -123,10 +123,13 @@ impl<'a> Views<'a> {
 
 /// The page with the picture of a run.
 fn page_of(title: &str, result: &RunResult, replay: &str, trace: &Trace) -> String {
-    let outcome = result.failure().map_or_else(|| "passed".to_owned(), headline);
+    let warnings = result.record.as_ref().map_or(&[][..], |record| &record.warnings);
+    let pass = if warnings.is_empty() { "passed" } else { "passed, with warnings" };
+    let outcome = result.failure().map_or_else(|| pass.to_owned(), headline);
     // The outcome is the first line of it.
     let story = trace.end.iter().flat_map(|end| end.failure.iter().flatten());
-    let story: Vec<String> = story.skip(1).cloned().collect();
+    let warnings = warnings.iter().map(|warning| format!("warning: {warning}"));
+    let story: Vec<String> = story.skip(1).cloned().chain(warnings).collect();
     let passed = result.passed();
     let run = html::Run { title, outcome: &outcome, passed, replay, story: &story };
     html::run(&run, &Timeline::of(trace))

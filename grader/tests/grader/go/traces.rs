@@ -74,6 +74,11 @@ fn a_violation_in_a_passing_run_is_a_warning_unless_the_course_says_otherwise() 
     let told = String::from_utf8_lossy(&ended.get_output().stdout).into_owned();
     let (_, warnings) = told.split_once("warnings:").expect(&told);
     has(warnings, &["safety violated (stale terms are refused)", "replay ", "--seed "]);
+    let seed = warnings.split_whitespace().skip_while(|it| *it != "--seed").nth(1).expect(&told);
+    let replay = format!("replay --test go/forgets_its_term --seed {seed} --html run.html");
+    grader(&dir, &replay).assert().success();
+    let page = std::fs::read_to_string(dir.path("run.html")).expect("a page");
+    has(&page, &["passed, with warnings", "warning: safety violated (stale terms are refused)"]);
 
     dir.write("grader.toml", "[go]\nviolations = 'fail'");
     let report = reported(&dir, &format!("{words} --confirm"), TESTS_FAILED);
