@@ -1,5 +1,6 @@
 //! Says which source files of an upload are tested, and which others are nobody's solution.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use classroom::intake::folders::files_below;
@@ -47,11 +48,16 @@ fn modules(folder: &Path) -> Vec<PathBuf> {
     let Ok(Sources { manifest, files, .. }) = Sources::read(folder) else {
         return files_below(&folder.join("src"));
     };
+    // Collected once: to search all sources for each file would double a class's intake.
+    let parts = |end: char| files.iter().flat_map(move |(_, text)| text.split(end));
+    let last_words = parts(';').filter_map(|item| item.rsplit_once(' '));
+    let declared: BTreeSet<&str> =
+        last_words.filter_map(|(before, name)| before.ends_with("mod").then_some(name)).collect();
+    let quoted: BTreeSet<&str> = parts('"').filter_map(|text| text.strip_suffix(".rs")).collect();
     let is_named = |file: &Path| {
         let module = if file.ends_with("mod.rs") { file.parent() } else { Some(file) };
-        let module = module.and_then(Path::file_stem).unwrap_or_default().display();
-        let (declared, quoted) = (format!("mod {module};"), format!("{module}.rs\""));
-        files.iter().any(|(_, text)| text.contains(&declared) || text.contains(&quoted))
+        let module = module.and_then(Path::file_stem).unwrap_or_default().to_string_lossy();
+        declared.contains(&*module) || quoted.iter().any(|path| path.ends_with(&*module))
     };
     let paths = files.iter().map(|(file, _)| file);
     let paths = paths.filter(|file| **file == manifest.library || is_named(file));
