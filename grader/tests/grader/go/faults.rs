@@ -21,9 +21,8 @@ struct Fault {
     old: String,
     new: String,
     test: String,
-    /// Whether the machine's load decides how often the real clock shows it.
-    #[serde(default)]
-    depends_on_load: bool,
+    /// Real runs at a time, if all at once would hide the fault.
+    jobs: Option<u32>,
 }
 
 impl Fault {
@@ -70,7 +69,7 @@ fn the_tests_of_a_course_catch_the_mistakes_of_students() {
 /// The rates of failure are the same on either clock, as `grader compare` judges. But on the
 /// simulated one, goroutines take turns at every lock, and so get in each other's way far more
 /// often: the two faults of the bank are found in nearly every run there, and here as load has it.
-/// Load also breaks the ties between servers with the same timeout.
+/// Load also breaks the ties between servers with the same timeout, so run this test alone.
 ///
 /// Runs on the real clock sleep most of the time, so all 40 run at once. `LAB_CLOCK_RUNS=200` finds
 /// smaller differences, in a quarter of an hour.
@@ -82,7 +81,8 @@ fn both_clocks_fail_as_often() {
     for fault in faults() {
         let dir = dir();
         let package = fault.make(&dir);
-        for words in ["--json sim.json --seed 1", "--json real.json --clock real --jobs 40"] {
+        let real = format!("--json real.json --clock real --jobs {}", fault.jobs.unwrap_or(40));
+        for words in ["--json sim.json --seed 1", &real] {
             let test = &fault.test;
             let words = format!("run -S {package} {test} --count {runs} --time-limit 30 {words}");
             let _ = grader(&dir, &words).assert();
@@ -90,7 +90,7 @@ fn both_clocks_fail_as_often() {
         eprintln!("{}", fault.name);
         // No seed fixes the real runs, so only a difference that chance hardly ever makes counts.
         grader(&dir, "compare sim.json real.json --alpha 0.00001").assert().success();
-        if !fault.depends_on_load {
+        if package != "lab/bank" {
             grader(&dir, "compare real.json sim.json --alpha 0.00001").assert().success();
         }
     }
