@@ -8,7 +8,7 @@ use std::fmt::Display;
 use raft_trace::Property;
 
 use crate::violation::{SafetyResult, Violation};
-use crate::{LogIndex, ServerId};
+use crate::{CourseRule, LogIndex, ServerId};
 
 /// Everything that any server has applied, with commands of the type `C`.
 ///
@@ -20,6 +20,8 @@ pub struct AppliedLog<C> {
     entries: BTreeMap<LogIndex, Entry<C>>,
     /// For each server, the last index that it has applied since its start; 0 for none.
     last: Vec<LogIndex>,
+    /// For each server, the last index that it has applied in any life.
+    ever: Vec<LogIndex>,
 }
 
 #[derive(Debug)]
@@ -32,7 +34,7 @@ struct Entry<C> {
 impl<C: Clone + Display + PartialEq> AppliedLog<C> {
     /// Nothing applied yet, by this many servers.
     pub fn new(servers: usize) -> Self {
-        Self { entries: BTreeMap::new(), last: vec![0; servers] }
+        Self { entries: BTreeMap::new(), last: vec![0; servers], ever: vec![0; servers] }
     }
 
     /// The last index that each server has applied since its start.
@@ -52,6 +54,7 @@ impl<C: Clone + Display + PartialEq> AppliedLog<C> {
 
     /// Lets `server` go on after `index`: that of its snapshot, or 0 at a start without one.
     pub fn skip_to(&mut self, server: ServerId, index: LogIndex) {
+        self.ever[server] = self.ever[server].max(self.last[server]);
         self.last[server] = index;
     }
 
@@ -59,7 +62,16 @@ impl<C: Clone + Display + PartialEq> AppliedLog<C> {
     pub fn record(&mut self, server: ServerId, index: LogIndex, command: &C) -> SafetyResult<bool> {
         let expected = self.last[server].saturating_add(1);
         if index != expected {
-            return Err(gap(server, index, expected, command));
+            let gap = gap(server, index, expected, command);
+            // A state machine that outlives its server goes on where it was.
+            let goes_on = expected == 1 && self.ever[server] > 0;
+            return Err(match index {
+                0 if expected == 1 => gap.of_rule(CourseRule::Numbering),
+                _ if goes_on && self.at(index.saturating_sub(1)).is_some() => {
+                    gap.of_rule(CourseRule::EveryIndexIsApplied)
+                }
+                _ => gap,
+            });
         }
         self.last[server] = index;
         match self.entries.entry(index) {

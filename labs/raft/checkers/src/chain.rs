@@ -44,7 +44,7 @@ impl Chain {
         server: ServerId,
         prev: Position,
         entries: &[EntrySeen],
-        mut on_new: impl FnMut(Position, u64) -> SafetyResult,
+        mut on_new: impl FnMut(Position, u64),
     ) -> SafetyResult {
         let mut before = prev;
         for entry in entries {
@@ -56,7 +56,7 @@ impl Chain {
                 Some(_) => {}
                 None => {
                     self.append(server, before, *entry);
-                    on_new(place, entry.command)?;
+                    on_new(place, entry.command);
                 }
             }
             before = place;
@@ -132,6 +132,16 @@ impl Chain {
         Some(Position { index: place.index - 1, term: known.before })
     }
 
+    /// The end of what the logs that end in `a` and in `b` have in common; `None` when that was not
+    /// seen.
+    pub(crate) fn common(&self, mut a: Position, mut b: Position) -> Option<Position> {
+        while a.term != b.term {
+            let later = if a.term > b.term { &mut a } else { &mut b };
+            *later = self.before(Position { index: self.find(*later)?.since, ..*later })?;
+        }
+        Some(a.min(b))
+    }
+
     /// Whether the logs that end in `a` and in `b` are the same as far as both go; `None` when that
     /// was not seen.
     pub(crate) fn agree(&self, a: Position, b: Position) -> Option<bool> {
@@ -182,7 +192,7 @@ mod tests {
     }
 
     fn learn(chain: &mut Chain, server: ServerId, prev: Position, terms: &[Term]) -> SafetyResult {
-        chain.learn(server, prev, &entries(terms), |_, _| Ok(()))
+        chain.learn(server, prev, &entries(terms), |_, _| ())
     }
 
     #[test]
@@ -195,6 +205,8 @@ mod tests {
         assert_eq!(terms(at(4, 3)), [Some(0), Some(1), Some(1), Some(3), Some(3), None]);
         assert_eq!(chain.agree(at(3, 2), at(4, 3)), Some(false));
         assert_eq!(chain.agree(at(4, 3), at(2, 1)), Some(true));
+        assert_eq!(chain.common(at(3, 2), at(4, 3)), Some(at(2, 1)));
+        assert_eq!(chain.common(at(4, 3), at(1, 1)), Some(at(1, 1)));
     }
 
     #[test]
@@ -224,7 +236,7 @@ mod tests {
         let mut chain = Chain::default();
         learn(&mut chain, 0, at(0, 0), &[1]).unwrap();
         let other = [EntrySeen { term: 1, command: 8 }];
-        let violation = chain.learn(2, at(0, 0), &other, |_, _| Ok(())).unwrap_err();
+        let violation = chain.learn(2, at(0, 0), &other, |_, _| ()).unwrap_err();
         assert!(
             violation.message.starts_with("the logs of servers 0 and 2 have different commands"),
         );

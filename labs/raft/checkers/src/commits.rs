@@ -2,7 +2,7 @@
 //!
 //! An entry *can be committed* once a majority has acknowledged, to the leader of a term, a log
 //! that goes through it up to an entry of that term. This is found from the acknowledgements alone;
-//! the leader itself counts with what it has sent. An entry *is committed* once somebody says so,
+//! the leader itself counts with what it has sent. If all servers have, its term does not matter. An entry *is committed* once somebody says so,
 //! who must be able to: the leader by its commit index, or a server by applying.
 
 use crate::{Command, LogIndex, ServerId, Term};
@@ -10,9 +10,9 @@ use raft_trace::Property::{CommitRule, NoGaps, StateMachineSafety};
 
 use super::Checkers;
 use super::history::{EventKind, Moment};
-use super::server::{Leader, Shown};
+use super::server::{Leader, Seen, Shown};
 use super::violation::{SafetyResult, Violation};
-use crate::traffic::{Append, Position};
+use crate::traffic::{Append, EntrySeen, Position};
 use protocol::cluster::name_servers;
 
 /// An entry that can be committed.
@@ -20,6 +20,8 @@ use protocol::cluster::name_servers;
 struct CommittableEntry {
     term: Term,
     command: u64,
+    /// How many of the entries up to this one may be blank.
+    blanks: LogIndex,
 }
 
 /// The committed part of the log.
@@ -71,6 +73,11 @@ impl Commits {
         self.at(index).map(|entry| entry.command)
     }
 
+    /// How many of the entries up to `index` may be blank; 0 beyond those that can be committed.
+    pub(crate) fn blanks_to(&self, index: LogIndex) -> LogIndex {
+        self.at(index).map_or(0, |entry| entry.blanks)
+    }
+
     /// The term of the entry that can be committed at `index`.
     pub(crate) fn term_at(&self, index: LogIndex) -> Option<Term> {
         self.at(index).map(|entry| entry.term)
@@ -94,10 +101,14 @@ impl Commits {
     }
 
     /// Replaces the entries after index `kept`, which can be committed no more, with `entries`,
-    /// which `holders` hold.
-    fn replace(&mut self, kept: LogIndex, entries: Vec<CommittableEntry>, holders: Vec<Moment>) {
+    /// which `holders` hold. They come last first, each with whether it may be blank.
+    fn replace(&mut self, kept: LogIndex, entries: Vec<(EntrySeen, bool)>, holders: Vec<Moment>) {
         self.possible.truncate(kept as usize);
-        self.possible.extend(entries.into_iter().rev());
+        let mut blanks = self.blanks_to(kept);
+        for (EntrySeen { term, command }, may_be_blank) in entries.into_iter().rev() {
+            blanks += LogIndex::from(may_be_blank);
+            self.possible.push(CommittableEntry { term, command, blanks });
+        }
         for majority in &mut self.majorities {
             majority.to = majority.to.min(kept);
         }
@@ -184,7 +195,34 @@ impl Checkers {
         if self.chain.command(end).is_some() && self.commits.is_news(end) {
             let holders = leader.holders(term, index);
             self.can_commit(end, holders);
+            return;
         }
+        // No later leader can lack an entry that every server holds, whatever its term (§5.4.2).
+        let index = matched[0];
+        if let Some(own) = self.chain.term_at(leader.log.end, index)
+            && index > 0
+            && self.commits.term_at(index) != Some(own)
+        {
+            let holders = leader.holders(term, index);
+            self.can_commit(Position { index, term: own }, holders);
+        }
+    }
+
+    /// `server` takes `index` for committed. Where two servers are a majority, a follower can know
+    /// that untold: it holds an entry of its leader's term, and so does the leader.
+    pub(crate) fn may_count_itself(&mut self, server: ServerId, index: LogIndex) {
+        let Seen { offered, commit_heard, .. } = self.servers[server];
+        let is_untold = index > commit_heard.min(self.commits.possible_to());
+        if !is_untold || self.majority() != 2 || index > offered.index {
+            return;
+        }
+        self.acknowledged(server, offered.term, offered);
+        self.servers[server].commit_heard = commit_heard.max(offered.index);
+        let message = format!(
+            "server {server} takes index {index} for committed before its leader says so, which is \
+             safe only where two servers are a majority"
+        );
+        self.departs(Violation::new(CommitRule, message).servers([server]));
     }
 
     /// Everything up to `end` can be committed, since `holders` hold it.
@@ -197,7 +235,8 @@ impl Checkers {
             else {
                 return;
             };
-            entries.push(CommittableEntry { term: place.term, command });
+            let entry = EntrySeen { term: place.term, command };
+            entries.push((entry, self.may_be_blank(entry, before)));
             place = before;
         }
         // What could be committed and was not may be overwritten: its leader may have lost its own
@@ -219,6 +258,7 @@ impl Checkers {
         }
         self.coverage.count(CommitRule);
         let (commit, term) = (append.commit, append.term);
+        self.may_count_itself(server, commit);
         if commit > self.commits.said_in.len() as LogIndex {
             self.history.add(server, EventKind::Claims { term, commit });
         }
@@ -248,32 +288,52 @@ impl Checkers {
         self.coverage.count(NoGaps);
         self.coverage.count(StateMachineSafety);
         self.history.add(server, EventKind::Applies { index });
-        let hash = command.hash;
-        let is_possible = self.commits.command_at(index) == Some(hash);
-        if !self.sees_entries() || !is_possible && self.excuses_commit(index) {
+        if !self.sees_entries() {
             return Ok(());
         }
-        self.coverage.count(CommitRule);
-        let Some(entry) = self.commits.at(index) else {
-            let who = format!("server {server} applies index {index}");
-            return Err(self.uncommitted(who, index).servers([server]));
-        };
-        if entry.command != hash {
-            let message = format!(
-                "server {server} applies {command} at index {index}; a majority holds another \
-                 command there, in an entry of term {}",
-                entry.term
-            );
-            return Err(Violation::new(StateMachineSafety, message)
-                .servers([server])
-                .terms([entry.term])
-                .index(index));
+        self.may_count_itself(server, index);
+        let mut own = self.entry_applied(index, command.hash);
+        if own.is_none() && self.may_hide_blanks() {
+            self.may_count_itself(server, self.commits.possible_to() + 1);
+            own = self.entry_applied(index, command.hash);
         }
-        self.was_brought(server, Position { index, term: entry.term }, command)?;
+        let Some(index) = own else {
+            return self.applies_no_entry(server, index, command);
+        };
+        self.may_count_itself(server, index);
+        self.coverage.count(CommitRule);
+        let Some(entry) = self.commits.at(index) else { return Ok(()) };
+        let place = Position { index, term: entry.term };
+        self.was_brought(server, place, Command { hash: entry.command, ..command })?;
         self.has_heard_of_commit(server, index)?;
         let latest = self.leaders.last_key_value().map_or(entry.term, |(term, _)| *term);
         self.commits.said(index, latest);
         Ok(())
+    }
+
+    /// A state machine applies a `command` that cannot be committed at `index`.
+    fn applies_no_entry(
+        &mut self,
+        server: ServerId,
+        index: LogIndex,
+        command: Command<'_>,
+    ) -> SafetyResult {
+        if self.excuses_commit(index) {
+            return Ok(());
+        }
+        self.coverage.count(CommitRule);
+        let Some(term) = self.commits.term_at(index) else {
+            let who = format!("server {server} applies index {index}");
+            return Err(self.uncommitted(who, index).servers([server]));
+        };
+        let message = format!(
+            "server {server} applies {command} at index {index}; a majority holds another command \
+             there, in an entry of term {term}"
+        );
+        Err(Violation::new(StateMachineSafety, message)
+            .servers([server])
+            .terms([term])
+            .index(index))
     }
 
     /// Somebody takes `index` as committed, which it cannot be: says what is wanting, by what the

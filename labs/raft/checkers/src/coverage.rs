@@ -59,6 +59,20 @@ impl Coverage {
         hidden.get_or_insert_with(|| format!("a {part} {method} {why}{remedy}"));
     }
 
+    pub(crate) fn candidates_are_misnamed(&mut self) {
+        self.hidden_votes.get_or_insert_with(|| {
+            format!("a {REQUEST_VOTE} does not name its sender; number the servers from 0")
+        });
+    }
+
+    /// Some libraries begin each log with entries that hold the cluster's configuration.
+    pub(crate) fn logs_are_preset(&mut self) {
+        let remedy = if self.is_unbound { "" } else { "; leave them out of the messages' indices" };
+        self.hidden_entries.get_or_insert_with(|| {
+            format!("the logs begin with entries that no leader has made{remedy}")
+        });
+    }
+
     pub(crate) fn votes_may_be_hidden(&mut self) {
         let reason = self.travel("votes", REQUEST_VOTE);
         self.hidden_votes.get_or_insert(reason);

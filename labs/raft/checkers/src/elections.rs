@@ -25,7 +25,7 @@ impl Checkers {
     pub fn latest_winner(&self) -> Option<(ServerId, Term)> {
         let (&term, leader) = self.leaders.last_key_value()?;
         let seen = &self.servers[leader.server];
-        let goes_on = seen.alive && seen.term_at_start < term && seen.term == term;
+        let goes_on = seen.alive && seen.terms_at_start.bound < term && seen.terms.shown == term;
         goes_on.then_some((leader.server, term))
     }
 

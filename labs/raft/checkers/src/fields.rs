@@ -52,6 +52,8 @@ pub enum Part {
     Success,
     /// Where the leader should go on.
     NextIndex,
+    /// The last index that a follower has stored.
+    MatchIndex,
 }
 
 impl Part {
@@ -77,6 +79,7 @@ impl Part {
             Self::Granted => &["vote_granted", "granted"],
             Self::Success => &["success", "ok"],
             Self::NextIndex => &["next_index"],
+            Self::MatchIndex => &["match_index", "matched"],
         }
     }
 

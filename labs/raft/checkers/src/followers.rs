@@ -1,4 +1,7 @@
 //! Entries that followers acknowledge and refuse (§5.3).
+//!
+//! Only the success of a request with entries is a claim to hold a log. A refusal may have any
+//! reason, and many Rafts answer a heartbeat without a look at their log.
 
 use crate::{AppendEntriesReply, ServerId, Term};
 use raft_trace::Property::{
@@ -7,8 +10,10 @@ use raft_trace::Property::{
 
 use super::Checkers;
 use super::chain::Chain;
+use super::held::Held;
 use super::history::EventKind;
-use super::server::{Handling, Held};
+use super::server::{Handling, SentToFollower};
+use super::terms::Terms;
 use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, Position};
 
@@ -16,8 +21,7 @@ impl Checkers {
     /// An AppendEntries has come to `server`, which will now handle it. Returns the handling's
     /// number.
     pub(crate) fn append_comes(&mut self, server: ServerId, append: &Append) -> u64 {
-        let ticket = self.next_ticket;
-        self.next_ticket += 1;
+        let ticket = self.ticket();
         let chain = &self.chain;
         let seen = &mut self.servers[server];
         let cut = may_cut(chain, seen.held.end, append);
@@ -28,6 +32,12 @@ impl Checkers {
         seen.delivered.extend(append);
         seen.commit_heard = seen.commit_heard.max(append.commit);
         seen.commit_told = seen.commit_told.max(append.commit);
+        let last = append.last();
+        if last.term == append.term
+            && (last.term, last.index) > (seen.offered.term, seen.offered.index)
+        {
+            seen.offered = last;
+        }
         let held = seen.held.end;
         if let Some(left) = cut {
             seen.disturb(left);
@@ -37,8 +47,8 @@ impl Checkers {
         if disturbed {
             seen.handling.iter_mut().for_each(|other| other.disturbed = true);
         }
-        let term = seen.term;
-        seen.handling.push(Handling { ticket, leader_term: append.term, term, held, disturbed });
+        let terms = seen.terms;
+        seen.handling.push(Handling { ticket, leader_term: append.term, terms, held, disturbed });
         ticket
     }
 
@@ -58,21 +68,15 @@ impl Checkers {
         if reply.success {
             self.is_not_stale(server, handling, append)?;
         }
-        // Some leave the term out of a success, where nobody reads it.
-        if reply.term != 0 {
-            self.says_term(server, handling.term, reply.term)?;
-        }
-        let can_compare = !self.may_have_discarded(server, append.prev.index);
+        self.replies_in(server, handling.terms.shown, reply.term)?;
         if let Some(leader) = self.leaders.get_mut(&append.term) {
             leader.told[server].answered(reply.success);
-            let must_accept = append.prev.index == 0 && reply.term == append.term && can_compare;
-            leader.told[server].refused_the_start |= must_accept && !reply.success;
         }
         if reply.success {
-            self.accepts(server, handling, append)
-        } else {
-            self.refuses(server, handling, append, reply)
+            return self.accepts(server, handling, append, reply);
         }
+        self.refuses(server, handling, append, reply);
+        Ok(())
     }
 
     fn is_not_stale(
@@ -83,31 +87,50 @@ impl Checkers {
     ) -> SafetyResult {
         self.coverage.count(StaleTermsAreRefused);
         let Append { term, leader, .. } = *append;
-        if term >= handling.term {
+        let Terms { shown, bound } = handling.terms;
+        if term >= shown {
             return Ok(());
         }
         let message = format!(
             "server {server} accepts an AppendEntries of server {leader} for term {term}, although \
-             it was already in term {}",
-            handling.term
+             it was already in term {shown}"
         );
-        Err(Violation::new(StaleTermsAreRefused, message)
-            .servers([server, leader])
-            .terms([term, handling.term]))
+        let finding = Violation::new(StaleTermsAreRefused, message).servers([server, leader]);
+        let stored = self.leaders.get(&term).map_or(0, |leader| leader.told[server].stored);
+        let is_new = !append.entries.is_empty() && append.last().index > stored;
+        self.finds(finding.terms([term, shown]), is_new && term < bound)
     }
 
-    fn accepts(&mut self, server: ServerId, handling: Handling, append: &Append) -> SafetyResult {
+    fn accepts(
+        &mut self,
+        server: ServerId,
+        handling: Handling,
+        append: &Append,
+        reply: &AppendEntriesReply,
+    ) -> SafetyResult {
         let Append { term, leader, .. } = *append;
-        self.servers[server].shows(term);
-        self.holds_prev(server, handling, append)?;
-        let last = append.last();
-        self.acknowledged(server, term, last);
+        self.servers[server].terms.show(term);
+        if let Err(lack) = self.holds_prev(server, handling, append) {
+            return self.finds(lack, !append.entries.is_empty());
+        }
+        self.acknowledged(server, term, append.last());
+        let last = stored_part(append, reply);
+        let mut is_claimed = !append.entries.is_empty();
+        if let Some(SentToFollower { stored, .. }) =
+            self.leaders.get_mut(&term).map(|leader| &mut leader.told[server])
+        {
+            *stored = if is_claimed { last.index.max(*stored) } else { *stored };
+            is_claimed |= last.index <= *stored;
+        }
         let seen = &mut self.servers[server];
-        if handling.disturbed {
+        if is_claimed {
+            seen.terms.bind(last.term);
+        }
+        if handling.disturbed || term < handling.terms.bound {
             return Ok(());
         }
-        let end = seen.held.end;
-        if last.index > end.index {
+        seen.held.accepts(last);
+        if is_claimed && last.index > seen.held.end.index {
             let life = seen.life;
             seen.held = Held { end: last, acknowledged_in: term, life, ..seen.held };
             self.history.add(server, EventKind::Acknowledges { term, leader, last });
@@ -155,54 +178,57 @@ impl Checkers {
             .index(prev.index))
     }
 
-    /// A server may refuse a request of its own term only when it does not hold what the entries
-    /// follow.
+    /// By Figure 2, a server refuses a request of its own term only if it lacks what the entries
+    /// follow. Any other refusal is a departure at most.
     fn refuses(
         &mut self,
         server: ServerId,
         handling: Handling,
         append: &Append,
         reply: &AppendEntriesReply,
-    ) -> SafetyResult {
+    ) {
         let Append { term, leader, prev, .. } = *append;
         self.history.add(server, EventKind::Refuses { term, leader, prev });
-        let held = handling.held;
-        let same_term = reply.term == term && handling.term <= term;
-        if !self.sees_entries() || !same_term || handling.disturbed || prev.index > held.index {
-            return Ok(());
+        let is_current = reply.term == term && handling.terms.shown <= term;
+        if !is_current || self.may_have_discarded(server, prev.index) {
+            return;
         }
-        self.coverage.count(AcknowledgedEntriesStay);
-        let is_excused = prev.index == 0 || self.may_have_discarded(server, prev.index);
-        if is_excused || self.chain.agree(held, prev) != Some(true) {
-            return Ok(());
-        }
-        // After a restart a lost entry is more likely, unless the server's own words show it.
+        let is_held = self.sees_entries()
+            && !handling.disturbed
+            && prev.index <= handling.held.index
+            && self.chain.agree(handling.held, prev) == Some(true);
         let stood = self.candidates.get(&(term, server));
-        let shows_it = reply.next_index > prev.index
-            || stood.is_some_and(|stood| stood.last.index >= prev.index);
-        if (shows_it || self.servers[server].before_restart().is_empty())
-            && let Some(refusal) = self.never_followed(server, term)
-        {
-            let message =
-                format!("{refusal}, whose entries follow {prev}, which it has acknowledged");
-            let violation = Violation::new(LeadersAreFollowed, message);
-            return Err(violation.servers([server, leader]).terms([term]));
+        let shows_it = prev.index == 0
+            || is_held && reply.next_index > prev.index
+            || is_held && stood.is_some_and(|stood| stood.last.index >= prev.index);
+        // Many decline a late request that begins among their committed entries.
+        let is_late = prev.index < self.servers[server].commit_heard
+            && !(1..=prev.index).contains(&reply.next_index);
+        if is_late {
+            return;
         }
-        let message = format!(
-            "server {server} refuses an AppendEntries of server {leader} in term {term}, as if it \
-             lacked {prev}, which it had acknowledged{}; no conflicting entry has come since",
-            self.servers[server].before_restart()
-        );
-        Err(Violation::new(AcknowledgedEntriesStay, message)
-            .servers([server, leader])
-            .terms([term, prev.term])
-            .index(prev.index))
+        if shows_it {
+            let Some(refusal) = self.never_followed(server, term) else { return };
+            self.leaders.entry(term).and_modify(|it| it.told[server].refused_for_nothing = true);
+            self.departs(Violation::new(LeadersAreFollowed, refusal).servers([server]));
+        } else if is_held && prev.index <= self.committable_part(handling.held).index {
+            let seen = &mut self.servers[server];
+            seen.held.refused = Some(prev);
+            let since = seen.held.cut_before(prev.index).map(|cut| format!("; {cut}"));
+            let message = format!(
+                "server {server} refuses an AppendEntries of server {leader} in term {term}, as if \
+                 it lacked {prev}, which it had acknowledged{}{}",
+                seen.before_restart(),
+                since.unwrap_or_default()
+            );
+            self.departs(Violation::new(AcknowledgedEntriesStay, message).servers([server]));
+        }
     }
 
     /// Names a server that has refused a leader of `term` or later where no entry can be missing.
     pub fn refused_leader(&self, term: Term) -> Option<String> {
         self.leaders.range(term..).rev().find_map(|(term, leader)| {
-            let refusers = leader.told.iter().enumerate().filter(|(_, to)| to.refused_the_start);
+            let refusers = leader.told.iter().enumerate().filter(|(_, to)| to.refused_for_nothing);
             let mut refusals = refusers.filter_map(|(id, _)| self.never_followed(id, *term));
             refusals.next().map(|refusal| format!("{refusal} (§5.2)"))
         })
@@ -224,6 +250,20 @@ impl Checkers {
              {vote}, but must follow the winner",
             leader.server
         ))
+    }
+}
+
+/// The end of the part of `append` that a success stands for: its `next_index` may say that the
+/// follower has stored only some of the entries.
+fn stored_part(append: &Append, reply: &AppendEntriesReply) -> Position {
+    let count = reply.next_index.checked_sub(append.prev.index + 1);
+    match count.filter(|count| *count < append.entries.len() as u64) {
+        None => append.last(),
+        Some(0) => append.prev,
+        Some(count) => {
+            let term = append.entries[count as usize - 1].term;
+            Position { index: append.prev.index + count, term }
+        }
     }
 }
 

@@ -14,8 +14,7 @@ use raft_trace::Property::{
 };
 
 use super::Checkers;
-use super::leaders::keeps_promise;
-use super::server::Held;
+use super::held::Held;
 use super::violation::{SafetyResult, Violation};
 use crate::traffic::{EntrySeen, Position};
 
@@ -71,7 +70,7 @@ impl Checkers {
     /// The known state of `server` now.
     pub(crate) fn known(&self, server: ServerId) -> KnownState {
         let seen = &self.servers[server];
-        let term = seen.term;
+        let term = seen.terms.shown;
         let led = self.leaders.get(&term).filter(|leader| leader.server == server);
         KnownState {
             term,
@@ -135,7 +134,8 @@ impl Checkers {
             "server {server} has voted for server {known} in term {term}{since}; its internal \
              state says {inside}"
         );
-        Err(Violation::new(OneVoteATerm, message).servers([server]).terms([term]))
+        let is_unsafe = self.may_count_both(server, term, known, inner.voted_for);
+        self.finds(Violation::new(OneVoteATerm, message).servers([server]).terms([term]), is_unsafe)
     }
 
     fn log_inside(
@@ -149,10 +149,7 @@ impl Checkers {
         if !inner.log.is_empty() {
             self.coverage.count(LogMatching);
         }
-        let promises = &self.promises;
-        self.chain.learn(server, base, &inner.log, |place, command| {
-            keeps_promise(promises, place, command)
-        })?;
+        self.learns(server, base, &inner.log)?;
 
         let held = before.held.end;
         let undisturbed = self.servers[server].held.disturbances == before.held.disturbances;
@@ -160,13 +157,11 @@ impl Checkers {
             return Ok(());
         }
         self.coverage.count(AcknowledgedEntriesStay);
-        let is_held = match held.index.checked_sub(base.index + 1) {
-            Some(slot) => inner.log.get(slot as usize).is_some_and(|it| it.term == held.term),
-            None => self.chain.agree(base, held) != Some(false),
+        let lacks = |it: &Self, held: Position| match held.index.checked_sub(base.index + 1) {
+            Some(slot) => inner.log.get(slot as usize).is_none_or(|own| own.term != held.term),
+            None => it.chain.agree(base, held) == Some(false),
         };
-        if is_held {
-            return Ok(());
-        }
+        let Some(held) = self.lost(server, held, lacks) else { return Ok(()) };
         let message = format!(
             "server {server} has acknowledged {held}, but its log ends with {end} and does not \
              have it, and no conflicting entry has come since"
@@ -211,8 +206,8 @@ impl Checkers {
         }
         self.coverage.count(MatchIndex);
         let term = inner.current_term;
-        let Some(leader) = self.leaders.get_mut(&term) else { return Ok(()) };
         for (id, match_index) in &inner.followers {
+            let Some(leader) = self.leaders.get_mut(&term) else { return Ok(()) };
             let heard = leader.heard.get(*id).copied().unwrap_or_default();
             let earlier = before.matched.get(id).filter(|_| term == before.term);
             let wrong = if *match_index > heard {
@@ -233,13 +228,18 @@ impl Checkers {
                 "server {server}, leader of term {term}: its matchIndex for server {id} is \
                  {match_index}, but {wrong}"
             );
-            return Err(Violation::new(MatchIndex, message).servers([server, *id]).terms([term]));
+            // A leader counts replicas only for entries of its own term that are not committed.
+            let inherited = leader.elected_with.map_or(LogIndex::MAX, |log| log.index);
+            let counts = *match_index > heard.max(inherited).max(inner.commit_index);
+            let finding = Violation::new(MatchIndex, message).servers([server, *id]).terms([term]);
+            self.finds(finding, counts)?;
         }
         Ok(())
     }
 
     fn commits_inside(&mut self, server: ServerId, end: Position, inner: &Inner) -> SafetyResult {
         let (commit, applied) = (inner.commit_index, inner.last_applied);
+        self.may_count_itself(server, commit);
         if !self.sees_entries() || commit.max(applied) == 0 || self.is_hidden_commit(commit) {
             return Ok(());
         }
@@ -256,6 +256,7 @@ impl Checkers {
             return Ok(());
         };
         let message = format!("server {server} has commit index {commit}, but {wrong}");
-        Err(Violation::new(CommitRule, message).servers([server]).index(commit))
+        // What it applies is checked by itself.
+        self.finds(Violation::new(CommitRule, message).servers([server]).index(commit), false)
     }
 }

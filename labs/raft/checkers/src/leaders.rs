@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::{LogIndex, ServerId, Term};
+use crate::{CourseRule, LogIndex, ServerId, Term};
 use raft_trace::Property::{
     AcknowledgedEntriesStay, ElectionSafety, LeaderAppendOnly, LeaderCompleteness, LogMatching,
 };
@@ -35,6 +35,7 @@ impl Checkers {
     fn new_leader(&mut self, server: ServerId, term: Term) -> SafetyResult {
         self.history.add(server, EventKind::Leads { term });
         self.servers[server].transfer = None;
+        self.servers[server].terms.bind(term);
         self.elected.push((server, term));
         let elected_with = self.candidates.get(&(term, server)).map(|stood| stood.last);
         let leader = Leader::new(server, self.servers.len(), elected_with, self.history.now);
@@ -106,10 +107,14 @@ impl Checkers {
     /// A leader sends entries or a heartbeat.
     pub(crate) fn leader_sends(&mut self, server: ServerId, append: &Append) -> SafetyResult {
         let term = append.term;
+        // Nobody leads term 0, and nobody follows a message in which nothing was filled in.
+        if term == 0 && append.entries.is_empty() && append.commit == 0 {
+            let message = format!("server {server} sends an AppendEntries that carries term 0");
+            return self.finds(Violation::new(ElectionSafety, message).servers([server]), false);
+        }
         let claim = self.acts_in_term(server, term).and_then(|()| self.leads(server, term));
         claim.map_err(|wrong| match self.acts_in_another_term(server, term) {
             Some(acts) => {
-                // A message in which the term was not filled in, say.
                 let message = format!("{acts}, but its AppendEntries carries term {term}");
                 Violation { message, ..wrong }
             }
@@ -120,10 +125,7 @@ impl Checkers {
         if !self.coverage.sees_entries() {
             return Ok(());
         }
-        let promises = &self.promises;
-        self.chain.learn(server, append.prev, &append.entries, |place, command| {
-            keeps_promise(promises, place, command)
-        })?;
+        self.learns(server, append.prev, &append.entries)?;
         if !append.entries.is_empty() {
             self.coverage.count(LogMatching);
         }
@@ -173,12 +175,19 @@ impl Checkers {
     ) -> SafetyResult {
         let Position { index, term } = place;
         self.leads(server, term)?;
+        if index == 0 {
+            let message = format!("server {server} accepts a command at index 0; the first is 1");
+            let violation = Violation::new(LeaderAppendOnly, message).servers([server]);
+            return Err(violation.of_rule(CourseRule::Numbering));
+        }
         self.history.add(server, EventKind::Accepts { term, index });
         self.coverage.count(LeaderAppendOnly);
         self.servers[server].delivered.add(place);
         self.appends(server, place, command)?;
         match self.servers[server].held_before(term) {
-            Some(held) if self.sees_entries() && index <= held.index => {
+            Some(held) if self.sees_entries() && self.shares_indices(held) => {
+                let lost = self.lost(server, held, |_, held| index <= held.index);
+                let Some(held) = lost else { return Ok(()) };
                 let message = format!(
                     "server {server} has acknowledged {held}; as leader of term {term} it puts a \
                      new command at index {index}"
@@ -210,13 +219,15 @@ impl Checkers {
             && let Some(log) = self.leaders.get(&term).and_then(|leader| leader.elected_with)
             && index <= log.index
             && !self.excuses_indices()
+            && self.shares_indices(log)
         {
             return overwrites(format!(
                 "puts a new command at index {index}, although its log ended with {log} when it \
                  was elected"
             ));
         }
-        let sent = self.chain.command(place).is_some_and(|sent| sent != command);
+        let sent = self.chain.command(place).is_some_and(|sent| sent != command)
+            && self.shares_indices(place);
         let promised = self.promises.insert((index, term), (server, command));
         if sent || promised.is_some_and(|(_, promised)| promised != command) {
             return overwrites(format!("gives index {index} to two commands"));

@@ -370,11 +370,18 @@ impl<'a> Reader<'a> {
 
     /// Figure 2 has no `next_index`, and other hints take its place; 0 says nothing.
     fn acknowledgement(&mut self) -> Result<AppendEntriesReply, String> {
-        Ok(AppendEntriesReply {
-            term: self.replied_term()?,
-            success: self.says_yes(Part::Success)?,
-            next_index: self.number(Part::NextIndex).unwrap_or_default(),
-        })
+        let (term, success) = (self.replied_term()?, self.says_yes(Part::Success)?);
+        let next_index = self.number(Part::NextIndex).ok();
+        let next_index = next_index.or_else(|| self.after_match().filter(|_| success));
+        Ok(AppendEntriesReply { term, success, next_index: next_index.unwrap_or_default() })
+    }
+
+    /// The index after the reply's `match_index`, by which libraries say how much they have stored.
+    fn after_match(&self) -> Option<LogIndex> {
+        let field = &self.fields.0[self.fields.named(Part::MatchIndex)?];
+        // Without a contract, a name proves nothing.
+        let index = field.value.number().filter(|_| self.source.reading.is_none())?;
+        LogIndex::try_from(index).ok()?.checked_add(1)
     }
 }
 

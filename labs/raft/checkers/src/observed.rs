@@ -24,8 +24,9 @@ impl Checkers {
         let seen = &mut self.servers[life.server];
         seen.life = life.number;
         seen.alive = true;
-        seen.term_at_start = seen.term;
+        seen.terms_at_start = seen.terms;
         seen.handling.clear();
+        seen.ballots.clear();
         seen.inside = None;
         self.history.add(life.server, EventKind::Starts { life: life.number });
     }
@@ -95,8 +96,7 @@ impl Checkers {
         self.may_be_cut(server);
     }
 
-    /// A handler is about to run. Returns the ticket for [`handled`](Self::handled): the server's
-    /// highest term so far for a RequestVote, and the number of the handling for an AppendEntries.
+    /// A handler is about to run. Returns the ticket for [`handled`](Self::handled).
     pub fn begins(&mut self, at: Incarnation, request: &Request<'_>) -> u64 {
         match request {
             // Its sender is blamed for it, unless that life has ended.
@@ -109,9 +109,20 @@ impl Checkers {
             Request::Install(install) if self.servers[at.server].life == at.number => {
                 self.snapshot_comes(at.server, *install)
             }
-            Request::Vote(_) if self.lives(at) => self.servers[at.server].term,
+            Request::Vote(_) if self.lives(at) => {
+                let ticket = self.ticket();
+                let seen = &mut self.servers[at.server];
+                seen.ballots.insert(ticket, seen.terms);
+                ticket
+            }
             _ => 0,
         }
+    }
+
+    /// The number of a handler that is about to run; never 0.
+    pub(crate) fn ticket(&mut self) -> u64 {
+        self.next_ticket += 1;
+        self.next_ticket
     }
 
     /// A handler has ended, and nobody has seen its answer yet.
@@ -124,7 +135,11 @@ impl Checkers {
     ) -> SafetyResult {
         match (request, reply) {
             _ if !self.lives(at) || range::request(at.server, request).is_err() => Ok(()),
-            (Request::Vote(args), Reply::Vote(reply)) => self.ballot(at, ticket, args, reply),
+            (Request::Vote(args), _) => {
+                let before = self.servers[at.server].ballots.remove(&ticket).unwrap_or_default();
+                let Reply::Vote(reply) = reply else { return Ok(()) };
+                self.ballot(at, before, args, reply)
+            }
             (Request::Append(append), Reply::Append(reply)) => {
                 self.append_ends(at.server, ticket, append, reply)?;
                 self.append_follows_snapshot(at.server, append, reply);
@@ -178,7 +193,7 @@ impl Checkers {
     /// The highest term that `server` has shown. Read before a call into the server, it is the
     /// `asked` of [`state`](Self::state) and [`accepted`](Self::accepted).
     pub fn term_of(&self, server: ServerId) -> Term {
-        self.servers[server].term
+        self.servers[server].terms.shown
     }
 
     /// The life has said its term and whether it leads it.

@@ -32,7 +32,8 @@ impl Checkers {
         let held = sender.delivered.len().max(sender.brought.newest.1);
         let receiver = &mut self.servers[to];
         receiver.commit_heard = receiver.commit_heard.max(committed);
-        let (life, term) = (Incarnation { server: to, number: receiver.life }, receiver.term);
+        let (life, term) =
+            (Incarnation { server: to, number: receiver.life }, receiver.terms.shown);
         self.acknowledgement_comes(life, from, term, held);
     }
 
@@ -46,7 +47,7 @@ impl Checkers {
         receiver.brought.since_it_stood = true;
         let (term, index) = newest;
         // A server in a later term acknowledges nothing to that leader.
-        if term >= receiver.term && index > 0 {
+        if term >= receiver.terms.bound && index > 0 {
             let reached = &mut self.reached.entry(term).or_insert_with(|| vec![0; servers])[to];
             *reached = index.max(*reached);
         }
@@ -57,7 +58,7 @@ impl Checkers {
     fn newest_at(&self, server: ServerId) -> Recency {
         let seen = &self.servers[server];
         let known = seen.delivered.newest().max(seen.brought.newest);
-        let term = seen.term;
+        let term = seen.terms.shown;
         let leads = self.leaders.get(&term).filter(|leader| leader.server == server);
         let elected = self.candidates.get(&(term, server)).filter(|_| {
             seen.votes_heard.get(&term).is_some_and(|votes| votes.len() + 1 >= self.majority())

@@ -5,7 +5,7 @@ use raft_trace::Property::{LogMatching, TermsNeverGoBack};
 
 use crate::traffic::{Position, Request};
 use crate::violation::{SafetyResult, Violation};
-use crate::{LogIndex, ServerId, Term};
+use crate::{CourseRule, LogIndex, ServerId, Term};
 
 /// The greatest term or index. Beyond it lie the negative numbers of a signed type.
 const MOST: u64 = i64::MAX.cast_unsigned();
@@ -18,7 +18,7 @@ pub(crate) fn term(server: ServerId, term: Term) -> SafetyResult {
         return Ok(());
     }
     let message = format!("server {server} names term {term}, {CAUSE}");
-    Err(Violation::new(TermsNeverGoBack, message).servers([server]))
+    Err(Violation::new(TermsNeverGoBack, message).servers([server]).of_rule(CourseRule::Numbering))
 }
 
 /// Checks an `index` that `server` shows.
@@ -27,7 +27,7 @@ pub(crate) fn index(server: ServerId, index: LogIndex) -> SafetyResult {
         return Ok(());
     }
     let message = format!("server {server} names index {index}, {CAUSE}");
-    Err(Violation::new(LogMatching, message).servers([server]))
+    Err(Violation::new(LogMatching, message).servers([server]).of_rule(CourseRule::Numbering))
 }
 
 /// Checks the term of a `request` of `server`, and the place that it names.

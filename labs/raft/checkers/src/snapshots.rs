@@ -4,8 +4,9 @@
 //! an AppendEntries that brings this whole log and says that it is committed, and every other check
 //! stays as it is.
 //!
-//! A chunk (Figure 13) may complete a snapshot, so its receiver may hold that log from then on. But
-//! its reply acknowledges nothing: a server that lacks an earlier chunk answers the last one, too.
+//! Its receiver may hold that log from then on. But the reply does not prove that it does: Figure 13
+//! has no way to refuse, and some servers install a snapshot only after they have answered. No
+//! commit rests on that reply, since the snapshot's entries are committed already.
 
 use crate::{LogIndex, ServerId, range};
 use raft_trace::Property::{CommitRule, LogMatching};
@@ -56,14 +57,17 @@ impl Checkers {
         install: Install,
         reply: &AppendEntriesReply,
     ) -> SafetyResult {
-        if install.is_whole {
-            return self.append_ends(server, ticket, &self.as_append(install), reply);
-        }
         let handling = &mut self.servers[server].handling;
-        match handling.extract_if(.., |it| it.ticket == ticket).last() {
-            Some(handling) if reply.term != 0 => self.says_term(server, handling.term, reply.term),
-            _ => Ok(()),
+        let Some(handling) = handling.extract_if(.., |it| it.ticket == ticket).last() else {
+            return Ok(());
+        };
+        if let Some(leader) = self.leaders.get_mut(&install.term).filter(|_| install.is_whole) {
+            leader.told[server].answered(reply.success);
+            if reply.success {
+                self.acknowledged(server, install.term, install.last);
+            }
         }
+        self.replies_in(server, handling.terms.shown, reply.term)
     }
 
     /// `server` shows a snapshot that ends with `last`, which must be a committed entry.
@@ -71,6 +75,7 @@ impl Checkers {
         if last.index == 0 || !self.sees_entries() || self.is_hidden_commit(last.index) {
             return Ok(());
         }
+        self.may_count_itself(server, last.index);
         let who = format!("the snapshot of server {server} ends with {last}");
         let violation = match self.commits.term_at(last.index) {
             Some(term) if term == last.term => return Ok(()),
@@ -88,6 +93,7 @@ impl Checkers {
         range::index(server, index)?;
         self.history.add(server, EventKind::Applies { index });
         self.coverage.count(CommitRule);
+        self.may_count_itself(server, index);
         if self.is_hidden_commit(index) { Ok(()) } else { self.has_heard_of_commit(server, index) }
     }
 

@@ -81,7 +81,7 @@ impl Checkers {
             self.history.add(server, EventKind::GetsSnapshot { term, leader, last });
         }
         let seen = &mut self.servers[server];
-        if term < seen.term {
+        if term < seen.terms.shown {
             return;
         }
         let earlier = seen.transfer.filter(|earlier| earlier.install.term == term);

@@ -1,6 +1,6 @@
 //! A property that did not hold.
 
-use crate::{LogIndex, ServerId, Term};
+use crate::{CourseRule, LogIndex, ServerId, Term};
 use raft_trace::Property;
 
 /// A property that did not hold, and what it is about.
@@ -18,6 +18,8 @@ pub struct Violation {
     pub(crate) index: Option<LogIndex>,
     /// The index that was applied before that one, where it should have been another.
     pub applied_before: Option<LogIndex>,
+    /// The rule that it breaks, if a safe Raft can do this.
+    pub(crate) rule: Option<CourseRule>,
 }
 
 impl Violation {
@@ -30,6 +32,7 @@ impl Violation {
             terms: Vec::new(),
             index: None,
             applied_before: None,
+            rule: None,
         }
     }
 
@@ -47,6 +50,12 @@ impl Violation {
     #[must_use]
     pub fn index(self, index: LogIndex) -> Self {
         Self { index: Some(index), ..self }
+    }
+
+    /// Says that this breaks only a `rule` of the courses, and not Raft's safety.
+    #[must_use]
+    pub fn of_rule(self, rule: CourseRule) -> Self {
+        Self { rule: Some(rule), ..self }
     }
 
     pub(crate) fn applied_before(self, index: LogIndex) -> Self {

@@ -10,11 +10,12 @@ use raft_trace::Property::{
 use super::Checkers;
 use super::history::EventKind;
 use super::server::{Candidate, Vote};
+use super::terms::Terms;
 use super::violation::{SafetyResult, Violation};
 use crate::traffic::Position;
 
 impl Checkers {
-    /// A candidate asks for a vote, and so has voted for itself.
+    /// A candidate asks for a vote, and so means to vote for itself.
     pub(crate) fn asks_for_votes(
         &mut self,
         from: Incarnation,
@@ -24,16 +25,16 @@ impl Checkers {
         let last = Position { index: args.last_log_index, term: args.last_log_term };
         self.acts_in_term(server, term)?;
         if args.candidate_id != server {
-            let message = format!(
-                "server {server} asks for votes in term {term}, but its RequestVote names server \
-                 {} as the candidate",
-                args.candidate_id
-            );
-            return Err(Violation::new(ElectionSafety, message).servers([server]).terms([term]));
+            self.misnames(server, args);
+            return Ok(());
         }
-        if !self.candidates.contains_key(&(term, server)) {
+        if self.candidates.is_empty() && self.leaders.is_empty() && last.index > 0 {
+            self.coverage.logs_are_preset();
+        }
+        // A server that had not saved its term may stand in it again, with another log.
+        if self.candidates.get(&(term, server)).is_none_or(|stood| stood.life != from.number) {
             let unheard = self.time_since_it_heard(server);
-            self.candidates.insert((term, server), Candidate::new(last, unheard));
+            self.candidates.insert((term, server), Candidate::new(from.number, last, unheard));
             self.servers[server].brought.since_it_stood = false;
             self.history.add(server, EventKind::Asks { term, last });
             self.votes(from, term, server)?;
@@ -45,29 +46,41 @@ impl Checkers {
         Ok(())
     }
 
-    /// A voter has answered. It had shown the term `before` when the ballot came.
+    /// A Raft may number its servers in a way of its own. Nobody can tell who gets a vote then.
+    fn misnames(&mut self, server: ServerId, args: &RequestVoteArgs) {
+        let RequestVoteArgs { term, candidate_id: named, .. } = *args;
+        self.misnames_candidates = true;
+        self.coverage.candidates_are_misnamed();
+        let message = format!(
+            "server {server} asks for votes in term {term}, but its RequestVote names server \
+             {named} as the candidate"
+        );
+        self.departs(Violation::new(ElectionSafety, message).servers([server]));
+    }
+
+    /// A voter has answered. It had reached the terms `before` when the ballot came.
     pub(crate) fn ballot(
         &mut self,
         at: Incarnation,
-        before: Term,
+        before: Terms,
         args: &RequestVoteArgs,
         reply: &RequestVoteReply,
     ) -> SafetyResult {
         let voter = at.server;
         let (term, candidate) = (args.term, args.candidate_id);
         self.coverage.count(StaleTermsAreRefused);
-        if reply.vote_granted && term < before {
+        if reply.vote_granted && term < before.shown {
             let message = format!(
                 "server {voter} votes for server {candidate} in term {term}, although it was \
-                 already in term {before}"
+                 already in term {}",
+                before.shown
             );
-            return Err(Violation::new(StaleTermsAreRefused, message)
-                .servers([voter, candidate])
-                .terms([term, before]));
+            let finding = Violation::new(StaleTermsAreRefused, message).servers([voter, candidate]);
+            let earlier = self.servers[voter].votes.get(&term);
+            let is_new = earlier.is_none_or(|vote| vote.candidate != candidate);
+            self.finds(finding.terms([term, before.shown]), is_new && term < before.bound)?;
         }
-        if reply.term != 0 {
-            self.says_term(voter, before, reply.term)?;
-        }
+        self.replies_in(voter, before.shown, reply.term)?;
         let last = Position { index: args.last_log_index, term: args.last_log_term };
         if !reply.vote_granted {
             match reply.term {
@@ -77,26 +90,26 @@ impl Checkers {
             }
             return Ok(());
         }
-        self.servers[voter].shows(term);
+        self.servers[voter].terms.bind(term);
+        if self.misnames_candidates {
+            return Ok(());
+        }
         self.votes(at, term, candidate)?;
         self.is_up_to_date(voter, term, candidate, last)
     }
 
-    /// A vote, also one for itself, and also one that a look inside shows.
-    pub(crate) fn votes(
-        &mut self,
-        voter: Incarnation,
-        term: Term,
-        candidate: ServerId,
-    ) -> SafetyResult {
+    /// A vote, also one for itself.
+    fn votes(&mut self, voter: Incarnation, term: Term, candidate: ServerId) -> SafetyResult {
         self.coverage.count(OneVoteATerm);
         let Incarnation { server, number } = voter;
-        let votes = &mut self.servers[server].votes;
-        let Some(earlier) = votes.insert(term, Vote { candidate, life: number }) else {
+        let vote = Vote { candidate, life: number };
+        let Some(earlier) = self.servers[server].votes.get(&term).copied() else {
+            self.servers[server].votes.insert(term, vote);
             self.history.add(server, EventKind::Votes { term, candidate });
             return Ok(());
         };
         if earlier.candidate == candidate {
+            self.servers[server].votes.insert(term, vote);
             return Ok(());
         }
         let since = self.since_vote(server, term, earlier);
@@ -109,7 +122,28 @@ impl Checkers {
             "server {server} votes for {now} in term {term}, but had voted for {then}{since}"
         );
         self.history.add(server, EventKind::Votes { term, candidate });
-        Err(Violation::new(OneVoteATerm, message).servers([server]).terms([term]))
+        let is_unsafe = self.may_count_both(server, term, earlier.candidate, Some(candidate));
+        if earlier.candidate == server {
+            self.servers[server].votes.insert(term, vote);
+        }
+        self.finds(Violation::new(OneVoteATerm, message).servers([server]).terms([term]), is_unsafe)
+    }
+
+    /// Whether it can make two leaders that `server` changes its vote in `term` from `then` to
+    /// `now`, which is none if it may vote again.
+    ///
+    /// Its vote for itself counts only if it leads, and then its majority is checked. A vote for
+    /// the server that has won already changes nothing.
+    pub(crate) fn may_count_both(
+        &self,
+        server: ServerId,
+        term: Term,
+        then: ServerId,
+        now: Option<ServerId>,
+    ) -> bool {
+        let leader = self.leaders.get(&term).map(|leader| leader.server);
+        let counts = |candidate| candidate != server || leader == Some(server);
+        counts(then) && now.is_none_or(|now| counts(now) && leader != Some(now))
     }
 
     /// What `server` has done since its `vote` in `term` that may have made it forget the vote. A
@@ -139,8 +173,20 @@ impl Checkers {
             return Ok(());
         };
         self.coverage.count(ElectionRestriction);
-        if (last.term, last.index) >= (held.term, held.index) {
-            return Ok(());
+        let is_newer = |log: Position| (log.term, log.index) > (last.term, last.index);
+        let Some(held) = self.lost(voter, held, |_, held| is_newer(held)) else { return Ok(()) };
+        let seen = &self.servers[voter];
+        let is_explained = seen.held.shorter.is_some_and(|cut| !is_newer(cut));
+        if let Some(cut) = seen.held.cut_before(held.index).filter(|_| is_explained) {
+            let message = format!(
+                "server {voter} had acknowledged {held}, but votes in term {term} for server \
+                 {candidate}, whose log {}: it has lost that entry, or does not compare logs; {cut}",
+                last.as_end()
+            );
+            return Err(Violation::new(AcknowledgedEntriesStay, message)
+                .servers([voter, candidate])
+                .terms([held.term, term])
+                .index(held.index));
         }
         let own = match self.servers[voter].before_restart() {
             "" => format!("has {held}"),
@@ -153,34 +199,6 @@ impl Checkers {
         Err(Violation::new(ElectionRestriction, message)
             .servers([voter, candidate])
             .terms([term])
-            .index(held.index))
-    }
-
-    /// A server that becomes candidate or leader of `term` with a log that ends in `last` holds
-    /// what it acknowledged in earlier terms.
-    pub(crate) fn still_holds(
-        &mut self,
-        server: ServerId,
-        term: Term,
-        last: Position,
-    ) -> SafetyResult {
-        let Some(held) = self.servers[server].held_before(term).filter(|_| self.sees_all()) else {
-            return Ok(());
-        };
-        self.coverage.count(AcknowledgedEntriesStay);
-        let holds = last.index >= held.index && self.chain.agree(held, last) != Some(false);
-        if holds {
-            return Ok(());
-        }
-        let message = format!(
-            "server {server} has lost {held}, which it had acknowledged{}: in term {term} it says \
-             that its log {}, and no conflicting entry has come since",
-            self.servers[server].before_restart(),
-            last.as_end()
-        );
-        Err(Violation::new(AcknowledgedEntriesStay, message)
-            .servers([server])
-            .terms([held.term, term])
             .index(held.index))
     }
 }

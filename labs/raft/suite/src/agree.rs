@@ -48,12 +48,14 @@ impl Cluster {
     pub fn nobody_committed(&self, index: LogIndex) -> Result {
         match self.committed(index) {
             Committed { command: None, .. } => Ok(()),
-            Committed { servers, command: Some(command) } => Err(self.ctx().failure(format!(
-                "expected nothing committed at index {index} yet; {} {} applied {command} there{}",
-                name_servers(&servers),
-                has_or_have(servers.len()),
-                self.blame_blank_entry(index),
-            ))),
+            Committed { servers, command: Some(command) } => {
+                let (who, has) = (name_servers(&servers), has_or_have(servers.len()));
+                let message = format!(
+                    "expected nothing committed at index {index} yet; {who} {has} applied \
+                     {command} there"
+                );
+                Err(self.misplaced(index, message))
+            }
         }
     }
 
@@ -227,11 +229,14 @@ impl Cluster {
             0 => format!("{first}"),
             _ => format!("{first} to {last}"),
         };
-        Err(self.ctx().failure(format!(
-            "expected command {} at index {range}; it is at index {index}{}",
-            command.into(),
-            if index > *last { self.blame_blank_entry(index) } else { String::new() },
-        )))
+        let command = command.into();
+        let message =
+            format!("expected command {command} at index {range}; it is at index {index}");
+        Err(if index > *last {
+            self.misplaced(index, message)
+        } else {
+            self.ctx().failure(message)
+        })
     }
 }
 

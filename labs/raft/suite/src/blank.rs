@@ -1,24 +1,31 @@
 //! Blank entries, which a new leader may add by itself to commit those of earlier terms (§8).
 //!
-//! An entry is blank if no client has started its command. It is correct Raft, but the courses'
-//! tests insist on indices; they name it as the cause when it moves one.
+//! An entry is blank if no client has started its command. It is correct Raft, but some of the
+//! courses' tests insist on indices. If a blank entry moves one, they fail by that rule.
 
-use labkit::Result;
+use labkit::{Failure, Result};
 use raft_api::{Command, LogIndex};
+use raft_checkers::{CourseRule, Violation};
 
 use super::Cluster;
 
-/// The end of a failure whose cause is a blank entry at `index`.
-pub(crate) fn was_added(index: LogIndex) -> String {
-    format!(
-        "; a leader has added a blank entry at index {index} (§8), which is correct Raft, but this \
-         test counts indices: leave it out"
-    )
+/// Names the blank entry at `index` as the cause of `failure`.
+pub(crate) fn was_added(mut failure: Failure, index: LogIndex, remedy: &str) -> Failure {
+    failure.message = format!(
+        "{}; a leader has added a blank entry at index {index} (§8), which is correct Raft, but \
+         this test counts indices: {remedy}",
+        failure.message
+    );
+    CourseRule::NoBlankEntries.broken(failure)
 }
 
-/// The end of a failure whose cause is a blank entry at `index` that a server did not apply.
-pub(super) fn was_skipped(index: LogIndex) -> String {
-    format!("; index {index} holds a blank entry (§8), which must be applied like any other")
+/// Names the entry at `index`, which may be blank and was not applied, as the cause of `gap`.
+pub(super) fn was_skipped(mut gap: Violation, index: LogIndex) -> Violation {
+    gap.message = format!(
+        "{}; if index {index} holds a blank entry (§8), apply it like any other, or do not count it",
+        gap.message
+    );
+    gap.of_rule(CourseRule::EveryIndexIsApplied)
 }
 
 impl Cluster {
@@ -29,13 +36,15 @@ impl Cluster {
         blank.map(|(index, _)| index).collect()
     }
 
-    /// The end of a failure of a test that expects a certain entry at `index`: it names a blank
-    /// entry up to there as the cause. Empty if there is none.
-    pub(super) fn blame_blank_entry(&self, index: LogIndex) -> String {
-        let safety = &self.lab().observers.safety;
+    /// The failure of a test that expects a certain entry at `index`. It names a blank entry up to
+    /// there as the cause, if there is one.
+    pub(super) fn misplaced(&self, index: LogIndex, message: String) -> Failure {
+        let (safety, failure) = (&self.lab().observers.safety, self.ctx().failure(message));
         let applied = self.blank_entries().into_iter().find(|blank| *blank <= index);
-        let blank = applied.or_else(|| (1..=index).find(|blank| safety.is_blank_at(*blank)));
-        blank.map_or_else(String::new, was_added)
+        match applied.or_else(|| (1..=index).find(|blank| safety.is_blank_at(*blank))) {
+            Some(blank) => was_added(failure, blank, "add none, or neither apply nor count it"),
+            None => failure,
+        }
     }
 
     /// Expects that `command`, which was applied at `index`, is the `nth` in the log, counted from

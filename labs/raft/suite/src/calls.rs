@@ -4,6 +4,7 @@ use labkit::cluster::Incarnation;
 use labrt::{thread, trace, world};
 use protocol::trace::{Accepted, TraceEvent};
 use raft_api::{Command, ServerId, Started, Term};
+use raft_checkers::CourseRule;
 
 use super::Cluster;
 use super::demands::{STATE, Severity};
@@ -35,9 +36,9 @@ impl Cluster {
             format_args!("{}", Accepted { index, term, command }),
         );
         if index == 0 {
-            self.fail(format!(
-                "server {server} accepted {command} at index 0; the first index is 1"
-            ));
+            let message =
+                format!("server {server} accepted {command} at index 0; the first index is 1");
+            self.ctx().fail(CourseRule::Numbering.broken(self.ctx().failure(message)));
         }
         self.lab().observers.accepted(life, asked, command, started);
     }

@@ -4,6 +4,7 @@ use labkit::Result;
 use labrt::thread;
 use labrt::time::Duration;
 use raft_api::{Command, LogIndex, ServerId, Started, Term};
+use raft_checkers::CourseRule::{FewBytes, FewRpcs};
 use rand::RngExt;
 
 use super::{Cluster, election_time};
@@ -53,9 +54,8 @@ pub fn rpc_efficiency(cluster: &Cluster) -> Result {
     let received = rpcs(cluster);
     let most = FIRST_LEADER_RPCS.count();
     if !(1..=most).contains(&received) {
-        return Err(cluster
-            .ctx()
-            .failure(format!("expected 1 to {most} RPCs until the first leader, got {received}")));
+        let message = format!("expected 1 to {most} RPCs until the first leader, got {received}");
+        return Err(FewRpcs.broken(cluster.ctx().failure(message)));
     }
 
     let received = commit_in_one_term(cluster)?;
@@ -65,10 +65,10 @@ pub fn rpc_efficiency(cluster: &Cluster) -> Result {
     let idle = rpcs(cluster) - received;
     let most = IDLE_RPCS.count();
     if idle > most {
-        return Err(cluster.ctx().failure(format!(
+        return Err(FewRpcs.broken(cluster.ctx().failure(format!(
             "expected at most {most} RPCs in {} s of idleness, got {idle}",
             election_time().as_secs_f64()
-        )));
+        ))));
     }
     Ok(())
 }
@@ -132,10 +132,10 @@ fn try_once(cluster: &Cluster) -> Result<Try> {
     let received = rpcs(cluster);
     let most = AGREEMENT_RPCS.count();
     if received - before > most {
-        return Err(cluster.ctx().failure(format!(
+        return Err(FewRpcs.broken(cluster.ctx().failure(format!(
             "expected at most {most} RPCs for {COMMANDS} commands, got {}",
             received - before
-        )));
+        ))));
     }
     Ok(Try::Committed(received))
 }
@@ -171,10 +171,10 @@ pub fn rpc_bytes(cluster: &Cluster) -> Result {
     for expected in first + 1..=first + LARGE_COMMANDS {
         let index = cluster.agree_at_once(random_text(LARGE), cluster.size())?;
         if index != expected {
-            return Err(cluster.ctx().failure(format!(
-                "expected a command of {LARGE} bytes at index {expected}; it is at index {index}{}",
-                cluster.blame_blank_entry(index),
-            )));
+            let message = format!(
+                "expected a command of {LARGE} bytes at index {expected}; it is at index {index}"
+            );
+            return Err(cluster.misplaced(index, message));
         }
     }
 
@@ -182,10 +182,10 @@ pub fn rpc_bytes(cluster: &Cluster) -> Result {
     let sent = cluster.ctx().network().total_bytes() - before;
     let most = cluster.size() as u64 * LARGE_COMMANDS * LARGE as u64 + OTHER_BYTES.count();
     if sent > most {
-        return Err(cluster.ctx().failure(format!(
+        return Err(FewBytes.broken(cluster.ctx().failure(format!(
             "expected at most {most} bytes in RPCs for {LARGE_COMMANDS} commands of {LARGE} bytes \
              each, got {sent}"
-        )));
+        ))));
     }
     Ok(())
 }

@@ -8,7 +8,7 @@ use labrpc::knobs::Chance;
 
 use crate::{
     Setup, ballots, between_saves, elections, idle, isolation, killed, lost_leaders, on_cluster,
-    persistence, remembered, slow, small, steered, waste,
+    overtaken, persistence, remembered, slow, small, steered, waste,
 };
 
 /// An unreliable network of this suite loses every answer, and nothing else.
@@ -246,6 +246,22 @@ pub const SUITE: Suite = Suite {
             description: "A candidate that comes late to an election does not win it a second time",
             steps: steered::SECOND_CANDIDATE_STEPS,
             run: |ctx| on_cluster(ctx, cluster(3), steered::second_candidate),
+            ..Test::DEFAULT
+        },
+        Test {
+            id: "late-entries",
+            course_name: "TestLateEntriesPlus",
+            description: "An AppendEntries that arrives after later ones cuts nothing from the log",
+            steps: overtaken::LATE_ENTRIES_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(3), overtaken::late_entries),
+            ..Test::DEFAULT
+        },
+        Test {
+            id: "returning-leader",
+            course_name: "TestReturningLeaderPlus",
+            description: "A leader that is elected again forgets what its followers held before",
+            steps: overtaken::RETURNING_LEADER_STEPS,
+            run: |ctx| on_cluster(ctx, cluster(5), overtaken::returning_leader),
             ..Test::DEFAULT
         },
         Test {

@@ -14,7 +14,7 @@ use labrt::time::Duration;
 use protocol::trace::TraceEvent;
 use raft_api::compacting::{Digest, Event};
 use raft_api::{ApplyMsg, Command, LogIndex, ServerId, Update};
-use raft_checkers::{AppliedLog, Property, SafetyResult, Violation};
+use raft_checkers::{AppliedLog, CourseRule, Property, SafetyResult, Violation};
 
 use super::blank;
 use super::observe::Observers;
@@ -184,8 +184,9 @@ impl Applied {
             Err(mut violation) => {
                 let skipped = violation.applied_before.map(|before| before + 1);
                 let skipped = skipped.filter(|skipped| *skipped < message.index);
-                if let Some(blank) = skipped.filter(|at| self.observers.safety.is_blank_at(*at)) {
-                    violation.message += &blank::was_skipped(blank);
+                let is_blank = |at| self.observers.safety.note(|it| it.may_be_blank_at(at));
+                if let Some(blank) = skipped.filter(|first| (*first..message.index).all(is_blank)) {
+                    violation = blank::was_skipped(violation, blank);
                 } else if skipped.is_some() && self.observers.safety.compacts() {
                     violation.message += "; to skip entries, it must first send its snapshot (§7)";
                 }
@@ -207,7 +208,9 @@ impl State {
         };
         if index < last {
             let why = format!(" after it has applied index {last}: the snapshot is stale");
-            return wrong(Property::NoGaps, why);
+            // It would apply the same commands again, and so come to the same states.
+            let stale = wrong(Property::NoGaps, why);
+            return stale.map_err(|it: Violation| it.of_rule(CourseRule::IndicesOnlyRise));
         }
         // Another lab's state machine may apply and save, unseen, while its server is crashed.
         if data.is_some() && index > 0 && self.log.at(index).is_none() {

@@ -109,7 +109,7 @@ fn an_older_leaders_entry_does_not_come_back() {
 
 #[test]
 fn a_commit_that_nobody_told() {
-    let mut cluster = replicated();
+    let mut cluster = replicated_among(5);
     cluster.0.leader_sends(0, &append(1, 0, at(2, 1), &[], 2)).unwrap();
     cluster.applies(0, 2).unwrap();
     violates(
@@ -167,7 +167,7 @@ proptest! {
         let mut state = Checkers::new(3, true, false);
         for (term, log) in (1..).zip(&logs) {
             let append = append(term, 0, NOTHING, log, 0);
-            state.chain.learn(0, NOTHING, &append.entries, |_, _| Ok(())).unwrap();
+            state.chain.learn(0, NOTHING, &append.entries, |_, _| ()).unwrap();
             let leader = Leader::new(0, 3, None, Duration::ZERO);
             let leader = Leader { log: Shown { end: append.last(), ..leader.log }, ..leader };
             state.leaders.insert(term, leader);

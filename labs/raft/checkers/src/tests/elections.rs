@@ -27,18 +27,14 @@ fn a_role_and_a_term_of_two_moments() {
 fn a_message_that_contradicts_its_sender_is_named_as_such() {
     let mut cluster = Cluster::new();
     cluster.asks(2, 1, NOTHING).unwrap();
-    let empty = append(0, 0, NOTHING, &[], 0);
-    let asks = "server 2 asks for votes in term 1, but its AppendEntries carries term 0";
-    violates(cluster.0.leader_sends(2, &empty), ElectionSafety, asks);
+    let heartbeat = append(2, 2, NOTHING, &[], 0);
+    let asks = "server 2 asks for votes in term 1, but its AppendEntries carries term 2";
+    violates(cluster.0.leader_sends(2, &heartbeat), ElectionSafety, asks);
 
     let mut cluster = Cluster::new();
     cluster.elect(2, 1, 1, NOTHING).unwrap();
-    let leads = "server 2 leads term 1, but its AppendEntries carries term 0";
-    violates(cluster.0.leader_sends(2, &empty), ElectionSafety, leads);
-
-    let mut cluster = Cluster::new();
-    let ballot = cluster.0.asks_for_votes(cluster.life(1), &ballot(0, 1, NOTHING));
-    violates(ballot, ElectionSafety, "its RequestVote names server 0 as the candidate");
+    let leads = "server 2 leads term 1, but its AppendEntries carries term 2";
+    violates(cluster.0.leader_sends(2, &heartbeat), ElectionSafety, leads);
 }
 
 #[test]
@@ -60,10 +56,6 @@ fn one_vote_a_term_also_over_a_restart() {
     (0..2).for_each(|server| cluster.restart(server));
     violates(cluster.votes(1, 2, 3, NOTHING), OneVoteATerm, "itself, before it led that term");
     violates(cluster.votes(0, 2, 3, NOTHING), OneVoteATerm, "before it followed that term's");
-
-    let mut cluster = Cluster::new();
-    cluster.asks(1, 3, NOTHING).unwrap();
-    violates(cluster.votes(1, 2, 3, NOTHING), OneVoteATerm, "but had voted for itself");
 }
 
 #[test]
@@ -72,8 +64,8 @@ fn terms_go_on_over_a_restart_and_when_asked() {
     cluster.votes(2, 1, 5, at(2, 1)).unwrap();
     // A message that was put together in an earlier term of the same life.
     cluster.asks(2, 4, at(2, 1)).unwrap();
-    violates(cluster.0.says_term(2, 5, 4), TermsNeverGoBack, "it was already in term 5");
     cluster.restart(2);
+    violates(cluster.0.says_term(2, 5, 4), TermsNeverGoBack, "it was already in term 5, before");
     violates(
         cluster.asks(2, 2, at(2, 1)),
         TermsNeverGoBack,

@@ -1,6 +1,7 @@
 //! What is said besides the violation: what led to it, and what keeps a cluster from going on.
 
 use super::*;
+use crate::terms::Terms;
 
 #[test]
 fn a_violation_names_the_acknowledgements_of_its_majority() {
@@ -75,7 +76,10 @@ fn what_keeps_a_candidate_from_winning_is_told() {
     cluster.asks(0, 2, NOTHING).unwrap();
     cluster.asks(0, 3, NOTHING).unwrap();
     for term in [2, 3] {
-        cluster.0.ballot(cluster.life(1), 0, &ballot(0, term, NOTHING), &reply).unwrap();
+        cluster
+            .0
+            .ballot(cluster.life(1), Terms::default(), &ballot(0, term, NOTHING), &reply)
+            .unwrap();
     }
     let left_alone = "in 2 of 3 elections a server that was asked for its vote did not enter the \
                       candidate's term (§5.1)";

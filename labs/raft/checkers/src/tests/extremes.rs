@@ -94,5 +94,7 @@ fn an_index_below_zero_is_the_senders_fault() {
     let mut cluster = replicated();
     let request = request(2, 0, [1, u64::MAX, 1, 1]);
     let sent = cluster.0.sent(cluster.life(0), 1, &request);
-    violates(sent, LogMatching, "server 0 names index 18446744073709551615, which no run can");
+    let failure = cluster.0.failure(&sent.expect_err("it is wrong"));
+    assert_eq!(failure.title(), "check failed (course rule: numbering)");
+    assert!(failure.message.starts_with("server 0 names index 18446744073709551615, which no run"));
 }

@@ -9,14 +9,6 @@ fn what_was_acknowledged_stays() {
     violates(cluster.asks(2, 2, NOTHING), AcknowledgedEntriesStay, "its log is empty");
 
     let mut cluster = replicated();
-    let next = append(1, 0, at(2, 1), &[1], 0);
-    violates(
-        cluster.answer(2, &next, false),
-        AcknowledgedEntriesStay,
-        "as if it lacked index 2 of term 1, which it had acknowledged",
-    );
-
-    let mut cluster = replicated();
     cluster.elect(2, 1, 2, at(2, 1)).unwrap();
     let started = Position { index: 2, term: 2 };
     let verdict = cluster.0.leader_accepts(2, started, int_hash(9));
@@ -46,8 +38,6 @@ fn what_conflicts_with_a_heartbeat_may_go() {
     cluster.elect(1, 0, 2, at(2, 1)).unwrap();
     cluster.answer(0, &append(2, 1, at(2, 1), &[2], 0), true).unwrap();
     cluster.answer(2, &append(2, 1, at(2, 1), &[], 0), true).unwrap();
-    violates(cluster.asks(2, 3, at(2, 1)), AcknowledgedEntriesStay, "its log ends with index 2");
-
     cluster.answer(2, &append(2, 1, at(3, 2), &[], 0), false).unwrap();
     cluster.asks(2, 3, at(2, 1)).unwrap();
 }
@@ -95,7 +85,7 @@ fn a_follower_accepts_only_after_what_it_holds() {
     let mut cluster = replicated();
     cluster.0.leader_sends(0, &append(1, 0, at(2, 1), &[1, 1], 0)).unwrap();
     violates(
-        cluster.answer(2, &append(1, 0, at(4, 1), &[], 0), true),
+        cluster.answer(2, &append(1, 0, at(4, 1), &[1], 0), true),
         LogMatching,
         "follows index 4 of term 1 from server 0, leader of term 1, although it was never sent",
     );
@@ -117,7 +107,7 @@ fn what_comes_while_a_server_crashes_may_be_in_its_storage() {
     cluster.0.leader_sends(0, &later).unwrap();
     cluster.restart(2);
     cluster.0.begins(Incarnation { number: 2, ..life }, &Request::Append(later));
-    let verdict = cluster.answer(2, &append(1, 0, at(2, 1), &[], 0), true);
+    let verdict = cluster.answer(2, &append(1, 0, at(2, 1), &[1], 0), true);
     violates(verdict, LogMatching, "although it was never sent that entry");
 }
 
@@ -197,7 +187,8 @@ fn a_leader_knows_what_its_followers_acknowledged() {
     };
     look(&mut cluster, [0, 2]).unwrap();
     look(&mut cluster, [1, 2]).unwrap();
-    violates(look(&mut cluster, [0, 2]), MatchIndex, "for server 1 is 0, but it was 1 before");
+    look(&mut cluster, [0, 2]).unwrap();
+    cluster.warns("for server 1 is 0, but it was 1 before");
     let too_much = "for server 2 is 3, but server 2 has acknowledged no more than index 2";
     violates(look(&mut cluster, [1, 3]), MatchIndex, too_much);
     // Two looks at a time may be told in the other order.

@@ -1,10 +1,12 @@
 //! Each check, told what happened step by step: it finds what is wrong, and leaves alone what looks
 //! wrong and is not.
 
+mod blanks;
 mod commits;
 mod elections;
 mod explanations;
 mod extremes;
+mod liberties;
 mod logs;
 mod opaque;
 mod snapshots;
@@ -14,7 +16,8 @@ use protocol::cluster::Incarnation;
 use raft_trace::Property::{self, *};
 use std::time::Duration;
 
-use super::server::{Held, Leader, Shown};
+use super::held::Held;
+use super::server::{Leader, Shown};
 use super::violation::SafetyResult;
 use crate::hashes::{int_hash, text_hash};
 use crate::traffic::{Append, EntrySeen, Position, Request};
@@ -51,8 +54,13 @@ fn append(
 
 impl Cluster {
     fn new() -> Self {
-        let mut cluster = Self(Checkers::new(3, true, false));
-        (0..3).for_each(|server| cluster.0.starts(Incarnation { server, number: 1 }));
+        Self::of(3)
+    }
+
+    fn of(servers: usize) -> Self {
+        let mut cluster = Self(Checkers::new(servers, true, false));
+        (0..servers).for_each(|server| cluster.0.starts(Incarnation { server, number: 1 }));
+        cluster.0.submitted.extend((1..10).map(int_hash));
         cluster
     }
 
@@ -80,7 +88,7 @@ impl Cluster {
         term: Term,
         last: Position,
     ) -> SafetyResult {
-        let before = self.0.servers[voter].term;
+        let before = self.0.servers[voter].terms;
         let reply = RequestVoteReply { term, vote_granted: true };
         self.0.ballot(self.life(voter), before, &ballot(candidate, term, last), &reply)
     }
@@ -118,9 +126,21 @@ impl Cluster {
     }
 
     fn end(&mut self, at: ServerId, ticket: u64, append: &Append, success: bool) -> SafetyResult {
-        let term = append.term.max(self.0.servers[at].term);
+        let term = append.term.max(self.0.servers[at].terms.shown);
         let reply = AppendEntriesReply { term, success, next_index: 0 };
         self.0.append_ends(at, ticket, append, &reply)
+    }
+
+    /// Expects one new warning, which has these words.
+    #[track_caller]
+    fn warns(&mut self, words: &str) {
+        let warnings = self.0.take_warnings();
+        assert!(matches!(&warnings[..], [one] if one.contains(words)), "{words:?}: {warnings:?}");
+    }
+
+    #[track_caller]
+    fn is_silent(&mut self) {
+        assert_eq!(self.0.take_warnings(), [""; 0]);
     }
 
     fn applies(&mut self, server: ServerId, index: LogIndex) -> SafetyResult {
@@ -139,7 +159,16 @@ fn ballot(candidate_id: ServerId, term: Term, last: Position) -> RequestVoteArgs
 
 /// A cluster in which server 0 leads term 1, and 1 and 2 have acknowledged two entries.
 fn replicated() -> Cluster {
-    let mut cluster = Cluster::new();
+    replicated_among(3)
+}
+
+/// The same with up to five servers.
+fn replicated_among(servers: usize) -> Cluster {
+    let mut cluster = Cluster::of(servers);
+    if servers > 3 {
+        cluster.votes(2, 0, 1, NOTHING).unwrap();
+        cluster.0.vote_comes(cluster.life(0), 2, 1);
+    }
     cluster.elect(0, 1, 1, NOTHING).unwrap();
     for to in [1, 2] {
         cluster.answer(to, &append(1, 0, NOTHING, &[1, 1], 0), true).unwrap();
@@ -151,5 +180,6 @@ fn replicated() -> Cluster {
 fn violates(verdict: SafetyResult, property: Property, words: &str) {
     let violation = verdict.expect_err("it is wrong");
     assert_eq!(violation.property, property, "{}", violation.message);
+    assert_eq!(violation.rule, None, "{}", violation.message);
     assert!(violation.message.contains(words), "{words:?} is not in {:?}", violation.message);
 }

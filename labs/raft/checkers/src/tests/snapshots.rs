@@ -1,4 +1,4 @@
-//! Chunks acknowledge nothing, and a failure names the InstallSnapshot before it.
+//! The reply to a snapshot proves nothing, and a failure names the InstallSnapshot before it.
 
 use serde_json::{Value, json};
 
@@ -6,8 +6,8 @@ use super::*;
 use crate::{Encoded, INSTALL_SNAPSHOT, Reply};
 
 /// Server 0 has committed two entries with server 1, and sends server 2 a snapshot of them with the
-/// `extra` fields. Server 2 answers it, and then refuses what follows it.
-fn refusal_after_snapshot(extra: Value) -> (Cluster, SafetyResult) {
+/// `extra` fields. Server 2 answers it.
+fn after_snapshot(extra: Value) -> Cluster {
     let mut cluster = Cluster::new();
     cluster.0.compacts = true;
     cluster.elect(0, 1, 1, NOTHING).unwrap();
@@ -21,27 +21,27 @@ fn refusal_after_snapshot(extra: Value) -> (Cluster, SafetyResult) {
     let ticket = cluster.0.begins(follower, &request);
     let reply = Reply::Append(AppendEntriesReply { term: 1, success: true, next_index: 0 });
     cluster.0.handled(follower, ticket, &request, &reply).unwrap();
-    let verdict = cluster.answer(2, &append(1, 0, at(2, 1), &[], 2), false);
-    (cluster, verdict)
+    cluster
 }
 
 #[test]
-fn the_reply_to_a_chunk_acknowledges_nothing() {
-    for extra in [
-        json!({"offset": 0, "done": false}),
-        json!({"offset": 512, "done": true}),
-        json!({"part": 1, "parts": 3}),
-    ] {
-        assert_eq!(refusal_after_snapshot(extra).1, Ok(()));
+fn a_server_may_answer_a_snapshot_and_not_install_it() {
+    for extra in [json!({}), json!({"offset": 512, "done": true}), json!({"part": 1, "parts": 3})] {
+        let mut cluster = after_snapshot(extra);
+        cluster.answer(2, &append(1, 0, at(2, 1), &[], 2), false).unwrap();
+        cluster.asks(2, 2, NOTHING).unwrap();
+        cluster.is_silent();
     }
 }
 
 #[test]
-fn a_whole_snapshot_that_is_not_installed_is_named() {
-    for extra in [json!({}), json!({"offset": 0, "done": true})] {
-        let (cluster, verdict) = refusal_after_snapshot(extra);
-        let message = cluster.0.failure(&verdict.expect_err("it is wrong")).message;
-        let cause = "after the InstallSnapshot of server 0 to server 2, up to index 2 of term 1: ";
-        assert!(message.starts_with(cause), "{message}");
-    }
+fn a_snapshot_that_cuts_the_log_is_named() {
+    let mut cluster = after_snapshot(json!({}));
+    // The helper tells only the checks of entries, so the snapshot stays the latest.
+    let entries = append(1, 0, NOTHING, &[1, 1, 1], 2);
+    cluster.answer(2, &entries, true).unwrap();
+    let lost = cluster.asks(2, 2, at(2, 1)).expect_err("it is wrong");
+    let message = cluster.0.failure(&lost).message;
+    let cause = "after the InstallSnapshot of server 0 to server 2, up to index 2 of term 1: ";
+    assert!(message.starts_with(cause), "{message}");
 }

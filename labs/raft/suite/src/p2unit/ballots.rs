@@ -73,8 +73,8 @@ pub(super) const MAJORITY: Test = test(
         expect::role(&*server, Role::Leader, ELECTION)?;
         let entries = server.state().log;
         if entries.len() == 3 && entries[2].term == ELECTION {
-            let message = format!("log: expected 2 entries, saw 3{}", blank::was_added(3));
-            return Err(Failure::check(message));
+            let failure = Failure::check("log: expected 2 entries, saw 3");
+            return Err(blank::was_added(failure, 3, "leave it out"));
         }
         expect::log(&*server, &log(&[2, 3]))?;
         [0, 2, 3, 4].into_iter().try_for_each(|id| expect::indices(&*server, id, 3, 0))

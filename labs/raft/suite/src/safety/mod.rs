@@ -63,7 +63,11 @@ impl Safety {
 
     /// Tells the checkers something; a violation ends the test.
     pub(super) fn with(&self, f: impl FnOnce(&mut Checkers) -> SafetyResult) {
-        let (verdict, elected) = self.note(|it| (f(it), it.take_elected()));
+        let (verdict, elected, warnings) =
+            self.note(|it| (f(it), it.take_elected(), it.take_warnings()));
+        for warning in warnings {
+            self.ctx.warn(self.in_group(warning));
+        }
         for (server, term) in elected {
             let text = format_args!("server {server} leads term {term}");
             labrt::trace::emit(TraceEvent::Leader, self.lane(server), term, text);
@@ -74,12 +78,16 @@ impl Safety {
     /// Ends the test with `violation` and the events that led to it.
     pub(super) fn fail(&self, violation: &Violation) -> ! {
         let mut failure = self.lock().failure(violation);
-        if let Some((name, servers)) = &self.group {
-            let (first, last) = (servers.start, servers.end - 1);
-            let key = format!("its servers 0 to {} are {first} to {last} in the log", last - first);
-            failure.message = format!("in group {name} ({key}), {}", failure.message);
-        }
+        failure.message = self.in_group(failure.message);
         self.ctx.fail(failure)
+    }
+
+    /// Says which group `message` is about, if the cluster has several.
+    fn in_group(&self, message: String) -> String {
+        let Some((name, servers)) = &self.group else { return message };
+        let (first, last) = (servers.start, servers.end - 1);
+        let key = format!("its servers 0 to {} are {first} to {last} in the log", last - first);
+        format!("in group {name} ({key}), {message}")
     }
 
     pub(super) fn compacts(&self) -> bool {

@@ -13,13 +13,12 @@ use labrt::time::Duration;
 use raft_api::compacting::Compaction;
 use raft_api::{APPEND_ENTRIES, INSTALL_SNAPSHOT, ServerId};
 
-use super::{EVERY, UNWEIGHTED, next_snapshot, rounds, setup, wait_until};
+use super::{EVERY, UNWEIGHTED, next_snapshot, rounds, setup};
+use crate::overtaken::DELIVERY;
 use crate::{Cluster, election_time, on_cluster};
 
 /// Entries that a log has after the last index of a snapshot.
 const BEYOND: u64 = 3;
-/// Long enough for a message to arrive and be handled.
-const DELIVERY: Duration = Duration::from_millis(20);
 
 /// Long enough for a leader to send a heartbeat.
 fn heartbeat() -> Duration {
@@ -33,7 +32,8 @@ pub(super) const LATE_SNAPSHOTS: Test = Test {
     steps: &[
         "1. Hold a follower's acknowledgements until the leader takes a snapshot",
         "2. Deliver the snapshot: before these, after them, or after a restart",
-        "3. Agree on three servers",
+        "3. Hold back AppendEntries until the follower asks for votes and so shows its log",
+        "4. Agree on three servers",
     ],
     run: |ctx| on_cluster(ctx, setup(3, EVERY), late_snapshots),
     ..UNWEIGHTED
@@ -56,15 +56,13 @@ fn late_snapshots(cluster: &Cluster) -> Result {
 
         cluster.step(2);
         let requests = |method| cluster.hold(Messages::requests().to(follower).method(method));
-        let is_reached = if round == 1 {
+        let (is_reached, repairs) = if round == 1 {
             // The follower does not know yet that the snapshot's entries are committed.
             let repairs = requests(APPEND_ENTRIES);
             majority.release();
             let is_installed = cluster.reaches(follower, snapshot, heartbeat());
             acknowledgements.release();
-            thread::sleep(DELIVERY);
-            repairs.discard();
-            is_installed
+            (is_installed, repairs)
         } else {
             let snapshots = requests(INSTALL_SNAPSHOT);
             majority.release();
@@ -74,15 +72,19 @@ fn late_snapshots(cluster: &Cluster) -> Result {
             if round == 3 {
                 cluster.start_without_snapshots(follower)?;
             }
+            let repairs = requests(APPEND_ENTRIES);
             snapshots.release();
             thread::sleep(DELIVERY);
             cluster.connect(follower);
-            is_sent
+            (is_sent, repairs)
         };
         cluster.steered_into("entries after a late snapshot stay", is_reached);
-        thread::sleep(heartbeat());
 
         cluster.step(3);
+        cluster.await_candidate();
+        repairs.discard();
+
+        cluster.step(4);
         cluster.agree_on_any(3)?;
         cluster.restart(follower)?;
         cluster.agree_on_any(3).map(drop)
@@ -136,8 +138,7 @@ fn conflicting_logs(cluster: &Cluster) -> Result {
         if round == 3 {
             cluster.start(old)?;
         }
-        let term = cluster.latest_term();
-        wait_until(2 * election_time(), || cluster.any_beyond(term));
+        cluster.await_candidate();
 
         cluster.step(4);
         repairs.discard();
@@ -266,16 +267,5 @@ impl Cluster {
     fn start_without_snapshots(&self, server: ServerId) -> Result {
         let never = Compaction { every: u64::MAX, repeats: false };
         self.start_with(server, |birth| self.begin_compacting(birth, never))
-    }
-
-    /// Lets only `server`, whose log must be up to date, ask for votes. Returns whether it wins.
-    fn elect(&self, server: ServerId) -> bool {
-        for from in self.servers().filter(|from| *from != server) {
-            self.servers().for_each(|to| self.cut(from, to));
-        }
-        let leads = || self.state(server).is_some_and(|(_, leads)| leads);
-        let wins = wait_until(10 * election_time(), leads);
-        self.heal_links();
-        wins
     }
 }

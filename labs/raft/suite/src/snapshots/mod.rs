@@ -11,10 +11,10 @@ mod late;
 
 use labapi::Contract;
 use labkit::cluster::Sent;
-use labkit::{Context, PropertyCheck, Result, Suite, Test, expect};
+use labkit::{Context, Result, Suite, Test, expect};
 use labrpc::Knobs;
 use labrt::thread;
-use labrt::time::{Duration, Instant};
+use labrt::time::Duration;
 use raft_api::compacting::{Compacting, Compaction};
 use raft_api::{Command, LogIndex, ServerId};
 use rand::RngExt;
@@ -22,6 +22,7 @@ use rand::seq::SliceRandom;
 
 use crate::agree::random_command;
 use crate::limits::STORED_BYTES;
+use crate::overtaken::wait_until;
 use crate::{Cluster, Demands, Setup, election_time, on_cluster};
 
 /// Commands between two snapshots.
@@ -157,23 +158,6 @@ impl Cluster {
     fn take_sent_snapshots(&self) -> Vec<Sent> {
         std::mem::take(&mut *self.lab().observers.snapshots.lock())
     }
-
-    /// Records whether the cluster got into the situation that `property` is about.
-    fn steered_into(&self, property: &'static str, is_reached: bool) {
-        self.ctx().record_check(PropertyCheck::new(property, is_reached.into(), None));
-    }
-}
-
-/// Polls `condition`. Returns whether it held within `timeout`.
-fn wait_until(timeout: Duration, mut condition: impl FnMut() -> bool) -> bool {
-    let began = Instant::now();
-    while !condition() {
-        if began.elapsed() >= timeout {
-            return false;
-        }
-        thread::sleep(Duration::from_millis(10));
-    }
-    true
 }
 
 /// The first index after `index` at which state machines take a snapshot.

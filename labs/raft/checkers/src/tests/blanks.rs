@@ -1,0 +1,50 @@
+//! Blank entries may be left out of the indices that clients are told.
+
+use super::*;
+use crate::AppliedLog;
+
+/// Server 0 leads, and all have committed a blank entry and then entries with these commands.
+fn after_a_blank(commands: [u64; 2]) -> Cluster {
+    let mut cluster = Cluster::new();
+    cluster.elect(0, 1, 1, NOTHING).unwrap();
+    cluster.0.leader_accepts(0, at(1, 1), int_hash(1)).unwrap();
+    let entry = |command| EntrySeen { term: 1, command };
+    let entries = [text_hash(""), commands[0], commands[1]].map(entry).to_vec();
+    cluster.answer(1, &Append { entries, ..append(1, 0, NOTHING, &[], 0) }, true).unwrap();
+    cluster.0.leader_accepts(0, at(2, 1), int_hash(2)).unwrap();
+    cluster.answer(1, &append(1, 0, at(3, 1), &[], 3), true).unwrap();
+    cluster
+}
+
+#[test]
+fn hidden_blank_entries_are_accepted() {
+    let mut cluster = after_a_blank([1, 2].map(int_hash));
+    assert!(cluster.0.is_blank_at(1));
+    cluster.applies(1, 1).unwrap();
+    cluster.applies(1, 2).unwrap();
+    assert!(!cluster.0.is_blank_at(1), "it has no index now");
+    cluster.is_silent();
+    violates(cluster.applies(1, 3), StateMachineSafety, "a majority holds another command");
+    violates(cluster.applies(2, 1), NothingButMessages, "no message has brought it");
+    let twice = cluster.0.leader_accepts(0, at(2, 1), int_hash(9));
+    violates(twice, LeaderAppendOnly, "gives index 2 to two commands");
+}
+
+#[test]
+fn an_entry_may_wrap_its_command() {
+    let mut cluster = after_a_blank(["[1]", "[2]"].map(text_hash));
+    cluster.applies(1, 1).unwrap();
+    violates(cluster.applies(1, 4), CommitRule, "server 1 applies index 4");
+}
+
+#[test]
+fn going_on_after_a_restart_breaks_only_a_rule_of_the_course() {
+    let mut log = AppliedLog::new(2);
+    log.record(0, 1, &7).unwrap();
+    log.skip_to(0, 0);
+    let title =
+        |verdict: SafetyResult<bool>| Cluster::new().0.failure(&verdict.unwrap_err()).title();
+    assert_eq!(title(log.record(0, 2, &8)), "check failed (course rule: every index is applied)");
+    assert_eq!(title(log.record(0, 3, &9)), "safety violated (no gaps)");
+    assert_eq!(title(log.record(1, 2, &8)), "safety violated (no gaps)");
+}
