@@ -26,18 +26,22 @@ impl Checkers {
 
     /// Whether the entry that can be committed at `index` is blank, and counts as an index.
     pub fn is_blank_at(&self, index: LogIndex) -> bool {
-        self.sees_submissions && self.may_be_blank_at(index)
+        let command = self.commits.command_at(index).filter(|_| !self.blanks.are_hidden);
+        command.is_some_and(|command| self.is_blank(command))
     }
 
-    /// The same, also where commands are not seen and any term's first entry may be blank.
+    /// The same; but where commands are not seen, whether it is the first entry of its term.
     pub fn may_be_blank_at(&self, index: LogIndex) -> bool {
-        let blanks = |index| self.commits.blanks_to(index);
-        !self.blanks.are_hidden && blanks(index) > blanks(index.saturating_sub(1))
+        if self.sees_submissions {
+            return self.is_blank_at(index);
+        }
+        let term = self.commits.term_at(index);
+        term.is_some() && term != self.commits.term_at(index.saturating_sub(1))
     }
 
-    /// Whether `entry`, which follows `before`, may be blank.
-    pub(crate) fn may_be_blank(&self, entry: EntrySeen, before: Position) -> bool {
-        self.is_blank(entry.command) || !self.sees_submissions && entry.term != before.term
+    /// Whether an entry with this `command` may be blank.
+    pub(crate) fn may_be_blank(&self, command: u64) -> bool {
+        !self.sees_submissions || self.is_blank(command)
     }
 
     /// Whether clients have been told other indices than the log's.

@@ -212,8 +212,14 @@ impl Checkers {
     /// that untold: it holds an entry of its leader's term, and so does the leader.
     pub(crate) fn may_count_itself(&mut self, server: ServerId, index: LogIndex) {
         let Seen { offered, commit_heard, .. } = self.servers[server];
-        let is_untold = index > commit_heard.min(self.commits.possible_to());
-        if !is_untold || self.majority() != 2 || index > offered.index {
+        if self.majority() != 2 || index > offered.index {
+            return;
+        }
+        let is_other = || {
+            self.commits.is_news(offered)
+                && self.commits.term_at(index) != self.chain.term_at(offered, index)
+        };
+        if index <= commit_heard.min(self.commits.possible_to()) && !is_other() {
             return;
         }
         self.acknowledged(server, offered.term, offered);
@@ -236,7 +242,7 @@ impl Checkers {
                 return;
             };
             let entry = EntrySeen { term: place.term, command };
-            entries.push((entry, self.may_be_blank(entry, before)));
+            entries.push((entry, self.may_be_blank(command)));
             place = before;
         }
         // What could be committed and was not may be overwritten: its leader may have lost its own
@@ -294,7 +300,7 @@ impl Checkers {
         self.may_count_itself(server, index);
         let mut own = self.entry_applied(index, command.hash);
         if own.is_none() && self.may_hide_blanks() {
-            self.may_count_itself(server, self.commits.possible_to() + 1);
+            self.may_count_itself(server, self.servers[server].offered.index);
             own = self.entry_applied(index, command.hash);
         }
         let Some(index) = own else {

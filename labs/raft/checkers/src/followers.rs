@@ -113,7 +113,8 @@ impl Checkers {
         if let Err(lack) = self.holds_prev(server, handling, append) {
             return self.finds(lack, !append.entries.is_empty());
         }
-        self.acknowledged(server, term, append.last());
+        let further = self.claimed_beyond(server, append, reply);
+        self.acknowledged(server, term, further.unwrap_or(append.last()));
         let last = stored_part(append, reply);
         let mut is_claimed = !append.entries.is_empty();
         if let Some(SentToFollower { stored, .. }) =
@@ -138,6 +139,19 @@ impl Checkers {
             seen.held.acknowledged_in = seen.held.acknowledged_in.max(term);
         }
         Ok(())
+    }
+
+    /// The entry before a success's `next_index`, if that lies beyond `append` and `server` may hold
+    /// it. The request that brought it may not be answered yet.
+    fn claimed_beyond(
+        &self,
+        server: ServerId,
+        append: &Append,
+        reply: &AppendEntriesReply,
+    ) -> Option<Position> {
+        let index = reply.next_index.checked_sub(1).filter(|index| *index > append.last().index)?;
+        let term = self.chain.term_at(self.leaders.get(&append.term)?.log.end, index)?;
+        Some(Position { index, term }).filter(|end| self.servers[server].delivered.may_hold(*end))
     }
 
     /// A server that accepts entries after `prev` must hold that.

@@ -36,6 +36,18 @@ fn a_success_may_be_for_some_of_the_entries() {
 }
 
 #[test]
+fn a_success_may_be_for_the_entries_of_an_unanswered_request() {
+    let mut cluster = replicated();
+    let (more, heartbeat) = (append(1, 0, at(2, 1), &[1], 0), append(1, 0, NOTHING, &[], 0));
+    cluster.0.leader_sends(0, &more).unwrap();
+    cluster.0.append_comes(2, &more);
+    let ticket = cluster.0.append_comes(2, &heartbeat);
+    let reply = AppendEntriesReply { term: 1, success: true, next_index: 4 };
+    cluster.0.append_ends(2, ticket, &heartbeat, &reply).unwrap();
+    assert_eq!(cluster.0.commits.possible_to(), 3);
+}
+
+#[test]
 fn a_heartbeat_may_be_accepted_unread_but_counts_for_nothing() {
     let mut cluster = replicated();
     cluster.0.leader_sends(0, &append(1, 0, at(2, 1), &[1], 0)).unwrap();

@@ -54,6 +54,9 @@ pub fn lonely_terms(cluster: &Cluster) -> Result {
     Ok(())
 }
 
+/// No more terms of a server are looked at.
+const MOST_TERMS: Term = 1000;
+
 /// Says why nothing is known of the servers that were alone, if so.
 fn watched(cluster: &Cluster, checks: u64) -> PropertyCheck {
     let hidden = cluster.lab().observers.safety.hidden_votes();
@@ -81,7 +84,11 @@ fn stood_in_its_terms(
     after: Term,
 ) -> Result<u64> {
     let Some(stood) = cluster.stood_in(server, before + 1..=after) else { return Ok(0) };
-    let entered = after.saturating_sub(before);
+    // A server may skip terms. Only one in which somebody has stood can have come from elsewhere.
+    let is_used = |term: &Term| {
+        cluster.servers().any(|any| cluster.stood_in(any, *term..=*term).is_some_and(|n| n > 0))
+    };
+    let entered = (before + 1..=after.min(before + MOST_TERMS)).filter(is_used).count() as u64;
     if entered <= 1 {
         return Ok(0);
     }
@@ -91,7 +98,7 @@ fn stood_in_its_terms(
     let message = format!(
         "expected server {server}, which no message reaches, to enter terms only by standing for \
          election in the next one; it went from term {before} to term {after}, and asked for votes \
-         in {stood} of these {entered} terms"
+         in {stood} of the {entered} of these terms that had an election"
     );
     Err(Failure { property: Some(PROPERTY.into()), ..cluster.ctx().failure(message) })
 }

@@ -1,0 +1,101 @@
+//! A follower.
+
+use contracts::raft::{
+    AppendEntriesArgs, AppendEntriesReply, InstallSnapshotArgs, InstallSnapshotReply, LogIndex,
+    ServerId, Term,
+};
+use labrt::time::Instant;
+
+use crate::liberty::Liberty::{
+    AcceptsHeartbeatsUnread, CountsItself, DropsADeadTail, DropsConflictsEarly, IgnoresSnapshots,
+    NotesTheLeaderAsItsVote, RefusesBelowItsCommit, RefusesEntries, StoresSomeEntries,
+    SucceedsBelowItsCommit,
+};
+use crate::liberty::up_to;
+use crate::state::State;
+
+impl State {
+    /// Whether `leader` is that of the current term, which it then follows.
+    fn hears(&mut self, leader: ServerId, term: Term) -> bool {
+        self.observe(term);
+        if term < self.saved.term {
+            return false;
+        }
+        if self.may.has(NotesTheLeaderAsItsVote) && self.saved.voted_for != Some(leader) {
+            (self.saved.voted_for, self.is_changed) = (Some(leader), true);
+        }
+        self.follow();
+        self.restart_timer();
+        self.led = Some(Instant::now());
+        true
+    }
+
+    pub(crate) fn append_entries(&mut self, args: AppendEntriesArgs) -> AppendEntriesReply {
+        let is_current = self.hears(args.leader_id, args.term);
+        let (success, next_index) = if is_current { self.take(args) } else { (false, 0) };
+        AppendEntriesReply { term: self.saved.term, success, next_index }
+    }
+
+    /// Returns whether it accepts a request of its leader, and the next index.
+    fn take(&mut self, mut args: AppendEntriesArgs) -> (bool, LogIndex) {
+        let (prev, commit, may) = (args.prev_log_index, self.saved.commit, self.may);
+        let is_heartbeat = args.entries.is_empty();
+        if is_heartbeat && may.takes(AcceptsHeartbeatsUnread, 3) {
+            return (true, 0);
+        }
+        if may.takes(RefusesEntries, 10) {
+            return (false, up_to(prev + 1));
+        }
+        if prev < commit && may.has(SucceedsBelowItsCommit) {
+            return (true, commit + 1);
+        }
+        if prev < commit && may.has(RefusesBelowItsCommit) || prev < self.saved.log.base {
+            return (false, commit + 1);
+        }
+        match self.saved.log.term_at(prev) {
+            None => return (false, self.saved.log.last_index() + 1),
+            Some(term) if term != args.prev_log_term => {
+                if may.has(DropsConflictsEarly) {
+                    self.change().log.drop_after(prev - 1);
+                }
+                return (false, commit + 1);
+            }
+            Some(_) => {}
+        }
+        if may.takes(StoresSomeEntries, 4) {
+            args.entries.truncate(up_to(args.entries.len() as u64) as usize);
+        }
+        // Only a bare heartbeat comes after index 0; any other ends where the leader's log does.
+        let has_dead_tail = self.saved.log.term_at(prev + 1).is_some_and(|term| term < args.term);
+        if is_heartbeat && prev > 0 && has_dead_tail && may.has(DropsADeadTail) {
+            self.change().log.drop_after(prev);
+        }
+        let last = prev + args.entries.len() as LogIndex;
+        for (index, entry) in (prev + 1..).zip(args.entries) {
+            if self.saved.log.term_at(index) != Some(entry.term) {
+                let log = &mut self.change().log;
+                log.drop_after(index - 1);
+                log.entries.push(entry);
+            }
+        }
+        self.must_save |= last > commit;
+        let is_majority = self.majority() == 2 && self.saved.log.term_at(last) == Some(args.term);
+        let counts_itself = is_majority && may.has(CountsItself);
+        self.commit(if counts_itself { last } else { last.min(args.leader_commit) });
+        (true, last + 1)
+    }
+
+    pub(crate) fn install_snapshot(&mut self, args: &InstallSnapshotArgs) -> InstallSnapshotReply {
+        let (index, term) = (args.last_included_index, args.last_included_term);
+        if self.hears(args.leader_id, args.term)
+            && index > self.saved.commit
+            && !self.may.takes(IgnoresSnapshots, 3)
+        {
+            let snapshot = postcard::from_bytes(&args.data).expect("it was made by this Raft");
+            let saved = self.change();
+            saved.log.compact(index, term, snapshot);
+            saved.commit = index;
+        }
+        InstallSnapshotReply { term: self.saved.term }
+    }
+}
