@@ -29,6 +29,8 @@ struct CommittableEntry {
 pub(crate) struct Commits {
     /// Entries that can be committed; the first has index 1.
     possible: Vec<CommittableEntry>,
+    /// The term of the leader to whom the last of them was acknowledged.
+    acknowledged_in: Term,
     /// The majorities that hold these entries, in order of their ends.
     majorities: Vec<Majority>,
     /// For each entry that is committed, a term in or before which that happened.
@@ -94,10 +96,7 @@ impl Commits {
     /// and is not in its log never was, however long it is; and what only an older leader could
     /// commit, and is not in what is known, never will be.
     fn is_news(&self, end: Position) -> bool {
-        match self.possible.last() {
-            Some(last) if last.term == end.term => end.index > self.possible_to(),
-            last => last.is_none_or(|last| last.term < end.term),
-        }
+        (end.term, end.index) > (self.acknowledged_in, self.possible_to())
     }
 
     /// Replaces the entries after index `kept`, which can be committed no more, with `entries`,
@@ -194,7 +193,7 @@ impl Checkers {
         // sent between this one and its last may not have left yet.
         if self.chain.command(end).is_some() && self.commits.is_news(end) {
             let holders = leader.holders(term, index);
-            self.can_commit(end, holders);
+            self.can_commit(term, end, holders);
             return;
         }
         // No later leader can lack an entry that every server holds, whatever its term (§5.4.2).
@@ -204,7 +203,7 @@ impl Checkers {
             && self.commits.term_at(index) != Some(own)
         {
             let holders = leader.holders(term, index);
-            self.can_commit(Position { index, term: own }, holders);
+            self.can_commit(term, Position { index, term: own }, holders);
         }
     }
 
@@ -216,14 +215,17 @@ impl Checkers {
             return;
         }
         let is_other = || {
-            self.commits.is_news(offered)
-                && self.commits.term_at(index) != self.chain.term_at(offered, index)
+            let terms = || self.commits.term_at(index).zip(self.chain.term_at(offered, index));
+            self.commits.is_news(offered) && terms().is_some_and(|(known, own)| known != own)
         };
         if index <= commit_heard.min(self.commits.possible_to()) && !is_other() {
             return;
         }
-        self.acknowledged(server, offered.term, offered);
-        self.servers[server].commit_heard = commit_heard.max(offered.index);
+        // The entries before it may not have been sent yet.
+        let mut ends = (1..=offered.index).rev().map(|index| Position { index, ..offered });
+        let Some(end) = ends.find(|end| self.chain.term_at(*end, 0).is_some()) else { return };
+        self.acknowledged(server, end.term, end);
+        self.servers[server].commit_heard = commit_heard.max(end.index);
         let message = format!(
             "server {server} takes index {index} for committed before its leader says so, which is \
              safe only where two servers are a majority"
@@ -231,8 +233,8 @@ impl Checkers {
         self.departs(Violation::new(CommitRule, message).servers([server]));
     }
 
-    /// Everything up to `end` can be committed, since `holders` hold it.
-    fn can_commit(&mut self, end: Position, holders: Vec<Moment>) {
+    /// Everything up to `end` can be committed, since `holders` hold it in `term`.
+    fn can_commit(&mut self, term: Term, end: Position, holders: Vec<Moment>) {
         let mut entries = Vec::new();
         let mut place = end;
         while place.index > 0 && self.commits.at(place.index).map(|e| e.term) != Some(place.term) {
@@ -249,6 +251,7 @@ impl Checkers {
         // copy, which counts here, in a crash.
         if place.index >= self.commits.said_in.len() as LogIndex {
             self.commits.replace(place.index, entries, holders);
+            self.commits.acknowledged_in = term;
         }
     }
 

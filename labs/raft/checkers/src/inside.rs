@@ -134,7 +134,8 @@ impl Checkers {
             "server {server} has voted for server {known} in term {term}{since}; its internal \
              state says {inside}"
         );
-        let is_unsafe = self.may_count_both(server, term, known, inner.voted_for);
+        let is_unsafe =
+            vote.is_some_and(|it| self.may_count_both(server, term, *it, inner.voted_for));
         self.finds(Violation::new(OneVoteATerm, message).servers([server]).terms([term]), is_unsafe)
     }
 

@@ -102,14 +102,15 @@ impl Checkers {
     fn votes(&mut self, voter: Incarnation, term: Term, candidate: ServerId) -> SafetyResult {
         self.coverage.count(OneVoteATerm);
         let Incarnation { server, number } = voter;
-        let vote = Vote { candidate, life: number };
+        let has_won = self.leaders.get(&term).is_some_and(|leader| leader.server == candidate);
+        let vote = Vote { candidate, life: number, is_late: has_won && candidate != server };
         let Some(earlier) = self.servers[server].votes.get(&term).copied() else {
             self.servers[server].votes.insert(term, vote);
             self.history.add(server, EventKind::Votes { term, candidate });
             return Ok(());
         };
         if earlier.candidate == candidate {
-            self.servers[server].votes.insert(term, vote);
+            self.servers[server].votes.insert(term, Vote { life: number, ..earlier });
             return Ok(());
         }
         let since = self.since_vote(server, term, earlier);
@@ -122,8 +123,8 @@ impl Checkers {
             "server {server} votes for {now} in term {term}, but had voted for {then}{since}"
         );
         self.history.add(server, EventKind::Votes { term, candidate });
-        let is_unsafe = self.may_count_both(server, term, earlier.candidate, Some(candidate));
-        if earlier.candidate == server {
+        let is_unsafe = self.may_count_both(server, term, earlier, Some(candidate));
+        if earlier.candidate == server || earlier.is_late {
             self.servers[server].votes.insert(term, vote);
         }
         self.finds(Violation::new(OneVoteATerm, message).servers([server]).terms([term]), is_unsafe)
@@ -138,12 +139,14 @@ impl Checkers {
         &self,
         server: ServerId,
         term: Term,
-        then: ServerId,
+        then: Vote,
         now: Option<ServerId>,
     ) -> bool {
         let leader = self.leaders.get(&term).map(|leader| leader.server);
         let counts = |candidate| candidate != server || leader == Some(server);
-        counts(then) && now.is_none_or(|now| counts(now) && leader != Some(now))
+        counts(then.candidate)
+            && !then.is_late
+            && now.is_none_or(|now| counts(now) && leader != Some(now))
     }
 
     /// What `server` has done since its `vote` in `term` that may have made it forget the vote. A

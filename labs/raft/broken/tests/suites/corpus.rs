@@ -116,6 +116,16 @@ const PROPERTIES: &[(&str, &str, &[&str])] = &[
         &["log matching", "acknowledged entries stay", "state-machine safety"],
     ),
     ("truncates-what-matches", "raft-plus/lost-answers", &["acknowledged entries stay"]),
+    ("truncates-what-matches", "raft-plus/late-entries", &["acknowledged entries stay"]),
+    ("keeps-match-indices-of-earlier-terms", "raft-plus/returning-leader", &["commit rule"]),
+    (
+        "goes-on-applying-after-a-restart",
+        "part3/recovery-with-lagging-followers",
+        &["course rule: every index is applied"],
+    ),
+    ("sends-the-whole-log", "4b/rpc-bytes", &["course rule: few bytes"]),
+    ("sends-heartbeats-too-often", "part2/rpc-efficiency", &["course rule: few RPCs"]),
+    ("adds-a-blank-entry", "part2/consensus-no-failure", &["course rule: no blank entries"]),
     ("applies-newest-first", "part2/rpc-efficiency", &["no gaps"]),
     (
         "forgets-its-log",

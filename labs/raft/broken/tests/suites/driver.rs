@@ -154,11 +154,11 @@ const DEMANDS: &[(&str, &str, Demand, &str)] = &[
 #[test]
 fn a_server_that_refuses_its_leader_is_not_blamed_for_lost_entries() {
     for test in ["raft-plus/restarts-right-after", "raft-plus/second-candidate"] {
-        let Run { failed, property, .. } =
+        let Run { failed, warnings, .. } =
             run(closed("follows-only-whom-it-voted-for"), find(test), 1);
-        let (_, message) = failed.expect("it fails");
-        assert!(message.contains("refuses the leader of its own term"), "{message}");
-        assert_eq!(property.as_deref(), Some("leaders are followed"));
+        assert_eq!(failed, None);
+        let named = "(leaders are followed): server ";
+        assert!(matches!(&warnings[..], [one] if one.contains(named)), "{warnings:?}");
     }
 }
 

@@ -64,7 +64,7 @@ impl About {
         Self { tests: tests.map(find).collect(), warns }
     }
 
-    /// A run sees a bug when it fails, or when it warns and the bug is only a waste.
+    /// A run sees a bug when it fails, or when it warns and the bug does no harm.
     pub(crate) fn is_seen_in(&self, run: &Run) -> bool {
         run.failed.is_some() || self.warns && !run.warnings.is_empty()
     }

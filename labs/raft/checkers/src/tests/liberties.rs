@@ -120,6 +120,12 @@ fn a_second_vote_for_the_winner_changes_nothing() {
     cluster.elect(0, 1, 1, NOTHING).unwrap();
     cluster.votes(2, 0, 1, NOTHING).unwrap();
     cluster.warns("(one vote a term)");
+
+    // The two answers may be seen in the other order.
+    let mut cluster = replicated();
+    cluster.votes(2, 0, 1, NOTHING).unwrap();
+    cluster.votes(2, 1, 1, NOTHING).unwrap();
+    cluster.warns("(one vote a term)");
 }
 
 #[test]
@@ -133,6 +139,7 @@ fn an_old_entry_that_every_server_holds_may_be_committed() {
     violates(cluster.0.leader_sends(0, &claim), CommitRule, "an entry of an earlier term");
     cluster.answer(2, &append(2, 0, NOTHING, &[1], 0), true).unwrap();
     cluster.0.leader_sends(0, &claim).unwrap();
+    cluster.is_silent();
 }
 
 #[test]
