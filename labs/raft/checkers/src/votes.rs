@@ -123,7 +123,10 @@ impl Checkers {
             "server {server} votes for {now} in term {term}, but had voted for {then}{since}"
         );
         self.history.add(server, EventKind::Votes { term, candidate });
-        let is_unsafe = self.may_count_both(server, term, earlier, Some(candidate));
+        // Within a life, a request for votes may leave after the server has given up.
+        let has_forgotten = candidate == server && earlier.life < number && !earlier.is_late;
+        let is_unsafe =
+            has_forgotten || self.may_count_both(server, term, earlier, Some(candidate));
         if earlier.candidate == server || earlier.is_late {
             self.servers[server].votes.insert(term, vote);
         }

@@ -49,6 +49,7 @@ fn one_vote_a_term_also_over_a_restart() {
     cluster.votes(1, 0, 3, NOTHING).unwrap();
     cluster.restart(1);
     violates(cluster.votes(1, 2, 3, NOTHING), OneVoteATerm, "server 0, before its restart");
+    violates(cluster.asks(1, 3, NOTHING), OneVoteATerm, "votes for itself in term 3, but had");
 
     let mut cluster = Cluster::new();
     cluster.elect(1, 0, 3, NOTHING).unwrap();
