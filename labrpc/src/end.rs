@@ -68,7 +68,7 @@ pub(crate) struct NetworkEnd {
     pub(crate) id: EndId,
     pub(crate) name: Name,
     pub(crate) sender: Option<usize>,
-    /// The methods whose one-way messages are not reordered.
+    /// The methods whose one-way messages are never answers.
     pub(crate) requests: &'static [&'static str],
     pub(crate) tap: Option<Arc<dyn SendTap>>,
     pub(crate) interceptor: Option<Arc<dyn Interceptor>>,
@@ -152,6 +152,9 @@ impl ClientEnd {
     /// The message may be lost, late or overtaken, and the sender is not told. If the receiver has
     /// no such method, or takes another type, the run gets a warning.
     ///
+    /// It meets the faults of a request. But the first message back within 25 ms of its arrival
+    /// counts as its *answer*, and meets those of a reply.
+    ///
     /// # Panics
     /// When `args` cannot be encoded.
     ///
@@ -190,8 +193,8 @@ impl ClientEnd {
         }
     }
 
-    /// Says that messages of `methods` never answer another. A network that reorders replies then
-    /// does not delay them, also if they are [sent one way](Self::send).
+    /// Says that messages of `methods` never answer another. They then meet the faults of a
+    /// request, whenever they are [sent one way](Self::send).
     #[must_use]
     pub fn with_requests(mut self, methods: &'static [&'static str]) -> Self {
         if let Transport::Here(end) = &mut self.way {

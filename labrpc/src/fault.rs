@@ -52,10 +52,8 @@ impl Conditions {
 
 impl Fate {
     /// Delivered at once, answered at once.
-    pub(crate) const PROMPT: Self = Self::Delivered {
-        after: Duration::ZERO,
-        reply: ReplyFate::Delivered { after: Duration::ZERO },
-    };
+    pub(crate) const PROMPT: Self =
+        Self::Delivered { after: Duration::ZERO, reply: ReplyFate::PROMPT };
 
     /// Decides a call's fate. Nothing is drawn when the conditions are perfect.
     pub(crate) fn decide(knobs: &Knobs, conditions: Conditions, rng: &mut impl Rng) -> Self {
@@ -78,7 +76,10 @@ impl Fate {
 }
 
 impl ReplyFate {
-    fn decide(knobs: &Knobs, conditions: Conditions, rng: &mut impl Rng) -> Self {
+    /// Delivered at once.
+    pub(crate) const PROMPT: Self = Self::Delivered { after: Duration::ZERO };
+
+    pub(crate) fn decide(knobs: &Knobs, conditions: Conditions, rng: &mut impl Rng) -> Self {
         if !conditions.reliable && happens(knobs.reply_loss, rng) {
             return Self::Lost;
         }

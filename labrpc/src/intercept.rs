@@ -68,6 +68,18 @@ pub struct Request<'a> {
     pub(crate) call: u32,
     pub(crate) method: &'a str,
     pub(crate) message: &'a Arc<Vec<u8>>,
+    pub(crate) kind: Kind,
+}
+
+/// The part that a request plays.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Kind {
+    /// Its sender waits for the reply.
+    Call,
+    /// A one-way message that answers no other.
+    Question,
+    /// A one-way message in the place of a reply.
+    Answer,
 }
 
 impl Request<'_> {
@@ -79,6 +91,12 @@ impl Request<'_> {
     /// Its encoded arguments, as a [tap](crate::tap) sees them.
     pub fn message(&self) -> &[u8] {
         self.message
+    }
+
+    /// Whether it is a [one-way message](crate::ClientEnd::send) that answers another. If it is
+    /// delivered, the other's interceptor then decides about it as a [reply](Interceptor::reply).
+    pub fn is_answer(&self) -> bool {
+        self.kind == Kind::Answer
     }
 
     /// Keeps a request that is [withheld](Decision::Withhold), to deliver it later.
@@ -93,7 +111,14 @@ impl Request<'_> {
 
     fn packet(&self, arrival: TraceEvent) -> Packet {
         let (end, message) = (self.end.clone(), Arc::clone(self.message));
-        Packet { end, call: self.call, method: self.method.into(), message, arrival }
+        Packet {
+            end,
+            call: self.call,
+            method: self.method.into(),
+            message,
+            kind: self.kind,
+            arrival,
+        }
     }
 }
 
@@ -103,6 +128,7 @@ pub struct Packet {
     call: u32,
     method: Box<str>,
     message: Arc<Vec<u8>>,
+    kind: Kind,
     /// The event that records its arrival.
     arrival: TraceEvent,
 }
@@ -111,14 +137,20 @@ impl Packet {
     /// Starts its handler on the server that runs now under the receiver's name, even if the end is
     /// disabled. Without such a server it is lost. Nobody gets the reply.
     pub fn deliver(self) {
-        let Self { end, call: first, method, message, arrival } = self;
-        let Some(route) = end.network.board().destination(end.id) else { return };
+        let Some(route) = self.end.network.board().destination(self.end.id) else { return };
+        self.request().note_question(&route);
+        let Self { end, call: first, method, message, arrival, .. } = self;
         let call = end.network.counters.copied();
         record(arrival, call, first.into(), format_args!("{} to {method}", end.name));
         if let Some(tap) = &end.tap {
             tap.copied(call, &method, &message);
         }
         end.start_handler(call, &route, &method, message, Recipient::Gone);
+    }
+
+    pub(crate) fn request(&self) -> Request<'_> {
+        let Self { end, call, method, message, kind, .. } = self;
+        Request { end, call: *call, method, message, kind: *kind }
     }
 }
 

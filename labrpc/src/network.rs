@@ -18,7 +18,8 @@ use rand_xoshiro::Xoshiro256PlusPlus;
 use crate::counters::Counters;
 use crate::end::NetworkEnd;
 use crate::event::record;
-use crate::fault::{Conditions, Fate};
+use crate::fault::{Conditions, Fate, ReplyFate};
+use crate::questions::Questions;
 use crate::routing::{CutOff, EndId, Replaced, RoutingTable};
 use crate::server::Instance;
 use crate::{ClientEnd, Knobs, Name, Server};
@@ -55,6 +56,7 @@ pub(crate) struct Shared {
     long_reordering: AtomicBool,
     pub(crate) counters: Counters,
     board: Mutex<RoutingTable>,
+    questions: Mutex<Questions>,
     /// The network's own stream of draws; seeded from the world when the first fault is drawn.
     draws: Mutex<Option<Xoshiro256PlusPlus>>,
 }
@@ -74,6 +76,7 @@ impl Network {
             long_reordering: AtomicBool::new(false),
             counters: Counters::default(),
             board: Mutex::default(),
+            questions: Mutex::default(),
             draws: Mutex::default(),
         }))
     }
@@ -252,6 +255,17 @@ impl Network {
         switch(&self.0.long_delays, on, TraceEvent::LongDelays);
     }
 
+    /// Says that the server `owner` sends through `end`, which is connected, in place of its earlier
+    /// ends to that server. Only then can a [one-way message](ClientEnd::send) count as an answer.
+    ///
+    /// # Panics
+    ///
+    /// When there is no end of this name.
+    pub fn assign(&self, end: &str, owner: impl Into<Name>) {
+        let end = self.0.end(end);
+        self.0.board().assign(end, &owner.into());
+    }
+
     /// Makes most replies late, or none.
     ///
     /// ```
@@ -358,26 +372,39 @@ impl Shared {
         id.unwrap_or_else(|| panic!("the network has no end named {name:?}"))
     }
 
-    /// Whether long reordering is on.
-    pub(crate) fn reorders(&self) -> bool {
-        self.long_reordering.load(Ordering::Relaxed)
+    /// The one-way messages that may still get an answer.
+    pub(crate) fn questions(&self) -> MutexGuard<'_, Questions> {
+        self.questions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Decides what happens to a call that is sent now.
     pub(crate) fn decide(&self, reachable: bool) -> Fate {
+        self.draw(reachable, Fate::decide).unwrap_or(Fate::PROMPT)
+    }
+
+    /// Decides what happens to a one-way answer that is sent now.
+    pub(crate) fn decide_reply(&self) -> ReplyFate {
+        self.draw(true, ReplyFate::decide).unwrap_or(ReplyFate::PROMPT)
+    }
+
+    /// Draws a fate under the present conditions; none if they are perfect.
+    fn draw<T>(
+        &self,
+        reachable: bool,
+        decide: impl FnOnce(&Knobs, Conditions, &mut Xoshiro256PlusPlus) -> T,
+    ) -> Option<T> {
         let conditions = Conditions {
             reachable,
             reliable: self.reliable.load(Ordering::Relaxed),
             long_delays: self.long_delays.load(Ordering::Relaxed),
-            long_reordering: self.reorders(),
+            long_reordering: self.long_reordering.load(Ordering::Relaxed),
         };
         if conditions.are_perfect(&self.knobs) {
-            return Fate::PROMPT;
+            return None;
         }
         self.seed_draws();
         let mut draws = self.draws();
-        let draws = draws.as_mut().expect("seeded just now");
-        Fate::decide(&self.knobs, conditions, draws)
+        Some(decide(&self.knobs, conditions, draws.as_mut().expect("seeded just now")))
     }
 
     /// Seeds the draws from the world, unless that was done; the world is asked without the lock.

@@ -14,16 +14,18 @@ use crate::server::Instance;
 use crate::service::Answer;
 
 /// An end, by its place in the routing table's list.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct EndId(pub(crate) u32);
 
 /// A server's name, by its place in the routing table's list. Known from the first connect or add
 /// on, and kept when the server is removed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ServerId(pub(crate) u32);
 
 #[derive(Debug)]
 struct End {
+    /// The server that sends through it, if that is known.
+    owner: Option<ServerId>,
     leads_to: Option<ServerId>,
     enabled: bool,
 }
@@ -81,6 +83,8 @@ pub(crate) struct RoutingTable {
     end_ids: BTreeMap<Name, EndId>,
     hosts: Vec<Host>,
     server_ids: BTreeMap<Name, ServerId>,
+    /// The latest end of one server that leads to another.
+    owned: BTreeMap<(ServerId, ServerId), EndId>,
     in_flight: Slab<InFlight>,
 }
 
@@ -92,7 +96,7 @@ impl RoutingTable {
             return None;
         }
         self.end_ids.insert(name, id);
-        self.ends.push(End { leads_to: None, enabled: false });
+        self.ends.push(End { owner: None, leads_to: None, enabled: false });
         Some(id)
     }
 
@@ -125,6 +129,22 @@ impl RoutingTable {
         let server = self.server_or_new(server);
         self.end_mut(end).leads_to = Some(server);
         server
+    }
+
+    /// Notes that `owner` sends through an end that leads somewhere.
+    pub(crate) fn assign(&mut self, id: EndId, owner: &Name) {
+        let owner = self.server_or_new(owner);
+        let end = self.end_mut(id);
+        end.owner = Some(owner);
+        if let Some(server) = end.leads_to.filter(|server| *server != owner) {
+            self.owned.insert((owner, server), id);
+        }
+    }
+
+    /// The end that leads in the opposite direction.
+    pub(crate) fn way_back(&self, end: EndId) -> Option<EndId> {
+        let End { owner, leads_to, .. } = self.ends[end.0 as usize];
+        self.owned.get(&(leads_to?, owner?)).copied()
     }
 
     /// Enables an end.

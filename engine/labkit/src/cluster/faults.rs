@@ -142,7 +142,9 @@ impl Interceptor for Link {
     fn request(&self, request: &Request<'_>) -> Decision {
         let message = Message { from: self.caller, to: self.server, request, reply: None };
         self.held(&message).unwrap_or_else(|| {
-            self.maybe_duplicate(request);
+            if !request.is_answer() {
+                self.maybe_duplicate(request);
+            }
             Decision::Deliver
         })
     }

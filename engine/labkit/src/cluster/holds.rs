@@ -40,11 +40,14 @@ impl Messages {
     /// Chooses all requests and one-way messages. The call of a held request fails, as after a
     /// time-out. On release the request reaches the instance that then runs on its receiver, and
     /// nobody gets the reply.
+    ///
+    /// A one-way message that [answers](labrpc::ClientEnd::send) another is among the replies. Here
+    /// only [`method`](Self::method) or [`matching`](Self::matching) chooses it.
     pub fn requests() -> Self {
         Self::default()
     }
 
-    /// Chooses all replies. The caller of a held reply waits for it.
+    /// Chooses all replies and one-way answers. The caller of a held reply waits for it.
     pub fn replies() -> Self {
         Self { are_replies: true, ..Self::default() }
     }
@@ -101,7 +104,9 @@ impl Messages {
     fn has(&self, Message { from, to, request, reply }: &Message<'_>) -> bool {
         let method = request.method();
         let is_method = |name: &str| name == method || method.rsplit('.').next() == Some(name);
+        let is_named = self.method.is_some() || self.predicate.is_some();
         self.are_replies == reply.is_some()
+            && (is_named || !request.is_answer())
             && !self.excepted.iter().any(|name| is_method(name))
             && self.from.as_ref().is_none_or(|it| it.contains(from))
             && self.to.as_ref().is_none_or(|it| it.contains(to))

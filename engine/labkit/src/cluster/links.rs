@@ -86,7 +86,7 @@ impl<S: Servers> Cluster<S> {
     }
 
     /// Keeps calls of `from` from reaching `to`, now and after restarts. Calls of `to` still arrive
-    /// at `from` and are answered.
+    /// at `from` and are answered, and so are its one-way messages.
     pub fn cut(&self, from: ServerId, to: ServerId) {
         trace::emit(
             TraceEvent::Cut,
@@ -214,7 +214,7 @@ impl<S: Servers> Cluster<S> {
         }
     }
 
-    /// Delays about two thirds of the replies and one-way messages by 0.2 to 2.2 s while `on`.
+    /// Delays about two thirds of the replies and one-way answers by 0.2 to 2.2 s while `on`.
     pub fn long_reordering(&self, on: bool) {
         if on {
             self.lab().on_event(ClusterEvent::Reordering(true));
@@ -227,7 +227,12 @@ impl<S: Servers> Cluster<S> {
 
     /// Client ends of random names from one life to every server, not enabled yet.
     pub(super) fn fresh_ends(&self, from: Incarnation) -> (Vec<ClientEnd>, Vec<Arc<str>>) {
-        self.servers().map(|to| self.fresh_end(from, to)).unzip()
+        let (ends, names): (_, Vec<_>) = self.servers().map(|to| self.fresh_end(from, to)).unzip();
+        // Nothing is sent to a client, so it neither answers nor is answered one way.
+        for end in names.iter().filter(|_| from.server < self.size()) {
+            self.ctx().network().assign(end, self.name(from.server));
+        }
+        (ends, names)
     }
 
     fn fresh_end(&self, from: Incarnation, to: ServerId) -> (ClientEnd, Arc<str>) {

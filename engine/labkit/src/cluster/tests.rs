@@ -35,6 +35,8 @@ enum Call {
     Wait,
     /// Sends this server a number one way. Its handler adds 100 times the sender.
     Post(ServerId, u32),
+    /// Sends this server a number one way, which another thread there posts back.
+    Ask(ServerId, u32),
 }
 
 /// The number of ways of [`Call::Wait`].
@@ -44,9 +46,10 @@ struct Node(Env<u32>);
 
 impl Object<Echo> for Node {
     fn call(&self, call: Call) -> bool {
-        if let Call::Post(to, number) = call {
+        if let Call::Post(to, number) | Call::Ask(to, number) = call {
             let began = Instant::now();
-            self.0.peers[to].send("Echo.Post", &number);
+            let method = if matches!(call, Call::Ask(..)) { "Echo.Ask" } else { "Echo.Post" };
+            self.0.peers[to].send(method, &number);
             return began.elapsed() < SECOND / 10;
         }
         let Call::Send(to, number) = call else {
@@ -64,11 +67,18 @@ impl Object<Echo> for Node {
     fn services(self: Arc<Self>) -> Vec<Service> {
         let events = self.0.events.clone();
         let post = move |from: usize, number: u32| events.emit(100 * from as u32 + number);
+        let node = Arc::clone(&self);
+        let ask = move |from: usize, number: u32| {
+            node.0.events.emit(number);
+            let asker = node.0.peers[from].clone();
+            labrt::thread::spawn(move || asker.send("Echo.Post", &number));
+        };
         let say = move |number: u32| {
             self.0.events.emit(number);
             number
         };
-        vec![Service::new("Echo").method("Say", say).method_with_sender("Post", post)]
+        let service = Service::new("Echo").method("Say", say);
+        vec![service.method_with_sender("Post", post).method_with_sender("Ask", ask)]
     }
 }
 
@@ -81,6 +91,13 @@ struct Echoes {
 impl Echoes {
     fn send(&self, from: ServerId, to: ServerId, number: u32) -> bool {
         self.begin(from, Call::Send(to, number)).join().unwrap()
+    }
+
+    /// Lets server 0 ask server 1, and returns how many questions and answers then arrive.
+    fn ask(&self) -> [usize; 2] {
+        assert!(join(self.begin(0, Call::Ask(1, 7))));
+        let heard = self.heard();
+        [(1, 7), (0, 107)].map(|event| heard.iter().filter(|it| **it == event).count())
     }
 
     fn begin(&self, at: ServerId, call: Call) -> JoinHandle<bool> {
@@ -228,6 +245,59 @@ fn a_one_way_message_names_its_sender_and_meets_the_faults() {
         sleep(3 * SECOND);
         assert!(!it.heard.lock().is_sorted());
         assert!((60..90).contains(&it.heard().len()));
+    });
+}
+
+#[test]
+fn one_way_answers_are_late_and_their_questions_are_not() {
+    on_cluster(|it| {
+        it.cluster.long_reordering(true);
+        (0..90).for_each(|number| assert!(join(it.begin(0, Call::Ask(1, number)))));
+        sleep(SECOND / 10);
+        let heard_at = |server| it.heard.lock().iter().filter(|it| it.0 == server).count();
+        assert_eq!(heard_at(1), 90);
+        assert!((15..50).contains(&heard_at(0)), "{} answers", heard_at(0));
+        assert_eq!(it.heard().len(), 180);
+    });
+}
+
+#[test]
+fn a_one_way_answer_crosses_a_cut_as_a_reply_does() {
+    on_cluster(|it| {
+        it.cluster.cut(1, 0);
+        assert_eq!(it.ask(), [1, 1]);
+        // No answers: a second message back, and one that comes long after the question.
+        for (question, pause) in [(Call::Ask(1, 7), SECOND / 100), (Call::Post(1, 7), SECOND)] {
+            assert!(join(it.begin(0, question)));
+            sleep(pause);
+            assert!(join(it.begin(1, Call::Post(0, 8))));
+            assert!(!it.heard().contains(&(0, 108)));
+        }
+        it.cluster.cut_replies(1, 0);
+        assert_eq!(it.ask(), [1, 0]);
+    });
+}
+
+#[test]
+fn a_one_way_answer_is_duplicated_and_held_as_a_reply_is() {
+    on_cluster(|it| {
+        it.cluster.duplicate(100);
+        assert_eq!(it.ask(), [2, 2], "one answer to each copy");
+        it.cluster.duplicate(0);
+        it.cluster.hold(Messages::requests().from(1));
+        assert_eq!(it.ask(), [1, 1]);
+        for answers in [Messages::replies().method("Ask"), Messages::requests().method("Post")] {
+            let hold = it.cluster.hold(answers);
+            assert_eq!(it.ask(), [1, 0]);
+            hold.release();
+            assert_eq!(it.heard(), [(0, 107)]);
+        }
+
+        let hold = it.cluster.hold(Messages::replies());
+        assert_eq!(it.ask(), [1, 0]);
+        it.cluster.restart(0).unwrap();
+        hold.release();
+        assert_eq!(it.heard(), [], "the life that has asked is over");
     });
 }
 
