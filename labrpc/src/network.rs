@@ -255,7 +255,7 @@ impl Network {
         switch(&self.0.long_delays, on, TraceEvent::LongDelays);
     }
 
-    /// Says that the server `owner` sends through `end`, which is connected, in place of its earlier
+    /// Says that the server `owner` sends through the connected `end`, in place of its earlier
     /// ends to that server. Only then can a [one-way message](ClientEnd::send) count as an answer.
     ///
     /// # Panics
