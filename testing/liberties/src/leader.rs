@@ -119,8 +119,8 @@ impl State {
         self.outbox.push((peer, request));
     }
 
-    /// `peer` has answered an AppendEntries of `term`. A success says in its `next_index` alone what
-    /// the follower holds.
+    /// `peer` has answered an AppendEntries of `term`. A success says in its `next_index` alone
+    /// what the follower holds.
     pub(crate) fn answer_comes(&mut self, peer: ServerId, term: Term, reply: &AppendEntriesReply) {
         self.observe(reply.term);
         let last = self.saved.log.last_index();

@@ -2,8 +2,9 @@
 //!
 //! An entry *can be committed* once a majority has acknowledged, to the leader of a term, a log
 //! that goes through it up to an entry of that term. This is found from the acknowledgements alone;
-//! the leader itself counts with what it has sent. If all servers have, its term does not matter. An entry *is committed* once somebody says so,
-//! who must be able to: the leader by its commit index, or a server by applying.
+//! the leader itself counts with what it has sent. If all hold an entry, its term does not matter.
+//! An entry *is committed* once somebody says so, who must be able to: the leader by its commit
+//! index, or a server by applying.
 
 use crate::{Command, LogIndex, ServerId, Term};
 use raft_trace::Property::{CommitRule, NoGaps, StateMachineSafety};

@@ -141,8 +141,8 @@ impl Checkers {
         Ok(())
     }
 
-    /// The entry before a success's `next_index`, if that lies beyond `append` and `server` may hold
-    /// it. The request that brought it may not be answered yet.
+    /// The entry before a success's `next_index`, if that lies beyond `append` and `server` may
+    /// hold it. The request that brought it may not be answered yet.
     fn claimed_beyond(
         &self,
         server: ServerId,

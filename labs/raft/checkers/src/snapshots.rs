@@ -4,9 +4,9 @@
 //! an AppendEntries that brings this whole log and says that it is committed, and every other check
 //! stays as it is.
 //!
-//! Its receiver may hold that log from then on. But the reply does not prove that it does: Figure 13
-//! has no way to refuse, and some servers install a snapshot only after they have answered. No
-//! commit rests on that reply, since the snapshot's entries are committed already.
+//! Its receiver may hold that log from then on. But the reply does not prove that it does: the
+//! paper's reply cannot refuse, and some servers install a snapshot only after they have answered.
+//! No commit rests on that reply, since the snapshot's entries are committed already.
 
 use crate::{LogIndex, ServerId, range};
 use raft_trace::Property::{CommitRule, LogMatching};

@@ -186,7 +186,8 @@ impl Checkers {
         if let Some(cut) = seen.held.cut_before(held.index).filter(|_| is_explained) {
             let message = format!(
                 "server {voter} had acknowledged {held}, but votes in term {term} for server \
-                 {candidate}, whose log {}: it has lost that entry, or does not compare logs; {cut}",
+                 {candidate}, whose log {}: it has lost that entry, or does not compare logs; \
+                 {cut}",
                 last.as_end()
             );
             return Err(Violation::new(AcknowledgedEntriesStay, message)

@@ -22,7 +22,8 @@ pub(crate) fn was_added(mut failure: Failure, index: LogIndex, remedy: &str) -> 
 /// Names the entry at `index`, which may be blank and was not applied, as the cause of `gap`.
 pub(super) fn was_skipped(mut gap: Violation, index: LogIndex) -> Violation {
     gap.message = format!(
-        "{}; if index {index} holds a blank entry (§8), apply it like any other, or do not count it",
+        "{}; if index {index} holds a blank entry (§8), apply it like any other, or do not count \
+         it",
         gap.message
     );
     gap.of_rule(CourseRule::EveryIndexIsApplied)
