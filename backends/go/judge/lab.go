@@ -16,6 +16,12 @@ type lab struct {
 	// Folders are those of its packages by their import paths, seen from the lab's own; that of the
 	// tested package is empty.
 	Folders map[string]string `json:"folders"`
+	// OwnFiles and CourseFiles are the sources of the submission and of the course, as the compiler
+	// names them.
+	OwnFiles    []string `json:"own_files"`
+	CourseFiles []string `json:"course_files"`
+	// SparesCourse tells whether no goroutine is interrupted by chance in the course's sources.
+	SparesCourse bool `json:"spares_course"`
 	// Functions are the names of the tests' functions, by the tests' ids.
 	Functions map[string]string `json:"functions"`
 	// Seconds are how long a test may take, on the clock in use, where nobody sets a limit.

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"hash/fnv"
 	"io"
 	"os"
 	"os/exec"
@@ -26,6 +27,8 @@ type terms struct {
 	Paces uint64
 	// Programs are device and inode of the executables that have the runtime.
 	Programs [128][2]uint64
+	// Files are the marks of the lab's sources, plus 1 for the course's, in a run that spares those.
+	Files [256]uint64
 }
 
 // A trace is what the runtime notes of a run with a seed.
@@ -88,6 +91,9 @@ func (o order) prepare(command *exec.Cmd, at site) *os.File {
 	if !o.unpaced {
 		told.Paces = 1
 	}
+	if tested.SparesCourse {
+		copy(told.Files[:], append(marks(tested.OwnFiles, 0), marks(tested.CourseFiles, 1)...))
+	}
 	// A program beyond these sends its run to the real clock.
 	programs := append([]string{at.program}, at.programs...)
 	for i, program := range programs[:min(len(programs), len(told.Programs))] {
@@ -103,6 +109,16 @@ func (o order) prepare(command *exec.Cmd, at site) *os.File {
 	// The testing package takes this from the number of processors, which is 1 here.
 	command.Args = append(command.Args, "-test.parallel=8")
 	return notes
+}
+
+// marks returns the numbers by which the runtime's course.go knows files, each plus whose.
+func marks(files []string, whose uint64) (all []uint64) {
+	for _, file := range files {
+		hash := fnv.New64a()
+		hash.Write([]byte(file))
+		all = append(all, hash.Sum64()&^1|whose)
+	}
+	return all
 }
 
 // readTrace reads what the runtime has written, and closes the file.

@@ -23,6 +23,11 @@ const (
 	leadNS = 2e6
 	// A loop is hot after so many rounds that each waited for others while the run was never idle.
 	hotRounds = 30
+	// A tester's loop that counts does fixed work from so many quick rounds on, in each of which
+	// others ran. That is more than a loop over all servers has. Nobody pauses for fixedNS then.
+	fixedRounds  = 16
+	quickRoundNS = 5e6
+	fixedNS      = 20e6
 )
 
 var pace struct {
@@ -33,6 +38,39 @@ var pace struct {
 	work, due int64
 	// until is the end of the current pause, or else when a client last began a round.
 	until int64
+	// counted are the tester's loops that count, by their numbers. Goroutines share them.
+	counted [256]struct {
+		rounds, switches uint64
+		at               int64
+	}
+	// fixedUntil is how long fixed work is taken to go on.
+	fixedUntil int64
+}
+
+// GraderCountFrom stands before a tester's loop that counts its rounds.
+//
+//go:nosplit
+func GraderCountFrom(loop uint8) {
+	if faketime != 0 {
+		pace.counted[loop].rounds = 0
+	}
+}
+
+// GraderCount stands at the top of such a loop. Its work ends by itself, so a pause of whoever
+// serves it would save nothing, and could make it miss a deadline.
+//
+//go:nosplit
+func GraderCount(loop uint8) {
+	counted := &pace.counted[loop]
+	if faketime == 0 || counted.switches == sim.switches {
+		return
+	}
+	if faketime-counted.at < quickRoundNS && getg().stretch.waitedFor != waitReasonSleep {
+		if counted.rounds++; counted.rounds >= fixedRounds {
+			pace.fixedUntil = faketime + fixedNS
+		}
+	}
+	counted.switches, counted.at = sim.switches, faketime
 }
 
 // isInTester tells whether pc is in a file such as kv_test.go, test.go or kvtest.go.
@@ -123,6 +161,10 @@ func (r *GraderRounds) next(inTester bool) {
 func holdBack() {
 	// Pauses must not be why a test is late.
 	if sim.paces == 0 || faketime > (sim.start+sim.limit)/2 {
+		return
+	}
+	if faketime < pace.fixedUntil {
+		pace.work = sim.work
 		return
 	}
 	if faketime >= pace.until {

@@ -106,7 +106,7 @@ func noteWait(gp *g, reason waitReason) {
 // endsTurn draws whether gp's turn ends with this share of a first turn.
 func endsTurn(gp *g, share, of uint64) bool {
 	s := &gp.stretch
-	if seeded()%(of<<s.turns) >= share && faketime < turnEnd {
+	if isDrawn := seeded()%(of<<s.turns) < share; faketime < turnEnd && (!isDrawn || isSpared(gp)) {
 		return false
 	}
 	s.turns = min(s.turns+1, mostDoublings)

@@ -10,25 +10,54 @@ use runner::{Amendment, Ending, Observer, RunResult};
 use crate::settings::Violations;
 
 /// Reads the recordings of a lab's runs.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 pub(crate) struct Recorder {
-    /// Whether the lab has our runtime, which alone can record.
-    pub(crate) is_seeded: bool,
+    /// Why the lab lacks our runtime, which alone can record; none if it has it.
+    pub(crate) unseeded: Option<String>,
+    pub(crate) raft: RaftInLab,
     pub(crate) violations: Violations,
 }
+
+/// Whether the sources of a lab have a Raft, so that people expect its checkers to run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RaftInLab {
+    Absent,
+    /// No type has the shape of one.
+    Unhooked,
+    Hooked,
+}
+
+const REAL_CLOCK: &str = "runs on the real clock are not recorded";
+const NO_HANDLER: &str =
+    "grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none";
+const NO_PEERS: &str = "grader follows a Raft only if it is made with its number and a list of \
+                        ends, as in `Make(peers []*ClientEnd, me int, …)`, and not over `net/rpc`";
 
 impl Observer for Recorder {
     fn wants(&self, request: &Request) -> bool {
         let is_read = self.violations != Violations::Ignore || request.trace.is_some();
-        self.is_seeded && request.clock == Clock::Sim && is_read
+        self.unseeded.is_none() && request.clock == Clock::Sim && is_read
     }
 
     fn read(&self, request: &Request, recording: &mut dyn BufRead) -> io::Result<Amendment> {
         let mut trace = request.trace.as_ref().map(File::create).transpose()?.map(BufWriter::new);
-        let findings = recording::read(recording, trace.as_mut().map(|it| it as &mut dyn Write))?;
+        let review = recording::review(recording, trace.as_mut().map(|it| it as &mut dyn Write))?;
         trace.as_mut().map_or(Ok(()), Write::flush)?;
+        let findings = match self.raft {
+            RaftInLab::Unhooked => Findings::unobserved(NO_HANDLER),
+            RaftInLab::Hooked if review.has_only_strangers => Findings::unobserved(NO_PEERS),
+            _ => review.findings,
+        };
         let violations = self.violations;
         Ok(Box::new(move |result| violations.amend(result, findings)))
+    }
+
+    fn unrecorded(&self, request: &Request) -> Option<Amendment> {
+        let why = self.unseeded.as_deref().filter(|_| request.clock == Clock::Sim);
+        let (violations, findings) =
+            (self.violations, Findings::unobserved(why.unwrap_or(REAL_CLOCK)));
+        let amendment = Box::new(move |result: &mut RunResult| violations.amend(result, findings));
+        (self.raft != RaftInLab::Absent).then_some(amendment)
     }
 
     fn is_strict(&self) -> bool {

@@ -3,7 +3,7 @@
 //! A request passes through the course's network, so only its content shows that it is the same at
 //! both ends. Equal requests can be swapped without changing what anybody saw.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use crate::groups::Groups;
 use crate::lanes::Lanes;
@@ -15,6 +15,8 @@ pub(crate) struct Deliveries {
     pub(crate) receivers: Vec<Option<usize>>,
     /// The call of each handler, by the event at which that begins.
     pub(crate) calls: HashMap<usize, usize>,
+    /// The calls that had failed before their handlers began.
+    pub(crate) late: HashSet<usize>,
 }
 
 impl Deliveries {
@@ -28,21 +30,33 @@ impl Deliveries {
         // The lanes of the servers, by the network's names for them.
         let mut named = HashMap::new();
         let (mut calls, mut waiting) = (HashMap::new(), HashMap::<u64, Vec<usize>>::new());
+        // The last call of each request to an end that has failed without a handler.
+        let (mut failed, mut late) = (HashMap::<u64, Vec<usize>>::new(), HashSet::new());
         for (place, event) in story.events.iter().enumerate() {
             match event.what {
                 What::Sends(call) => waiting.entry(story.calls[call].hash).or_default().push(call),
                 What::Returns(call) => {
-                    waiting.entry(story.calls[call].hash).or_default().retain(|it| *it != call);
+                    let Call { hash, end, ref returned, .. } = story.calls[call];
+                    let equal = waiting.entry(hash).or_default();
+                    let is_unhandled = equal.contains(&call);
+                    equal.retain(|it| *it != call);
+                    if is_unhandled && matches!(returned, Some((_, None))) {
+                        let equal = failed.entry(hash).or_default();
+                        equal.retain(|it| story.calls[*it].end != end);
+                        equal.push(call);
+                    }
                 }
                 What::Handles(hash) => {
                     let Some(lane) = lanes.of(event.node).filter(|it| *it < lanes.servers) else {
                         continue;
                     };
-                    let equal = waiting.entry(hash).or_default();
                     let may_lead_here = |call: &usize| {
                         let known = receivers[*call].or_else(|| named.get(target(*call)?).copied());
                         known.is_none_or(|known| known == lane)
                     };
+                    let is_late = !waiting.entry(hash).or_default().iter().any(may_lead_here);
+                    let equal =
+                        if is_late { &mut failed } else { &mut waiting }.entry(hash).or_default();
                     // The first to get a reply, or else the latest.
                     let rank = |call: &usize| match story.calls[*call].returned {
                         Some((at, Some(_))) => at,
@@ -56,6 +70,7 @@ impl Deliveries {
                     equal.retain(|it| *it != call);
                     receivers[call] = Some(lane);
                     calls.insert(place, call);
+                    late.extend(is_late.then_some(call));
                 }
                 _ => {}
             }
@@ -63,6 +78,6 @@ impl Deliveries {
         for (call, receiver) in receivers.iter_mut().enumerate() {
             *receiver = receiver.or_else(|| named.get(target(call)?).copied());
         }
-        Self { receivers, calls }
+        Self { receivers, calls, late }
     }
 }

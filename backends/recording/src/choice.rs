@@ -82,6 +82,8 @@ pub(crate) struct Candidate<'a> {
     pub(crate) path: &'a str,
     /// Whether its name proposes it.
     pub(crate) is_proposed: bool,
+    /// Whether that name is Figure 2's. A wrong value of the right sort is then a bug.
+    pub(crate) is_of_paper: bool,
 }
 
 /// Gives parts to the fields of equal messages, one part after the other.
@@ -113,7 +115,11 @@ impl<'a> Choice<'a> {
         self.open.retain(|open| *open != part);
         let evidence = |path: &str, is_proposed| -> Evidence {
             let values = self.messages.iter().map(|message| message.get(path)).enumerate();
-            let candidate = Candidate { path, is_proposed };
+            let candidate = Candidate {
+                path,
+                is_proposed,
+                is_of_paper: is_proposed && part.rank(path).is_some(),
+            };
             values.filter_map(|(place, value)| agrees(candidate, place, value?)).collect()
         };
         let typed = || self.free.iter().copied().filter(|path| self.has_type(part, path));
@@ -122,8 +128,12 @@ impl<'a> Choice<'a> {
             (!evidence.contradicts()).then_some(((rank, evidence.disagree), path))
         });
         let chosen = self.only_best(proposed).or_else(|| {
+            let is_best_for = |other: Part, path: &str| {
+                let best = self.free.iter().filter_map(|free| proposal(other, free)).min();
+                best.is_some() && proposal(other, path) == best
+            };
             let is_spoken_for =
-                |path: &&str| self.open.iter().any(|other| proposal(*other, path).is_some());
+                |path: &&str| self.open.iter().any(|other| is_best_for(*other, path));
             let fitting = typed().filter(|path| !is_spoken_for(path)).filter_map(|path| {
                 let evidence = evidence(path, false);
                 evidence.bears_out().then_some(((evidence.disagree, Reverse(evidence.agree)), path))

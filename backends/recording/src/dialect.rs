@@ -12,6 +12,7 @@ use raft_checkers::{
 
 use crate::inference::by_names;
 use crate::methods::proposed_kind;
+use crate::nesting::flat;
 use crate::record::Record;
 use crate::values::{bare, read};
 
@@ -40,6 +41,8 @@ pub(crate) struct Method {
     pub(crate) reply: Reading,
     /// How the requests of an AppendEntries are read that carry a snapshot in place of entries.
     pub(crate) snapshot: Option<Reading>,
+    /// Whether its requests give a term even to an empty log. That says nothing of any entry.
+    pub(crate) has_term_of_nothing: bool,
 }
 
 /// The method that gives a Raft a command, and returns an index, a term and whether it leads.
@@ -78,11 +81,17 @@ impl Dialect {
         let Some(known) = self.method(method, json) else {
             return (Request::Other(method), opaque(Encoded { bytes: json, json: None }));
         };
-        let read = |kind, reading| Request::read_as(kind, json, reading, sender);
-        let (request, unread) = match (read(known.kind, &known.request), &known.snapshot) {
+        let read = |kind, reading| Request::read_as(kind, &flat(json, reading), reading, sender);
+        let (mut request, unread) = match (read(known.kind, &known.request), &known.snapshot) {
             ((_, Unread::Unreadable(_)), Some(snapshot)) => read(INSTALL_SNAPSHOT, snapshot),
             (read, _) => read,
         };
+        match &mut request {
+            _ if !known.has_term_of_nothing => {}
+            Request::Vote(vote) if vote.last_log_index == 0 => vote.last_log_term = 0,
+            Request::Append(append) if append.prev.index == 0 => append.prev.term = 0,
+            _ => {}
+        }
         let fits =
             |place: Position| (place.index == 0) == (place.term == 0) && place.index < MOST_NUMBER;
         let (term, fit) = match &request {
@@ -107,7 +116,8 @@ impl Dialect {
         if fit && ((1..MOST_NUMBER).contains(&term) || term.cast_signed() < 0) {
             return (request, unread);
         }
-        let why = "numbers its terms or entries in a way of its own";
+        let why = "names a term or an entry that no log can have, such as an entry of term 0: a \
+                   mistake, or a numbering of its own";
         (Request::Other(known.kind), Unread::Unreadable(why.to_owned()))
     }
 
@@ -119,7 +129,7 @@ impl Dialect {
         json: &[u8],
     ) -> (Reply, Unread) {
         match self.methods.get(bare(method)) {
-            Some(Some(known)) => Reply::read_as(asked, json, &known.reply),
+            Some(Some(known)) => Reply::read_as(asked, &flat(json, &known.reply), &known.reply),
             _ => Reply::read_as(asked, json, &Reading::default()),
         }
     }

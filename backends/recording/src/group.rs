@@ -20,6 +20,7 @@ use crate::budget::{Budget, Charge, SPENT};
 use crate::dialect::Dialect;
 use crate::groups::Raft;
 use crate::record::{Hook, Kind, Record};
+use crate::senders::Senders;
 use crate::values::{Applied, Command, request_hash};
 
 /// The longest log that is checked, which bounds the checkers' memory.
@@ -53,6 +54,7 @@ const DEPARTS: &str = "followers accept heartbeats that do not fit their logs: a
                        Figure 2, from which no harm was seen";
 const VOTES_AGAIN: &str = "a server gives a second vote to a leader that has won already: a \
                            departure from Figure 2, from which no harm was seen";
+const UNREAD_APPLIES: &str = "what the Rafts apply has no fields like `Command` and `CommandIndex`";
 const TOO_LONG: &str = "the log has more than 500 000 entries";
 
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
@@ -65,12 +67,15 @@ pub(crate) struct Group {
     servers: Vec<Server>,
     /// The requests under way, by their receivers and hashes.
     sent: HashMap<(ServerId, u64), Sent>,
+    /// The same for calls that are over. A network may deliver their requests late, or again.
+    past: Senders,
     /// The calls and handlers under way, by their numbers.
     pending: HashMap<u64, Pending>,
     /// Why and when the checkers lost sight of it, and when a server was last seen alive.
     lost: Option<(&'static str, u64)>,
     alive_ns: u64,
     hides_applies: bool,
+    has_unread_applies: bool,
     /// The applies that were compared only with each other, since their indices are not the log's.
     renumbered_applies: u64,
     /// Whether the log has entries that no client has started.
@@ -159,10 +164,12 @@ impl Group {
             applied: AppliedLog::new(servers),
             servers: vec![Server::default(); servers],
             sent: HashMap::new(),
+            past: Senders::default(),
             pending: HashMap::new(),
             lost: None,
             alive_ns: 0,
             hides_applies: false,
+            has_unread_applies: false,
             renumbered_applies: 0,
             has_blanks: false,
             searched: (0, 0..0),
@@ -253,7 +260,7 @@ impl Group {
             },
             End::Lost(why) => self.lost = Some((why, record.ns)),
         }
-        (self.sent, self.pending) = Default::default();
+        (self.sent, self.past, self.pending) = Default::default();
         self.charge = self.budget.charge(self.bytes());
         None
     }
@@ -262,7 +269,11 @@ impl Group {
     fn bytes(&self) -> usize {
         let applied = self.applied.progress().iter().max().map_or(0, |last| *last as usize);
         let calls = self.pending.len().max(self.sent.len());
-        size_of::<Self>() + self.checkers.bytes() + APPLIED_BYTES * applied + CALL_BYTES * calls
+        size_of::<Self>()
+            + self.checkers.bytes()
+            + self.past.bytes()
+            + APPLIED_BYTES * applied
+            + CALL_BYTES * calls
     }
 
     pub(crate) fn watched(&self) -> Vec<Watched> {
@@ -275,12 +286,16 @@ impl Group {
                 matches!(watched.property, Property::NoGaps | Property::StateMachineSafety);
             watched.checks += if of_applies { self.renumbered_applies } else { 0 };
             let shared = (self.hides_applies && of_applies).then(|| "Rafts share a channel".into());
+            // A Raft may have further channels, for other things.
+            let unread = (self.has_unread_applies && of_applies && watched.checks == 0)
+                .then(|| UNREAD_APPLIES.to_owned());
             let departs = match watched.property {
                 Property::LogMatching if self.departure.is_some() => Some(DEPARTS.to_owned()),
                 Property::OneVoteATerm if self.votes_for_leaders => Some(VOTES_AGAIN.to_owned()),
                 _ => None,
             };
-            watched.hidden = watched.hidden.take().or(lost.clone()).or(shared).or(departs);
+            watched.hidden =
+                watched.hidden.take().or(lost.clone()).or(shared).or(unread).or(departs);
         }
         all
     }
@@ -358,12 +373,17 @@ impl Group {
     fn handles(&mut self, record: &Record<'_>, at: Incarnation) -> Checked {
         let (method, json) = record.request();
         let hash = request_hash(method, json);
-        let Some(sent) = self.sent.get(&(at.server, hash)) else {
-            return if self.checkers.lives(at) { Err(End::Lost(UNSEEN)) } else { Ok(()) };
+        let sent = self.sent.get(&(at.server, hash));
+        let mut senders = sent.map(|sent| sent.senders.clone()).unwrap_or_default();
+        senders.extend(self.past.of((at.server, hash)));
+        let message = match (sent, senders.first()) {
+            (Some(sent), _) => Rc::clone(&sent.message),
+            (None, Some(from)) => Rc::new(self.read(method, json, *from)),
+            (None, None) if self.checkers.lives(at) => return Err(End::Lost(UNSEEN)),
+            (None, None) => return Ok(()),
         };
-        let message = Rc::clone(&sent.message);
-        for from in &sent.senders {
-            self.checkers.unread_comes(*from, at.server, &message.method, &message.unread);
+        for from in senders {
+            self.checkers.unread_comes(from, at.server, &message.method, &message.unread);
         }
         if message.method.as_ref() == INSTALL_SNAPSHOT {
             self.servers[at.server].may_skip = true;
@@ -482,6 +502,7 @@ impl Group {
         if sent.senders.is_empty() {
             self.sent.remove(&key);
         }
+        self.past.add(key, to.server);
         if record.reply().is_none() || from == to.server {
             return Ok(());
         }
@@ -500,7 +521,9 @@ impl Group {
             return Ok(());
         }
         let server = &mut self.servers[life.server];
-        let Applied::Command(index, command) = Applied::read(record.field(0)) else {
+        let applied = Applied::read(record.field(0));
+        self.has_unread_applies |= applied == Applied::Unreadable;
+        let Applied::Command(index, command) = applied else {
             server.may_skip = true;
             return Ok(());
         };

@@ -10,13 +10,13 @@ use protocol::cluster::Incarnation;
 use protocol::{Failure, Watched};
 use raft_checkers::Property;
 
-use crate::Findings;
 use crate::budget::{Budget, Charge, SPENT};
 use crate::dialect::Dialect;
 use crate::group::Group;
 use crate::participants::{NodeId, Participants, parameters};
 use crate::record::{Class, Hook, Kind, MANY, Object, Record};
 use crate::values::{Pointer, read, stops};
+use crate::{Findings, Review};
 
 /// More peers are no lab's.
 const MOST_PEERS: usize = 64;
@@ -48,11 +48,14 @@ pub(crate) struct Groups {
     budget: Budget,
     /// Whether a Raft was left out, since the budget was spent.
     is_cut: bool,
+    /// Whether any object has the handlers of a Raft.
+    has_voters: bool,
 }
 
 impl Groups {
     /// Takes in a record, and returns the run's first violation if this is it.
     pub(crate) fn take(&mut self, record: &Record<'_>, who: &Participants) -> Option<&Failure> {
+        self.has_voters |= record.class == Class::Raft;
         let of_node = |node: Option<NodeId>| self.of_nodes.get(&node?).copied();
         let number = match record.kind {
             Kind::Begin(Hook::Constructor) if record.class == Class::Raft => {
@@ -124,7 +127,7 @@ impl Groups {
     }
 
     /// What all groups say together, of a recording that `is_whole` or not.
-    pub(crate) fn findings(self, is_whole: bool) -> Findings {
+    pub(crate) fn review(self, is_whole: bool) -> Review {
         let mut watched = Vec::<Watched>::new();
         for (place, seen) in self.all.iter().flat_map(|it| it.watched().into_iter().enumerate()) {
             if place == watched.len() {
@@ -154,6 +157,7 @@ impl Groups {
                 }),
             }
         }
-        Findings { violation: self.violation, watched }
+        let has_only_strangers = self.has_voters && self.all.is_empty();
+        Review { findings: Findings { violation: self.violation, watched }, has_only_strangers }
     }
 }

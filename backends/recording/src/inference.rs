@@ -11,9 +11,13 @@ use raft_checkers::{
 use crate::choice::Choice;
 use crate::dialect::{Dialect, Method, Start};
 use crate::methods::{self, Methods};
+use crate::pre_votes::real_vote;
 use crate::results;
 use crate::sample::{Answer, Call, Facts};
 use crate::verdicts::{self, Requests};
+
+/// One of a method's first so many requests names no entry.
+const FIRST_CALLS: usize = 32;
 
 pub(crate) fn infer(facts: &Facts<'_>) -> Dialect {
     let methods = methods::of(facts);
@@ -40,7 +44,8 @@ pub(crate) fn by_names(kind: &'static str, request: &Fields<'_>, offset: i128) -
     }
     choice.reading.offset = offset;
     choice.reading.commit_offset = offset;
-    Method { kind, request: choice.reading, reply: Reading::default(), snapshot: None }
+    let (request, reply) = (choice.reading, Reading::default());
+    Method { kind, request, reply, snapshot: None, has_term_of_nothing: false }
 }
 
 /// The parts of a request of this kind: its sender and term, the term and the index of the entry
@@ -79,7 +84,7 @@ struct Known<'a> {
     places: HashSet<(i128, i128)>,
     /// Each has its index, unless it got several.
     commands: HashMap<u64, Option<i128>>,
-    /// The terms in which each Raft has asked for votes, and those in which anybody has.
+    /// The terms in which each Raft has asked for votes or led, and those of all requests.
     stood: HashSet<(u64, i128)>,
     terms: HashSet<i128>,
     /// The offset of indices, as the last method showed it.
@@ -126,7 +131,8 @@ impl<'a> Known<'a> {
         choice.choose(first[0], |_, _, _| None);
         let term = self.term(&mut choice, kind, calls);
         let terms: Vec<_> = calls.iter().map(|call| number(&call.request, term)).collect();
-        if kind == REQUEST_VOTE {
+        // A leader may be wrong about its term, and is then wrong in `GetState`, too.
+        if matches!(kind, REQUEST_VOTE | APPEND_ENTRIES) {
             let stood = calls.iter().zip(&terms);
             self.stood.extend(stood.filter_map(|(call, term)| Some((call.raft, (*term)?))));
         }
@@ -156,7 +162,7 @@ impl<'a> Known<'a> {
             started_after,
             lengths: lengths.collect(),
         };
-        self.place(&mut choice, kind, &mut requests);
+        let has_term_of_nothing = self.place(&mut choice, kind, &mut requests);
         match kind {
             APPEND_ENTRIES => {
                 self.commit(&mut choice, calls);
@@ -168,7 +174,7 @@ impl<'a> Known<'a> {
                 );
                 self.renumbers |= self.renumbers(&requests, entries, command);
             }
-            REQUEST_VOTE => choice.reading.real_vote = self.real_vote(&choice, &requests),
+            REQUEST_VOTE => choice.reading.real_vote = real_vote(self.facts, calls, &choice.free),
             _ => {}
         }
         let unplaced = calls.iter().zip(&requests.indices).filter(|(_, index)| index.is_none());
@@ -181,7 +187,8 @@ impl<'a> Known<'a> {
         let snapshots: Vec<_> = unplaced.map(|(call, _)| *call).filter(has_snapshot).collect();
         let snapshot = (kind == APPEND_ENTRIES && (1..calls.len()).contains(&snapshots.len()))
             .then(|| self.method(INSTALL_SNAPSHOT, &snapshots).request);
-        Method { kind, reply: self.reply(kind, &requests), request: choice.reading, snapshot }
+        let reply = self.reply(kind, &requests);
+        Method { kind, reply, request: choice.reading, snapshot, has_term_of_nothing }
     }
 
     /// A leader has asked for votes in its term, and sends everything else in such a term.
@@ -206,6 +213,10 @@ impl<'a> Known<'a> {
             match () {
                 // The first snapshot comes late, when bugs may show already.
                 () if kind == INSTALL_SNAPSHOT && field.is_proposed => None,
+                () if leads && field.is_of_paper => {
+                    let has_stood = |term| self.stood.contains(&(call.raft, term));
+                    Some((term - 1..=term + 1).any(has_stood) || led.contains(&(call.raft, term)))
+                }
                 () if leads => Some(self.stood.contains(&(call.raft, term))),
                 () if term < 1 || counts && !field.is_proposed => Some(false),
                 () => (at == 0 || led.contains(&(call.raft, term))).then_some(true),
@@ -214,8 +225,8 @@ impl<'a> Known<'a> {
     }
 
     /// The first requests name no entry, and so show the index of nothing. Later ones name entries
-    /// that `Start` has made.
-    fn place(&mut self, choice: &mut Choice<'_>, kind: &str, requests: &mut Requests<'_>) {
+    /// that `Start` has made. Returns whether even the first ones name a term.
+    fn place(&mut self, choice: &mut Choice<'_>, kind: &str, requests: &mut Requests<'_>) -> bool {
         let (calls, (parts, _)) = (requests.calls, parts(kind));
         let term = choice.choose(parts[2], |field, at, value| {
             let term = value.number()?;
@@ -230,6 +241,7 @@ impl<'a> Known<'a> {
                 // A snapshot with a wrong term is a common bug, also from the first one on.
                 INSTALL_SNAPSHOT => field.is_proposed || self.terms.contains(&term),
                 _ if term <= 0 => kind == APPEND_ENTRIES || calls[at].applied == 0,
+                _ if field.is_of_paper => self.is_about_a_term(term),
                 APPEND_ENTRIES => term <= requests.terms[at]? && self.terms.contains(&term),
                 _ => term < requests.terms[at]? && self.terms.contains(&term),
             })
@@ -238,6 +250,7 @@ impl<'a> Known<'a> {
         // A heartbeat may not be filled in.
         let empty = (0..calls.len()).filter(|at| term_at(*at).is_some_and(|term| term <= 0));
         let empty = empty.min_by_key(|at| requests.lengths[*at] == 0);
+        let has_term_of_nothing = kind != INSTALL_SNAPSHOT && term.is_some() && empty.is_none();
         let offset = |path: &str| {
             let index = |at: usize| number(&calls[at].request, Some(path));
             if kind == INSTALL_SNAPSHOT {
@@ -247,7 +260,16 @@ impl<'a> Known<'a> {
                 let taken = [self.offset, 0].into_iter().find(is_taken);
                 return taken.filter(|_| !self.renumbers).unwrap_or(self.offset);
             }
-            empty.and_then(index).map_or(self.offset, |nothing| (-nothing).clamp(-1, 1))
+            let least = || {
+                (0..calls.len().min(FIRST_CALLS))
+                    .filter_map(index)
+                    .min()
+                    .filter(|_| has_term_of_nothing)
+            };
+            empty
+                .and_then(index)
+                .or_else(least)
+                .map_or(self.offset, |nothing| (-nothing).clamp(-1, 1))
         };
         let index = choice.choose(parts[3], |field, at, value| {
             let (index, term) = (value.number()? + offset(field.path), term_at(at)?);
@@ -279,6 +301,12 @@ impl<'a> Known<'a> {
         if matches!(kind, REQUEST_VOTE | APPEND_ENTRIES) {
             self.offset = offset;
         }
+        has_term_of_nothing
+    }
+
+    /// Whether `number` is a term of the run, or off by one.
+    fn is_about_a_term(&self, number: i128) -> bool {
+        (number - 1..=number + 1).any(|term| self.terms.contains(&term))
     }
 
     /// The first heartbeat commits nothing, and later ones mostly what their leader has applied.
@@ -293,7 +321,10 @@ impl<'a> Known<'a> {
             };
             let offsets = [self.offset, (-first).clamp(-1, 1)];
             let offset = offsets.into_iter().max_by_key(agreeing).unwrap_or(0);
-            (offset, first + offset <= 0)
+            // A leader that calls its whole log committed has a bug, and no dialect.
+            let is_hasty = Part::Commit.rank(path).is_some()
+                && self.places.iter().any(|(index, _)| *index == first);
+            (offset, first + offset <= 0 || is_hasty)
         };
         let countings: HashMap<_, _> =
             choice.free.iter().map(|path| (*path, counting(path))).collect();
@@ -319,11 +350,17 @@ impl<'a> Known<'a> {
         let parts = [Part::Command, Part::EntryTerm];
         let mut choice =
             Choice::new(rows.iter().map(|(row, _)| row).collect(), &parts, self.facts.is_whole);
-        choice.choose(Part::Command, |_, _, value| {
-            self.commands.contains_key(&value.hash()?).then_some(true)
+        choice.choose(Part::Command, |field, _, value| {
+            // An entry may be blank. But an inner field may be a mere piece of the command.
+            let is_started = self.commands.contains_key(&value.hash()?);
+            let is_piece = field.path.contains('.') && *value != Value::Nothing;
+            (is_started || is_piece).then_some(is_started)
         });
-        choice.choose(Part::EntryTerm, |_, at, value| {
+        choice.choose(Part::EntryTerm, |field, at, value| {
             let term = value.number()?;
+            if field.is_of_paper && !field.path.contains('.') {
+                return Some(self.is_about_a_term(term));
+            }
             Some(term <= rows[at].1? && self.terms.contains(&term))
         });
         choice.reading
@@ -346,28 +383,6 @@ impl<'a> Known<'a> {
         }
         sent.iter().any(|(_, hash)| !self.commands.contains_key(hash))
             && !self.facts.applied.is_subset(&sent)
-    }
-
-    /// One method may serve for both rounds. A field with two values then has one in each request
-    /// that has made a leader, and the other in an earlier request of the first leader.
-    fn real_vote(
-        &self,
-        choice: &Choice<'_>,
-        requests: &Requests<'_>,
-    ) -> Option<(String, Value<'static>)> {
-        let granted = requests.calls.iter().zip(requests.granted(self.facts, &self.asking));
-        let winning: Vec<_> =
-            granted.filter(|(_, shown)| *shown == Some(true)).map(|(call, _)| call).collect();
-        let last = winning.first()?;
-        let first =
-            requests.calls.iter().find(|call| (call.raft, call.to) == (last.raft, last.to))?;
-        choice.free.iter().find_map(|path| {
-            let (pre, real) = (first.request.get(path)?, last.request.get(path)?);
-            let mut values = requests.calls.iter().filter_map(|call| call.request.get(path));
-            let decides = winning.iter().all(|call| call.request.get(path) == Some(real));
-            (pre != real && decides && values.all(|value| value == pre || value == real))
-                .then(|| ((*path).to_owned(), real.kept()))
-        })
     }
 
     fn reply(&self, kind: &str, requests: &Requests<'_>) -> Reading {

@@ -144,6 +144,14 @@ impl Participants {
             })
         };
         let (group, me) = (told(&["gid", "grp", "group"]), told(&["me", "srv", "id"]));
+        // A proxy in front of a Raft is no further server.
+        let mut given = parameters(record).filter_map(|(_, value)| read::<Pointer>(value));
+        let wrapped = given.find_map(|it| self.of(record.at(it.at)).filter(|it| it.raft.is_some()));
+        if let Some(Participant { node, .. }) = wrapped.filter(|_| me.is_none()) {
+            let raft = (record.class == Class::Raft).then_some(record.number);
+            self.objects.insert(record.object, Participant { node, raft });
+            return;
+        }
         let mut id = self.node_for(record);
         let outer = &self.nodes[id];
         let is_server = record.class != Class::Client;

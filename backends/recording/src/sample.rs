@@ -1,10 +1,12 @@
 //! The beginning of a run, from which its dialect is inferred before anything is checked.
 
+use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
 
-use raft_checkers::{Fields, ServerId};
+use raft_checkers::{Fields, Reading, ServerId};
 
 use crate::groups::Groups;
+use crate::nesting::flat;
 use crate::participants::Participants;
 use crate::record::{Hook, Kind, OwnedRecord, Record};
 use crate::values::{Applied, Command, bare, read};
@@ -21,6 +23,8 @@ const RECORD_BYTES: usize = 200;
 pub(crate) struct Sample {
     /// All records so far, each with the Raft that it is about.
     records: Vec<(OwnedRecord, Option<u64>)>,
+    /// The requests among them that have structs inside, laid flat, by their places.
+    flat: HashMap<usize, Vec<u8>>,
     participants: Participants,
     /// They are told only of constructors.
     groups: Groups,
@@ -80,6 +84,12 @@ impl Sample {
         let bytes = RECORD_BYTES + record.fields().map(|field| field.len() + 4).sum::<usize>();
         self.all_bytes += bytes;
         self.raft_bytes += raft.map_or(0, |_| bytes);
+        if raft.is_some()
+            && record.kind == Kind::Begin(Hook::Call)
+            && let Cow::Owned(json) = flat(record.request().1, &Reading::default())
+        {
+            self.flat.insert(self.records.len(), json);
+        }
         self.records.push((record.into(), raft));
     }
 
@@ -104,6 +114,7 @@ impl Sample {
             match record.kind {
                 Kind::Begin(Hook::Call) => {
                     let (method, json) = record.request();
+                    let json = self.flat.get(&at).map_or(json, Vec::as_slice);
                     let to = known.peers.iter().position(|end| *end == record.object);
                     let Some((to, request)) = to.zip(Fields::parse(json)) else { continue };
                     calls.insert(record.number, facts.calls.len());

@@ -75,6 +75,7 @@ impl Tape {
 }
 
 mod dialects;
+mod sight;
 
 #[test]
 fn groups_have_checkers_and_lanes_of_their_own() {

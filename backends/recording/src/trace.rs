@@ -145,6 +145,8 @@ impl<'a> Writer<'a> {
                     format_args!("{} {text}", Target("print")),
                 );
             }
+            // The request is still on its way.
+            What::Returns(call) if self.deliveries.late.contains(call) => {}
             What::Returns(call) => self.returns(*call)?,
             what => {
                 let lane = self.lane(event.node)?;
@@ -176,7 +178,11 @@ impl<'a> Writer<'a> {
                 *self.fates.get_mut(self.deliveries.calls.get(&place)?)? = TraceEvent::CutOff;
             }
             What::Answers(begun, reply) => {
-                self.answers(lane, *self.deliveries.calls.get(begun)?, reply);
+                let call = *self.deliveries.calls.get(begun)?;
+                self.answers(lane, call, reply);
+                if self.deliveries.late.contains(&call) {
+                    self.returns(call);
+                }
             }
             What::Leads(term) => self.leads(lane, *term),
             &What::Accepts { index, term, ref command } => {

@@ -86,14 +86,18 @@ pub(crate) enum Applied {
     Command(u64, Command),
     /// A snapshot, with its index where it names one.
     Snapshot(Option<u64>),
-    /// Any other message, or one that cannot be read.
+    /// A message that says that it has no command.
     Other,
+    /// One without the fields of a command.
+    Unreadable,
 }
 
 impl Applied {
     pub(crate) fn read(json: &[u8]) -> Self {
-        let Some(Value::Object(fields)) = read(json) else { return Self::Other };
-        let fields: Vec<_> = fields.iter().map(|(name, it)| (normal(name), it)).collect();
+        let Some(Value::Object(outer)) = read(json) else { return Self::Unreadable };
+        let inner = outer.values().filter_map(Value::as_object).flatten();
+        let fields: Vec<_> =
+            outer.iter().chain(inner).map(|(name, it)| (normal(name), it)).collect();
         let field = |names: &[&str]| {
             fields.iter().find(|(name, _)| names.contains(&&**name)).map(|(_, value)| *value)
         };
@@ -105,6 +109,7 @@ impl Applied {
         match index.zip(field(&["command"])) {
             // Older testers let a Raft apply its sentinel.
             Some((index @ 1.., command)) if is_valid => Self::Command(index, Command::of(command)),
+            None if is_valid => Self::Unreadable,
             _ => Self::Other,
         }
     }

@@ -36,6 +36,11 @@ pub trait Observer: Debug + Send + Sync {
     /// When the trace cannot be written.
     fn read(&self, request: &Request, recording: &mut dyn BufRead) -> io::Result<Amendment>;
 
+    /// What it has to say of a run that it does not want.
+    fn unrecorded(&self, _request: &Request) -> Option<Amendment> {
+        None
+    }
+
     /// Whether it can fail a run that the test has passed.
     fn is_strict(&self) -> bool;
 }

@@ -7,6 +7,7 @@
 
 pub(crate) mod about;
 pub(crate) mod collect;
+mod course_race;
 pub(crate) mod deadline;
 pub(crate) mod early_stop;
 pub(crate) mod event;

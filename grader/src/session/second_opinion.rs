@@ -1,8 +1,9 @@
 //! Decides what counts where a test fails in simulation and might pass on the real clock.
 //!
 //! A simulation differs from the machine in ways that nobody knows yet. Such a difference fails
-//! most runs of a test, while a rare failure is what simulation is for, and stands. A submission
-//! can also fail on purpose, so a pass that replaces a simulated failure is always a dispute.
+//! most runs of a test, while a rare failure is what simulation is for, and stands unless it is the
+//! course's own race. A submission can also fail on purpose, so a pass that replaces a simulated
+//! failure is always a dispute.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -76,6 +77,18 @@ impl RealClock<'_> {
         }
         let Some(budget) = self.budget else { return };
         let mut opinions = self.opinions(report, budget, to);
+        let is_excused = |test: &&TestReport| {
+            let opinion = self.place(test).and_then(|place| opinions.get(&place));
+            fails_rarely(test) && opinion.is_some_and(SecondOpinion::passes)
+        };
+        let raced: Vec<_> = report.tests().filter(is_excused).map(|test| &*test.id).collect();
+        let note = reports::remarks::listed(&raced).map(|tests| {
+            format!(
+                "the course's own code seems to have a race, since runs fail only if goroutines \
+                 are interrupted there: {tests}"
+            )
+        });
+        report.notes.extend(note);
         for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
             test.second_opinion = self.place(test).and_then(|place| opinions.remove(&place));
         }
@@ -132,6 +145,10 @@ impl RealClock<'_> {
         let unfailed = excusable().filter(|(test, _)| test.failed == 0 && needs_runs(test));
         rest.extend(unfailed.map(|(_, place)| place));
         all.extend(first_runs(rest));
+        let is_over = || self.is_over(end);
+        let rare = excusable().filter(|(test, _)| fails_rarely(test));
+        let raced = rare.filter(|test| !is_over() && self.blames_course(*test, &is_over));
+        all.extend(first_runs(raced.map(|(_, place)| place).collect()));
         ask(&mut all, FIRST_RUNS..budget.runs);
         all
     }
@@ -179,6 +196,11 @@ fn is_excusable(test: &TestReport) -> bool {
 /// Whether at least half of the runs of `test` failed.
 fn fails_often(test: &TestReport) -> bool {
     matches!(test.verdict, TestVerdict::Fail | TestVerdict::Flaky) && test.failed * 2 >= test.runs
+}
+
+/// Whether some of the runs of `test` failed, and fewer than half.
+fn fails_rarely(test: &TestReport) -> bool {
+    test.verdict == TestVerdict::Flaky && !fails_often(test)
 }
 
 /// Runs of some tests on the real clock. They mostly sleep, so several share a core.

@@ -6,6 +6,7 @@
 mod bugs;
 mod class;
 mod clock;
+mod course_code;
 mod daemons;
 mod faults;
 mod finding;
@@ -24,6 +25,7 @@ mod race;
 mod second_opinion;
 mod seeds;
 mod traces;
+mod unchecked;
 mod verdicts;
 mod world;
 mod written;

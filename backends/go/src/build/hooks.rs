@@ -59,6 +59,11 @@ impl<'a> Hooks<'a> {
         hooks
     }
 
+    /// Whether a type has the shape of a Raft.
+    pub(super) fn has_raft(&self) -> bool {
+        self.classes.values().any(|class| *class == Class::Raft)
+    }
+
     /// The class that a method shows its type to have.
     fn class_shown_by(&self, method: &Function<'_>) -> Option<Class> {
         if is_handler(method) {

@@ -12,12 +12,14 @@ use runner::{Judge, Program};
 use serde::Serialize;
 
 use super::compile::made;
-use super::lab::Lab;
-use super::{GoBuilder, suites};
+use super::hooks::Hooks;
+use super::lab::{Lab, name};
+use super::{GoBuilder, runtime, suites};
 use crate::cache::PROGRAM;
 use crate::exit::Result;
 use crate::harness::place;
-use crate::observer::Recorder;
+use crate::observer::{RaftInLab, Recorder};
+use crate::plan::is_test;
 use crate::plan::syntax::{texts, tokens};
 
 /// The argument of the judge: `lab` in `harness/lab.go`, which explains the fields.
@@ -25,6 +27,8 @@ use crate::plan::syntax::{texts, tokens};
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, as the judge reads them")]
 struct About<'a> {
     folders: BTreeMap<&'a Path, &'a Path>,
+    own_files: Vec<&'a Path>,
+    course_files: Vec<&'a Path>,
     functions: BTreeMap<&'a str, &'a str>,
     seconds: f64,
     seeded: bool,
@@ -77,7 +81,9 @@ impl GoBuilder<'_> {
         let program = Program {
             judge: Some(Judge { path, locks: Locks::default(), anew: false, obeys: false }),
             observer: Some(Arc::new(Recorder {
-                is_seeded: self.runtime.is_some(),
+                unseeded: (self.runtime.is_none())
+                    .then(|| runtime::why_unseeded(&self.toolchain, self.race)),
+                raft: raft_in(lab, &self.base.settings.calls),
                 violations: self.base.settings.violations,
             })),
             sources: data.iter().cloned().collect(),
@@ -88,6 +94,8 @@ impl GoBuilder<'_> {
         let limits = tests.clone().filter_map(|test| test.limits.time_s);
         let about = About {
             folders: lab.folders(),
+            own_files: files_of(lab, false),
+            course_files: files_of(lab, true),
             functions: tests.map(|test| (&*test.id, &*test.course_name)).collect(),
             seconds: limits.fold(suites::LIMIT_S, f64::max),
             seeded: self.runtime.is_some(),
@@ -121,6 +129,29 @@ impl GoBuilder<'_> {
         program.judge = Some(Judge { path, locks: Locks::default(), anew: false, obeys: false });
         program.args.push(serde_json::json!({ "unbuilt": failure }).to_string().into());
         Ok((program, placed))
+    }
+}
+
+/// The sources of `lab` that are the course's, or the others. Without a course's folder, only tests
+/// are known to be. The runtime has no room for more.
+fn files_of(lab: &Lab, of_course: bool) -> Vec<&Path> {
+    let files = lab.files.iter().filter(|(path, it)| (it.is_ours || is_test(path)) == of_course);
+    files.map(|(path, _)| &**path).take(256).collect()
+}
+
+/// Whether `lab` has a Raft, by the name of its package or the words of its sources.
+fn raft_in(lab: &Lab, calls: &[String]) -> RaftInLab {
+    let texts = || lab.files.iter().map(|(path, file)| (&**path, &*file.text));
+    let appends = |(_, text)| {
+        tokens(text).iter().any(|token| token.text.to_lowercase().contains("appendentr"))
+    };
+    let graded = Path::new(&lab.graded);
+    if !name(graded).to_string_lossy().starts_with("raft") && !texts().any(appends) {
+        RaftInLab::Absent
+    } else if Hooks::of(texts(), graded, calls).has_raft() {
+        RaftInLab::Hooked
+    } else {
+        RaftInLab::Unhooked
     }
 }
 

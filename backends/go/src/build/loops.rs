@@ -16,6 +16,8 @@ const ROUNDS: &str = "graderRounds";
 const NO_ROUNDS: &str = "(graderRuntime.GraderRounds{})";
 /// The part of that variable by which the runtime knows an idle spin; see `runtime/spin.go`.
 const SPIN: &str = "graderRounds.Spin";
+/// The call at the top of a tester's loop that counts its rounds; see `runtime/pace.go`.
+const WORK: &str = "graderRuntime.GraderCount";
 
 /// How the names of a tester's files end: `kv_test.go`, `test.go`, `kvtest.go`.
 const TESTER: &str = "test.go";
@@ -33,6 +35,9 @@ pub(super) fn counted(file: &Path, text: &str, spins: &Spins<'_>) -> String {
         let has = |text| header.iter().any(|token| token.is(text));
         let is_bounded = has("<") || has(">");
         let is_paced = !has("range") && (!is_bounded || has("time"));
+        if is_tester && !is_paced && !is_over_channel(&header, &tokens) {
+            added.extend(counted_work(file, &tokens[..=at], brace));
+        }
         let changes = spins.changes(file, &tokens[at + 1..]);
         let declared = declare_rounds(word.start + word.text.len(), &header, brace);
         let Some(declared) = declared.filter(|_| is_paced || changes.is_some()) else { continue };
@@ -51,6 +56,41 @@ pub(super) fn counted(file: &Path, text: &str, spins: &Spins<'_>) -> String {
     let Some(name) = name else { return text.to_owned() };
     added.push((name.start + name.text.len(), IMPORT.to_owned()));
     inserted(text, added)
+}
+
+/// The calls by which the runtime knows that a tester does a fixed amount of work, and so paces
+/// nobody. `before` ends with the loop's `for`.
+fn counted_work(file: &Path, before: &[Token<'_>], brace: Token<'_>) -> [(usize, String); 2] {
+    // A label must stay right before its loop.
+    let first = match before {
+        [.., end, label, colon, _]
+            if colon.is(":")
+                && !label.is("default")
+                && (end.kind == Kind::End || end.is("{") || end.is(":")) =>
+        {
+            label
+        }
+        _ => &before[before.len() - 1],
+    };
+    // Two loops that share a number can only be paced a little more or less.
+    let name = file.file_name().unwrap_or_default().as_encoded_bytes();
+    let number =
+        name.iter().fold(first.start.to_le_bytes()[0], |sum, byte| sum.wrapping_add(*byte));
+    [
+        (first.start, format!("{WORK}From({number}); ")),
+        (brace.start + 1, format!(" {WORK}({number});")),
+    ]
+}
+
+/// Whether `header` ranges over a name that `tokens` declare as a channel. Such a loop has no end.
+fn is_over_channel(header: &[Token<'_>], tokens: &[Token<'_>]) -> bool {
+    let Some(name) = header.last().filter(|last| last.kind == Kind::Word) else { return false };
+    let declares = |statement: &[Token<'_>]| {
+        let mut rest = statement.iter().skip_while(|token| !token.is(name.text));
+        rest.any(|token| token.is("chan"))
+    };
+    header.iter().any(|token| token.is("range"))
+        && tokens.split(|token| token.kind == Kind::End || token.is("{")).any(declares)
 }
 
 /// `text` with the `added` words, each at its byte.
@@ -174,6 +214,21 @@ mod tests {
             ),
         ] {
             assert_eq!(short(file, header), expected);
+        }
+    }
+
+    #[test]
+    fn a_testers_loop_that_ends_by_itself_is_fixed_work() {
+        for (body, expected) in [
+            ("for i := 0; i < n; i++ {", "WFrom; for i := 0; i < n; i++ {# W;"),
+            ("all: for range n {", "WFrom; all: for range n {# W;"),
+            ("case a: for range n {", "case a: WFrom; for range n {# W;"),
+            ("default: for range n {", "default: WFrom; for range n {# W;"),
+            ("c := make(chan T); for m := range c {", "c := make(chan T); for m := range c {#"),
+        ] {
+            let text = short("a_test.go", body).replace(WORK, "W");
+            let text = regex_lite::Regex::new(r"\(\d+\)").expect("valid").replace_all(&text, "");
+            assert_eq!(text, expected);
         }
     }
 

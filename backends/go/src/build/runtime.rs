@@ -35,8 +35,9 @@ const CHANGES: &str = go_source!("runtime/changes.toml");
 const CLOCK: (&str, &str) = ("runtime/time_fake.go", go_source!("runtime/clock.go"));
 
 /// Files that are added.
-const ADDED: [(&str, &str); 15] = [
+const ADDED: [(&str, &str); 16] = [
     ("runtime/grader_blocking.go", go_source!("runtime/blocking.go")),
+    ("runtime/grader_course.go", go_source!("runtime/course.go")),
     ("runtime/grader_fairness.go", go_source!("runtime/fairness.go")),
     ("runtime/grader_kernel.go", go_source!("runtime/kernel.go")),
     ("runtime/grader_locks.go", go_source!("runtime/locks.go")),
@@ -96,7 +97,7 @@ impl Runtime {
     /// # Errors
     /// When the changes are wanted and do not fit.
     pub(super) fn of(toolchain: &Toolchain, clock: Option<GoClock>) -> Result<Option<Self>> {
-        let fits = toolchain.minor().is_some_and(|minor| MINORS.contains(&minor)) && FITS_MACHINE;
+        let fits = fits(toolchain);
         match clock {
             Some(GoClock::Synctest) => return Ok(None),
             None if !fits => return Ok(None),
@@ -156,6 +157,25 @@ impl Runtime {
         let list = stage.join(OVERLAY);
         fs::write(&list, json!({ "Replace": replaced }).to_string())?;
         Ok(["-tags=faketime,osusergo".into(), "-overlay".into(), list.into()])
+    }
+}
+
+/// Whether the changes were made for `toolchain` and this machine.
+pub(super) fn fits(toolchain: &Toolchain) -> bool {
+    toolchain.minor().is_some_and(|minor| MINORS.contains(&minor)) && FITS_MACHINE
+}
+
+/// Why runs with `toolchain` do not have the changed runtime, and the remedy.
+pub(super) fn why_unseeded(toolchain: &Toolchain, race: bool) -> String {
+    if race {
+        "runs with --race are not recorded; also run without it".to_owned()
+    } else if fits(toolchain) {
+        "runs on `clock = \"synctest\"` are not recorded; take that out of [go]".to_owned()
+    } else if FITS_MACHINE {
+        let version = &toolchain.version;
+        format!("runs with {version} are not recorded; `grader go install` brings a Go that fits")
+    } else {
+        "runs are recorded only on Linux, on x86-64 and ARM64".to_owned()
     }
 }
 

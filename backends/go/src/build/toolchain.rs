@@ -6,7 +6,7 @@ use std::process::Command;
 use anyhow::bail;
 use protocol::{cut, harmless};
 
-use super::install;
+use super::{install, runtime};
 use crate::exit::{MACHINE, Result, Stop};
 use crate::settings::GoSettings;
 
@@ -29,8 +29,8 @@ pub(super) struct Toolchain {
 
 impl Toolchain {
     /// The one that `GRADER_GO` names, or else `named`, or else the one in `PATH`, or else the one
-    /// that `grader go install` has brought. To name it is to give the path of the command `go`, or
-    /// of the toolchain's folder.
+    /// that `grader go install` has brought. That also wins over one in `PATH` which the clock with
+    /// seeds does not fit. To name it is to give the path of the command `go`, or of its folder.
     ///
     /// # Errors
     /// When there is none, or it is too old.
@@ -40,10 +40,13 @@ impl Toolchain {
         match named {
             Some(folder) if folder.is_dir() => Self::ask(&folder.join("bin/go")),
             Some(program) => Self::ask(&program),
-            None => Self::ask("go".as_ref()).or_else(|stop| {
+            None => {
+                let in_path = Self::ask("go".as_ref());
                 let installed = install::place().map(|place| place.join("bin/go"));
-                installed.filter(|go| go.is_file()).map_or(Err(stop), |go| Self::ask(&go))
-            }),
+                let is_needed =
+                    |go: &PathBuf| go.is_file() && !in_path.as_ref().is_ok_and(runtime::fits);
+                installed.filter(is_needed).map_or(in_path, |go| Self::ask(&go))
+            }
         }
     }
 

@@ -6,7 +6,7 @@ use needs::needs;
 use serde::Deserialize;
 
 use super::{FLAKY, TESTS_FAILED, dir, grader};
-use crate::{TestDir, fixture, read};
+use crate::{TestDir, fixture, read, read_json};
 
 #[derive(Deserialize)]
 struct Faults {
@@ -21,8 +21,9 @@ struct Fault {
     old: String,
     new: String,
     test: String,
-    /// Real runs at a time, if all at once would hide the fault.
-    jobs: Option<u32>,
+    /// The least and the most simulated runs that fail, if the machine decides how many real do.
+    #[serde(rename = "simulated-percent")]
+    simulated_percent: Option<[u64; 2]>,
 }
 
 impl Fault {
@@ -66,10 +67,9 @@ fn the_tests_of_a_course_catch_the_mistakes_of_students() {
     }
 }
 
-/// The rates of failure are the same on either clock, as `grader compare` judges. But on the
-/// simulated one, goroutines take turns at every lock, and so get in each other's way far more
-/// often: the two faults of the bank are found in nearly every run there, and here as load has it.
-/// Load also breaks the ties between servers with the same timeout, so run this test alone.
+/// The rates of failure are the same on either clock, as `grader compare` judges. But how often a
+/// race or a tie shows on the real clock depends on the machine's cores and load, from never to
+/// always. No comparison holds everywhere then, so only the simulated rate is demanded.
 ///
 /// Runs on the real clock sleep most of the time, so all 40 run at once. `LAB_CLOCK_RUNS=200` finds
 /// smaller differences, in a quarter of an hour.
@@ -81,17 +81,24 @@ fn both_clocks_fail_as_often() {
     for fault in faults() {
         let dir = dir();
         let package = fault.make(&dir);
-        let real = format!("--json real.json --clock real --jobs {}", fault.jobs.unwrap_or(40));
-        for words in ["--json sim.json --seed 1", &real] {
+        let run = |words: &str| {
             let test = &fault.test;
             let words = format!("run -S {package} {test} --count {runs} --time-limit 30 {words}");
             let _ = grader(&dir, &words).assert();
-        }
+        };
         eprintln!("{}", fault.name);
+        run("--json sim.json --seed 1");
+        if let Some([least, most]) = fault.simulated_percent {
+            let test = &read_json(&dir.path("sim.json"))["suites"][0]["tests"][0];
+            let count = |key: &str| test[key].as_u64().expect(key);
+            let percent = 100 * count("failed") / count("runs");
+            assert!((least..=most).contains(&percent), "{percent} % fail");
+            continue;
+        }
+        run("--json real.json --clock real --jobs 40");
         // No seed fixes the real runs, so only a difference that chance hardly ever makes counts.
-        grader(&dir, "compare sim.json real.json --alpha 0.00001").assert().success();
-        if package != "lab/bank" {
-            grader(&dir, "compare real.json sim.json --alpha 0.00001").assert().success();
+        for reports in ["sim.json real.json", "real.json sim.json"] {
+            grader(&dir, &format!("compare {reports} --alpha 0.00001")).assert().success();
         }
     }
 }

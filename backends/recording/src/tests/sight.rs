@@ -1,0 +1,160 @@
+//! What must not end the checks, and what must be said where it does.
+
+use serde_json::{Value, json};
+
+use super::Tape;
+
+fn cluster() -> Tape {
+    let mut tape = Tape::default();
+    tape.cluster(100, 1);
+    tape
+}
+
+impl Tape {
+    fn hidden(&self) -> Vec<String> {
+        self.findings().watched.into_iter().filter_map(|it| it.not_observed).collect()
+    }
+
+    #[track_caller]
+    fn violates(&self, property: &str) {
+        let line = self.violated();
+        assert!(
+            line.as_ref().is_some_and(|it| it.contains(property)),
+            "{line:?} {:?}",
+            self.hidden()
+        );
+    }
+
+    /// The Raft at 100 accepts a command.
+    fn starts(&mut self, command: &str, index: u64, term: u64) {
+        let start = self.begin(b'X', (0, 100), "Start", &[json!(command)]);
+        self.end(b'x', (0, 100), start, &[json!(index), json!(term), json!(true)]);
+    }
+
+    /// It sends `entries` to the Raft at 110, after the entry `prev`.
+    fn appends(&mut self, term: u64, prev: [u64; 2], entries: &Value, commit: u64) {
+        let request = json!({
+            "Term": term, "PrevLogIndex": prev[0], "PrevLogTerm": prev[1], "Entries": entries,
+            "LeaderCommit": commit,
+        });
+        self.call((100, 110), "AppendEntries", request, json!({"Term": term, "Success": true}));
+    }
+}
+
+#[test]
+fn a_request_may_arrive_after_its_call_has_failed_and_twice() {
+    let mut tape = cluster();
+    let ballot = json!({"Term": 1, "Id": 0, "LastLogIdx": 0, "LastLogTerm": 0});
+    let call = tape.begin(b'C', (100, 104), "Call", &[json!("Raft.HandleVote"), ballot.clone()]);
+    tape.end(b'c', (100, 104), call, &[json!(null), json!(false)]);
+    for _ in 0..2 {
+        let handler = tape.begin(b'H', (0, 120), "HandleVote", std::slice::from_ref(&ballot));
+        tape.end(b'h', (0, 120), handler, &[json!({"Term": 1, "IsGranted": true})]);
+    }
+    tape.vote((100, 110), 0);
+    assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
+    let mut trace = Vec::new();
+    crate::read(&mut &*tape.bytes, Some(&mut trace)).expect("a vector takes all");
+    let lost = protocol::trace::TraceEvent::ReplyLost.kind().name;
+    assert!(String::from_utf8_lossy(&trace).contains(lost));
+
+    tape.vote((110, 120), 0);
+    tape.violates("(one vote a term)");
+}
+
+#[test]
+fn a_wrong_term_from_the_first_message_on_is_no_dialect() {
+    let mut leader = cluster();
+    leader.vote((100, 110), 0);
+    leader.appends(2, [0, 0], &json!([]), 0);
+    leader.violates("(election safety)");
+
+    // Each candidate calls its own term that of its last entry.
+    let mut voter = cluster();
+    let mut asks = |servers, term: u64| {
+        let ballot = json!({"Term": term, "LastLogIndex": 0, "LastLogTerm": term});
+        voter.call(servers, "RequestVote", ballot, json!({"Term": term, "VoteGranted": true}));
+        if term == 1 {
+            voter.starts("a", 1, 1);
+            voter.appends(1, [0, 0], &json!([{"Term": 1, "Command": "a"}]), 0);
+            assert_eq!((voter.violated(), voter.hidden()), (None, vec![]));
+        }
+    };
+    asks((100, 110), 1);
+    asks((120, 110), 2);
+    voter.violates("(election restriction)");
+}
+
+#[test]
+fn fields_are_read_in_structs_inside_entries() {
+    let shapes = [
+        json!({"Id": {"Term": 1, "Index": 1}, "Command": "a"}),
+        json!({"Term": 1, "Msg": {"CommandValid": true, "Command": "a", "CommandIndex": 1}}),
+        json!({"Outer": {"Stamp": {"Era": 1}, "Load": {"What": "a"}}}),
+    ];
+    for entry in shapes {
+        let mut tape = cluster();
+        tape.vote((100, 110), 0);
+        tape.appends(1, [0, 0], &json!([]), 0);
+        tape.starts("a", 1, 1);
+        tape.appends(1, [0, 0], &json!([entry]), 0);
+        assert_eq!((tape.violated(), tape.hidden()), (None, vec![]), "{entry}");
+        tape.appends(1, [1, 1], &json!([]), 2);
+        tape.violates("(commit rule)");
+    }
+}
+
+#[test]
+fn the_name_of_a_struct_does_not_hide_its_fields() {
+    let mut tape = cluster();
+    tape.vote((100, 110), 0);
+    for commit in [0, 1] {
+        let request = json!({
+            "LogHeader": {"Term": 1}, "Preceding": {"Index": 0, "Term": 0},
+            "Body": {"Entries": [], "Commit": commit},
+        });
+        tape.call(
+            (100, 110),
+            "AppendEntries",
+            request,
+            json!({"Is": {"Term": 1, "Success": true}}),
+        );
+    }
+    tape.violates("(commit rule)");
+}
+
+#[test]
+fn a_pre_vote_is_known_although_its_answer_comes_last() {
+    let mut tape = cluster();
+    let ballot = |kind: u8| json!({"Kind": kind, "Term": 1, "LastLogIndex": 0, "LastLogTerm": 0});
+    let yes = json!({"Term": 0, "VoteGranted": true});
+    tape.call((110, 120), "RequestVote", ballot(1), yes.clone());
+    let slow = tape.begin(b'C', (100, 104), "Call", &[json!("Raft.RequestVote"), ballot(1)]);
+    let handler = tape.begin(b'H', (0, 120), "RequestVote", &[ballot(1)]);
+    tape.end(b'h', (0, 120), handler, std::slice::from_ref(&yes));
+    tape.call((100, 110), "RequestVote", ballot(1), yes.clone());
+    for voter in [110, 120] {
+        tape.call((100, voter), "RequestVote", ballot(0), json!({"Term": 1, "VoteGranted": true}));
+    }
+    tape.end(b'c', (100, 104), slow, &[yes, json!(true)]);
+    tape.appends(1, [0, 0], &json!([]), 0);
+    assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
+
+    tape.call((110, 120), "RequestVote", ballot(0), json!({"Term": 1, "VoteGranted": true}));
+    tape.violates("(one vote a term)");
+}
+
+#[test]
+fn applies_that_cannot_be_read_are_named() {
+    for (message, is_read) in [
+        (json!({"At": 1, "Op": "a"}), false),
+        (json!({"Entry": {"Index": 1, "Command": "a"}}), true),
+    ] {
+        let mut tape = cluster();
+        tape.vote((100, 110), 0);
+        tape.starts("a", 1, 1);
+        tape.appends(1, [0, 0], &json!([{"Term": 1, "Command": "a"}]), 0);
+        tape.record(b'A', (100, 0), 0, &[message.to_string()]);
+        assert_eq!((tape.violated(), tape.hidden().is_empty()), (None, is_read), "{message}");
+    }
+}

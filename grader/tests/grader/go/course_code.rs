@@ -1,0 +1,130 @@
+//! The course's own code costs no points: neither its races, nor our pacing of its loops.
+
+use needs::needs;
+use serde_json::Value;
+
+use super::{FLAKY, reported};
+use crate::TestDir;
+
+/// `Add` loses a count, and `Note` crashes, only if another goroutine runs between their locks.
+const TALLY: &str = "
+import \"sync\"
+
+var (
+	mu    sync.Mutex
+	count int
+	notes = &[]int{}
+)
+
+func locked(do func()) { mu.Lock(); defer mu.Unlock(); do() }
+func Count() int       { return count }
+func Close()           { locked(func() { notes = nil }) }
+
+func Add() {
+	old := 0
+	locked(func() { old = count })
+	locked(func() { count = old + 1 })
+}
+
+func Note() {
+	isOpen := false
+	if locked(func() { isOpen = notes != nil }); isOpen {
+		locked(func() { *notes = append(*notes, 1) })
+	}
+}
+";
+
+const TESTS: &str = r#"package lab
+
+import ("course/tally"; "math/rand"; "testing"; "time")
+
+// On the real clock they run in turn, so that the machine's load decides nothing.
+func both(one, other func()) {
+	done := make(chan bool)
+	go func() { one(); done <- true }()
+	if time.Now().Sub(time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)).Abs() > time.Second {
+		<-done
+		other()
+		return
+	}
+	go func() { other(); done <- true }()
+	<-done
+	<-done
+}
+
+func check(t *testing.T, count int) {
+	if count != 2 {
+		t.Fatal("a count is lost")
+	}
+}
+
+func TestCourseLoses(t *testing.T)   { both(Work, Work); check(t, tally.Count()) }
+func TestCourseCrashes(t *testing.T) { both(tally.Note, tally.Close) }
+func TestStudentLoses(t *testing.T)  { both(Add, Add); check(t, Count()) }
+func TestStudentSulks(t *testing.T)  { check(t, Sulk(rand.Intn(4))) }
+
+func TestEcho(t *testing.T) {
+	there, back, done := make(chan int), make(chan int), make(chan bool)
+	go func() {
+		for {
+			back <- <-there
+		}
+	}()
+	go func() {
+		for i := range 20000 {
+			there <- i
+			<-back
+		}
+		close(done)
+	}()
+	select {
+	case <-done:
+	case <-time.After(time.Second):
+		t.Fatal("too slow")
+	}
+}
+"#;
+
+const WORK: &str = "package lab
+
+import \"course/tally\"
+
+func Work()             { tally.Add() }
+func Sulk(mood int) int { return min(mood, 1) + 1 }
+";
+
+fn dir() -> TestDir {
+    let dir = super::dir();
+    for folder in ["course/lab", "course/tally", "ann/lab"] {
+        std::fs::create_dir_all(dir.path(folder)).expect("made");
+    }
+    dir.write("course/go.mod", "module course\n\ngo 1.22\n");
+    dir.write("course/lab/lab_test.go", TESTS);
+    dir.write("course/tally/tally.go", &format!("package tally\n{TALLY}"));
+    dir.write("ann/lab/tally.go", &format!("package lab\n{TALLY}"));
+    dir.write("ann/lab/work.go", WORK);
+    dir.write("grader.toml", "seed = 1\n[go]\ntests = 'course'\n");
+    dir
+}
+
+#[needs(seeded_go)]
+#[test]
+fn a_rare_failure_is_disputed_only_if_it_is_the_courses_race() {
+    let report = reported(&dir(), "-S ann/lab --count 60 --confirm course,student", FLAKY);
+    let tests = report["suites"][0]["tests"].as_array().expect("tests");
+    let told = |test: &Value| {
+        let failed = test["failed"].as_u64().expect("a number");
+        ((1..30).contains(&failed), test["second_opinion"]["passed"].as_u64())
+    };
+    let expected = [(true, Some(3)), (true, Some(3)), (true, None), (true, None)];
+    assert_eq!(tests.iter().map(told).collect::<Vec<_>>(), expected, "{report:#}");
+    let notes = report["notes"].to_string();
+    assert!(notes.contains("interrupted there: go/course-loses, go/course-crashes\""), "{notes}");
+}
+
+#[needs(seeded_go)]
+#[test]
+fn a_loop_that_serves_a_fixed_amount_of_work_is_not_paced() {
+    let report = reported(&dir(), "-S ann/lab --count 2 --confirm echo", 0).to_string();
+    assert!(!report.contains("paced"), "{report}");
+}
