@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::{self, BufRead, BufWriter, Write};
 
-use protocol::{Clock, Failure, FailureKind, Request, Verdict};
+use protocol::{Clock, Failure, FailureKind, Request, Verdict, cut, harmless};
 use recording::Findings;
 use runner::{Amendment, Ending, Observer, RunResult};
 
@@ -48,15 +48,16 @@ impl Observer for Recorder {
             RaftInLab::Hooked if review.has_only_strangers => Findings::unobserved(NO_PEERS),
             _ => review.findings,
         };
-        let violations = self.violations;
-        Ok(Box::new(move |result| violations.amend(result, findings)))
+        let (violations, warnings) = (self.violations, review.warnings);
+        Ok(Box::new(move |result| violations.amend(result, findings, &warnings)))
     }
 
     fn unrecorded(&self, request: &Request) -> Option<Amendment> {
         let why = self.unseeded.as_deref().filter(|_| request.clock == Clock::Sim);
         let (violations, findings) =
             (self.violations, Findings::unobserved(why.unwrap_or(REAL_CLOCK)));
-        let amendment = Box::new(move |result: &mut RunResult| violations.amend(result, findings));
+        let amendment =
+            Box::new(move |result: &mut RunResult| violations.amend(result, findings, &[]));
         (self.raft != RaftInLab::Absent).then_some(amendment)
     }
 
@@ -66,7 +67,8 @@ impl Observer for Recorder {
 }
 
 impl Violations {
-    fn amend(self, result: &mut RunResult, Findings { violation, watched }: Findings) {
+    fn amend(self, result: &mut RunResult, findings: Findings, warnings: &[String]) {
+        let Findings { violation, watched } = findings;
         let kind = result.failure().map(|failure| failure.kind);
         let is_untested = matches!(kind, Some(FailureKind::Internal | FailureKind::NotImplemented));
         // A violation is a verdict even on a run that the test could not judge.
@@ -76,6 +78,7 @@ impl Violations {
         }
         if let Some(record) = &mut result.record {
             record.watched = watched;
+            record.warnings.extend(warnings.iter().map(|it| cut(&harmless::line(it))));
         }
         let Some(violation) = violation.map(|it| it.harmless().bounded()) else { return };
         let failure = match (&result.ending, &mut result.record) {

@@ -52,6 +52,9 @@ pub(crate) fn proposal(part: Part, path: &str) -> Option<(usize, usize)> {
     let is_index = has_any(name, &["index", "idx"]);
     let is_term = name.contains("term");
     let of_entry = has_any(path, &["log", "last", "pre", "snap", "entry", "conflict", "xterm"]);
+    // A plain `term` in a struct is an entry's only by that struct's own name, as in `prev.term`.
+    let is_in_header = has_any(path, &["head", "args", "request", "reply", "base", "common"]);
+    let of_entry = of_entry && !(is_in_header && path.matches('.').count() == 1 && name == "term");
     let of_commit = has_any(name, &["commit", "appl"]);
     let hints = match part {
         Part::Term if of_entry => return None,

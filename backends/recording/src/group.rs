@@ -5,15 +5,14 @@
 
 use std::borrow::Cow;
 use std::collections::HashMap;
-use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
 use protocol::Failure;
 use protocol::cluster::Incarnation;
 use raft_checkers::{
-    Append, AppliedLog, Checkers, INSTALL_SNAPSHOT, PendingRequest, Property, Reply, Request,
-    ServerId, Term, Unread, Violation, Watched,
+    AppliedLog, Checkers, INSTALL_SNAPSHOT, PendingRequest, Property, Reply, Request, ServerId,
+    Term, Unread, Violation, Watched,
 };
 
 use crate::budget::{Budget, Charge, SPENT};
@@ -47,17 +46,13 @@ impl From<Violation> for End {
 
 type Checked = Result<(), End>;
 
-const UNSEEN: &str = "a Raft gets or answers requests in a way that grader does not see";
-const OTHER_INDICES: &str =
-    "the log has entries of the Raft's own, which its indices may leave out";
-const DEPARTS: &str = "followers accept heartbeats that do not fit their logs: a departure from \
-                       Figure 2, from which no harm was seen";
-const VOTES_AGAIN: &str = "a server gives a second vote to a leader that has won already: a \
-                           departure from Figure 2, from which no harm was seen";
+const NO_PEER: &str = "a Raft calls through an end that is not among its peers";
+const UNSENT: &str = "a Raft gets a request that no living peer was seen to send, as when a test \
+                      calls a handler, or arguments change while they are sent";
+const UNANSWERED: &str = "a Raft gets a reply that no living peer was seen to give";
 const UNREAD_APPLIES: &str = "what the Rafts apply has no fields like `Command` and `CommandIndex`";
 const TOO_LONG: &str = "the log has more than 500 000 entries";
 
-#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Group {
     /// Its service, with its id if it has one.
     pub(crate) name: String,
@@ -76,19 +71,6 @@ pub(crate) struct Group {
     alive_ns: u64,
     hides_applies: bool,
     has_unread_applies: bool,
-    /// The applies that were compared only with each other, since their indices are not the log's.
-    renumbered_applies: u64,
-    /// Whether the log has entries that no client has started.
-    has_blanks: bool,
-    /// The part of the log of a term's leader that was searched for them.
-    searched: (Term, Range<u64>),
-    /// Whether its followers refuse entries for reasons of their own.
-    refuses_freely: bool,
-    /// The first heartbeat that was accepted after an entry which its follower lacks. That is a
-    /// violation only if harm follows.
-    departure: Option<Failure>,
-    /// Whether a server has changed its vote to the leader of that term.
-    votes_for_leaders: bool,
     budget: Budget,
     /// The memory of its tables. Each message has a charge of its own.
     charge: Charge,
@@ -100,8 +82,6 @@ struct Server {
     has_saved: bool,
     /// Whether a snapshot or a restart may have let its state machine skip entries.
     may_skip: bool,
-    /// The latest term in which a leader's request has come to it, with that leader.
-    followed: Option<(Term, ServerId)>,
 }
 
 /// A request as the checkers read it.
@@ -152,9 +132,6 @@ impl Group {
     ) -> Self {
         let mut checkers = Checkers::new(servers, true, true);
         checkers.have_no_contract();
-        if dialect.renumbers {
-            checkers.submissions_are_unseen();
-        }
         Self {
             name,
             dialect: Rc::clone(dialect),
@@ -170,12 +147,6 @@ impl Group {
             alive_ns: 0,
             hides_applies: false,
             has_unread_applies: false,
-            renumbered_applies: 0,
-            has_blanks: false,
-            searched: (0, 0..0),
-            refuses_freely: false,
-            departure: None,
-            votes_for_leaders: false,
         }
     }
 
@@ -223,9 +194,8 @@ impl Group {
     pub(crate) fn take(&mut self, record: &Record<'_>, raft: &Raft) -> Option<Failure> {
         if self.checkers.lives(raft.life) {
             self.alive_ns = record.ns;
-        }
-        if record.kind == Kind::Begin(Hook::Save) {
-            self.servers[raft.life.server].has_saved = true;
+            // What a life saves after its end may not reach the next one.
+            self.servers[raft.life.server].has_saved |= record.kind == Kind::Begin(Hook::Save);
         }
         if self.lost.is_some() {
             return None;
@@ -245,19 +215,7 @@ impl Group {
             _ => Ok(()),
         };
         match checked.err()? {
-            End::Violated(violation) => match (self.departure.take(), violation.property) {
-                // These rest on what followers have acknowledged.
-                (Some(_), Property::AcknowledgedEntriesStay | Property::ElectionRestriction) => {
-                    self.lost = Some((DEPARTS, 0));
-                }
-                (Some(mut cause), harm)
-                    if harm.needs_entries() || harm == Property::StateMachineSafety =>
-                {
-                    cause.details.insert(0, format!("later, {}", violation.message));
-                    return Some(cause);
-                }
-                _ => return Some(self.checkers.failure(&violation)),
-            },
+            End::Violated(violation) => return Some(self.checkers.failure(&violation)),
             End::Lost(why) => self.lost = Some((why, record.ns)),
         }
         (self.sent, self.past, self.pending) = Default::default();
@@ -276,6 +234,11 @@ impl Group {
             + CALL_BYTES * calls
     }
 
+    /// The departures from Figure 2 that were seen.
+    pub(crate) fn take_warnings(&mut self) -> Vec<String> {
+        self.checkers.take_warnings()
+    }
+
     pub(crate) fn watched(&self) -> Vec<Watched> {
         let counts =
             |(_, ns): &(_, u64)| *ns == 0 || self.alive_ns > ns.saturating_add(TEARDOWN_NS);
@@ -284,18 +247,11 @@ impl Group {
         for watched in &mut all {
             let of_applies =
                 matches!(watched.property, Property::NoGaps | Property::StateMachineSafety);
-            watched.checks += if of_applies { self.renumbered_applies } else { 0 };
             let shared = (self.hides_applies && of_applies).then(|| "Rafts share a channel".into());
             // A Raft may have further channels, for other things.
             let unread = (self.has_unread_applies && of_applies && watched.checks == 0)
                 .then(|| UNREAD_APPLIES.to_owned());
-            let departs = match watched.property {
-                Property::LogMatching if self.departure.is_some() => Some(DEPARTS.to_owned()),
-                Property::OneVoteATerm if self.votes_for_leaders => Some(VOTES_AGAIN.to_owned()),
-                _ => None,
-            };
-            watched.hidden =
-                watched.hidden.take().or(lost.clone()).or(shared).or(unread).or(departs);
+            watched.hidden = watched.hidden.take().or(lost.clone()).or(shared).or(unread);
         }
         all
     }
@@ -320,7 +276,7 @@ impl Group {
 
     fn sends(&mut self, record: &Record<'_>, raft: &Raft) -> Checked {
         let to =
-            raft.peers.iter().position(|end| *end == record.object).ok_or(End::Lost(UNSEEN))?;
+            raft.peers.iter().position(|end| *end == record.object).ok_or(End::Lost(NO_PEER))?;
         let ((method, json), from) = (record.request(), raft.life);
         let hash = request_hash(method, json);
         let message = match self.sent.get(&(to, hash)) {
@@ -336,38 +292,14 @@ impl Group {
             self.checkers.unreadable(&message.method, "request of", why);
         }
         let request = message.request();
-        if let Request::Append(append) = &*request {
-            if append.last().index > MOST_ENTRIES {
-                return Err(End::Lost(TOO_LONG));
-            }
-            self.look_for_blanks(append);
+        if matches!(&*request, Request::Append(append) if append.last().index > MOST_ENTRIES) {
+            return Err(End::Lost(TOO_LONG));
         }
         // Where a Raft asks itself, it has done so inside.
         if to == from.server {
             return Ok(());
         }
-        self.checkers.sent(from, to, &request).map_err(|violation| match violation.property {
-            Property::LeaderAppendOnly => self.unless_renumbered(violation),
-            _ => violation.into(),
-        })
-    }
-
-    fn look_for_blanks(&mut self, append: &Append) {
-        let (from, to) = (append.prev.index, append.last().index);
-        let (term, seen) = &mut self.searched;
-        if *term != append.term || from > seen.end || to < seen.start {
-            (*term, *seen) = (append.term, from..from);
-        }
-        // A leader sends the same entries again and again.
-        let mut new = (from..).zip(&append.entries).filter(|(at, _)| !seen.contains(at));
-        self.has_blanks |= new.any(|(_, entry)| self.checkers.is_blank(entry.command));
-        *seen = seen.start.min(from)..seen.end.max(to);
-    }
-
-    /// Testers want their first command at index 1. So a Raft that adds entries of its own may tell
-    /// its clients other indices than its peers.
-    fn unless_renumbered(&self, violation: Violation) -> End {
-        if self.has_blanks { End::Lost(OTHER_INDICES) } else { violation.into() }
+        Ok(self.checkers.sent(from, to, &request)?)
     }
 
     fn handles(&mut self, record: &Record<'_>, at: Incarnation) -> Checked {
@@ -379,7 +311,7 @@ impl Group {
         let message = match (sent, senders.first()) {
             (Some(sent), _) => Rc::clone(&sent.message),
             (None, Some(from)) => Rc::new(self.read(method, json, *from)),
-            (None, None) if self.checkers.lives(at) => return Err(End::Lost(UNSEEN)),
+            (None, None) if self.checkers.lives(at) => return Err(End::Lost(UNSENT)),
             (None, None) => return Ok(()),
         };
         for from in senders {
@@ -388,12 +320,6 @@ impl Group {
         if message.method.as_ref() == INSTALL_SNAPSHOT {
             self.servers[at.server].may_skip = true;
         }
-        let leader = match &message.known {
-            Some(Request::Append(append)) => Some((append.term, append.leader)),
-            Some(Request::Install(install)) => Some((install.term, install.leader)),
-            _ => None,
-        };
-        self.servers[at.server].followed = leader.max(self.servers[at.server].followed);
         let ticket = self.checkers.begins(at, &message.request());
         self.pending.insert(record.number, Pending::Handler { hash, message, ticket });
         Ok(())
@@ -424,14 +350,10 @@ impl Group {
             Some(Pending::Start(asked, command)) => {
                 self.checkers.submission_ends(life.server);
                 let Some(place) = self.dialect.accepted(record) else { return Ok(()) };
-                if self.dialect.renumbers {
-                    return Ok(self.checkers.state(life, asked, place.term, true)?);
-                }
                 if place.index > MOST_ENTRIES {
                     return Err(End::Lost(TOO_LONG));
                 }
-                let verdict = self.checkers.accepted(life, asked, place, command.hash);
-                verdict.map_err(|violation| self.unless_renumbered(violation))
+                Ok(self.checkers.accepted(life, asked, place, command.hash)?)
             }
             Some(Pending::GetState(asked)) => {
                 let Some((term, leads)) = self.dialect.state(record) else { return Ok(()) };
@@ -457,40 +379,11 @@ impl Group {
         if let Unread::Unreadable(why) = &unread {
             self.checkers.unreadable(&message.method, "reply to", why);
         }
-        let is_heartbeat =
-            matches!(&*request, Request::Append(append) if append.entries.is_empty());
-        let followed = self.servers[at.server].followed;
-        let is_of_leader = match &*request {
-            Request::Vote(vote) => followed == Some((vote.term, vote.candidate_id)),
-            _ => false,
-        };
-        let refuses = matches!(&reply, Reply::Append(it) if !it.success);
         // Some courses let the service install a snapshot after the handler has answered.
-        if matches!(*request, Request::Install(_)) || refuses && self.refuses_freely {
+        if matches!(*request, Request::Install(_)) {
             reply = Reply::Other;
         }
-        match self.checkers.handled(at, ticket, &request, &reply) {
-            // A refusal does no harm. It shows a lost entry only where there was a restart to lose
-            // it.
-            Err(it)
-                if refuses
-                    && it.property == Property::AcknowledgedEntriesStay
-                    && at.number == 1 =>
-            {
-                self.refuses_freely = true;
-                Ok(())
-            }
-            Err(violation) if is_heartbeat && violation.property == Property::LogMatching => {
-                self.departure.get_or_insert_with(|| self.checkers.failure(&violation));
-                Ok(())
-            }
-            // Many note the leader as their vote, and then grant its late request.
-            Err(violation) if violation.property == Property::OneVoteATerm && is_of_leader => {
-                self.votes_for_leaders = true;
-                Ok(())
-            }
-            verdict => Ok(verdict?),
-        }
+        Ok(self.checkers.handled(at, ticket, &request, &reply)?)
     }
 
     fn returns(&mut self, record: &Record<'_>, to: Incarnation, key: (ServerId, u64)) -> Checked {
@@ -507,7 +400,7 @@ impl Group {
             return Ok(());
         }
         if !is_answered {
-            return Err(End::Lost(UNSEEN));
+            return Err(End::Lost(UNANSWERED));
         }
         let asked = PendingRequest::from(&*message.request());
         let (reply, unread) = self.dialect.reply(&message.own_name, &asked, record.field(0));
@@ -530,27 +423,17 @@ impl Group {
         if index > MOST_ENTRIES {
             return Err(End::Lost(TOO_LONG));
         }
-        if index != self.applied.progress()[life.server] + 1 && std::mem::take(&mut server.may_skip)
-        {
+        let next = self.applied.progress()[life.server] + 1;
+        // The course's tester says whether blank entries may be left out.
+        let skips_blanks = index > next && (next..index).all(|at| self.checkers.is_blank_at(at));
+        if skips_blanks || index != next && std::mem::take(&mut server.may_skip) {
             self.applied.skip_to(life.server, index.saturating_sub(1));
         }
+        if let Err(violation) = self.applied.record(life.server, index, &command) {
+            self.checkers.applied_wrongly(life.server, index);
+            return Err(violation.into());
+        }
         let shown = raft_checkers::Command { hash: command.hash, shown: &command };
-        let verdict = match self.applied.record(life.server, index, &command) {
-            Ok(_) if self.dialect.renumbers => {
-                self.renumbered_applies += 1;
-                Ok(())
-            }
-            Ok(_) => self.checkers.applied(life, index, shown),
-            Err(violation) => {
-                self.checkers.applied_wrongly(life.server, index);
-                if violation.property == Property::StateMachineSafety {
-                    return Err(violation.into());
-                }
-                Err(violation)
-            }
-        };
-        // An entry that is not among those that were sent may be one of the Raft's own.
-        self.has_blanks |= self.checkers.is_blank(command.hash);
-        verdict.map_err(|violation| self.unless_renumbered(violation))
+        Ok(self.checkers.applied(life, index, shown)?)
     }
 }

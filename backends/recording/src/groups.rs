@@ -127,7 +127,7 @@ impl Groups {
     }
 
     /// What all groups say together, of a recording that `is_whole` or not.
-    pub(crate) fn review(self, is_whole: bool) -> Review {
+    pub(crate) fn review(mut self, is_whole: bool) -> Review {
         let mut watched = Vec::<Watched>::new();
         for (place, seen) in self.all.iter().flat_map(|it| it.watched().into_iter().enumerate()) {
             if place == watched.len() {
@@ -157,7 +157,15 @@ impl Groups {
                 }),
             }
         }
+        // A violation names the departures that came before it.
+        let mut departures = self.all.iter_mut().map(Group::take_warnings);
+        let first = departures.find(|all| !all.is_empty()).filter(|_| self.violation.is_none());
+        let warnings = first.unwrap_or_default();
         let has_only_strangers = self.has_voters && self.all.is_empty();
-        Review { findings: Findings { violation: self.violation, watched }, has_only_strangers }
+        Review {
+            findings: Findings { violation: self.violation, watched },
+            warnings,
+            has_only_strangers,
+        }
     }
 }

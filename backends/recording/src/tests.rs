@@ -69,6 +69,10 @@ impl Tape {
         read(&mut &*self.bytes, None).expect("nothing is written")
     }
 
+    fn warnings(&self) -> String {
+        crate::review(&mut &*self.bytes, None).expect("nothing is written").warnings.concat()
+    }
+
     fn violated(&self) -> Option<String> {
         self.findings().violation.map(|it| format!("{}: {}", it.title(), it.message))
     }

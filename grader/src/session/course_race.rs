@@ -39,12 +39,15 @@ impl RealClock<'_> {
             next: AtomicU64::new(first),
             end: runs,
         };
-        let mut passed = 0;
+        let (mut passed, mut comes_again) = (0, false);
         self.run_until(&series(&spared.program, 0), |result| {
             passed += u64::from(result.passed());
-            !result.passed() || is_over()
+            let is_known = |new| test.failures.iter().any(|group| is_like(group, new));
+            comes_again |= result.failure().is_some_and(is_known);
+            comes_again || is_over()
         });
-        if passed < runs {
+        // Failures of another kind cost nothing here, but many would hide those in question.
+        if comes_again || 10 * passed < 9 * runs {
             return false;
         }
         // A failure that is rare enough is missing from that series anyway.

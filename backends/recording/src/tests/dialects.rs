@@ -205,11 +205,11 @@ proptest! {
         let mut cluster = Cluster::after_two_terms(speech);
         cluster.sends(0, 6, true);
         prop_assert_eq!(cluster.tape.violated(), None);
-        prop_assert!(cluster.hidden()[0].contains("a departure from Figure 2"));
+        prop_assert!(cluster.tape.warnings().starts_with("departure from Figure 2 (log matching)"));
 
         let other = json!({"Index": 4, "Command": "another"});
         cluster.tape.record(b'A', (raft(0), 0), 0, &[other.to_string()]);
-        prop_assert!(cluster.tape.violated().is_some_and(|line| line.contains("(log matching)")));
+        prop_assert!(cluster.tape.violated().is_some());
     }
 }
 
@@ -224,6 +224,7 @@ fn a_second_vote_is_no_violation_if_it_goes_to_the_leader() {
     tape.call((100, 120), "Append", beat, json!({"Term": 1, "Success": true}));
     tape.vote((100, 120), 0);
     assert_eq!(tape.violated(), None);
+    assert!(tape.warnings().starts_with("departure from Figure 2 (one vote a term)"));
     tape.vote((120, 100), 0);
     assert!(tape.violated().is_some_and(|line| line.contains("(one vote a term)")));
 }

@@ -52,6 +52,7 @@ fn a_request_may_arrive_after_its_call_has_failed_and_twice() {
         tape.end(b'h', (0, 120), handler, &[json!({"Term": 1, "IsGranted": true})]);
     }
     tape.vote((100, 110), 0);
+    tape.appends(1, [0, 0], &json!([]), 0);
     assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
     let mut trace = Vec::new();
     crate::read(&mut &*tape.bytes, Some(&mut trace)).expect("a vector takes all");
@@ -60,6 +61,16 @@ fn a_request_may_arrive_after_its_call_has_failed_and_twice() {
 
     tape.vote((110, 120), 0);
     tape.violates("(one vote a term)");
+}
+
+#[test]
+fn a_save_after_a_crash_does_not_make_the_restart_a_new_cluster() {
+    let mut tape = cluster();
+    tape.begin(b'D', (0, 121), "Copy", &[]);
+    tape.begin(b'S', (120, 121), "Save", &[json!(9)]);
+    tape.make(220, (1, 2), 0);
+    tape.vote((100, 220), 0);
+    assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
 }
 
 #[test]
