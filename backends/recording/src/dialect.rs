@@ -99,11 +99,11 @@ impl Dialect {
             Request::Append(append) if append.term == 0 && append.entries.is_empty() => {
                 return (Request::Other(known.kind), Unread::Nothing);
             }
-            // Some heartbeats name an entry without its term. One such does not end the checks.
+            // Some heartbeats name an entry without its term. They bring no entries and no votes.
             Request::Append(append)
                 if append.entries.is_empty() && append.prev.index > 0 && append.prev.term == 0 =>
             {
-                return (Request::Other(known.kind), opaque(Encoded { bytes: json, json: None }));
+                return (Request::Other(known.kind), Unread::Fields);
             }
             Request::Vote(vote) => {
                 (vote.term, fits(Position { index: vote.last_log_index, term: vote.last_log_term }))

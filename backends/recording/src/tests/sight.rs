@@ -44,14 +44,15 @@ impl Tape {
 #[test]
 fn a_request_may_arrive_after_its_call_has_failed_and_twice() {
     let mut tape = cluster();
+    let yes = json!({"Term": 1, "VoteGranted": true});
     let ballot = json!({"Term": 1, "Id": 0, "LastLogIdx": 0, "LastLogTerm": 0});
     let call = tape.begin(b'C', (100, 104), "Call", &[json!("Raft.HandleVote"), ballot.clone()]);
     tape.end(b'c', (100, 104), call, &[json!(null), json!(false)]);
     for _ in 0..2 {
         let handler = tape.begin(b'H', (0, 120), "HandleVote", std::slice::from_ref(&ballot));
-        tape.end(b'h', (0, 120), handler, &[json!({"Term": 1, "IsGranted": true})]);
+        tape.end(b'h', (0, 120), handler, std::slice::from_ref(&yes));
     }
-    tape.vote((100, 110), 0);
+    tape.call((100, 110), "HandleVote", ballot, yes.clone());
     tape.appends(1, [0, 0], &json!([]), 0);
     assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
     let mut trace = Vec::new();
@@ -59,8 +60,21 @@ fn a_request_may_arrive_after_its_call_has_failed_and_twice() {
     let lost = protocol::trace::TraceEvent::ReplyLost.kind().name;
     assert!(String::from_utf8_lossy(&trace).contains(lost));
 
-    tape.vote((110, 120), 0);
+    let rival = json!({"Term": 1, "Id": 1, "LastLogIdx": 0, "LastLogTerm": 0});
+    tape.call((110, 120), "HandleVote", rival, yes);
     tape.violates("(one vote a term)");
+}
+
+#[test]
+fn a_heartbeat_without_the_term_of_its_entry_ends_no_check() {
+    let mut tape = cluster();
+    tape.vote((100, 110), 0);
+    tape.appends(1, [0, 0], &json!([]), 0);
+    tape.appends(1, [0, 0], &json!([]), 0);
+    tape.appends(1, [2, 0], &json!([]), 0);
+    assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
+    tape.appends(1, [0, 0], &json!([]), 1);
+    tape.violates("(commit rule)");
 }
 
 #[test]
