@@ -16,6 +16,7 @@ use raft_checkers::{
 };
 
 use crate::budget::{Budget, Charge, SPENT};
+use crate::claim::Claim;
 use crate::dialect::Dialect;
 use crate::groups::Raft;
 use crate::record::{Hook, Kind, Record};
@@ -82,6 +83,8 @@ struct Server {
     has_saved: bool,
     /// Whether a snapshot or a restart may have let its state machine skip entries.
     may_skip: bool,
+    /// The most that its requests have claimed while it lived.
+    said: Claim,
 }
 
 /// A request as the checkers read it.
@@ -281,10 +284,15 @@ impl Group {
         let hash = request_hash(method, json);
         let message = match self.sent.get(&(to, hash)) {
             Some(equal) => Rc::clone(&equal.message),
-            // If this reaches anybody, its sender has not been stopped after all.
-            None if !self.checkers.lives(from) => return Ok(()),
             None => Rc::new(self.read(method, json, from.server)),
         };
+        let (said, claim) = (&mut self.servers[from.server].said, Claim::of(&message.request()));
+        if self.checkers.lives(from) {
+            said.extend(claim);
+        } else if !self.sent.contains_key(&(to, hash)) && !claim.is_some_and(|it| said.covers(it)) {
+            // If this reaches anybody, its sender has not been stopped after all.
+            return Ok(());
+        }
         let new = || Sent { message: Rc::clone(&message), senders: Vec::new(), is_answered: false };
         self.sent.entry((to, hash)).or_insert_with(new).senders.push(from.server);
         self.pending.insert(record.number, Pending::Call(to, hash));

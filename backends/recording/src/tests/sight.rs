@@ -66,6 +66,20 @@ fn a_request_may_arrive_after_its_call_has_failed_and_twice() {
 }
 
 #[test]
+fn a_crashed_leader_may_repeat_itself_but_say_nothing_new() {
+    for (commit, is_checked) in [(0, true), (1, false)] {
+        let mut tape = cluster();
+        tape.vote((100, 110), 0);
+        tape.starts("a", 1, 1);
+        tape.appends(1, [0, 0], &json!([{"Term": 1, "Command": "a"}]), 0);
+        tape.begin(b'X', (0, 100), "Kill", &[]);
+        tape.appends(1, [1, 1], &json!([]), commit);
+        tape.begin(b'X', (0, 110), "GetState", &[]);
+        assert_eq!((tape.violated(), tape.hidden().is_empty()), (None, is_checked));
+    }
+}
+
+#[test]
 fn a_heartbeat_without_the_term_of_its_entry_ends_no_check() {
     let mut tape = cluster();
     tape.vote((100, 110), 0);
