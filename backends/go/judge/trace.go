@@ -27,7 +27,7 @@ type terms struct {
 	Paces uint64
 	// Programs are device and inode of the executables that have the runtime.
 	Programs [128][2]uint64
-	// Files are the marks of the lab's sources, plus 1 for the course's, in a run that spares those.
+	// Files mark the lab's sources, plus 1 for the course's, in a run that spares those.
 	Files [256]uint64
 }
 

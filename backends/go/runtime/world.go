@@ -39,7 +39,7 @@ type world struct {
 	paces    uint64
 	// programs are device and inode of the executables that have this runtime.
 	programs [128][2]uint64
-	// files are the marks of the lab's sources, plus 1 for the course's, in a run that spares those.
+	// files mark the lab's sources, plus 1 for the course's, in a run that spares those.
 	files [256]uint64
 
 	hash     uint64 // Of the order in which goroutines ran, and when.

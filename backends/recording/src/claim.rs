@@ -1,7 +1,7 @@
 //! What a request claims about its sender.
 //!
 //! Some testers let a request through that a server sends just after its crash. If that claims
-//! nothing new, the server might as well have sent it before. Anything new may not be in its storage.
+//! nothing new, the server might as well have sent it before. Anything new may not be saved.
 
 use raft_checkers::{LogIndex, Request, Term};
 
@@ -21,7 +21,9 @@ impl Claim {
         match request {
             Request::Vote(vote) => Some(Self { term: vote.term, ..Self::default() }),
             Request::Append(append) => leader(append.term, append.last().index, append.commit),
-            Request::Install(install) => leader(install.term, install.last.index, install.last.index),
+            Request::Install(install) => {
+                leader(install.term, install.last.index, install.last.index)
+            }
             Request::PreVote => Some(Self::default()),
             Request::Other(_) => None,
         }
