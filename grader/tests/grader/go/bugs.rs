@@ -21,8 +21,10 @@ pub(super) struct Bug {
     pub(super) name: String,
     /// The course's tests that provoke it.
     pub(super) tests: Vec<String>,
-    /// The property that it violates first; none if the checkers allow it in Go.
+    /// The property that it violates first; none if its runs prove no violation.
     property: Option<String>,
+    /// The property of the departure from Figure 2 that they show then.
+    departure: Option<String>,
     /// Whether those tests pass all the same, so that only a checker sees it.
     #[serde(default)]
     pub(super) warns: bool,
@@ -70,7 +72,7 @@ impl Bug {
     }
 }
 
-const ALL_BUGS: &str = "--suite go --count 2 --seed 1";
+const ALL_BUGS: &str = "--suite go --count 4 --seed 1";
 
 const PICK: &str = "package raft
 
@@ -134,7 +136,9 @@ fn the_checkers_name_the_property_that_each_bug_violates() {
     let report = reported(&dir, ALL_BUGS, TESTS_FAILED);
     for bug in bugs {
         let test = bug.test_in(&report);
-        assert_eq!(test["verdict"], if bug.warns { "pass" } else { "fail" }, "{test:#}");
+        assert_eq!(test["verdict"] == "pass", bug.warns, "{test:#}");
+        let is_warned = |name| test["warnings"].to_string().contains(&format!("Figure 2 ({name})"));
+        assert!(bug.departure.as_ref().is_none_or(is_warned), "{test:#}");
         assert!(bug.is_named_in(&report), "{test:#}");
     }
 }
