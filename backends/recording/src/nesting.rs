@@ -32,7 +32,7 @@ fn fields(
         let path = format!("{prefix}{name}");
         match value {
             Value::Object(inner) if opened(&path) => {
-                all.extend(fields(inner, &(path + "."), opened))
+                all.extend(fields(inner, &(path + "."), opened));
             }
             other => _ = all.insert(path, with_flat_items(other)),
         }
