@@ -411,7 +411,11 @@ impl Group {
             return Err(End::Lost(UNANSWERED));
         }
         let asked = PendingRequest::from(&*message.request());
-        let (reply, unread) = self.dialect.reply(&message.own_name, &asked, record.field(0));
+        let (reply, mut unread) = self.dialect.reply(&message.own_name, &asked, record.field(0));
+        // The answer to a heartbeat that is not filled in brings no votes and no entries either.
+        if message.known.is_none() && matches!(message.unread, Unread::Nothing | Unread::Fields) {
+            unread = Unread::Fields;
+        }
         self.checkers.unread_comes(from, to.server, &message.method, &unread);
         self.checkers.returned(to, from, &asked, &reply);
         Ok(())
