@@ -52,6 +52,9 @@ pub(crate) fn proposal(part: Part, path: &str) -> Option<(usize, usize)> {
     let is_index = has_any(name, &["index", "idx"]);
     let is_term = name.contains("term");
     let of_entry = has_any(path, &["log", "last", "pre", "snap", "entry", "conflict", "xterm"]);
+    // A plain `term` in a struct is an entry's only by that struct's own name, as in `prev.term`.
+    let is_in_header = has_any(path, &["head", "args", "request", "reply", "base", "common"]);
+    let of_entry = of_entry && !(is_in_header && path.matches('.').count() == 1 && name == "term");
     let of_commit = has_any(name, &["commit", "appl"]);
     let hints = match part {
         Part::Term if of_entry => return None,
@@ -82,6 +85,8 @@ pub(crate) struct Candidate<'a> {
     pub(crate) path: &'a str,
     /// Whether its name proposes it.
     pub(crate) is_proposed: bool,
+    /// Whether that name is Figure 2's. A wrong value of the right sort is then a bug.
+    pub(crate) is_of_paper: bool,
 }
 
 /// Gives parts to the fields of equal messages, one part after the other.
@@ -113,7 +118,11 @@ impl<'a> Choice<'a> {
         self.open.retain(|open| *open != part);
         let evidence = |path: &str, is_proposed| -> Evidence {
             let values = self.messages.iter().map(|message| message.get(path)).enumerate();
-            let candidate = Candidate { path, is_proposed };
+            let candidate = Candidate {
+                path,
+                is_proposed,
+                is_of_paper: is_proposed && part.rank(path).is_some(),
+            };
             values.filter_map(|(place, value)| agrees(candidate, place, value?)).collect()
         };
         let typed = || self.free.iter().copied().filter(|path| self.has_type(part, path));
@@ -122,8 +131,12 @@ impl<'a> Choice<'a> {
             (!evidence.contradicts()).then_some(((rank, evidence.disagree), path))
         });
         let chosen = self.only_best(proposed).or_else(|| {
+            let is_best_for = |other: Part, path: &str| {
+                let best = self.free.iter().filter_map(|free| proposal(other, free)).min();
+                best.is_some() && proposal(other, path) == best
+            };
             let is_spoken_for =
-                |path: &&str| self.open.iter().any(|other| proposal(*other, path).is_some());
+                |path: &&str| self.open.iter().any(|other| is_best_for(*other, path));
             let fitting = typed().filter(|path| !is_spoken_for(path)).filter_map(|path| {
                 let evidence = evidence(path, false);
                 evidence.bears_out().then_some(((evidence.disagree, Reverse(evidence.agree)), path))

@@ -5,21 +5,22 @@
 
 use std::borrow::Cow;
 use std::collections::HashMap;
-use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
 use protocol::Failure;
 use protocol::cluster::Incarnation;
 use raft_checkers::{
-    Append, AppliedLog, Checkers, INSTALL_SNAPSHOT, PendingRequest, Property, Reply, Request,
-    ServerId, Term, Unread, Violation, Watched,
+    AppliedLog, Checkers, INSTALL_SNAPSHOT, PendingRequest, Property, Reply, Request, ServerId,
+    Term, Unread, Violation, Watched,
 };
 
 use crate::budget::{Budget, Charge, SPENT};
+use crate::claim::Claim;
 use crate::dialect::Dialect;
 use crate::groups::Raft;
 use crate::record::{Hook, Kind, Record};
+use crate::senders::Senders;
 use crate::values::{Applied, Command, request_hash};
 
 /// The longest log that is checked, which bounds the checkers' memory.
@@ -46,16 +47,13 @@ impl From<Violation> for End {
 
 type Checked = Result<(), End>;
 
-const UNSEEN: &str = "a Raft gets or answers requests in a way that grader does not see";
-const OTHER_INDICES: &str =
-    "the log has entries of the Raft's own, which its indices may leave out";
-const DEPARTS: &str = "followers accept heartbeats that do not fit their logs: a departure from \
-                       Figure 2, from which no harm was seen";
-const VOTES_AGAIN: &str = "a server gives a second vote to a leader that has won already: a \
-                           departure from Figure 2, from which no harm was seen";
+const NO_PEER: &str = "a Raft calls through an end that is not among its peers";
+const UNSENT: &str = "a Raft gets a request that no living peer was seen to send, as when a test \
+                      calls a handler, or arguments change while they are sent";
+const UNANSWERED: &str = "a Raft gets a reply that no living peer was seen to give";
+const UNREAD_APPLIES: &str = "what the Rafts apply has no fields like `Command` and `CommandIndex`";
 const TOO_LONG: &str = "the log has more than 500 000 entries";
 
-#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Group {
     /// Its service, with its id if it has one.
     pub(crate) name: String,
@@ -65,25 +63,15 @@ pub(crate) struct Group {
     servers: Vec<Server>,
     /// The requests under way, by their receivers and hashes.
     sent: HashMap<(ServerId, u64), Sent>,
+    /// The same for calls that are over. A network may deliver their requests late, or again.
+    past: Senders,
     /// The calls and handlers under way, by their numbers.
     pending: HashMap<u64, Pending>,
     /// Why and when the checkers lost sight of it, and when a server was last seen alive.
     lost: Option<(&'static str, u64)>,
     alive_ns: u64,
     hides_applies: bool,
-    /// The applies that were compared only with each other, since their indices are not the log's.
-    renumbered_applies: u64,
-    /// Whether the log has entries that no client has started.
-    has_blanks: bool,
-    /// The part of the log of a term's leader that was searched for them.
-    searched: (Term, Range<u64>),
-    /// Whether its followers refuse entries for reasons of their own.
-    refuses_freely: bool,
-    /// The first heartbeat that was accepted after an entry which its follower lacks. That is a
-    /// violation only if harm follows.
-    departure: Option<Failure>,
-    /// Whether a server has changed its vote to the leader of that term.
-    votes_for_leaders: bool,
+    has_unread_applies: bool,
     budget: Budget,
     /// The memory of its tables. Each message has a charge of its own.
     charge: Charge,
@@ -95,8 +83,8 @@ struct Server {
     has_saved: bool,
     /// Whether a snapshot or a restart may have let its state machine skip entries.
     may_skip: bool,
-    /// The latest term in which a leader's request has come to it, with that leader.
-    followed: Option<(Term, ServerId)>,
+    /// The most that its requests have claimed while it lived.
+    said: Claim,
 }
 
 /// A request as the checkers read it.
@@ -147,9 +135,6 @@ impl Group {
     ) -> Self {
         let mut checkers = Checkers::new(servers, true, true);
         checkers.have_no_contract();
-        if dialect.renumbers {
-            checkers.submissions_are_unseen();
-        }
         Self {
             name,
             dialect: Rc::clone(dialect),
@@ -159,16 +144,12 @@ impl Group {
             applied: AppliedLog::new(servers),
             servers: vec![Server::default(); servers],
             sent: HashMap::new(),
+            past: Senders::default(),
             pending: HashMap::new(),
             lost: None,
             alive_ns: 0,
             hides_applies: false,
-            renumbered_applies: 0,
-            has_blanks: false,
-            searched: (0, 0..0),
-            refuses_freely: false,
-            departure: None,
-            votes_for_leaders: false,
+            has_unread_applies: false,
         }
     }
 
@@ -216,9 +197,8 @@ impl Group {
     pub(crate) fn take(&mut self, record: &Record<'_>, raft: &Raft) -> Option<Failure> {
         if self.checkers.lives(raft.life) {
             self.alive_ns = record.ns;
-        }
-        if record.kind == Kind::Begin(Hook::Save) {
-            self.servers[raft.life.server].has_saved = true;
+            // What a life saves after its end may not reach the next one.
+            self.servers[raft.life.server].has_saved |= record.kind == Kind::Begin(Hook::Save);
         }
         if self.lost.is_some() {
             return None;
@@ -238,22 +218,10 @@ impl Group {
             _ => Ok(()),
         };
         match checked.err()? {
-            End::Violated(violation) => match (self.departure.take(), violation.property) {
-                // These rest on what followers have acknowledged.
-                (Some(_), Property::AcknowledgedEntriesStay | Property::ElectionRestriction) => {
-                    self.lost = Some((DEPARTS, 0));
-                }
-                (Some(mut cause), harm)
-                    if harm.needs_entries() || harm == Property::StateMachineSafety =>
-                {
-                    cause.details.insert(0, format!("later, {}", violation.message));
-                    return Some(cause);
-                }
-                _ => return Some(self.checkers.failure(&violation)),
-            },
+            End::Violated(violation) => return Some(self.checkers.failure(&violation)),
             End::Lost(why) => self.lost = Some((why, record.ns)),
         }
-        (self.sent, self.pending) = Default::default();
+        (self.sent, self.past, self.pending) = Default::default();
         self.charge = self.budget.charge(self.bytes());
         None
     }
@@ -262,7 +230,16 @@ impl Group {
     fn bytes(&self) -> usize {
         let applied = self.applied.progress().iter().max().map_or(0, |last| *last as usize);
         let calls = self.pending.len().max(self.sent.len());
-        size_of::<Self>() + self.checkers.bytes() + APPLIED_BYTES * applied + CALL_BYTES * calls
+        size_of::<Self>()
+            + self.checkers.bytes()
+            + self.past.bytes()
+            + APPLIED_BYTES * applied
+            + CALL_BYTES * calls
+    }
+
+    /// The departures from Figure 2 that were seen.
+    pub(crate) fn take_warnings(&mut self) -> Vec<String> {
+        self.checkers.take_warnings()
     }
 
     pub(crate) fn watched(&self) -> Vec<Watched> {
@@ -273,14 +250,11 @@ impl Group {
         for watched in &mut all {
             let of_applies =
                 matches!(watched.property, Property::NoGaps | Property::StateMachineSafety);
-            watched.checks += if of_applies { self.renumbered_applies } else { 0 };
             let shared = (self.hides_applies && of_applies).then(|| "Rafts share a channel".into());
-            let departs = match watched.property {
-                Property::LogMatching if self.departure.is_some() => Some(DEPARTS.to_owned()),
-                Property::OneVoteATerm if self.votes_for_leaders => Some(VOTES_AGAIN.to_owned()),
-                _ => None,
-            };
-            watched.hidden = watched.hidden.take().or(lost.clone()).or(shared).or(departs);
+            // A Raft may have further channels, for other things.
+            let unread = (self.has_unread_applies && of_applies && watched.checks == 0)
+                .then(|| UNREAD_APPLIES.to_owned());
+            watched.hidden = watched.hidden.take().or(lost.clone()).or(shared).or(unread);
         }
         all
     }
@@ -305,15 +279,20 @@ impl Group {
 
     fn sends(&mut self, record: &Record<'_>, raft: &Raft) -> Checked {
         let to =
-            raft.peers.iter().position(|end| *end == record.object).ok_or(End::Lost(UNSEEN))?;
+            raft.peers.iter().position(|end| *end == record.object).ok_or(End::Lost(NO_PEER))?;
         let ((method, json), from) = (record.request(), raft.life);
         let hash = request_hash(method, json);
         let message = match self.sent.get(&(to, hash)) {
             Some(equal) => Rc::clone(&equal.message),
-            // If this reaches anybody, its sender has not been stopped after all.
-            None if !self.checkers.lives(from) => return Ok(()),
             None => Rc::new(self.read(method, json, from.server)),
         };
+        let (said, claim) = (&mut self.servers[from.server].said, Claim::of(&message.request()));
+        if self.checkers.lives(from) {
+            said.extend(claim);
+        } else if !self.sent.contains_key(&(to, hash)) && !claim.is_some_and(|it| said.covers(it)) {
+            // If this reaches anybody, its sender has not been stopped after all.
+            return Ok(());
+        }
         let new = || Sent { message: Rc::clone(&message), senders: Vec::new(), is_answered: false };
         self.sent.entry((to, hash)).or_insert_with(new).senders.push(from.server);
         self.pending.insert(record.number, Pending::Call(to, hash));
@@ -321,59 +300,34 @@ impl Group {
             self.checkers.unreadable(&message.method, "request of", why);
         }
         let request = message.request();
-        if let Request::Append(append) = &*request {
-            if append.last().index > MOST_ENTRIES {
-                return Err(End::Lost(TOO_LONG));
-            }
-            self.look_for_blanks(append);
+        if matches!(&*request, Request::Append(append) if append.last().index > MOST_ENTRIES) {
+            return Err(End::Lost(TOO_LONG));
         }
         // Where a Raft asks itself, it has done so inside.
         if to == from.server {
             return Ok(());
         }
-        self.checkers.sent(from, to, &request).map_err(|violation| match violation.property {
-            Property::LeaderAppendOnly => self.unless_renumbered(violation),
-            _ => violation.into(),
-        })
-    }
-
-    fn look_for_blanks(&mut self, append: &Append) {
-        let (from, to) = (append.prev.index, append.last().index);
-        let (term, seen) = &mut self.searched;
-        if *term != append.term || from > seen.end || to < seen.start {
-            (*term, *seen) = (append.term, from..from);
-        }
-        // A leader sends the same entries again and again.
-        let mut new = (from..).zip(&append.entries).filter(|(at, _)| !seen.contains(at));
-        self.has_blanks |= new.any(|(_, entry)| self.checkers.is_blank(entry.command));
-        *seen = seen.start.min(from)..seen.end.max(to);
-    }
-
-    /// Testers want their first command at index 1. So a Raft that adds entries of its own may tell
-    /// its clients other indices than its peers.
-    fn unless_renumbered(&self, violation: Violation) -> End {
-        if self.has_blanks { End::Lost(OTHER_INDICES) } else { violation.into() }
+        Ok(self.checkers.sent(from, to, &request)?)
     }
 
     fn handles(&mut self, record: &Record<'_>, at: Incarnation) -> Checked {
         let (method, json) = record.request();
         let hash = request_hash(method, json);
-        let Some(sent) = self.sent.get(&(at.server, hash)) else {
-            return if self.checkers.lives(at) { Err(End::Lost(UNSEEN)) } else { Ok(()) };
+        let sent = self.sent.get(&(at.server, hash));
+        let mut senders = sent.map(|sent| sent.senders.clone()).unwrap_or_default();
+        senders.extend(self.past.of((at.server, hash)));
+        let message = match (sent, senders.first()) {
+            (Some(sent), _) => Rc::clone(&sent.message),
+            (None, Some(from)) => Rc::new(self.read(method, json, *from)),
+            (None, None) if self.checkers.lives(at) => return Err(End::Lost(UNSENT)),
+            (None, None) => return Ok(()),
         };
-        let message = Rc::clone(&sent.message);
-        for from in &sent.senders {
-            self.checkers.unread_comes(*from, at.server, &message.method, &message.unread);
+        for from in senders {
+            self.checkers.unread_comes(from, at.server, &message.method, &message.unread);
         }
         if message.method.as_ref() == INSTALL_SNAPSHOT {
             self.servers[at.server].may_skip = true;
         }
-        let leader = match &message.known {
-            Some(Request::Append(append)) => Some((append.term, append.leader)),
-            Some(Request::Install(install)) => Some((install.term, install.leader)),
-            _ => None,
-        };
-        self.servers[at.server].followed = leader.max(self.servers[at.server].followed);
         let ticket = self.checkers.begins(at, &message.request());
         self.pending.insert(record.number, Pending::Handler { hash, message, ticket });
         Ok(())
@@ -404,14 +358,10 @@ impl Group {
             Some(Pending::Start(asked, command)) => {
                 self.checkers.submission_ends(life.server);
                 let Some(place) = self.dialect.accepted(record) else { return Ok(()) };
-                if self.dialect.renumbers {
-                    return Ok(self.checkers.state(life, asked, place.term, true)?);
-                }
                 if place.index > MOST_ENTRIES {
                     return Err(End::Lost(TOO_LONG));
                 }
-                let verdict = self.checkers.accepted(life, asked, place, command.hash);
-                verdict.map_err(|violation| self.unless_renumbered(violation))
+                Ok(self.checkers.accepted(life, asked, place, command.hash)?)
             }
             Some(Pending::GetState(asked)) => {
                 let Some((term, leads)) = self.dialect.state(record) else { return Ok(()) };
@@ -437,40 +387,11 @@ impl Group {
         if let Unread::Unreadable(why) = &unread {
             self.checkers.unreadable(&message.method, "reply to", why);
         }
-        let is_heartbeat =
-            matches!(&*request, Request::Append(append) if append.entries.is_empty());
-        let followed = self.servers[at.server].followed;
-        let is_of_leader = match &*request {
-            Request::Vote(vote) => followed == Some((vote.term, vote.candidate_id)),
-            _ => false,
-        };
-        let refuses = matches!(&reply, Reply::Append(it) if !it.success);
         // Some courses let the service install a snapshot after the handler has answered.
-        if matches!(*request, Request::Install(_)) || refuses && self.refuses_freely {
+        if matches!(*request, Request::Install(_)) {
             reply = Reply::Other;
         }
-        match self.checkers.handled(at, ticket, &request, &reply) {
-            // A refusal does no harm. It shows a lost entry only where there was a restart to lose
-            // it.
-            Err(it)
-                if refuses
-                    && it.property == Property::AcknowledgedEntriesStay
-                    && at.number == 1 =>
-            {
-                self.refuses_freely = true;
-                Ok(())
-            }
-            Err(violation) if is_heartbeat && violation.property == Property::LogMatching => {
-                self.departure.get_or_insert_with(|| self.checkers.failure(&violation));
-                Ok(())
-            }
-            // Many note the leader as their vote, and then grant its late request.
-            Err(violation) if violation.property == Property::OneVoteATerm && is_of_leader => {
-                self.votes_for_leaders = true;
-                Ok(())
-            }
-            verdict => Ok(verdict?),
-        }
+        Ok(self.checkers.handled(at, ticket, &request, &reply)?)
     }
 
     fn returns(&mut self, record: &Record<'_>, to: Incarnation, key: (ServerId, u64)) -> Checked {
@@ -482,14 +403,19 @@ impl Group {
         if sent.senders.is_empty() {
             self.sent.remove(&key);
         }
+        self.past.add(key, to.server);
         if record.reply().is_none() || from == to.server {
             return Ok(());
         }
         if !is_answered {
-            return Err(End::Lost(UNSEEN));
+            return Err(End::Lost(UNANSWERED));
         }
         let asked = PendingRequest::from(&*message.request());
-        let (reply, unread) = self.dialect.reply(&message.own_name, &asked, record.field(0));
+        let (reply, mut unread) = self.dialect.reply(&message.own_name, &asked, record.field(0));
+        // The answer to a heartbeat that is not filled in brings no votes and no entries either.
+        if message.known.is_none() && matches!(message.unread, Unread::Nothing | Unread::Fields) {
+            unread = Unread::Fields;
+        }
         self.checkers.unread_comes(from, to.server, &message.method, &unread);
         self.checkers.returned(to, from, &asked, &reply);
         Ok(())
@@ -500,34 +426,26 @@ impl Group {
             return Ok(());
         }
         let server = &mut self.servers[life.server];
-        let Applied::Command(index, command) = Applied::read(record.field(0)) else {
+        let applied = Applied::read(record.field(0));
+        self.has_unread_applies |= applied == Applied::Unreadable;
+        let Applied::Command(index, command) = applied else {
             server.may_skip = true;
             return Ok(());
         };
         if index > MOST_ENTRIES {
             return Err(End::Lost(TOO_LONG));
         }
-        if index != self.applied.progress()[life.server] + 1 && std::mem::take(&mut server.may_skip)
-        {
+        let next = self.applied.progress()[life.server] + 1;
+        // The course's tester says whether blank entries may be left out.
+        let skips_blanks = index > next && (next..index).all(|at| self.checkers.is_blank_at(at));
+        if skips_blanks || index != next && std::mem::take(&mut server.may_skip) {
             self.applied.skip_to(life.server, index.saturating_sub(1));
         }
+        if let Err(violation) = self.applied.record(life.server, index, &command) {
+            self.checkers.applied_wrongly(life.server, index);
+            return Err(violation.into());
+        }
         let shown = raft_checkers::Command { hash: command.hash, shown: &command };
-        let verdict = match self.applied.record(life.server, index, &command) {
-            Ok(_) if self.dialect.renumbers => {
-                self.renumbered_applies += 1;
-                Ok(())
-            }
-            Ok(_) => self.checkers.applied(life, index, shown),
-            Err(violation) => {
-                self.checkers.applied_wrongly(life.server, index);
-                if violation.property == Property::StateMachineSafety {
-                    return Err(violation.into());
-                }
-                Err(violation)
-            }
-        };
-        // An entry that is not among those that were sent may be one of the Raft's own.
-        self.has_blanks |= self.checkers.is_blank(command.hash);
-        verdict.map_err(|violation| self.unless_renumbered(violation))
+        Ok(self.checkers.applied(life, index, shown)?)
     }
 }

@@ -69,12 +69,17 @@ impl Tape {
         read(&mut &*self.bytes, None).expect("nothing is written")
     }
 
+    fn warnings(&self) -> String {
+        crate::review(&mut &*self.bytes, None).expect("nothing is written").warnings.concat()
+    }
+
     fn violated(&self) -> Option<String> {
         self.findings().violation.map(|it| format!("{}: {}", it.title(), it.message))
     }
 }
 
 mod dialects;
+mod sight;
 
 #[test]
 fn groups_have_checkers_and_lanes_of_their_own() {
