@@ -13,7 +13,7 @@ use runner::shares::Holder;
 use runner::shares::Load;
 
 use crate::build::exploration::check_explorer;
-use crate::build::{Harness, exploration};
+use crate::build::{Harness, exploration, lock_rules};
 use crate::exit::{Defect, Result, Stop};
 use crate::explore::drawn::ExploreWorkers;
 use crate::explore::graded;
@@ -194,6 +194,9 @@ impl<'a> Grading<'a> {
         let world = &self.plan.world;
         let mut notes = self.harness.notes.clone();
         notes.extend(self.suites.iter().filter_map(|suite| self.own_clock(suite)));
+        let simulated = self.suites.iter().filter(|suite| suite.clock(world.clock) == Clock::Sim);
+        let contracts = simulated.filter_map(|suite| suite.needs.as_deref());
+        notes.extend(lock_rules::warning(self.harness, contracts));
         if let (Clock::Sim, Err(why)) = (world.clock, runner::addresses::fix()) {
             notes.push(format!("{why}; a run may differ where a hash depends on addresses"));
         }

@@ -298,7 +298,7 @@ fn summary(report: &Report, score: Score, options: Options<'_>) -> String {
     }
     let hidden = |id: &str| (options.visibility)(id) != Visibility::Visible;
     let remarks = report.remarks().filter(|remark| !tells_of_hidden(remark, report, hidden));
-    lines.extend(remarks.map(|remark| format!("note: {remark}")));
+    lines.extend(remarks.map(|remark| crate::remarks::labelled(&remark)));
     lines.join("\n")
 }
 

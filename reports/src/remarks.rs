@@ -12,11 +12,21 @@ pub const REPLACED: &str = "the course's files are used in place of changed ones
 /// See [`REPLACED`].
 pub const LEFT_OUT: &str = "files that are not the course's are left out";
 
+/// How the note begins that names a lock which the runtime does not see. It is a warning.
+#[doc(hidden)]
+pub const UNSEEN_LOCK: &str = "races are not looked for at a lock that bypasses the runtime";
+
 /// Those notes among `lines`, each once. Below a compiler's errors, they begin with `note: `.
 pub fn on_files<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
     let notes = lines.map(|line| line.strip_prefix("note: ").unwrap_or(line));
     let notes = notes.filter(|note| note.starts_with(REPLACED) || note.starts_with(LEFT_OUT));
     notes.map(harmless::line).collect::<BTreeSet<_>>().into_iter().rev().collect()
+}
+
+/// A remark on a session as a line of plain text.
+pub(crate) fn labelled(remark: &str) -> String {
+    let label = if remark.starts_with(UNSEEN_LOCK) { "warning" } else { "note" };
+    format!("{label}: {remark}")
 }
 
 /// Most tests that a remark lists by their names.

@@ -217,7 +217,7 @@ fn absent(page: &mut Page, report: &Report) {
 fn closing(page: &mut Page, report: &Report, in_full: bool) {
     page.blank();
     for remark in report.remarks() {
-        page.wrapped(0, &format!("note: {remark}"));
+        page.wrapped(0, &crate::remarks::labelled(&remark));
     }
     if let Some(sandbox) = report.sandbox.as_ref().filter(|it| in_full || !it.is_whole()) {
         confinement(page, sandbox);

@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 /// `src/lib.rs:3: std::sync::Mutex`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Locks {
-    /// Locks of other libraries than the runtime.
+    /// Locks of other libraries than the runtime. Under the kind of a contract, such as `bank`,
+    /// stands one that its solution uses, followed by the remedy.
     pub foreign: BTreeMap<String, String>,
     /// Locks that the submission makes itself, of atomics.
     pub atomic: BTreeMap<String, String>,

@@ -1,6 +1,7 @@
-//! Locks that a submission's code takes and the runtime does not see, for the suite `weather`.
+//! Locks that a submission's code takes and the runtime does not see.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::fmt;
 use std::path::Path;
 
 use protocol::Locks;
@@ -91,11 +92,15 @@ fn package_of(file: &Path) -> (&str, &str) {
 
 /// Which locks are looked for.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Kind {
+pub(super) enum Kind {
     /// Those of other libraries.
     Foreign,
     /// Those that the submission makes itself.
     Atomic,
+    /// Those of other libraries that can hold data, which the lock of a stream cannot.
+    Guarding,
+    /// Atomics of the standard library that are more than a counter: they can hold data, too.
+    Holding,
 }
 
 /// In whose name a piece of code runs, and the last place of the submission on the way there.
@@ -112,19 +117,41 @@ struct LockUse {
     place: Option<String>,
 }
 
-/// The locks that the code comes to.
-pub(super) fn taken(code: &Code) -> Locks {
-    Locks { foreign: taken_of(Kind::Foreign, code), atomic: taken_of(Kind::Atomic, code) }
+impl fmt::Display for LockUse {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.place.iter().try_for_each(|place| write!(f, "{place}: "))?;
+        f.write_str(self.lock)
+    }
+}
+
+/// The locks of weather stations, by the symbols of all functions: only a run learns which of them
+/// the aggregators are.
+pub(super) fn by_function(code: &Code) -> Locks {
+    let of = |kind| {
+        let all = taken_of(kind, code).into_iter();
+        all.map(|(symbol, taken)| (symbol.to_owned(), taken.to_string())).collect()
+    };
+    Locks { foreign: of(Kind::Foreign), atomic: of(Kind::Atomic) }
+}
+
+/// The nearest of the locks of a `kind` that the solution of a contract comes to, with its remedy.
+/// The symbols of the solution's entries have one of the `marks` in them.
+pub(super) fn of_solution(code: &Code, kind: Kind, marks: &[&str]) -> Option<String> {
+    let mut all = taken_of(kind, code);
+    all.retain(|symbol, _| marks.iter().any(|mark| symbol.contains(mark)));
+    let taken = all.into_values().min_by_key(|taken| taken.place.is_none())?;
+    let ours = taken.lock.strip_prefix("std::sync::").filter(|name| *name != "nonpoison");
+    let ours =
+        ours.map_or_else(|| "the locks of labrt::sync".into(), |it| format!("labrt::sync::{it}"));
+    Some(format!("{taken}; use {ours} instead"))
 }
 
 /// The functions from which the code comes to such a lock, by their symbols, each with the nearest.
-fn taken_of(kind: Kind, code: &Code) -> BTreeMap<String, String> {
+fn taken_of(kind: Kind, code: &Code) -> BTreeMap<&str, LockUse> {
     let mut ways = CallGraph::of(code, kind);
     ways.go_back();
     let own = code.items.iter().enumerate().filter_map(|(number, item)| {
-        let LockUse { lock, place } = ways.taken[node(number, true)].as_ref()?;
-        let place = place.as_ref().map_or_else(String::new, |place| format!("{place}: "));
-        Some((item.name.clone(), format!("{place}{lock}")))
+        Some((item.name.as_str(), ways.taken[node(number, true)].take()?))
     });
     own.collect()
 }
@@ -176,7 +203,9 @@ impl CallGraph {
     fn add(&mut self, from: usize, to: Result<Caller, LockUse>, named: &[usize]) {
         match to {
             Err(taken) => {
-                self.taken[from].get_or_insert(taken);
+                if self.taken[from].as_ref().is_none_or(|known| known.place.is_none()) {
+                    self.taken[from] = Some(taken);
+                }
             }
             Ok(Caller { is_submission, place }) => {
                 for number in named {
@@ -209,21 +238,23 @@ fn follow(frames: &[Frame<'_>], is_submission: bool, kind: Kind) -> Result<Calle
     for (number, frame) in frames.iter().enumerate() {
         // Only what the submission itself asks of an atomic counts: everybody is made of them.
         let is_asked = || matches!(Author::of(frames[number - 1].file), Author::Submission(_));
-        if kind == Kind::Atomic
-            && number > 0
+        if number > 0
+            && let Some(lock) = atomic(frame, kind)
             && is_asked()
-            && let Some(lock) = claim(frame)
         {
             return Err(LockUse { lock, place: caller.place });
         }
         match Author::of(frame.file) {
             Author::Submission(file) => {
-                let place = Some(format!("{file}:{}", frame.line));
+                // An instruction that was merged of several lines has none.
+                let place = (frame.line > 0).then(|| format!("{file}:{}", frame.line));
                 caller = Caller { is_submission: true, place };
             }
             // Whoever may hold one may let go of it.
             Author::Lock(lock)
-                if kind == Kind::Foreign && caller.is_submission && !drops(frame) =>
+                if matches!(kind, Kind::Foreign | Kind::Guarding)
+                    && caller.is_submission
+                    && !drops(frame) =>
             {
                 return Err(LockUse { lock, place: caller.place });
             }
@@ -245,13 +276,21 @@ fn drops(frame: &Frame<'_>) -> bool {
     frame.function.starts_with("drop")
 }
 
-/// Returns the name of the atomic operation, if it is one that tells who was first.
-fn claim(frame: &Frame<'_>) -> Option<&'static str> {
+/// What people call the function, if it is an operation of an atomic that is looked for.
+fn atomic(frame: &Frame<'_>, kind: Kind) -> Option<&'static str> {
     // What is generic has its types behind its name.
     let name = frame.function.split('<').next().unwrap_or_default();
-    let is_atomic = package_of(frame.file) == ("core", "sync/atomic.rs");
-    let claims = CLAIMS.iter().find(|(function, _)| is_atomic && *function == name);
-    claims.map(|(_, name)| *name)
+    let claim = || CLAIMS.iter().find(|(function, _)| *function == name).map(|(_, name)| *name);
+    let holds = || {
+        let changes = name.starts_with("fetch_") && name != "fetch_add";
+        changes || matches!(name, "load" | "store" | "update") || claim().is_some()
+    };
+    let found = match kind {
+        Kind::Atomic => claim(),
+        Kind::Holding => holds().then_some("std::sync::atomic"),
+        Kind::Foreign | Kind::Guarding => None,
+    };
+    found.filter(|_| package_of(frame.file) == ("core", "sync/atomic.rs"))
 }
 
 #[cfg(test)]

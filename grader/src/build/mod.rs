@@ -16,7 +16,8 @@
 //! | `rustc` | one call of the compiler |
 //! | [`rustdoc`] | the documentation of the toolkit's crates |
 //! | `code` | references in compiled code, and where they were written |
-//! | `locks` | locks in it that the runtime does not see, for the suite `weather` |
+//! | `locks` | locks in it that the runtime does not see |
+//! | [`lock_rules`] | the labs that care about such locks |
 //! | `cargo` | one call of cargo |
 //! | `memo` | cargo's last answer, while it holds |
 //! | `libraries` | the libraries that the compiler of a submission may read |
@@ -38,6 +39,7 @@ mod extra_libraries;
 pub(crate) mod features;
 mod libraries;
 mod list;
+pub(crate) mod lock_rules;
 mod locks;
 pub(crate) mod manifest;
 mod memo;

@@ -21,7 +21,7 @@ use sha2::{Digest, Sha256};
 use super::artifacts::Artifacts;
 use super::cache::{PROGRAM, keep, prune, short_name, touch};
 use super::code::Code;
-use super::locks;
+use super::lock_rules::LockSearch;
 use super::manifest::{Manifest, Refusal};
 use super::prebuilt::{CONTRACTS, Prebuilt};
 use super::rustc::{
@@ -86,7 +86,7 @@ const LOCKS: &str = "locks.json";
 const CODE: &str = "code.ll";
 
 /// Version of the key: after a change here, every program is made anew.
-const KEY_VERSION: u8 = 5;
+const KEY_VERSION: u8 = 6;
 
 impl<'a> RustBuilder<'a> {
     /// One that shows nothing, since several submissions are built at a time.
@@ -278,9 +278,10 @@ impl Stage<'_> {
         let (library, locks) = match (&self.parts.sources, &self.parts.library) {
             (Some(sources), _) => {
                 activity.at("compiling");
-                self.compile(sources)?;
+                let search = LockSearch::of(sources);
+                self.compile(sources, search.is_some())?;
                 let library = library_file(self.here, &sources.manifest.crate_name);
-                (library, self.locks(sources)?)
+                (library, search.map(|search| self.locks(&search)).transpose()?.unwrap_or_default())
             }
             // What is ours takes none.
             (None, Some(library)) => (library.clone(), Locks::default()),
@@ -324,15 +325,15 @@ impl Stage<'_> {
         }
     }
 
-    /// Compiles the submission's library.
-    fn compile(&self, sources: &Sources) -> Result<(), NotBuilt> {
+    /// Compiles the submission's library, and if it `is_searched` also to the text of its code.
+    fn compile(&self, sources: &Sources, is_searched: bool) -> Result<(), NotBuilt> {
         let Parts { uses, prebuilt, .. } = self.parts;
         let mut arguments = rustc::messages();
         arguments.extend(library_arguments(sources, uses, prebuilt, self.builder.settings));
         arguments.extend(option("--emit", "link"));
         arguments.extend(option("--out-dir", self.here));
         arguments.extend(as_if_in(self.here, self.folder));
-        if has_weather(sources) {
+        if is_searched {
             // Of one unit there is one text.
             arguments.extend(option("-C", "codegen-units=1"));
             // With less, a program does not know the symbols of its functions.
@@ -349,10 +350,7 @@ impl Stage<'_> {
     }
 
     /// The locks in the submission's code that the runtime does not see.
-    fn locks(&self, sources: &Sources) -> Result<Locks, NotBuilt> {
-        if !has_weather(sources) {
-            return Ok(Locks::default());
-        }
+    fn locks(&self, search: &LockSearch) -> Result<Locks, NotBuilt> {
         let failed = |error: io::Error| machine::fault("cannot read the compiled code", error);
         let file = self.here.join(CODE);
         if file.metadata().map_err(failed)?.len() > MOST_CODE {
@@ -362,7 +360,7 @@ impl Stage<'_> {
         let text = BufReader::new(File::open(&file).map_err(failed)?);
         let code = Code::read(text).map_err(failed)?;
         std::fs::remove_file(file).map_err(failed)?;
-        Ok(locks::taken(&code))
+        Ok(search.run(&code))
     }
 
     /// Links `library` into a program whose `main` is that of `host`: a crate's name and its file.
@@ -431,13 +429,6 @@ pub(crate) fn locks_of(program: &Path) -> Result<Locks> {
     let file = program.with_file_name(LOCKS);
     let locks = std::fs::read(&file).and_then(|text| Ok(serde_json::from_slice(&text)?));
     locks.map_err(|error| machine::fault(format_args!("cannot read {}", file.display()), error))
-}
-
-/// Whether there may be weather stations in the submission, which are the only ones that may not
-/// take every lock. To hand them in, it has to call a function of this name, and no macro can put a
-/// name together.
-fn has_weather(sources: &Sources) -> bool {
-    sources.files.iter().any(|(_, text)| text.contains("weather"))
 }
 
 /// Most bytes of the compiler's text of the code; the reference's weather stations take 13 MiB.

@@ -11,7 +11,7 @@ use reports::{Shard, Writer};
 use runner::shares::Shares;
 use scenario::Scenario;
 
-use crate::build::{self, Harness};
+use crate::build::{self, Harness, lock_rules};
 use crate::cli::ExploreArgs;
 use crate::cli::values::Seed;
 use crate::exit::{self, NO_TESTS, PASSED, Result, Stop};
@@ -60,6 +60,8 @@ pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
     if let Err(why) = runner::addresses::fix() {
         terminal::warn(&format!("{why}; a run may differ where a hash depends on addresses"));
     }
+    let contracts = plan.search.lab.contracts.iter().map(String::as_str);
+    lock_rules::warning(&harness, contracts).iter().for_each(|warning| terminal::warn(warning));
 
     let shares = Shares::new(plan.jobs.shares());
     let holder = shares.join();

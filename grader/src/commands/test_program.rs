@@ -7,6 +7,7 @@ use std::{env, io};
 
 use protocol::{Isolation, NODE_MARKER, NodeProgram};
 
+use crate::build::lock_rules;
 use crate::build::prebuilt::BuildFor;
 use crate::build::rust::{RustBuilder, locks_of};
 use crate::build::{self, features};
@@ -42,7 +43,9 @@ pub(crate) fn test_program(args: &LinkArgs, mut base: Base) -> Result<u8> {
         let is_joined = is_asked || !builder.artifacts.lacks_suites()?;
         let isolation = if is_joined { Isolation::None } else { Isolation::Full };
         let programs = builder.programs(&package, isolation)?;
-        programs.joined.map_or_else(|| launcher(&programs.node, builder), Ok)
+        // Only a launcher tells the judge of locks.
+        let may_join = is_asked || !lock_rules::cost_points(&locks_of(&programs.node)?);
+        programs.joined.filter(|_| may_join).map_or_else(|| launcher(&programs.node, builder), Ok)
     })?;
     Screen::Stdout.command(&format!("{}\n", program.display()))?;
     Ok(PASSED)

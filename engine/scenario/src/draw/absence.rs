@@ -5,11 +5,11 @@
 //! before has hit, and they end while its harm lasts.
 
 use super::{Draw, OptionalFault, Options, Timeline, mix};
-use crate::event::{Action, Back, Holds, Messages, Millis, Victim};
-use crate::{MAX_UNTIL, Network, Scenario};
+use crate::event::{Action, Back, Holds, Messages, Millis, Trigger, Victim};
+use crate::{MAX_UNTIL, Scenario};
 
 /// By then there is mostly a leader, in milliseconds.
-const ELECTED_MS: u32 = 800;
+pub(super) const ELECTED_MS: u32 = 800;
 
 /// A way in which a server falls behind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,6 +20,8 @@ enum Absence {
     Crashed,
     /// It hears the leader, but its replies are lost.
     Unheard,
+    /// It stands for election, and is cut off. So it stays a candidate, also with pre-votes.
+    CandidateDisconnected,
     /// It leads, and is cut off.
     LeaderDisconnected,
     /// It leads, and is paused. All that it has missed then reaches it at once.
@@ -28,11 +30,12 @@ enum Absence {
 
 impl Absence {
     /// Each with its share, and the optional fault that it needs.
-    const SHARES: [(Self, usize, Option<OptionalFault>); 5] = [
+    const SHARES: [(Self, usize, Option<OptionalFault>); 6] = [
         (Self::Disconnected, 5, None),
         (Self::Crashed, 1, None),
         (Self::Unheard, 1, Some(OptionalFault::Link)),
-        (Self::LeaderDisconnected, 1, None),
+        (Self::CandidateDisconnected, 1, None),
+        (Self::LeaderDisconnected, 3, None),
         (Self::LeaderPaused, 2, Some(OptionalFault::Pause)),
     ];
 
@@ -44,7 +47,7 @@ impl Absence {
         draw.one_of(&possible.collect::<Vec<_>>())
     }
 
-    /// The fault, and its repair. `server` is the victim unless that is the leader.
+    /// The fault, and its repair. `server` is the victim unless that is known by its role.
     fn actions(self, server: usize) -> (Action, Action) {
         let (victim, back) = (Victim::Server(server), Back::Server(server));
         match self {
@@ -52,6 +55,9 @@ impl Absence {
             Self::Crashed => (Action::Crash(victim), Action::Start(back)),
             Self::Unheard => {
                 (Action::CutWithReplies { from: victim, to: Victim::Leader }, Action::Heal)
+            }
+            Self::CandidateDisconnected => {
+                (Action::Disconnect(Victim::Next(Trigger::Stands)), Action::Connect(Back::Longest))
             }
             Self::LeaderDisconnected => {
                 (Action::Disconnect(Victim::Leader), Action::Connect(Back::Longest))
@@ -62,10 +68,7 @@ impl Absence {
 }
 
 pub(super) fn scenario(mut draw: Draw, servers: usize, options: &Options) -> Scenario {
-    let mut network = mix::network(&mut draw);
-    if draw.percent(85) {
-        network = Network { latency_ms: network.latency_ms, ..Network::default() };
-    }
+    let network = mix::calm_network(&mut draw, 85);
     let snapshots = if options.snapshots && draw.percent(75) { draw.log(1, 12) } else { 0 };
     let mut timeline = Timeline { draw, servers, clients: 0, until: MAX_UNTIL, events: Vec::new() };
     let until = Millis(add(&mut timeline, snapshots, &options.faults));
@@ -85,36 +88,37 @@ pub(super) fn scenario(mut draw: Draw, servers: usize, options: &Options) -> Sce
 /// Adds all events, and returns the millisecond of the last.
 fn add(timeline: &mut Timeline, snapshots: u32, allowed: &[OptionalFault]) -> u32 {
     let (absence, server) = (Absence::draw(&mut timeline.draw, allowed), timeline.server());
-    let is_leader = matches!(absence, Absence::LeaderDisconnected | Absence::LeaderPaused);
-    let is_silent = matches!(absence, Absence::Disconnected | Absence::Crashed);
-    let (fault, repair) = absence.actions(server);
-
     let count = timeline.draw.log(1, 4);
     timeline.at(ELECTED_MS, Action::Submit { to: Victim::Leader, count });
     let mut at = ELECTED_MS + timeline.draw.within(0..300);
-    // A server that is away from the start does not lead.
-    let leaves = if is_silent && timeline.draw.percent(70) { 0 } else { at };
-    timeline.at(leaves, fault.clone());
-    at += if is_leader { ELECTED_MS } else { 0 };
-    // Mostly enough for a snapshot.
-    let count = timeline.draw.within(1..=6) + snapshots;
-    timeline.at(at, Action::Submit { to: Victim::All, count });
-    at += timeline.draw.within(200..800);
-    timeline.at(at, repair.clone());
-
-    if is_leader {
-        // Commands meet each leader in the moment in which it learns that it is deposed.
-        for round in 0..timeline.draw.within(1..=4) {
-            if round > 0 {
-                timeline.at(at + 200, fault.clone());
-                at += 200 + ELECTED_MS;
-                timeline.at(at, repair.clone());
-            }
-            let count = timeline.draw.log(1, 6);
-            timeline.at(at, Action::Submit { to: Victim::All, count });
+    let (fault, repair) = absence.actions(server);
+    match absence {
+        Absence::LeaderDisconnected if timeline.draw.percent(60) => {
+            return repaired_log(timeline, at, snapshots);
         }
+        Absence::LeaderDisconnected | Absence::LeaderPaused => {
+            return deposed_leaders(timeline, at, snapshots, [&fault, &repair], allowed);
+        }
+        _ => {}
+    }
+
+    let is_candidate = absence == Absence::CandidateDisconnected;
+    let is_silent = matches!(absence, Absence::Disconnected | Absence::Crashed);
+    // A server that is away from the start does not lead.
+    let leaves = if is_candidate || is_silent && timeline.draw.percent(70) { 0 } else { at };
+    timeline.at(leaves, fault);
+    missed_commands(timeline, &mut at, snapshots);
+    if timeline.draw.percent(if is_candidate { 75 } else { 10 }) {
+        // No leader tells the server what it has missed, and nobody is elected without it.
+        timeline.at(at, Action::Crash(Victim::Leader));
+        for _ in 1..timeline.servers / 2 {
+            let other = Victim::Server(timeline.server());
+            timeline.at(at, Action::Crash(other));
+        }
+        timeline.at(at, repair);
         return at;
     }
+    timeline.at(at, repair);
     if allowed.contains(&OptionalFault::Hold) && is_silent && timeline.draw.percent(75) {
         at = short_visit(timeline, server, at);
     } else if timeline.draw.percent(40) {
@@ -130,6 +134,70 @@ fn add(timeline: &mut Timeline, snapshots: u32, allowed: &[OptionalFault]) -> u3
         (1..timeline.servers / 2).for_each(|_| timeline.at(at, Action::Start(Back::Longest)));
     }
     at
+}
+
+/// Commands while a server is away, mostly enough for a snapshot. `at` moves on to its return.
+fn missed_commands(timeline: &mut Timeline, at: &mut u32, snapshots: u32) {
+    let count = timeline.draw.within(1..=6) + snapshots;
+    timeline.at(*at, Action::Submit { to: Victim::All, count });
+    *at += timeline.draw.within(200..800);
+}
+
+/// One leader after the other is away for an election. Commands meet each in the moment in which it
+/// learns that it is deposed. Replies to the first may arrive when it leads again.
+fn deposed_leaders(
+    timeline: &mut Timeline,
+    mut at: u32,
+    snapshots: u32,
+    [fault, repair]: [&Action; 2],
+    allowed: &[OptionalFault],
+) -> u32 {
+    let holds = timeline.draw.percent(40) && allowed.contains(&OptionalFault::Hold);
+    if holds {
+        let during = timeline.draw.log(20, 200);
+        timeline.hold_replies_to_leader(at, during);
+        timeline.at(at, Action::Submit { to: Victim::Leader, count: 2 });
+        at += during;
+    }
+    timeline.at(at, fault.clone());
+    at += ELECTED_MS;
+    missed_commands(timeline, &mut at, snapshots);
+    for round in 0..timeline.draw.within(1..=4) {
+        if round > 0 {
+            timeline.at(at + 200, fault.clone());
+            at += 200 + ELECTED_MS;
+        }
+        timeline.at(at, repair.clone());
+        let count = timeline.draw.log(1, 6);
+        timeline.at(at, Action::Submit { to: Victim::All, count });
+    }
+    if holds {
+        timeline.at(at, Action::Release(Holds::Oldest));
+    }
+    at
+}
+
+/// A leader that is cut off gathers entries, which its successor replaces. Soon after that, and
+/// mostly after a snapshot, it restarts: a later save would hide what this one has got wrong.
+fn repaired_log(timeline: &mut Timeline, mut at: u32, snapshots: u32) -> u32 {
+    let submit = |timeline: &mut Timeline, at, count| {
+        timeline.at(at, Action::Submit { to: Victim::Leader, count });
+    };
+    timeline.at(at, Action::Disconnect(Victim::Leader));
+    let lost = timeline.draw.log(1, 6 + 2 * snapshots);
+    submit(timeline, at, lost);
+    at += ELECTED_MS;
+    // After few the log is repaired by entries, after many by a snapshot.
+    let missed = timeline.draw.log(1, 3 + snapshots);
+    submit(timeline, at, missed);
+    at += timeline.draw.log(5, 100);
+    timeline.at(at, Action::Connect(Back::Longest));
+    at += timeline.draw.within(100..300);
+    if timeline.draw.percent(70) {
+        let count = timeline.draw.within(1..=2 + snapshots);
+        submit(timeline, at, count);
+    }
+    timeline.restart_soon(at)
 }
 
 /// `server`, which has come back at `at`, soon leaves again. The first messages of its visit are

@@ -117,6 +117,13 @@ pub(super) fn apply_ms(draw: &mut Draw) -> u32 {
 /// Latencies: from none to what nearly lets elections time out.
 const LATENCIES_MS: [u32; 6] = [0, 1, 3, 10, 25, 50];
 
+/// A network that in so many percent of the draws has only its latency.
+pub(super) fn calm_network(draw: &mut Draw, percent: u32) -> Network {
+    let any = network(draw);
+    let calm = Network { latency_ms: any.latency_ms, ..Network::default() };
+    if draw.percent(percent) { calm } else { any }
+}
+
 pub(super) fn network(draw: &mut Draw) -> Network {
     let mut some = |percent, least, most| {
         if draw.percent(percent) { draw.log(least, most) } else { 0 }

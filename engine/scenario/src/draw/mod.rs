@@ -12,6 +12,7 @@
 //! | `optional` | the faults that a lab asks for |
 //! | `absence` | scenarios around one server that falls behind |
 //! | `service` | scenarios with clients |
+//! | `succession` | scenarios with clients around one change of leader |
 //! | `tailor` | a lab's roles, and the faults that it excludes |
 
 mod absence;
@@ -19,6 +20,7 @@ mod faults;
 mod mix;
 mod optional;
 mod service;
+mod succession;
 mod tailor;
 mod workload;
 
@@ -30,7 +32,7 @@ use rand_xoshiro::Xoshiro256PlusPlus;
 
 pub use self::optional::OptionalFault;
 pub use self::tailor::CommonFault;
-use crate::event::{Action, Event, Millis};
+use crate::event::{Action, Event, Messages, Millis, Victim};
 use crate::{MAX_EVENTS, Scenario};
 
 /// Options for drawn scenarios.
@@ -208,6 +210,23 @@ impl Timeline {
 
     fn server(&mut self) -> usize {
         self.draw.within(0..self.servers)
+    }
+
+    /// Holds the replies that the leader of this moment would get in the next `during_ms`.
+    fn hold_replies_to_leader(&mut self, ms: u32, during_ms: u32) {
+        let (to, during) = (Some(Victim::Leader), Some(Millis(during_ms)));
+        self.at(
+            ms,
+            Action::Hold(Messages { are_replies: true, to, during, ..Messages::default() }),
+        );
+    }
+
+    /// Restarts all servers, or all followers, soon after `ms`. Returns when.
+    fn restart_soon(&mut self, ms: u32) -> u32 {
+        let victim = self.draw.one_of(&[Victim::All, Victim::Others]);
+        let soon = ms + self.draw.log(10, 400);
+        self.at(soon, Action::Restart(victim));
+        soon
     }
 
     fn events(self) -> Vec<Event> {

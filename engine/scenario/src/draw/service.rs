@@ -4,9 +4,9 @@
 //! and faults there are *episodes*: a fault together with the calls that would show its harm.
 
 use super::mix::{self, Fault, Mix, Workload};
-use super::{Draw, OptionalFault, Options, Timeline, faults, optional};
+use super::{Draw, OptionalFault, Options, Timeline, faults, optional, succession};
 use crate::event::{Access, Action, Back, Holds, MAX_DRIFT_PERCENT, Messages, Millis, Victim};
-use crate::{Network, Scenario};
+use crate::{MAX_UNTIL, Network, Scenario};
 
 /// So many clients call all the time. Any further ones call only in crowds.
 pub(super) const REGULARS: usize = 4;
@@ -14,48 +14,58 @@ pub(super) const REGULARS: usize = 4;
 const UNTIL_MS: (u32, u32) = (1_500, 6_000);
 /// About when there is a first leader, in milliseconds.
 const FIRST_MS: u32 = 600;
+/// The share of scenarios that follow one change of leader.
+const SUCCESSION_PERCENT: u32 = 25;
 
 /// Adds an episode that begins at this millisecond, with the optional faults that are allowed.
 type Episode = fn(&mut Timeline, u32, &[OptionalFault]);
 
 pub(super) fn scenario(mut draw: Draw, servers: usize, options: &Options) -> Scenario {
     let clients = draw.one_of(&options.clients);
-    let until = options.until.unwrap_or_else(|| Millis(draw.log(UNTIL_MS.0, UNTIL_MS.1)));
-    let mut network = mix::network(&mut draw);
-    if draw.percent(50) {
-        network = Network { latency_ms: network.latency_ms, ..Network::default() };
-    }
+    // Such a scenario has a length of its own.
+    let is_succession = servers > 2 && options.until.is_none() && draw.percent(SUCCESSION_PERCENT);
+    let mut network = mix::calm_network(&mut draw, if is_succession { 85 } else { 50 });
     let snapshots = if options.snapshots && draw.percent(75) { draw.log(1, 12) } else { 0 };
     let value_bytes = if snapshots > 0 && draw.percent(35) { draw.log(100, 2000) } else { 0 };
+    let until = options.until.unwrap_or_else(|| Millis(draw.log(UNTIL_MS.0, UNTIL_MS.1)));
     let mut timeline = Timeline { draw, servers, clients, until, events: Vec::new() };
-    calls(&mut timeline);
-    if timeline.draw.percent(50) {
-        common_faults(&mut timeline);
+    if is_succession {
+        timeline.until = MAX_UNTIL;
+        timeline.until = Millis(succession::add(&mut timeline, snapshots, &options.faults));
+    } else {
+        mixed(&mut timeline, &mut network, &options.faults);
     }
-    if timeline.draw.percent(50) {
-        optional::add(&mut timeline, &mut network, &options.faults);
-    }
-    let episodes: [Episode; 5] =
-        [deposed_leader, lagging_server, lagging_server, lost_reply, power_cut];
-    let episode = timeline.draw.one_of(&episodes);
-    for at in timeline.times(FIRST_MS, 1200) {
-        episode(&mut timeline, at, &options.faults);
-    }
-    let (contract, events) = (options.contract.clone(), timeline.events());
     Scenario {
-        contract,
+        contract: options.contract.clone(),
         servers,
         clients,
         value_bytes,
         network,
         apply_ms: 0,
         snapshots,
-        until,
-        events,
+        until: timeline.until,
+        events: timeline.events(),
     }
 }
 
-fn call(client: Victim, access: Access, count: u32) -> Action {
+/// Random calls and faults, and episodes of one kind.
+fn mixed(timeline: &mut Timeline, network: &mut Network, allowed: &[OptionalFault]) {
+    calls(timeline);
+    if timeline.draw.percent(50) {
+        common_faults(timeline);
+    }
+    if timeline.draw.percent(50) {
+        optional::add(timeline, network, allowed);
+    }
+    let episodes: [Episode; 5] =
+        [deposed_leader, lagging_server, lagging_server, lost_reply, power_cut];
+    let episode = timeline.draw.one_of(&episodes);
+    for at in timeline.times(FIRST_MS, 1200) {
+        episode(timeline, at, allowed);
+    }
+}
+
+pub(super) fn call(client: Victim, access: Access, count: u32) -> Action {
     Action::Call { client, access, count }
 }
 
@@ -96,9 +106,7 @@ fn deposed_leader(timeline: &mut Timeline, at: u32, allowed: &[OptionalFault]) {
         timeline.at(at - 200, Action::Drift(Victim::Leader, -MAX_DRIFT_PERCENT));
     }
     if may(timeline, OptionalFault::Hold) {
-        let (to, during) = (Some(Victim::Leader), Some(Millis(120)));
-        let old = Messages { are_replies: true, to, during, ..Messages::default() };
-        timeline.at(at - 120, Action::Hold(old));
+        timeline.hold_replies_to_leader(at - 120, 120);
         timeline.at(end - 100, Action::Release(Holds::All));
     }
     if may(timeline, OptionalFault::Link) {

@@ -7,6 +7,7 @@ use rand::RngExt;
 
 use super::DEFAULT;
 use super::call::Expect;
+use super::races::racing;
 use super::recorded::RecordedBank;
 use super::scale::{all_at_once, by_clock};
 
@@ -21,7 +22,7 @@ pub(super) const HIDDEN: Test = Test {
         "4. Create one of them again, which is an error",
     ],
     time_limit_s: 8.0,
-    run: hidden,
+    run: |ctx| racing(ctx, hidden),
     ..DEFAULT
 };
 

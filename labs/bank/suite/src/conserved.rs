@@ -12,6 +12,7 @@ use labrt::time::{Duration, Instant};
 use super::DEFAULT;
 use super::balances::bank_with;
 use super::call::Expect;
+use super::races::racing;
 use super::scale::by_clock;
 use crate::proxy::Bank;
 
@@ -56,7 +57,7 @@ pub(super) const CONSERVED: Test = Test {
     description: "While one account pays another, nobody who reads both sees money appear or \
                   vanish",
     steps: &["1. Pay from one account to another, again and again, while others look at both"],
-    run: conserved,
+    run: |ctx| racing(ctx, conserved),
     ..DEFAULT
 };
 

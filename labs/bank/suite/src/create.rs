@@ -6,6 +6,7 @@ use labkit::{Context, Failure, Test};
 
 use super::DEFAULT;
 use super::call::Expect;
+use super::races::racing;
 use crate::proxy::Bank;
 
 pub(super) const BASIC: Test = Test {
@@ -22,7 +23,7 @@ pub(super) const MANY: Test = Test {
     course_name: "TestCreateAccountMany",
     description: "A hundred accounts that a hundred threads create at once all exist and are empty",
     steps: &["1. Create 100 accounts at once, one thread each", "2. Look at each of them"],
-    run: |ctx| create(ctx, 100),
+    run: |ctx| racing(ctx, |ctx| create(ctx, 100)),
     ..DEFAULT
 };
 

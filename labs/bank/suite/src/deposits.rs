@@ -8,6 +8,7 @@ use labrt::rand::rng;
 use rand::RngExt;
 
 use super::DEFAULT;
+use super::races::racing;
 use super::recorded::RecordedBank;
 use super::scale::{all_at_once, by_clock};
 
@@ -21,7 +22,7 @@ pub(super) const MANY: Test = Test {
         "2. Compare the balances with the ledger",
     ],
     time_limit_s: 10.0,
-    run: many,
+    run: |ctx| racing(ctx, many),
     ..DEFAULT
 };
 
@@ -89,7 +90,7 @@ pub(super) const AND_COMPARE: Test = Test {
         "3. Compare the balances with the ledger",
     ],
     time_limit_s: 8.0,
-    run: and_compare,
+    run: |ctx| racing(ctx, and_compare),
     ..DEFAULT
 };
 

@@ -9,6 +9,7 @@ use labkit::{Context, Failure, Test};
 use super::DEFAULT;
 use super::balances::{Balances, bank_with, holds, leaves};
 use super::call::Expect;
+use super::races::racing;
 use super::scale::by_clock;
 use crate::proxy::Bank;
 
@@ -85,7 +86,7 @@ pub(super) const CREATE_ONCE: Test = Test {
         "2. Expect exactly one thread to have created each account",
         "3. Expect all deposits in it",
     ],
-    run: create_once,
+    run: |ctx| racing(ctx, create_once),
     ..DEFAULT
 };
 

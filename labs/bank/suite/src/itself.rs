@@ -5,6 +5,7 @@ use labkit::{Context, Failure, Test};
 
 use super::DEFAULT;
 use super::balances::{bank_with, leaves};
+use super::races::racing;
 use super::recorded::RecordedBank;
 use super::scale::{all_at_once, by_clock};
 use super::transfers::{name, pairs};
@@ -19,7 +20,7 @@ pub(super) const SELF_TRANSFER: Test = Test {
         "2. Do the same while transfers run between all pairs, one thread each",
         "3. Compare the balances with the ledger",
     ],
-    run: self_transfer,
+    run: |ctx| racing(ctx, self_transfer),
     ..DEFAULT
 };
 

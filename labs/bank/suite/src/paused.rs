@@ -15,6 +15,7 @@ use super::DEFAULT;
 use super::balances::{bank_with, holds};
 use super::call::{Expect, same};
 use super::conserved::{CheckCount, IS_PAID, PAYS, not_conserved};
+use super::races::racing;
 use super::scale::by_clock;
 use crate::proxy::Bank;
 
@@ -28,7 +29,7 @@ pub(super) const PAUSED: Test = Test {
         "2. Expect a transfer that was never paused to succeed",
     ],
     time_limit_s: 120.0,
-    run: paused,
+    run: |ctx| racing(ctx, paused),
     ..DEFAULT
 };
 

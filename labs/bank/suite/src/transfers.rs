@@ -5,6 +5,7 @@ use labkit::expect::check;
 use labkit::{Context, Failure, Test};
 
 use super::DEFAULT;
+use super::races::racing;
 use super::recorded::RecordedBank;
 use super::scale::{all_at_once, by_clock};
 
@@ -17,7 +18,7 @@ pub(super) const FEW: Test = Test {
         "2. Expect 60 and 140 in the accounts",
     ],
     time_limit_s: 2.0,
-    run: few,
+    run: |ctx| racing(ctx, few),
     ..DEFAULT
 };
 
@@ -57,7 +58,7 @@ pub(super) const MANY: Test = Test {
         "2. Compare the balances with the ledger",
     ],
     time_limit_s: 4.0,
-    run: many,
+    run: |ctx| racing(ctx, many),
     ..DEFAULT
 };
 

@@ -24,13 +24,13 @@ pub(crate) const DRAWN: Test = Test {
     course_name: "TestDrawnScenariosKv",
     run: |ctx| {
         let options = Options {
-            servers: vec![3, 3, 3, 5],
+            servers: drawn::SERVERS.into(),
             clients: vec![2, 3, 4, 4],
             snapshots: true,
             faults: OptionalFault::ALL.into(),
             ..Options::default()
         };
-        drawn::play(ctx, EXPLORER, options, 16)
+        drawn::play(ctx, EXPLORER, options, 22)
     },
     ..drawn::TEST
 };

@@ -51,6 +51,8 @@ pub fn lost_leaders(cluster: &Cluster) -> Result {
         let term = cluster.state(leader).map_or(0, |(term, _)| term);
         cluster.crash(leader);
         let successor = cluster.successor(term, LATE, LOOK);
+        let safety = &cluster.lab().observers.safety;
+        let elections = successor.is_none().then(|| safety.elections_after(term)).flatten();
 
         cluster.step(3);
         cluster.restart(leader)?;
@@ -58,7 +60,7 @@ pub fn lost_leaders(cluster: &Cluster) -> Result {
         cluster.step(4);
         late += u32::from(successor.is_none());
         if late > MOST_LATE {
-            return Err(too_late(cluster, round, late));
+            return Err(too_late(cluster, round, late, elections));
         }
         leader = match successor {
             Some(successor) => successor,
@@ -70,12 +72,14 @@ pub fn lost_leaders(cluster: &Cluster) -> Result {
     Ok(())
 }
 
-fn too_late(cluster: &Cluster, lost: u32, late: u32) -> Failure {
+/// `elections` is what was seen of those after the last loss. It does not show why they failed.
+fn too_late(cluster: &Cluster, lost: u32, late: u32, elections: Option<String>) -> Failure {
     let why = cluster.lab().observers.safety.refused_leader().unwrap_or_else(|| {
+        let seen = elections.map(|seen| format!("After the last loss, {seen}. "));
         format!(
-            "Messages take {} to {} ms here, so votes split when servers stand at about the same \
-             time; they go on splitting unless each server draws a new timeout for each election \
-             (§5.2)",
+            "{}Messages take {} to {} ms here. Check when a server restarts its election timer \
+             (Figure 2), and how it draws the timeout (§5.2)",
+            seen.unwrap_or_default(),
             LATENCY_LEAST.as_millis(),
             LATENCY.as_millis(),
         )

@@ -35,20 +35,23 @@ pub const EXPLORER: Explorer = Explorer {
 /// The test of `raft-plus` that plays drawn scenarios.
 pub(crate) const DRAWN: Test = Test {
     course_name: "TestDrawnScenariosPlus",
-    run: |ctx| drawn::play(ctx, EXPLORER, options(), 16),
+    run: |ctx| drawn::play(ctx, EXPLORER, options(), 20),
     ..drawn::TEST
 };
 
 /// The test of `snapshots` that plays drawn scenarios.
 pub(crate) const DRAWN_WITH_SNAPSHOTS: Test = Test {
     course_name: "TestDrawnScenariosSnapshots",
-    run: |ctx| drawn::play(ctx, EXPLORER, Options { snapshots: true, ..options() }, 24),
+    run: |ctx| drawn::play(ctx, EXPLORER, Options { snapshots: true, ..options() }, 30),
     ..drawn::TEST
 };
 
-/// Three servers show most bugs, and cost least.
 fn options() -> Options {
-    Options { servers: vec![3, 3, 3, 5], faults: OptionalFault::ALL.into(), ..Options::default() }
+    Options {
+        servers: drawn::SERVERS.into(),
+        faults: OptionalFault::ALL.into(),
+        ..Options::default()
+    }
 }
 
 /// Within this time after the network has healed, and again after every server is back, those that

@@ -1,0 +1,121 @@
+//! Which labs care about locks that the runtime does not see, and what is searched for each.
+
+use protocol::Locks;
+
+use super::Harness;
+use super::code::Code;
+use super::locks::{self, Kind};
+use super::sources::Sources;
+
+/// A lab whose tests find races only where the scheduler can switch threads.
+struct Lab {
+    /// The kind of its contract. A submission has to write this word to hand a solution in.
+    contract: &'static str,
+    /// Parts of the symbols through which a solution is entered: the crate with the contract's
+    /// traits, and the functions of `contracts::Submission` that take it.
+    marks: &'static [&'static str],
+    kinds: &'static [Kind],
+    /// Whether a finding costs points. If not, it is only said.
+    is_graded: bool,
+}
+
+/// A Raft may keep a flag in any atomic, but a bank could keep its balances there.
+const LABS: [Lab; 3] = [
+    Lab {
+        contract: "bank",
+        marks: &["bank_api", "10Submission4bank", "10Submission9bank_from"],
+        kinds: &[Kind::Guarding, Kind::Holding],
+        is_graded: true,
+    },
+    Lab {
+        contract: "raft",
+        marks: &["raft_api", "10Submission4raft", "10Submission9open_raft"],
+        kinds: &[Kind::Guarding],
+        is_graded: false,
+    },
+    Lab { contract: "kv", marks: &["kv_api"], kinds: &[Kind::Guarding], is_graded: false },
+];
+
+/// What is searched in one submission.
+pub(super) struct LockSearch {
+    has_weather: bool,
+    labs: Vec<&'static Lab>,
+}
+
+impl LockSearch {
+    /// `None` if there is nothing to search, which saves the compiler much time.
+    pub(super) fn of(sources: &Sources) -> Option<Self> {
+        let texts = || sources.files.iter().map(|(_, text)| text);
+        // No macro can put a name together.
+        let has = |word: &str| texts().any(|text| text.contains(word));
+        let is_suspect = texts().any(|text| may_name_a_lock(text));
+        let is_searched = |lab: &&Lab| has(lab.contract) && (lab.is_graded || is_suspect);
+        let (has_weather, labs) = (has("weather"), Vec::from_iter(LABS.iter().filter(is_searched)));
+        (has_weather || !labs.is_empty()).then_some(Self { has_weather, labs })
+    }
+
+    /// Searches the submission's compiled `code`.
+    pub(super) fn run(&self, code: &Code) -> Locks {
+        let mut found = if self.has_weather { locks::by_function(code) } else { Locks::default() };
+        for Lab { contract, marks, kinds, .. } in &self.labs {
+            let lock = kinds.iter().find_map(|kind| locks::of_solution(code, *kind, marks));
+            found.foreign.extend(lock.map(|lock| ((*contract).to_owned(), lock)));
+        }
+        found
+    }
+}
+
+/// Whether `text` names a package of locks, or a module `sync` other than in a harmless way.
+fn may_name_a_lock(text: &str) -> bool {
+    const HARMLESS: [&str; 5] = ["Arc", "Weak", "{Arc, Weak}", "OnceLock", "atomic"];
+    let is_harmless = |(at, word): (usize, &str)| {
+        let (before, after) = (&text[..at], &text[at + word.len()..]);
+        let item = after.strip_prefix("::").unwrap_or_default();
+        before.ends_with(char::is_alphanumeric)
+            || after.starts_with(char::is_alphanumeric)
+            || before.ends_with("labrt::")
+            || HARMLESS.iter().any(|name| item.starts_with(name))
+    };
+    ["parking_lot", "lock_api", "spin::"].iter().any(|package| text.contains(package))
+        || !text.match_indices("sync").all(is_harmless)
+}
+
+/// Whether one of these locks costs points.
+pub(crate) fn cost_points(locks: &Locks) -> bool {
+    LABS.iter().any(|lab| lab.is_graded && locks.foreign.contains_key(lab.contract))
+}
+
+/// The warning for simulated runs of these contracts, if their solution has such a lock.
+pub(crate) fn warning<'a>(
+    harness: &Harness,
+    contracts: impl IntoIterator<Item = &'a str>,
+) -> Option<String> {
+    let locks = harness.program().judge?.locks;
+    let lock = contracts.into_iter().find_map(|contract| {
+        // `raft-snapshots` is a contract of the same solution.
+        let lab = LABS.iter().find(|lab| contract.split('-').next() == Some(lab.contract))?;
+        locks.foreign.get(lab.contract).filter(|_| !lab.is_graded)
+    })?;
+    Some(format!("{}: {lock}", reports::remarks::UNSEEN_LOCK))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_way_to_name_a_lock_is_suspect_and_a_usual_raft_is_not() {
+        for text in [
+            "use std::sync::{Arc, Mutex};",
+            "use std::{sync, fmt};",
+            "use std::sync::*;",
+            "use std::sync as s;",
+            "of!(sync Mutex);",
+            "use parking_lot::RwLock;",
+        ] {
+            assert!(may_name_a_lock(text), "{text}");
+        }
+        let usual = "use std::sync::{Arc, Weak}; use labrt::sync::Mutex; // asynchronous";
+        assert!(!may_name_a_lock(usual));
+    }
+}
