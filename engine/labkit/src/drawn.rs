@@ -17,10 +17,6 @@ pub const TEST: Test = Test {
     ..Test::DEFAULT
 };
 
-/// Sizes of clusters, by their shares. Three servers show most bugs. One or two take paths of their
-/// own, and a bug there shows in the first run that has them.
-pub const SERVERS: [usize; 12] = [1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 5, 5];
-
 /// Draws `count` scenarios with `options`, and lets `explorer` play each to a fresh cluster. On
 /// the real clock, and with servers in other languages, a run has time for only one. If `options`
 /// allows snapshots, all scenarios have them.

@@ -24,13 +24,14 @@ pub(crate) const DRAWN: Test = Test {
     course_name: "TestDrawnScenariosKv",
     run: |ctx| {
         let options = Options {
-            servers: drawn::SERVERS.into(),
+            // No other test of the service has one server, or two.
+            servers: [&[1; 3][..], &[2], &[3; 8], &[5; 3]].concat(),
             clients: vec![2, 3, 4, 4],
             snapshots: true,
             faults: OptionalFault::ALL.into(),
             ..Options::default()
         };
-        drawn::play(ctx, EXPLORER, options, 22)
+        drawn::play(ctx, EXPLORER, options, 24)
     },
     ..drawn::TEST
 };

@@ -12,6 +12,7 @@
 use labkit::{Failure, FailureKind, Result};
 use labrt::thread;
 use labrt::time::Duration;
+use raft_api::{ServerId, Term};
 
 use super::Cluster;
 
@@ -48,19 +49,18 @@ pub fn lost_leaders(cluster: &Cluster) -> Result {
     for round in 1..=LOST {
         cluster.ctx().round(round, LOST);
         cluster.step(2);
-        let term = cluster.state(leader).map_or(0, |(term, _)| term);
+        let (term, has_stayed) = cluster.state(leader).unwrap_or((0, true));
         cluster.crash(leader);
         let successor = cluster.successor(term, LATE, LOOK);
-        let safety = &cluster.lab().observers.safety;
-        let elections = successor.is_none().then(|| safety.elections_after(term)).flatten();
+        let seen = successor.is_none().then(|| what_was_seen(cluster, leader, term, has_stayed));
 
         cluster.step(3);
         cluster.restart(leader)?;
 
         cluster.step(4);
         late += u32::from(successor.is_none());
-        if late > MOST_LATE {
-            return Err(too_late(cluster, round, late, elections));
+        if let Some(seen) = seen.filter(|_| late > MOST_LATE) {
+            return Err(too_late(cluster, round, late, &seen));
         }
         leader = match successor {
             Some(successor) => successor,
@@ -72,21 +72,31 @@ pub fn lost_leaders(cluster: &Cluster) -> Result {
     Ok(())
 }
 
-/// `elections` is what was seen of those after the last loss. It does not show why they failed.
-fn too_late(cluster: &Cluster, lost: u32, late: u32, elections: Option<String>) -> Failure {
+/// What happened in place of a successor to `leader`, which has crashed in `term`.
+fn what_was_seen(cluster: &Cluster, leader: ServerId, term: Term, has_stayed: bool) -> String {
+    if has_stayed {
+        return format!("nobody was seen to lead in time{}", cluster.why_nobody_leads(term));
+    }
+    // Whoever has unseated it leads on, so its crash has called for no election.
+    format!(
+        "server {leader} was elected, but no longer led {} s later, although no server and no \
+         message had been lost since",
+        SETTLED.as_secs_f64()
+    )
+}
+
+fn too_late(cluster: &Cluster, lost: u32, late: u32, seen: &str) -> Failure {
     let why = cluster.lab().observers.safety.refused_leader().unwrap_or_else(|| {
-        let seen = elections.map(|seen| format!("After the last loss, {seen}. "));
         format!(
-            "{}Messages take {} to {} ms here. Check when a server restarts its election timer \
-             (Figure 2), and how it draws the timeout (§5.2)",
-            seen.unwrap_or_default(),
+            "The last time, {seen}. Messages take {} to {} ms here; check when a server restarts \
+             its election timer (Figure 2), and how it draws the timeout (§5.2)",
             LATENCY_LEAST.as_millis(),
             LATENCY.as_millis(),
         )
     });
     let message = format!(
-        "expected a new leader within {} s after one was lost; of {lost} lost leaders, {late} were \
-         not replaced by then. {why}",
+        "expected a new leader within {} s after one was lost, and that it stays; in {late} of \
+         {lost} rounds that was not so. {why}",
         LATE.as_secs(),
     );
     Failure { kind: FailureKind::Liveness, ..cluster.ctx().overdue(message) }

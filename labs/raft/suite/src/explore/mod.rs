@@ -46,9 +46,10 @@ pub(crate) const DRAWN_WITH_SNAPSHOTS: Test = Test {
     ..drawn::TEST
 };
 
+/// Three servers show most bugs, and cost least. One or two take paths of their own.
 fn options() -> Options {
     Options {
-        servers: drawn::SERVERS.into(),
+        servers: [&[1, 2][..], &[3; 9], &[5; 3]].concat(),
         faults: OptionalFault::ALL.into(),
         ..Options::default()
     }
