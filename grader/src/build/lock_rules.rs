@@ -50,7 +50,8 @@ impl LockSearch {
         let has = |word: &str| texts().any(|text| text.contains(word));
         let is_suspect = texts().any(|text| may_name_a_lock(text));
         let is_searched = |lab: &&Lab| has(lab.contract) && (lab.is_graded || is_suspect);
-        let (has_weather, labs) = (has("weather"), Vec::from_iter(LABS.iter().filter(is_searched)));
+        let labs: Vec<&Lab> = LABS.iter().filter(is_searched).collect();
+        let has_weather = has("weather");
         (has_weather || !labs.is_empty()).then_some(Self { has_weather, labs })
     }
 

@@ -61,7 +61,9 @@ pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
         terminal::warn(&format!("{why}; a run may differ where a hash depends on addresses"));
     }
     let contracts = plan.search.lab.contracts.iter().map(String::as_str);
-    lock_rules::warning(&harness, contracts).iter().for_each(|warning| terminal::warn(warning));
+    if let Some(warning) = lock_rules::warning(&harness, contracts) {
+        terminal::warn(&warning);
+    }
 
     let shares = Shares::new(plan.jobs.shares());
     let holder = shares.join();
