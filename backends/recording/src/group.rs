@@ -50,6 +50,10 @@ type Checked = Result<(), End>;
 const NO_PEER: &str = "a Raft calls through an end that is not among its peers";
 const UNSENT: &str = "a Raft gets a request that no living peer was seen to send, as when a test \
                       calls a handler, or arguments change while they are sent";
+const NO_CALLS: &str = "a Raft gets a request, but no call was recorded: a test calls a handler, \
+                        or the network is a Go module of its own and not a package of the lab's";
+const FORGOTTEN: &str = "all servers restart with an empty storage, and so look like a new \
+                         cluster; save the Raft's state";
 const UNANSWERED: &str = "a Raft gets a reply that no living peer was seen to give";
 const UNREAD_APPLIES: &str = "what the Rafts apply has no fields like `Command` and `CommandIndex`";
 const TOO_LONG: &str = "the log has more than 500 000 entries";
@@ -72,6 +76,7 @@ pub(crate) struct Group {
     alive_ns: u64,
     hides_applies: bool,
     has_unread_applies: bool,
+    has_calls: bool,
     budget: Budget,
     /// The memory of its tables. Each message has a charge of its own.
     charge: Charge,
@@ -81,6 +86,8 @@ pub(crate) struct Group {
 struct Server {
     lives: u32,
     has_saved: bool,
+    /// Whether its storage was copied, as for a restart.
+    is_copied: bool,
     /// Whether a snapshot or a restart may have let its state machine skip entries.
     may_skip: bool,
     /// The most that its requests have claimed while it lived.
@@ -150,6 +157,7 @@ impl Group {
             alive_ns: 0,
             hides_applies: false,
             has_unread_applies: false,
+            has_calls: false,
         }
     }
 
@@ -186,6 +194,19 @@ impl Group {
     pub(crate) fn crashes(&mut self, life: Incarnation, ns: u64) {
         self.checkers.set_time(Duration::from_nanos(ns));
         self.checkers.crashes(life);
+    }
+
+    /// A Raft with an empty storage begins a new group as `server`. It may be a restart all the
+    /// same, if this one's storage was copied and empty.
+    pub(crate) fn ends_empty(&mut self, server: ServerId) {
+        let Server { has_saved, is_copied, .. } = self.servers[server];
+        if is_copied && !has_saved {
+            self.lost.get_or_insert((FORGOTTEN, 0));
+        }
+    }
+
+    pub(crate) fn copies(&mut self, server: ServerId) {
+        self.servers[server].is_copied = true;
     }
 
     /// Ends the checks of what is applied, since nobody knows by whom.
@@ -281,6 +302,7 @@ impl Group {
         let to =
             raft.peers.iter().position(|end| *end == record.object).ok_or(End::Lost(NO_PEER))?;
         let ((method, json), from) = (record.request(), raft.life);
+        self.has_calls = true;
         let hash = request_hash(method, json);
         let message = match self.sent.get(&(to, hash)) {
             Some(equal) => Rc::clone(&equal.message),
@@ -319,7 +341,9 @@ impl Group {
         let message = match (sent, senders.first()) {
             (Some(sent), _) => Rc::clone(&sent.message),
             (None, Some(from)) => Rc::new(self.read(method, json, *from)),
-            (None, None) if self.checkers.lives(at) => return Err(End::Lost(UNSENT)),
+            (None, None) if self.checkers.lives(at) => {
+                return Err(End::Lost(if self.has_calls { UNSENT } else { NO_CALLS }));
+            }
             (None, None) => return Ok(()),
         };
         for from in senders {

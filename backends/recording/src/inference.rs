@@ -30,6 +30,12 @@ pub(crate) fn infer(facts: &Facts<'_>) -> Dialect {
             dialect.methods.insert((*name).to_owned(), Some(known.method(kind, &used.calls)));
         }
     }
+    // Vote requests may all come before the first entry, and then cannot show this.
+    if known.skips_zero {
+        for method in dialect.methods.values_mut().flatten() {
+            method.request.offset = method.request.offset.min(0);
+        }
+    }
     (dialect.offset, dialect.state_term) = (known.offset, results::state_term(facts, &known.stood));
     dialect.renumbers = known.renumbers;
     dialect
@@ -67,6 +73,11 @@ fn number(fields: &Fields<'_>, path: Option<&str>) -> Option<i128> {
     fields.get(path?)?.number()
 }
 
+/// An `index` as the checkers count it. -1 never names an entry.
+fn counted(index: i128, offset: i128) -> i128 {
+    if index == -1 { 0 } else { index + offset }
+}
+
 fn list<'a>(fields: &'a Fields<'a>, path: Option<&str>) -> Option<&'a List<'a>> {
     match fields.get(path?)? {
         Value::List(list) if list.length > 0 => Some(list),
@@ -89,6 +100,8 @@ struct Known<'a> {
     terms: HashSet<i128>,
     /// The offset of indices, as the last method showed it.
     offset: i128,
+    /// Whether an empty log has the index -1, although the first entry has 1.
+    skips_zero: bool,
     renumbers: bool,
     /// The index before the entries of each AppendEntries, by sender, receiver and moment.
     continued: BTreeMap<(u64, ServerId, usize), i128>,
@@ -118,6 +131,7 @@ impl<'a> Known<'a> {
             stood: HashSet::new(),
             terms: HashSet::new(),
             offset: 0,
+            skips_zero: false,
             renumbers: false,
             continued: BTreeMap::new(),
         }
@@ -266,13 +280,23 @@ impl<'a> Known<'a> {
                     .min()
                     .filter(|_| has_term_of_nothing)
             };
-            empty
-                .and_then(index)
-                .or_else(least)
-                .map_or(self.offset, |nothing| (-nothing).clamp(-1, 1))
+            let nothing = empty.and_then(index).or_else(least);
+            // Some say -1 for an empty log, and still count entries from 1.
+            let named = || (0..calls.len()).filter_map(|at| index(at).zip(term_at(at)));
+            let started = |offset| {
+                named()
+                    .filter(|(index, term)| self.places.contains(&(index + offset, *term)))
+                    .count()
+            };
+            let has_zero = named().any(|(index, term)| index == 0 && term > 0);
+            if nothing == Some(-1) && !has_zero && started(0) > started(1) {
+                return 0;
+            }
+            nothing.map_or(self.offset, |nothing| (-nothing).clamp(-1, 1))
         };
+        let offsets: HashMap<_, _> = choice.free.iter().map(|path| (*path, offset(path))).collect();
         let index = choice.choose(parts[3], |field, at, value| {
-            let (index, term) = (value.number()? + offset(field.path), term_at(at)?);
+            let (index, term) = (counted(value.number()?, offsets[field.path]), term_at(at)?);
             match () {
                 // `Start` counts in another way, but a leader goes on after its snapshot.
                 () if self.renumbers && kind == INSTALL_SNAPSHOT => {
@@ -294,9 +318,11 @@ impl<'a> Known<'a> {
                 () => (!field.is_proposed).then_some(false),
             }
         });
-        let offset = index.map_or(self.offset, offset);
+        let offset = index.map_or(self.offset, |path| offsets[path]);
+        let nothing = empty.and_then(|at| number(&calls[at].request, index));
+        self.skips_zero |= kind == APPEND_ENTRIES && offset == 0 && nothing == Some(-1);
         requests.indices =
-            calls.iter().map(|call| Some(number(&call.request, index)? + offset)).collect();
+            calls.iter().map(|call| Some(counted(number(&call.request, index)?, offset))).collect();
         choice.reading.offset = offset;
         if matches!(kind, REQUEST_VOTE | APPEND_ENTRIES) {
             self.offset = offset;

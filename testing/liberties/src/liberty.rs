@@ -34,7 +34,7 @@ pub(crate) enum Liberty {
     SkipsTerms,
     /// Refuses a candidate for no reason.
     WithholdsVotes,
-    /// Neither votes nor enters a term while it hears a leader, as HashiCorp's does.
+    /// Neither votes nor enters a term while it hears a leader, as `hashicorp/raft` does.
     StaysWithItsLeader,
     /// Gives up its own candidacy and votes for a rival. It has not counted its own vote.
     Withdraws,
@@ -74,7 +74,7 @@ pub(crate) enum Liberty {
     SplitsRequests,
     /// Sends entries again that were acknowledged, and forgets that they were.
     ForgetsItsFollowers,
-    /// Sends heartbeats after index 0 and without its commit index, as HashiCorp's does.
+    /// Sends heartbeats after index 0 and without its commit index, as `hashicorp/raft` does.
     SendsBareHeartbeats,
     /// Adds blank entries, which are applied like any other.
     AddsBlanks,

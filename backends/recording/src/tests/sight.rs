@@ -197,3 +197,48 @@ fn applies_that_cannot_be_read_are_named() {
         assert_eq!((tape.violated(), tape.hidden().is_empty()), (None, is_read), "{message}");
     }
 }
+
+#[test]
+fn a_restart_of_all_that_looks_like_a_new_cluster_is_named() {
+    let mut tape = cluster();
+    tape.vote((100, 110), 0);
+    for storage in [101, 111, 121] {
+        tape.begin(b'D', (0, storage), "Copy", &[]);
+    }
+    tape.cluster(200, 1);
+    assert!(tape.hidden()[0].starts_with("all servers restart with an empty storage"));
+}
+
+#[test]
+fn a_network_that_is_not_recorded_is_named() {
+    let mut tape = cluster();
+    let ballot = json!({"Term": 1, "LastLogIndex": 0, "LastLogTerm": 0});
+    tape.begin(b'H', (0, 120), "RequestVote", &[ballot]);
+    tape.calls += 1;
+    tape.begin(b'X', (0, 110), "GetState", &[]);
+    assert!(tape.hidden()[0].contains("the network is a Go module of its own"));
+}
+
+#[test]
+fn an_empty_log_may_be_minus_one_and_a_refusal_a_success_with_that_index() {
+    let mut tape = cluster();
+    tape.vote((100, 110), -1);
+    let append = |tape: &mut Tape, to, [index, term]: [i64; 2], commands: &[&str], matched: i64| {
+        let entries: Vec<_> = commands.iter().map(|it| json!({"Term": 1, "Command": it})).collect();
+        let request = json!({
+            "Term": 1, "PrevLogIndex": index, "PrevLogTerm": term, "Entries": entries,
+            "LeaderCommit": 0,
+        });
+        let reply = json!({"Term": 1, "Success": true, "MatchIndex": matched});
+        tape.call((100, to), "AppendEntries", request, reply);
+    };
+    tape.starts("a", 1, 1);
+    append(&mut tape, 110, [-1, -1], &["a"], 1);
+    tape.starts("b", 2, 1);
+    append(&mut tape, 110, [1, 1], &["b"], 2);
+    append(&mut tape, 110, [2, 1], &[], 2);
+    append(&mut tape, 120, [1, 1], &["b"], -1);
+    assert_eq!((tape.violated(), tape.hidden(), tape.warnings()), (None, vec![], String::new()));
+    append(&mut tape, 120, [1, 1], &["b"], 2);
+    tape.violates("(log matching)");
+}

@@ -49,11 +49,6 @@ impl Checkers {
         self.blanks.are_hidden
     }
 
-    /// Whether they may be.
-    pub(crate) fn may_hide_blanks(&self) -> bool {
-        self.blanks.exist || !self.sees_submissions
-    }
-
     /// Whether clients are certainly told the log's own indices, up to `end`.
     pub(crate) fn shares_indices(&self, end: Position) -> bool {
         !self.blanks.exist && self.chain.term_at(end, 0).is_some()

@@ -11,7 +11,7 @@ use raft_trace::Property::{CommitRule, NoGaps, StateMachineSafety};
 
 use super::Checkers;
 use super::history::{EventKind, Moment};
-use super::server::{Leader, Seen, Shown};
+use super::server::{Leader, Shown};
 use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, EntrySeen, Position};
 use protocol::cluster::name_servers;
@@ -208,32 +208,6 @@ impl Checkers {
         }
     }
 
-    /// `server` takes `index` for committed. Where two servers are a majority, a follower can know
-    /// that untold: it holds an entry of its leader's term, and so does the leader.
-    pub(crate) fn may_count_itself(&mut self, server: ServerId, index: LogIndex) {
-        let Seen { offered, commit_heard, .. } = self.servers[server];
-        if self.majority() != 2 || index > offered.index {
-            return;
-        }
-        let is_other = || {
-            let terms = || self.commits.term_at(index).zip(self.chain.term_at(offered, index));
-            self.commits.is_news(offered) && terms().is_some_and(|(known, own)| known != own)
-        };
-        if index <= commit_heard.min(self.commits.possible_to()) && !is_other() {
-            return;
-        }
-        // The entries before it may not have been sent yet.
-        let mut ends = (1..=offered.index).rev().map(|index| Position { index, ..offered });
-        let Some(end) = ends.find(|end| self.chain.term_at(*end, 0).is_some()) else { return };
-        self.acknowledged(server, end.term, end);
-        self.servers[server].commit_heard = commit_heard.max(end.index);
-        let message = format!(
-            "server {server} takes index {index} for committed before its leader says so, which is \
-             safe only where two servers are a majority"
-        );
-        self.departs(Violation::new(CommitRule, message).servers([server]));
-    }
-
     /// Everything up to `end` can be committed, since `holders` hold it in `term`.
     fn can_commit(&mut self, term: Term, end: Position, holders: Vec<Moment>) {
         let mut entries = Vec::new();
@@ -303,8 +277,7 @@ impl Checkers {
         }
         self.may_count_itself(server, index);
         let mut own = self.entry_applied(index, command.hash);
-        if own.is_none() && self.may_hide_blanks() {
-            self.may_count_itself(server, self.servers[server].offered.index);
+        if own.is_none() && self.may_have_counted(server, index, command.hash) {
             own = self.entry_applied(index, command.hash);
         }
         let Some(index) = own else {

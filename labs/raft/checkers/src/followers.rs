@@ -110,11 +110,19 @@ impl Checkers {
     ) -> SafetyResult {
         let Append { term, leader, .. } = *append;
         self.servers[server].terms.show(term);
+        // Some say by the index alone that the entries do not fit.
+        let is_refusal = (1..=append.prev.index).contains(&reply.next_index);
         if let Err(lack) = self.holds_prev(server, handling, append) {
+            if is_refusal {
+                return Ok(());
+            }
             return self.finds(lack, !append.entries.is_empty());
         }
         let further = self.claimed_beyond(server, append, reply);
         self.acknowledged(server, term, further.unwrap_or(append.last()));
+        if is_refusal {
+            return Ok(());
+        }
         let last = stored_part(append, reply);
         let mut is_claimed = !append.entries.is_empty();
         if let Some(SentToFollower { stored, .. }) =

@@ -268,7 +268,7 @@ impl<'a> Reader<'a> {
         let number = self.value(part)?.number();
         let number = number.map(|number| match (self.source.reading, part) {
             (Some(own), Part::LastIndex | Part::PrevIndex | Part::IncludedIndex) => {
-                number + own.offset
+                if number == -1 { 0 } else { number + own.offset }
             }
             (Some(own), Part::Commit) => (number + own.commit_offset).max(0),
             // Many write -1 for the term of no entry.
@@ -379,9 +379,12 @@ impl<'a> Reader<'a> {
     /// The index after the reply's `match_index`, by which libraries say how much they have stored.
     fn after_match(&self) -> Option<LogIndex> {
         let field = &self.fields.0[self.fields.named(Part::MatchIndex)?];
-        // Without a contract, a name proves nothing.
-        let index = field.value.number().filter(|_| self.source.reading.is_none())?;
-        LogIndex::try_from(index).ok()?.checked_add(1)
+        match field.value.number()? {
+            ..0 => Some(1),
+            // Without a contract, it may count in any way, or be left 0.
+            _ if self.source.reading.is_some() => None,
+            index => LogIndex::try_from(index).ok()?.checked_add(1),
+        }
     }
 }
 

@@ -119,9 +119,14 @@ impl Checkers {
             other => format!("server {other}"),
         };
         let (now, then) = (name(candidate), name(earlier.candidate));
-        let message = format!(
-            "server {server} votes for {now} in term {term}, but had voted for {then}{since}"
-        );
+        // A request for votes does not show that its sender has voted for itself.
+        let has_led = self.leaders.get(&term).is_some_and(|leader| leader.server == server);
+        let did = match earlier.candidate {
+            own if own == server && !has_led => "stood for election".to_owned(),
+            _ => format!("voted for {then}"),
+        };
+        let message =
+            format!("server {server} votes for {now} in term {term}, but had {did}{since}");
         self.history.add(server, EventKind::Votes { term, candidate });
         // Within a life, a request for votes may leave after the server has given up.
         let has_forgotten = candidate == server && earlier.life < number && !earlier.is_late;

@@ -88,6 +88,9 @@ impl HandleTap for Incoming {
         self.observers.unread_request_comes(self.at.server, call, method, &unread);
         let ticket = self.observers.begins(self.at, &request);
         let answer = handle();
+        if matches!(answer, Err(RpcError::NoMethod { .. })) && REQUESTS.contains(&method) {
+            self.observers.safety.warn(format!("servers call {method}, but do not serve it"));
+        }
         let (reply, unread_reply) =
             Reply::read(&(&request).into(), answer.as_deref().ok().map(encoded));
         if matches!(unread, Unread::Opaque(_)) {

@@ -109,7 +109,7 @@ fn a_candidate_may_give_its_vote_away_but_not_count_it() {
     let mut cluster = Cluster::new();
     cluster.asks(1, 3, NOTHING).unwrap();
     cluster.votes(1, 2, 3, NOTHING).unwrap();
-    cluster.warns("votes for server 2 in term 3, but had voted for itself");
+    cluster.warns("votes for server 2 in term 3, but had stood for election");
     violates(cluster.elect(1, 0, 3, NOTHING), ElectionSafety, "only server 0 voted for it");
 }
 

@@ -36,16 +36,16 @@ pub fn lost_answers(cluster: &Cluster) -> Result {
 
     cluster.step(3);
     // At once: later the leader may take the others for dead, and send them nothing.
-    for command in [11, 12, 13] {
-        cluster.submit(leader, &Command::from(command));
-    }
+    let started = [11, 12, 13].map(|command| cluster.submit(leader, &Command::from(command)));
+    // Earlier entries may have been committed in time, and be applied late.
+    let earlier = started.iter().flatten().next().map_or(0, |first| first.index - 1);
     settle();
     let term = cluster.latest_term();
 
     cluster.step(4);
     thread::sleep(2 * election_time());
     for (server, known) in cluster.servers().zip(known) {
-        cluster.has_not_moved(server, known)?;
+        cluster.has_not_moved(server, known.max(earlier))?;
     }
 
     cluster.step(5);

@@ -66,7 +66,7 @@ impl Safety {
         let (verdict, elected, warnings) =
             self.note(|it| (f(it), it.take_elected(), it.take_warnings()));
         for warning in warnings {
-            self.ctx.warn(self.in_group(warning));
+            self.warn(warning);
         }
         for (server, term) in elected {
             let text = format_args!("server {server} leads term {term}");
@@ -80,6 +80,10 @@ impl Safety {
         let mut failure = self.lock().failure(violation);
         failure.message = self.in_group(failure.message);
         self.ctx.fail(failure)
+    }
+
+    pub(super) fn warn(&self, warning: String) {
+        self.ctx.warn(self.in_group(warning));
     }
 
     /// Says which group `message` is about, if the cluster has several.
