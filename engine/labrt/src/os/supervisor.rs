@@ -93,6 +93,8 @@ impl<T> World<T> {
                 }
             }
             if let Some(frames) = foreign::seen() {
+                // Such a world owns its process, so no other is interrupted after it.
+                ONLY_STOPS.store(true, Ordering::Release);
                 interrupt(self.thread);
                 return Err(foreign_call(frames));
             }
@@ -199,18 +201,24 @@ fn interrupt(thread: ThreadId) -> Place {
     Place { label, caller, frames }
 }
 
+/// Whether the thread is not asked where it is. A world that still makes steps may be between two
+/// stacks, where a walk of its frames crashes.
+static ONLY_STOPS: AtomicBool = AtomicBool::new(false);
+
 /// Runs on the interrupted thread, which never goes on: its world has its verdict.
 ///
 /// First comes what needs no allocator, since the thread may have been interrupted there; if the
 /// rest hangs, [`interrupt`] does not wait for it for long.
 extern "C" fn answer(_signal: c_int, _info: *mut libc::siginfo_t, thread: *mut c_void) {
-    // SAFETY: with SA_SIGINFO the kernel passes the state of the thread that it interrupted.
-    let interrupted = unsafe { signals::program_counter(thread) };
-    *FRAMES.lock().unwrap_or_else(PoisonError::into_inner) =
-        Some(Frames::capture_interrupted(interrupted));
-    let known = context::sim().and_then(crate::sim::Sim::try_describe);
-    let known = known.map(|(label, at)| (label, at.to_string()));
-    *KNOWN.lock().unwrap_or_else(PoisonError::into_inner) = known;
+    if !ONLY_STOPS.load(Ordering::Acquire) {
+        // SAFETY: with SA_SIGINFO the kernel passes the state of the thread that it interrupted.
+        let interrupted = unsafe { signals::program_counter(thread) };
+        *FRAMES.lock().unwrap_or_else(PoisonError::into_inner) =
+            Some(Frames::capture_interrupted(interrupted));
+        let known = context::sim().and_then(crate::sim::Sim::try_describe);
+        let known = known.map(|(label, at)| (label, at.to_string()));
+        *KNOWN.lock().unwrap_or_else(PoisonError::into_inner) = known;
+    }
     ANSWERED.store(true, Ordering::Release);
     loop {
         // SAFETY: `pause` only waits for a signal.
