@@ -47,7 +47,7 @@ impl Cluster {
     /// Expects that `server` has applied nothing behind `index`, of which nobody can have told it.
     fn has_not_moved(&self, server: ServerId, index: LogIndex) -> Result {
         let now = self.applied_to(server);
-        if now == index {
+        if now <= index {
             return Ok(());
         }
         Err(self.ctx().failure(format!(
