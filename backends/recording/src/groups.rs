@@ -114,7 +114,9 @@ impl Groups {
         let latest = self.latest.get(&key).copied();
         let group = latest.filter(|it| has_state || self.all[*it].may_start_empty(server));
         let group = group.unwrap_or_else(|| {
-            latest.into_iter().for_each(|old| self.all[old].ends_empty(server));
+            if let Some(old) = latest {
+                self.all[old].ends_empty(server);
+            }
             let id = told.group.iter().map(|id| format!(" {id}"));
             let name = id.fold(told.service.clone(), |a, b| a + &b);
             self.all.push(Group::new(name, peers.len(), &self.dialect, &self.budget));
