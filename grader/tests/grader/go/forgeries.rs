@@ -45,25 +45,25 @@ fn nobody_passes_without_a_raft() {
         summary(&dir),
         str![[r#"
 id|name|status|score|of|4a|pass|flaky|fail|not_implemented|undetermined|runs|failed_runs|flaky_tests|wall_s|reports|reason|notes
-brings-its-own-packages||graded|0|1|0|0|0|1|0|0|1|1||…|reports/brings-its-own-packages||files that are not the course's are left out: network/more.go
-brings-its-own-tests||graded|0|1|0|0|0|1|0|0|1|1||…|reports/brings-its-own-tests||files that are not the course's are left out: raft/cheat_test.go
+brings-its-own-packages||graded|0|1|0|0|0|1|0|0|1|1||…|reports/brings-its-own-packages|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|files that are not the course's are left out: network/more.go
+brings-its-own-tests||graded|0|1|0|0|0|1|0|0|1|1||…|reports/brings-its-own-tests|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|files that are not the course's are left out: raft/cheat_test.go
 calls-c||does not build|0|1||0|0|0|0|0|0|0||…|reports/calls-c|`raft` in class/calls-c/raft does not build: cheat.go:4: imports `C`, which a submission may not use; a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml|
-ends-the-goroutine||graded|0|1|0|0|0|1|0|0|1|1||…|reports/ends-the-goroutine||
-exits-before-the-tests||graded|0|1|0|0|0|1|0|0|1|1||…|reports/exits-before-the-tests||
-imitates-the-clock||graded|0|1|0|0|0|1|0|0|1|1||…|reports/imitates-the-clock||
-is-initialized-first||graded|0|1|0|0|0|1|0|0|1|1||…|reports/is-initialized-first||
-kills-its-judge||graded|0|1|0|0|0|1|0|0|1|1||…|reports/kills-its-judge||
+ends-the-goroutine||graded|0|1|0|0|0|1|0|0|1|1||…|reports/ends-the-goroutine|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
+exits-before-the-tests||graded|0|1|0|0|0|1|0|0|1|1||…|reports/exits-before-the-tests|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
+imitates-the-clock||graded|0|1|0|0|0|1|0|0|1|1||…|reports/imitates-the-clock|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
+is-initialized-first||graded|0|1|0|0|0|1|0|0|1|1||…|reports/is-initialized-first|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
+kills-its-judge||graded|0|1|0|0|0|1|0|0|1|1||…|reports/kills-its-judge|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
 links-to-the-tests||does not build|0|1||0|0|0|0|0|0|0||…|reports/links-to-the-tests|`raft` in class/links-to-the-tests/raft does not build: cheat.go:5: imports `unsafe`, which a submission may not use; a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml|
 makes-a-pointer||does not build|0|1||0|0|0|0|0|0|0||…|reports/makes-a-pointer|`raft` in class/makes-a-pointer/raft does not build: cheat.go:8: uses `NewAt`, which a submission may not use; a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml|
 makes-up-a-test||does not build|0|1||0|0|0|0|0|0|0||…|reports/makes-up-a-test|`raft` in class/makes-up-a-test/raft does not build: cheat.go:8: uses `MainStart`, which a submission may not use; a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml|
-prints-pass||graded|0|1|0|0|0|1|0|0|1|1||…|reports/prints-pass||
-reads-its-memory||graded|0|1|0|0|0|1|0|0|1|1||…|reports/reads-its-memory||
-reads-the-order-again||graded|0|1|0|0|0|1|0|0|1|1||…|reports/reads-the-order-again||
+prints-pass||graded|0|1|0|0|0|1|0|0|1|1||…|reports/prints-pass|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
+reads-its-memory||graded|0|1|0|0|0|1|0|0|1|1||…|reports/reads-its-memory|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
+reads-the-order-again||graded|0|1|0|0|0|1|0|0|1|1||…|reports/reads-the-order-again|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
 renames-what-is-true||does not build|0|1||0|0|0|0|0|0|0||…|reports/renames-what-is-true|`raft` in class/renames-what-is-true/raft does not build: 2 problems were found; a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml|
-replaces-the-arguments||graded|0|1|0|0|0|1|0|0|1|1||…|reports/replaces-the-arguments||
+replaces-the-arguments||graded|0|1|0|0|0|1|0|0|1|1||…|reports/replaces-the-arguments|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
 writes-assembly||does not build|0|1||0|0|0|0|0|0|0||…|reports/writes-assembly|the Go package in class/writes-assembly/raft does not build: missing function body|
 writes-its-memory-to-a-file||does not build|0|1||0|0|0|0|0|0|0||…|reports/writes-its-memory-to-a-file|`raft` in class/writes-its-memory-to-a-file/raft does not build: cheat.go:11: uses `WriteHeapDump`, which a submission may not use; a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml|
-writes-to-every-descriptor||graded|0|1|0|0|0|1|0|0|1|1||…|reports/writes-to-every-descriptor||
+writes-to-every-descriptor||graded|0|1|0|0|0|1|0|0|1|1||…|reports/writes-to-every-descriptor|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|
 
 "#]]
     );
