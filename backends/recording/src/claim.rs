@@ -1,4 +1,4 @@
-//! What a request claims about its sender.
+//! A request makes claims about its sender, and this module compares them.
 //!
 //! Some testers let a request through that a server sends just after its crash. If that claims
 //! nothing new, the server might as well have sent it before. Anything new may not be saved.

@@ -67,7 +67,7 @@ pub(crate) struct Group {
     servers: Vec<Server>,
     /// The requests under way, by their receivers and hashes.
     sent: HashMap<(ServerId, u64), Sent>,
-    /// The same for calls that are over. A network may deliver their requests late, or again.
+    /// The senders of calls that are over. A network may deliver their requests late, or again.
     past: Senders,
     /// The calls and handlers under way, by their numbers.
     pending: HashMap<u64, Pending>,
@@ -218,7 +218,7 @@ impl Group {
     pub(crate) fn take(&mut self, record: &Record<'_>, raft: &Raft) -> Option<Failure> {
         if self.checkers.lives(raft.life) {
             self.alive_ns = record.ns;
-            // What a life saves after its end may not reach the next one.
+            // A save after the end of a life may not reach the next one.
             self.servers[raft.life.server].has_saved |= record.kind == Kind::Begin(Hook::Save);
         }
         if self.lost.is_some() {

@@ -1,4 +1,4 @@
-//! What must not end the checks, and what must be said where it does.
+//! Harmless events do not end the checks, and a report says why if the checks do end.
 
 use serde_json::{Value, json};
 

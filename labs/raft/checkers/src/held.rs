@@ -62,7 +62,8 @@ impl Checkers {
         end
     }
 
-    /// The end of the log up to `held` that `server` had to keep, if it `lacks` that.
+    /// Returns the end of the part of `held` that `server` had to keep, if it `lacks` that. If it
+    /// lacks only entries that it may drop, they no longer count as held.
     pub(crate) fn lost(
         &mut self,
         server: ServerId,
