@@ -451,7 +451,8 @@ impl<F: Finder> Chooser<'_, F> {
         handed_in.notes.insert(0, format!("commit {}", short(&commit.id)));
         (handed_in.commit, handed_in.time) = (Some(commit.id.clone()), Some(commit.time));
         let found: Found<F::Package> = opened.found.remove(0);
-        let Entry { path, package, digest, .. } = Entry::new(String::new(), found);
+        let Entry { path, package, digest, .. } =
+            Entry::new(String::new(), found.digest(&self.intake.finder), found);
         let questions = opened.questions;
         Ok(Ok(Entry { path, package, digest, handed_in, questions, ..entry.clone() }))
     }

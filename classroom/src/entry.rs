@@ -78,10 +78,10 @@ impl<S> Entry<S> {
 }
 
 impl<S: Gradable> Entry<S> {
-    /// The submission of `student` that was `found`.
-    pub(crate) fn new(student: String, found: Found<S>) -> Self {
+    /// The submission of `student` that was `found`, and has this `digest`.
+    pub(crate) fn new(student: String, digest: String, found: Found<S>) -> Self {
         Self {
-            digest: found.digest(),
+            digest,
             former_digests: Vec::new(),
             id: student.clone(),
             student,

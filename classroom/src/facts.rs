@@ -28,7 +28,12 @@ pub struct Facts {
     pub(crate) noted: Noted,
     /// The content of the file.
     stored: Noted,
+    /// The folders among the class's and its shards' that have no [`FormerDigests`] yet.
+    unmarked: Vec<PathBuf>,
 }
+
+/// The digests that an earlier version gave to work, by today's digest and the work's folder.
+pub type FormerDigests = BTreeMap<String, BTreeMap<String, String>>;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -39,6 +44,9 @@ pub(crate) struct Noted {
     given: BTreeMap<String, BTreeMap<String, String>>,
     /// The exports, by file and column.
     pub(crate) exports: BTreeMap<String, BTreeMap<String, Exported>>,
+    /// None in a class that only version 1.1 or earlier has graded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    former_digests: Option<FormerDigests>,
 }
 
 impl Facts {
@@ -52,14 +60,21 @@ impl Facts {
         };
         let stored = read(out)?;
         let mut noted = stored.clone();
+        let mut unmarked = Vec::from_iter(stored.former_digests.is_none().then(|| out.to_owned()));
         for shard in merged {
-            for (id, mut given) in read(shard.as_ref())?.given {
+            let Noted { given, former_digests, .. } = read(shard.as_ref())?;
+            unmarked.extend(former_digests.is_none().then(|| shard.as_ref().to_owned()));
+            for (today, former) in former_digests.into_iter().flatten() {
+                let all = noted.former_digests.get_or_insert_default();
+                all.entry(today).or_default().extend(former);
+            }
+            for (id, mut given) in given {
                 let own = noted.given.entry(id).or_default();
                 given.append(own);
                 *own = given;
             }
         }
-        Ok(Self { out: out.to_owned(), noted, stored })
+        Ok(Self { out: out.to_owned(), noted, stored, unmarked })
     }
 
     /// Notes the content of `entries`, and asks about each time and each setting of points that was
@@ -130,6 +145,16 @@ impl Facts {
     /// Whether no upload was ever noted, as in a class of version 1.0.
     pub fn is_new(&self) -> bool {
         self.stored.uploads.is_empty()
+    }
+
+    /// The former digests so far, and the folders of reports for which none were ever noted.
+    pub fn former_digests(&self) -> (FormerDigests, &[PathBuf]) {
+        (self.noted.former_digests.clone().unwrap_or_default(), &self.unmarked)
+    }
+
+    /// Notes all former digests.
+    pub fn note_former_digests(&mut self, all: FormerDigests) {
+        self.noted.former_digests = Some(all);
     }
 
     /// Stores what was noted.

@@ -1,5 +1,7 @@
 //! The languages other than Rust in which `grader new` can create a package.
 
+pub(crate) mod syntax;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::str::FromStr;

@@ -150,6 +150,13 @@ impl Stop {
         Self { details, ..self }
     }
 
+    /// The same end, with remarks below its details that may show the cause.
+    #[must_use]
+    pub fn with_notes(mut self, notes: &[String]) -> Self {
+        self.details.extend(notes.iter().map(|note| format!("note: {note}\n")));
+        self
+    }
+
     /// The same end, with the places that must be corrected.
     #[must_use]
     pub fn with_mistakes(self, mistakes: Vec<Mistake>) -> Self {

@@ -17,8 +17,13 @@ pub trait Buildable {
     /// Its folder or file, as replay lines and reports name it.
     fn path(&self) -> &Path;
 
-    /// Adds to `hash` all that is taken of it, or why nothing is.
+    /// Adds to `hash` all that is taken of it. If it is refused, that is all of its files.
     fn hash(&self, hash: &mut Sha256);
+
+    /// Like [`hash`](Self::hash), as version 1.1 did it. Stored classes know it by that hash.
+    fn former_hash(&self, hash: &mut Sha256) {
+        self.hash(hash);
+    }
 
     /// The options that name it on a command line.
     fn options(&self) -> Vec<OsString> {

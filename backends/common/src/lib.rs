@@ -4,6 +4,7 @@
 //! | module | what |
 //! | --- | --- |
 //! | [`interface`] | what the command asks of a backend |
+//! | [`work`] | the files of a submission |
 //! | [`harness`] | a submission that is built, and what judges it |
 //! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
 //! | [`diagnosis`] | messages of a compiler |
@@ -37,3 +38,4 @@ pub mod settings;
 pub mod signals;
 pub mod terminal;
 pub mod trial;
+pub mod work;

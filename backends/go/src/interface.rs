@@ -28,6 +28,10 @@ impl Buildable for GoPackage {
         build::hash(self, hash);
     }
 
+    fn former_hash(&self, hash: &mut Sha256) {
+        build::former_hash(self, hash);
+    }
+
     fn options(&self) -> Vec<OsString> {
         let mut words = vec!["-S".into(), (&self.folder).into()];
         words.extend(self.course.iter().flat_map(|it| ["--tests".into(), (&it.folder).into()]));

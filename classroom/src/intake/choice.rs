@@ -12,7 +12,7 @@ use reports::class::{Platform, Question, Topic};
 use reports::remarks;
 
 use super::archive;
-use super::finder::{Found, Gradable};
+use super::finder::{Finder, Found};
 use super::folders::is_source;
 use super::kind::Kind;
 use super::search::{Candidate, content_hash};
@@ -25,7 +25,8 @@ use crate::review::{ACCEPT, Answers, answer, doubt, question};
 const KEEP_FIRST: &str = "keep the provisional choice, which is the first above";
 
 /// The choices within one upload.
-pub(super) struct Choice<'a> {
+pub(super) struct Choice<'a, F> {
+    pub(super) finder: &'a F,
     pub(super) answers: &'a Answers,
     /// The upload's name.
     pub(super) name: String,
@@ -33,7 +34,7 @@ pub(super) struct Choice<'a> {
     pub(super) questions: Vec<Question>,
 }
 
-impl Choice<'_> {
+impl<F: Finder> Choice<'_, F> {
     /// Asks which of `options` counts: each is a name and a hash of its content. Returns the place
     /// of the one that was chosen, and none where all stays as it is.
     fn pick(
@@ -87,12 +88,12 @@ impl Choice<'_> {
     }
 
     /// The piece of `work` that counts, in an upload whose last attempt is `latest`.
-    pub(super) fn among_work<S: Gradable>(
+    pub(super) fn among_work(
         &mut self,
-        work: &[Candidate<S>],
+        work: &[Candidate<F::Package>],
         latest: Attempt,
         notes: &mut Vec<String>,
-    ) -> Option<Candidate<S>> {
+    ) -> Option<Candidate<F::Package>> {
         let mut best = work.first()?;
         let is_latest = best.place.attempt == latest;
         if work.len() > 1 {
@@ -104,12 +105,12 @@ impl Choice<'_> {
                 _ => (Topic::Upload, "It has several submissions that differ"),
             };
             let options: Vec<_> =
-                work.iter().map(|it| (it.place.name.clone(), it.digest())).collect();
+                work.iter().map(|it| (it.place.name.clone(), it.digest(self.finder))).collect();
             best = &work[self.pick(why, &options, KEEP_FIRST).unwrap_or(0)];
         } else if !is_latest {
             self.doubt(
                 Topic::Upload,
-                &best.digest(),
+                &best.digest(self.finder),
                 "The latest attempt has no submission: does an earlier one count?",
             );
         }
@@ -117,8 +118,10 @@ impl Choice<'_> {
             notes.push(format!("of all that was handed in, `{}` counts", best.place.name));
         }
         for guess in &best.finds.guesses {
-            let (facts, text) =
-                (format!("{guess} {}", best.digest()), format!("{guess}: is that right?"));
+            let (facts, text) = (
+                format!("{guess} {}", best.digest(self.finder)),
+                format!("{guess}: is that right?"),
+            );
             self.doubt(Topic::Upload, &facts, &text);
         }
         Some(best.clone())
@@ -126,10 +129,10 @@ impl Choice<'_> {
 
     /// Asks about the `untested` files beside `best`. If that is no work, it also asks about
     /// entries that an archive `has_left_out`, and about the attempts that Canvas leaves out.
-    pub(super) fn ask_about_untested<S: Gradable>(
+    pub(super) fn ask_about_untested(
         &mut self,
         untested: &[Untested],
-        best: &Candidate<S>,
+        best: &Candidate<F::Package>,
         upload: &Upload,
         has_left_out: bool,
     ) {
@@ -156,7 +159,7 @@ impl Choice<'_> {
             (None, _) => return,
         };
         // A commit and its working tree have other files, such as logs, but one question.
-        let tested = if best.finds.has_any() { best.digest() } else { String::new() };
+        let tested = if best.finds.has_any() { best.digest(self.finder) } else { String::new() };
         let hashes: BTreeSet<String> = untested.iter().map(|file| file.hash.to_string()).collect();
         let content =
             if hashes.is_empty() { upload.content() } else { Vec::from_iter(hashes).join(" ") };
@@ -180,18 +183,21 @@ impl Choice<'_> {
 
     /// Keeps only the chosen one of the packages `found` side by side in `folder`, and returns the
     /// folders of the others.
-    pub(super) fn among_packages<S: Gradable>(
+    pub(super) fn among_packages(
         &mut self,
         folder: &Path,
-        found: &mut Vec<Found<S>>,
+        found: &mut Vec<Found<F::Package>>,
         has_one_row: bool,
     ) -> Vec<PathBuf> {
         if found.len() == 1 {
             return Vec::new();
         }
-        let option = |one: &Found<S>| {
+        let option = |one: &Found<F::Package>| {
             let inside = names::of_path(one.path.strip_prefix(folder).unwrap_or(&one.path));
-            (if inside.is_empty() { ".".to_owned() } else { harmless::line(&inside) }, one.digest())
+            (
+                if inside.is_empty() { ".".to_owned() } else { harmless::line(&inside) },
+                one.digest(self.finder),
+            )
         };
         let options: Vec<_> = found.iter().map(option).collect();
         let why = format!("It has {} packages", found.len());

@@ -5,9 +5,11 @@ use std::io::{self, Read};
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
+use confine::walk::Entry;
 use xxhash_rust::xxh3::Xxh3;
 
-use super::folders::files_below;
+use super::clutter::is_metadata;
+use super::folders::files_without;
 use super::upload::Upload;
 
 /// Bytes of one file that are read. Of a longer file, the length counts, too.
@@ -25,13 +27,19 @@ impl Upload {
 /// A hash of the file at `path`, or of the files below it with their relative paths.
 pub(crate) fn of(path: &Path) -> String {
     let mut hash = Xxh3::new();
-    let files = if path.is_dir() { files_below(path) } else { vec![path.to_owned()] };
+    let files = if path.is_dir() { files_without(path, is_skipped) } else { vec![path.to_owned()] };
     for file in files {
         hash.update(file.strip_prefix(path).unwrap_or(&file).as_os_str().as_bytes());
         // A file that cannot be read counts by its name alone.
         let _ = add(&file, &mut hash);
     }
     format!("{:016x}", hash.digest())
+}
+
+/// Whether `entry` is not hashed. Stored answers rest on this list, so it cannot grow.
+fn is_skipped(entry: &Entry) -> bool {
+    let is_of_tools = entry.name() == "target" || entry.name() == "node_modules";
+    is_metadata(entry.name()) || (entry.kind.is_dir() && is_of_tools)
 }
 
 fn add(file: &Path, hash: &mut Xxh3) -> io::Result<()> {

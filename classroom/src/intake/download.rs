@@ -8,7 +8,7 @@ use protocol::harmless;
 use reports::class::{HandedIn, Platform};
 
 use super::archive;
-use super::extract::is_clutter;
+use super::clutter::is_metadata;
 use super::file_names::{FileName, without_copy_number};
 use super::finder::Finder;
 use super::folders::is_made_by_tools;
@@ -317,7 +317,7 @@ fn why_unused(item: &Item, finder: &impl Finder) -> Option<&'static str> {
     let name = path.file_name().unwrap_or_default();
     let is_source = path.extension().is_some_and(|kind| kind == "rs" || kind == "go");
     match () {
-        () if is_clutter(name) => Some(""),
+        () if is_metadata(name) => Some(""),
         // A link that leads nowhere is somebody's: perhaps a disk is missing.
         () if !path.exists() => None,
         () if !path.is_dir() => (!archive::is_archive(path) && !is_source).then_some(""),

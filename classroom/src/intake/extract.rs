@@ -4,7 +4,6 @@
 use std::ffi::OsStr;
 use std::fs::{self, OpenOptions};
 use std::io::{self, ErrorKind};
-use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Component, Path, PathBuf};
 
@@ -13,6 +12,7 @@ use reports::remarks;
 use serde::{Deserialize, Serialize};
 
 use super::archive::{self, Content, Entry, Failure, Kind};
+use super::clutter::is_metadata;
 
 /// Limits for all that one student hands in. A package with its build products, logs and history
 /// stays well below them.
@@ -199,7 +199,7 @@ impl Extraction {
         for (at, part) in parts.iter().enumerate() {
             in_sources |= *part == "src";
             let is_built = *part == "target" && !in_sources && at + 1 < parts.len();
-            if is_built || is_clutter(part) || (*part == ".git" && !self.keeps_history) {
+            if is_built || is_metadata(part) || (*part == ".git" && !self.keeps_history) {
                 return true;
             }
         }
@@ -225,13 +225,6 @@ impl Extraction {
         let escapes = self.escapes.note("paths that lead out of the archive are");
         escapes.into_iter().chain(self.links.note("links are"))
     }
-}
-
-/// Whether an operating system made a file or a folder of this name.
-pub(super) fn is_clutter(name: &OsStr) -> bool {
-    let name = name.as_bytes();
-    name.starts_with(b"._")
-        || matches!(name, b"__MACOSX" | b".DS_Store" | b"Thumbs.db" | b"desktop.ini")
 }
 
 /// Whether a file could not be made because of its name, on any machine.

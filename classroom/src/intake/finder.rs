@@ -31,6 +31,11 @@ pub trait Finder: Sync {
     /// they stay in `root`.
     fn all(&self, folder: &Path, root: &Path, depth: usize) -> Finds<Self::Package>;
 
+    /// The digest by which the class knows `package`.
+    fn digest(&self, package: &Self::Package) -> String {
+        Self::Package::digest(Ok(package))
+    }
+
     /// The source files of `package` that its tests run, canonical.
     fn tested(&self, package: &Self::Package) -> Vec<PathBuf> {
         files_below(package.path())
@@ -105,9 +110,9 @@ impl<S> Found<S> {
 }
 
 impl<S: Gradable> Found<S> {
-    /// See [`Gradable::digest`].
-    pub(crate) fn digest(&self) -> String {
-        S::digest(self.package.as_ref())
+    /// See [`Finder::digest`].
+    pub(crate) fn digest(&self, finder: &impl Finder<Package = S>) -> String {
+        self.package.as_ref().map_or_else(|why| S::digest(Err(why)), |it| finder.digest(it))
     }
 }
 

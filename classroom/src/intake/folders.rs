@@ -8,7 +8,8 @@ use std::path::{Path, PathBuf};
 use confine::files::Links;
 use confine::walk::{self, Walk};
 
-use super::extract::{MAX_DEPTH, is_clutter};
+use super::clutter::{self, is_clutter};
+use super::extract::MAX_DEPTH;
 
 /// Once so many folders were looked into, no further one is.
 pub const MAX_FOLDERS: usize = 10_000;
@@ -19,7 +20,7 @@ const MAX_ENTRIES: usize = 100_000;
 const SOURCES: [&str; 4] = ["rs", "go", "py", "java"];
 
 /// Whether `file` is called like a source file.
-pub(crate) fn is_source(file: &Path) -> bool {
+pub fn is_source(file: &Path) -> bool {
     file.extension().is_some_and(|kind| SOURCES.iter().any(|source| kind == *source))
 }
 
@@ -48,22 +49,29 @@ fn is_folder(entry: &walk::Entry) -> bool {
 
 /// Whether a tool made `folder`, which is called `name`.
 pub fn is_made_by_tools(folder: &Path, name: &OsStr) -> bool {
-    let is_hidden = || {
-        let has_package = folder.join("Cargo.toml").symlink_metadata().is_ok();
-        name.as_bytes().starts_with(b".") && !has_package
-    };
-    name == "target" || name == "__MACOSX" || name == "node_modules" || is_hidden()
+    name == "__MACOSX" || is_hidden(folder, name) || clutter::is_folder(folder, name)
 }
 
-/// All files and links in `folder` and below it, in the order of their paths. No link is followed,
-/// and a folder that cannot be listed stands for its files.
+/// Whether `folder` has a dot in front of its `name`, and is no package in Rust.
+pub(super) fn is_hidden(folder: &Path, name: &OsStr) -> bool {
+    name.as_bytes().starts_with(b".") && folder.join("Cargo.toml").symlink_metadata().is_err()
+}
+
+/// All files and links in `folder` and below it but clutter, in the order of their paths. No link
+/// is followed, and a folder that cannot be listed stands for its files.
 pub fn files_below(folder: &Path) -> Vec<PathBuf> {
-    let all = Walk::new(folder, Links::Refused).limit(MAX_ENTRIES).entering(|entry| {
-        is_folder(entry) && !is_clutter(entry.name()) && entry.depth() <= MAX_DEPTH
-    });
+    files_without(folder, is_clutter)
+}
+
+/// Like [`files_below`], where `is_skipped` says what clutter is.
+pub(super) fn files_without(folder: &Path, is_skipped: fn(&walk::Entry) -> bool) -> Vec<PathBuf> {
+    let is_shown = |entry: &walk::Entry| !is_hidden(&entry.path, entry.name());
+    let all = Walk::new(folder, Links::Refused)
+        .limit(MAX_ENTRIES)
+        .entering(|entry| is_shown(entry) && !is_skipped(entry) && entry.depth() <= MAX_DEPTH);
     let counts = |entry: &walk::Entry| {
-        let is_too_deep = entry.depth() > MAX_DEPTH && is_folder(entry);
-        !is_clutter(entry.name()) && (!entry.kind.is_dir() || is_too_deep)
+        let is_too_deep = entry.depth() > MAX_DEPTH && is_shown(entry);
+        (!entry.kind.is_dir() || is_too_deep) && !is_skipped(entry)
     };
     let paths = all.filter_map(|entry| match entry {
         Ok(entry) => counts(&entry).then_some(entry.path),

@@ -9,7 +9,8 @@ use confine::files::Links;
 use confine::walk;
 
 use super::archive::{self, Failure, Kind};
-use super::extract::{Extraction, Usage, is_clutter};
+use super::clutter::is_metadata;
+use super::extract::{Extraction, Usage};
 use super::file_names::FileName;
 use super::gradescope::METADATA;
 use super::pattern::{NamePattern, presets};
@@ -120,7 +121,7 @@ fn wrapper(file: &Path) -> Result<PathBuf, Failure> {
     let mut names: [BTreeSet<OsString>; MAX_WRAPPERS + 1] = Default::default();
     archive::read(file, &mut |entry, _| {
         let parts = entry.path.components().map_while(|part| match part {
-            Component::Normal(name) if !is_clutter(name) => Some(name),
+            Component::Normal(name) if !is_metadata(name) => Some(name),
             _ => None,
         });
         for (known, name) in names.iter_mut().zip(parts) {
@@ -170,7 +171,7 @@ pub(super) fn is_download(path: &Path, is_alone: bool) -> bool {
     } else if archive::is_archive(path) && archive::is_zip(path) {
         // The listing ends early, by a refusal, where it is long enough or a student's.
         let _ = archive::read(path, &mut |entry, _| {
-            if entry.kind == Kind::File && !entry.path.iter().any(is_clutter) {
+            if entry.kind == Kind::File && !entry.path.iter().any(is_metadata) {
                 paths.push(entry.path.clone());
             }
             let is_enough = paths.len() >= SAMPLE
@@ -178,7 +179,7 @@ pub(super) fn is_download(path: &Path, is_alone: bool) -> bool {
             if is_enough { Err(Failure::Refused(String::new())) } else { Ok(()) }
         });
     }
-    paths.retain(|path| !path.iter().any(is_clutter));
+    paths.retain(|path| !path.iter().any(is_metadata));
     let names: Option<Vec<String>> = paths.iter().map(|path| platforms_name(path)).collect();
     let names = names.unwrap_or_default();
     let owners: BTreeSet<String> = names.iter().filter_map(|name| owner(name)).collect();

@@ -19,6 +19,7 @@
 //! | `kind` | what a file is, by its content |
 //! | `choice` | the questions that they raise |
 //! | [`finder`] | the caller's part: what a submission is |
+//! | [`clutter`] | the files that are nobody's work |
 //! | [`folders`] | bounded walks through folders |
 //! | [`repository`] | the commits of a student's repository |
 //! | [`archive`] | the entries of zip and tar files |
@@ -28,6 +29,7 @@
 pub mod archive;
 pub mod autograder;
 mod choice;
+pub mod clutter;
 pub(crate) mod content;
 pub mod download;
 mod extract;

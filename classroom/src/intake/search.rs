@@ -13,7 +13,8 @@ use protocol::harmless;
 use xxhash_rust::xxh3::Xxh3Default;
 
 use super::archive::{self, Failure};
-use super::extract::{self, Extraction, Usage, is_clutter};
+use super::clutter::is_metadata;
+use super::extract::{self, Extraction, Usage};
 use super::file_names::without_copy_number;
 use super::finder::{Finder, Finds, Gradable};
 use super::folders::{below, files_below, is_source};
@@ -57,8 +58,8 @@ pub(super) struct Candidate<S> {
 
 impl<S: Gradable> Candidate<S> {
     /// A hash of its submissions.
-    pub(super) fn digest(&self) -> String {
-        self.finds.found.iter().map(super::finder::Found::digest).collect()
+    pub(super) fn digest(&self, finder: &impl Finder<Package = S>) -> String {
+        self.finds.found.iter().map(|one| one.digest(finder)).collect()
     }
 }
 
@@ -130,7 +131,7 @@ impl<'a, F: Finder> Search<'a, F> {
             (it.is_loose, Reverse(it.rank), it.nesting, Reverse((it.modified, it.name.clone())))
         });
         for candidate in work {
-            if !self.work.iter().any(|known| is_copy(&candidate, known)) {
+            if !self.work.iter().any(|known| is_copy(&candidate, known, self.finder)) {
                 self.work.push(candidate);
             }
         }
@@ -281,13 +282,17 @@ impl Place {
 }
 
 /// Whether `candidate` has the same submissions as `known`, or only single files out of it.
-fn is_copy<S: Gradable>(candidate: &Candidate<S>, known: &Candidate<S>) -> bool {
+fn is_copy<S: Gradable>(
+    candidate: &Candidate<S>,
+    known: &Candidate<S>,
+    finder: &impl Finder<Package = S>,
+) -> bool {
     let sources = |it: &Candidate<S>| -> BTreeSet<u64> {
         let files = files_below(&it.place.folder).into_iter().filter(|file| is_source(file));
         files.map(|file| content_hash(&file)).collect()
     };
     candidate.place.attempt == known.place.attempt
-        && (candidate.digest() == known.digest()
+        && (candidate.digest(finder) == known.digest(finder)
             || (candidate.place.is_loose && sources(candidate).is_subset(&sources(known))))
 }
 
@@ -311,7 +316,7 @@ fn archives_in(place: &Place, depth: usize, has_work: bool) -> Vec<Part> {
     let is_archive = if has_work { archive::has_ending } else { archive::is_archive };
     let is_inside = |it: &PathBuf| it.canonicalize().is_ok_and(|it| it.starts_with(&place.root));
     let folders = below(&place.folder, depth).into_iter().filter(is_inside);
-    let is_file = |entry: &walk::Entry| entry.kind.is_file() && !is_clutter(entry.name());
+    let is_file = |entry: &walk::Entry| entry.kind.is_file() && !is_metadata(entry.name());
     let paths = folders.flat_map(walk::entries).filter(is_file).map(|entry| entry.path);
     let mut paths: Vec<PathBuf> =
         paths.filter(|path| is_archive(path)).take(MAX_ARCHIVES + 1).collect();

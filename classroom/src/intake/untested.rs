@@ -40,10 +40,9 @@ impl Tested {
     /// Whether a file in `language` could stand in for one of them. A script that plots a log could
     /// not, and neither could the other packages that come with a lab in Go.
     fn is_akin(&self, language: &Language) -> bool {
-        let main = Language::Go("main".to_owned());
         *language == Language::Changes
             || self.files.iter().any(|file| match Kind::of(file) {
-                Kind::Source(own @ Language::Go(_)) => own == *language && own != main,
+                Kind::Source(own @ Language::Go(_)) => own == *language,
                 Kind::Source(own) => own == *language || !self.is_work,
                 _ => false,
             })

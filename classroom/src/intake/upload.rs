@@ -169,7 +169,8 @@ impl<F: Finder> Opener<'_, F> {
         workspace: &Workspace,
     ) -> Result<Opened<F::Package>> {
         let name = names::of_path(&upload.name);
-        let mut choice = Choice { answers: self.answers, name, questions: Vec::new() };
+        let mut choice =
+            Choice { finder: self.finder, answers: self.answers, name, questions: Vec::new() };
         let mut search = Search::new(self.finder, workspace);
         search.failures.extend(upload.refusal.clone());
         let attempts = upload.attempts();

@@ -92,7 +92,7 @@ impl<S: Gradable> Roster<S> {
             };
             let opened = Opened { ruled_out: Vec::new(), ..intake.open(&upload, Some(&root))? };
             let student = list.id(row).unwrap_or(name);
-            let mut entry = entries(&upload, opened, folder).remove(0);
+            let mut entry = entries(&upload, opened, folder, &intake.finder).remove(0);
             if let [person] = &upload.people[..] {
                 entry = of_author(&entry, &Author { at: 0, upload: &upload, person: Some(person) });
             }
@@ -111,7 +111,8 @@ impl<S: Gradable> Roster<S> {
             if let Some(question) = questions.get(at).and_then(Option::as_ref) {
                 let opened =
                     Opened { ruled_out: Vec::new(), ..intake.open(author.upload, Some(folder))? };
-                let entry = of_author(&entries(author.upload, opened, folder)[0], author);
+                let entry =
+                    of_author(&entries(author.upload, opened, folder, &intake.finder)[0], author);
                 self.entries.push(asking(entry, Some(question)));
             }
         }

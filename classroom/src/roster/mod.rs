@@ -191,7 +191,7 @@ impl<S: Gradable> Roster<S> {
             let opened = intake.open(upload, None)?;
             let id = |path: &PathBuf| id_within(upload, &opened.folder, path).unwrap_or_default();
             let ruled_out: Vec<String> = opened.ruled_out.iter().map(id).collect();
-            Ok((entries(upload, opened, folder), ruled_out))
+            Ok((entries(upload, opened, folder, &intake.finder), ruled_out))
         });
         let (read, ruled_out): (Vec<_>, Vec<_>) = opened.into_iter().collect::<Result<_>>()?;
         let authors = authors(uploads.iter().enumerate());
@@ -272,7 +272,12 @@ fn asking<S>(mut entry: Entry<S>, question: Option<&Question>) -> Entry<S> {
 }
 
 /// An entry for each submission that was found in `upload`, which lies in the folder `class`.
-fn entries<S: Gradable>(upload: &Upload, opened: Opened<S>, class: &Path) -> Vec<Entry<S>> {
+fn entries<S: Gradable>(
+    upload: &Upload,
+    opened: Opened<S>,
+    class: &Path,
+    finder: &impl Finder<Package = S>,
+) -> Vec<Entry<S>> {
     let Opened { folder, found, notes, ruled_out, attempt, questions } = opened;
     let student = names::of_path(&upload.name);
     let in_class = |path: &Path| path.strip_prefix(class).ok().map(names::of_path);
@@ -305,7 +310,7 @@ fn entries<S: Gradable>(upload: &Upload, opened: Opened<S>, class: &Path) -> Vec
             aliases: names.map(matching::key).collect(),
             handed_in: HandedIn { notes: notes.clone(), ..handed_in.clone() },
             repository,
-            ..Entry::new(student.clone(), one)
+            ..Entry::new(student.clone(), one.digest(finder), one)
         }
     };
     found.into_iter().map(entry).collect()
@@ -354,9 +359,7 @@ fn of_partner<S: Clone>(
 }
 
 fn absent<S: Gradable>(student: String, class: &Path) -> Entry<S> {
-    let package = Err(NoPackage(ABSENT.to_owned()));
-    Entry::new(
-        student.clone(),
-        Found { path: class.join(crate::files::folder_name(&student)), package },
-    )
+    let why = NoPackage(ABSENT.to_owned());
+    let path = class.join(crate::files::folder_name(&student));
+    Entry::new(student, S::digest(Err(&why)), Found { path, package: Err(why) })
 }

@@ -6,6 +6,7 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
 use backend::interface::{Build, Buildable, List, add};
+use backend::work::{Files, Rules};
 use go_labs::CourseTests;
 use protocol::{Catalogue, Isolation};
 use reports::model::TestReport;
@@ -135,7 +136,7 @@ impl Buildable for Package {
 
     fn hash(&self, hash: &mut Sha256) {
         match Sources::read(&self.path) {
-            Err(refusals) => refusals.iter().for_each(|one| add(hash, one.to_string())),
+            Err(_) => Files::read(&self.path, Rules::default()).hash(hash),
             Ok(sources) => {
                 for (file, text) in &sources.files {
                     add(hash, file.as_os_str().as_encoded_bytes());
@@ -143,6 +144,13 @@ impl Buildable for Package {
                 }
                 add(hash, sources.rustfmt.unwrap_or_default());
             }
+        }
+    }
+
+    fn former_hash(&self, hash: &mut Sha256) {
+        match Sources::read(&self.path) {
+            Err(refusals) => refusals.iter().for_each(|one| add(hash, one.to_string())),
+            Ok(_) => self.hash(hash),
         }
     }
 }
@@ -201,7 +209,16 @@ impl Buildable for Servers {
     }
 
     fn hash(&self, hash: &mut Sha256) {
-        self.content().iter().for_each(|part| add(hash, part));
+        add(hash, &self.command);
+        add(hash, format!("{:?} {:?}", self.build, self.implements));
+        self.files().hash(hash);
+    }
+
+    fn former_hash(&self, hash: &mut Sha256) {
+        add(hash, &self.command);
+        add(hash, format!("{:?}", self.build));
+        let parts = self.former_files().unwrap_or_else(|why| vec![format!("{why:#}").into()]);
+        parts.iter().for_each(|part| add(hash, part));
     }
 
     fn options(&self) -> Vec<OsString> {

@@ -110,13 +110,18 @@ pub(crate) fn made_with(harness: &Harness, source: &Source) -> BTreeMap<String, 
     all.map(|(name, content)| (name.to_owned(), content)).collect()
 }
 
-/// A hash of all that is taken of the submission `source`; or of why nothing is.
+/// A hash of all that is taken of the submission `source`, or of the reason why there is none.
 pub(crate) fn digest(source: Result<&Source, &NoPackage>) -> String {
+    digest_by(|hash| match source {
+        Ok(source) => source.hash(hash),
+        Err(NoPackage(why)) => backend::interface::add(hash, why),
+    })
+}
+
+/// The digest of all that `fill` adds to a hash.
+pub(crate) fn digest_by(fill: impl FnOnce(&mut Sha256)) -> String {
     let mut hash = Sha256::new();
-    match source {
-        Ok(source) => source.hash(&mut hash),
-        Err(NoPackage(why)) => backend::interface::add(&mut hash, why),
-    }
+    fill(&mut hash);
     let mut text = String::new();
     for byte in &hash.finalize()[..16] {
         // Writing to a string cannot fail.
@@ -333,7 +338,8 @@ impl RustBuilder<'_> {
     pub(crate) fn judge_of(&self, servers: &Servers) -> Result<Harness> {
         // Those of a whole class would fill a disk.
         let kept = self.shows.then(|| self.toolkit.target().join("grader/servers"));
-        let Ready { command, reads, stage } = servers::prepare(servers, kept.as_deref(), self)?;
+        let Ready { command, reads, stage, notes } =
+            servers::prepare(servers, kept.as_deref(), self)?;
         let placed = place(self.artifacts.judge()?, self.sandbox)?;
         adopt_orphans();
         let mut catalogue = list::alone(placed.path(), self.sandbox, self.interrupt)?;
@@ -349,7 +355,7 @@ impl RustBuilder<'_> {
         let program = Program::confined(placed.path(), self.sandbox);
         let program = Program { sources: reads, command: Some(command), ..program };
         let harness = Harness {
-            notes: servers::not_apart(self.sandbox).into_iter().collect(),
+            notes: servers::not_apart(self.sandbox).into_iter().chain(notes.clone()).collect(),
             toolkit_time: self.artifacts.time(),
             ..Harness::new(
                 program,
@@ -358,7 +364,7 @@ impl RustBuilder<'_> {
                 with_exploration(catalogue),
             )
         };
-        servers::greet(&harness, servers, self.interrupt)?;
+        servers::greet(&harness, servers, self.interrupt).map_err(|it| it.with_notes(&notes))?;
         changed(harness, self.settings)
     }
 

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::fs::{self, Permissions};
+use std::fs;
 use std::io;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use confine::files::Links;
+use backend::work::{self, Files};
+use confine::files::{Links, Unreadable};
 use confine::place::{is_public, open_folder};
 use confine::protection::Kind;
 use confine::walk::Walk;
@@ -28,7 +28,8 @@ use crate::exit::{Result, Stop};
 use crate::lab::{Lab, Labs};
 use crate::machine;
 use crate::package::SERVERS;
-use crate::plan::command::{self, Servers};
+use crate::plan::command::Servers;
+use crate::plan::command::program::{Resolved, resolved};
 use crate::plan::submission::Source;
 use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
@@ -52,60 +53,102 @@ pub(super) struct Ready {
     pub(super) reads: Vec<PathBuf>,
     /// The copy of the submission, which must stay as long as it is used.
     pub(super) stage: Option<TempDir>,
+    /// Remarks on how that copy and the command differ from what was handed in.
+    pub(super) notes: Vec<String>,
 }
 
-/// Copies the submission and builds its servers, if that is needed. What is built, and what tools
-/// keep for the next build, stays in `kept`, if there is that.
+/// Copies the submission and builds its servers, if it has a build. The products, and the caches of
+/// tools, stay in `kept`, if there is that.
 pub(super) fn prepare(
     servers: &Servers,
     kept: Option<&Path>,
     builder: &RustBuilder<'_>,
 ) -> Result<Ready> {
     let sandbox = builder.sandbox;
-    let in_folder = |folder: &Path, stage: Option<TempDir>| {
-        let text = &servers.command;
-        let command = command::resolved(text, folder, sandbox);
-        let command = command.map_err(|why| wrong(servers, why))?;
-        let command = NodeCommand { implements: servers.implements.clone(), ..command };
-        let reads = command::folders(&command, text, servers.is_own);
-        Ok(Ready { command, reads, stage })
-    };
-    // A folder with links, or a very large one, cannot be copied and is used as it is.
-    let is_readable = || {
-        sandbox.is_open(&servers.folder)
-            && (is_public(&servers.folder) || servers.files().is_empty())
-    };
-    if servers.build.is_none() && (!sandbox.has_ids() || (!servers.is_own && is_readable())) {
-        return in_folder(&servers.folder, None);
+    let is_readable = |folder| !sandbox.has_ids() || (sandbox.is_open(folder) && is_public(folder));
+    // A command that a person typed may name any file on this machine, so it starts where it is.
+    if !servers.is_own && is_readable(&servers.folder) {
+        return ready(servers, &servers.folder, None, sandbox);
     }
+    let mut files = servers.files();
+    let left_out = note_on(&files);
     let stage = open_folder("servers-", sandbox.temp()).map_err(no_room)?;
-    let folder = stage.path().join("submission");
-    let Some(text) = &servers.build else {
-        copy(&servers.folder, &folder)?;
-        return in_folder(&folder, Some(stage));
-    };
-    let built = kept.map(|kept| kept.join(super::digest(Ok(&Source::Command(servers.clone())))));
-    if let Some(built) = built.as_ref().filter(|built| built.is_dir()) {
-        touch(built);
-        copy(built, &folder)?;
-    } else {
-        build(text, servers, stage.path(), kept, builder)?;
-        // What was built belongs to the build's user, and may be links. The servers get a copy.
-        copy(&stage.path().join(PLACE), &folder)?;
-        for left in [PLACE, TEMP] {
-            // It goes with the stage at the latest.
-            let _ = fs::remove_dir_all(stage.path().join(left));
-        }
-        if let (Some(kept), Some(built)) = (kept, &built) {
-            prune(kept);
-            let new = tempfile::tempdir_in(kept).map_err(no_room)?;
-            copy(&folder, &new.path().join(PLACE))?;
-            // Another session may have been faster.
-            let _ = fs::rename(new.path().join(PLACE), built);
+    if let Some(text) = &servers.build {
+        let built = kept.map(|it| it.join(super::digest(Ok(&Source::Command(servers.clone())))));
+        if let Some(built) = built.as_ref().filter(|built| built.is_dir()) {
+            touch(built);
+            files = all_in(built)?;
+        } else {
+            write(&mut files, text, &stage.path().join(PLACE))?;
+            let done = build(text, servers, stage.path(), kept, builder);
+            done.map_err(|stop| stop.with_notes(left_out.as_slice()))?;
+            // The products belong to the build's user, and may be links. The servers get a copy.
+            files = all_in(&stage.path().join(PLACE))?;
+            for left in [PLACE, TEMP] {
+                // It goes with the stage at the latest.
+                let _ = fs::remove_dir_all(stage.path().join(left));
+            }
+            if let (Some(kept), Some(built)) = (kept, &built) {
+                prune(kept);
+                let new = tempfile::tempdir_in(kept).map_err(no_room)?;
+                files.write(&new.path().join(PLACE)).map_err(no_room)?;
+                // Another session may have been faster.
+                let _ = fs::rename(new.path().join(PLACE), built);
+            }
         }
     }
-    make_program(&folder, &servers.command).map_err(no_room)?;
-    in_folder(&folder, Some(stage))
+    let folder = stage.path().join("submission");
+    write(&mut files, &servers.command, &folder)?;
+    let ready = ready(servers, &folder, Some(stage), sandbox);
+    let mut ready = ready.map_err(|stop| stop.with_notes(left_out.as_slice()))?;
+    ready.notes.extend(left_out);
+    Ok(ready)
+}
+
+/// The `servers` whose files are in `folder`.
+fn ready(
+    servers: &Servers,
+    folder: &Path,
+    stage: Option<TempDir>,
+    sandbox: &Sandbox,
+) -> Result<Ready> {
+    let Resolved { command, reads, replaced } =
+        resolved(&servers.command, folder, servers.is_own, sandbox)
+            .map_err(|why| wrong(servers, why))?;
+    let used = command.program.file_name().unwrap_or_default().display();
+    let note = |named| harmless::line(&format!("`{used}` is started in place of `{named}`"));
+    let notes = replaced.map(note).into_iter().collect();
+    let command = NodeCommand { implements: servers.implements.clone(), ..command };
+    Ok(Ready { command, reads, stage, notes })
+}
+
+/// A remark on the files that the servers do not get, if there are any.
+fn note_on(files: &Files) -> Option<String> {
+    let (path, why) = files.left_out.first_key_value()?;
+    let more = files.left_out.len() - 1;
+    let more = if more > 0 { format!(", and {more} more") } else { String::new() };
+    Some(harmless::line(&format!("left out: `{}`{more}; it {why}", path.display())))
+}
+
+/// All files in `folder`, which a build has left.
+fn all_in(folder: &Path) -> Result<Files> {
+    // A build may have put a link in the place of its folder.
+    if folder.is_symlink() {
+        return Err(Stop::does_not_build(format!("{} {}", folder.display(), Unreadable::Link)));
+    }
+    let mut rules = work::Rules::default();
+    rules.takes = &|_| true;
+    Ok(Files::read(folder, rules))
+}
+
+/// Writes `files` to `folder`, and lets everybody start the one that the command `text` names.
+/// Linkers do that by the file's path, which a build may not.
+fn write(files: &mut Files, text: &str, folder: &Path) -> Result<()> {
+    let first = shlex::split(text).and_then(|words| words.into_iter().next()).unwrap_or_default();
+    if let Some(file) = files.taken.get_mut(Path::new(first.trim_start_matches("./"))) {
+        file.is_program = true;
+    }
+    files.write(folder).map_err(no_room)
 }
 
 /// The folder of a stage in which a submission is built.
@@ -126,14 +169,7 @@ fn wrong(servers: &Servers, why: anyhow::Error) -> Stop {
     }
 }
 
-fn copy(from: &Path, to: &Path) -> Result<()> {
-    fs::create_dir(to)
-        .and_then(|()| fs::set_permissions(to, Permissions::from_mode(0o755)))
-        .map_err(no_room)?;
-    command::copy(from, to).map_err(Stop::does_not_build)
-}
-
-/// Builds a copy of the submission in `stage` by the command `text`.
+/// Builds the copy of the submission in `stage` by the command `text`.
 fn build(
     text: &str,
     servers: &Servers,
@@ -143,8 +179,8 @@ fn build(
 ) -> Result<()> {
     let RustBuilder { sandbox, interrupt, .. } = *builder;
     let [place, temp] = [PLACE, TEMP].map(|name| stage.join(name));
-    copy(&servers.folder, &place)?;
-    let command = command::resolved(text, &place, sandbox).map_err(|why| wrong(servers, why))?;
+    let Resolved { command, reads, .. } =
+        resolved(text, &place, true, sandbox).map_err(|why| wrong(servers, why))?;
     // A submission's own: one that others use, too, could bring them what it likes. What another
     // user has left there, a job of root's cannot use.
     let own = format!("cache-{:016x}", xxh3_64(servers.folder.as_os_str().as_encoded_bytes()));
@@ -157,28 +193,16 @@ fn build(
     let folders = [Some(&*temp), Some(&*cache), kept];
     folders.into_iter().flatten().try_for_each(fs::create_dir_all).map_err(no_room)?;
     touch(&cache);
-    Build { text, command: &command, cache: &cache, temp: &temp }.run(sandbox, interrupt)
+    Build { text, command: &command, reads: &reads, cache: &cache, temp: &temp }
+        .run(sandbox, interrupt)
 }
 
 /// The machine's `go`, if the build `command` is likely to call it. A path that a submission names
 /// does not count: this one compiles the library for all.
 fn go_for(command: &NodeCommand, sandbox: &Sandbox) -> Option<PathBuf> {
     let uses_go = command.program.ends_with("go") || command.folder.join("go.mod").is_file();
-    let go = uses_go.then(|| command::resolved("go", &command.folder, sandbox))?.ok()?;
-    Some(go.program).filter(|program| program.is_absolute())
-}
-
-/// Lets everybody start the program in `folder` that the command `text` names. Linkers do that by
-/// the file's path, which a build may not.
-fn make_program(folder: &Path, text: &str) -> io::Result<()> {
-    let first = shlex::split(text).and_then(|words| words.into_iter().next());
-    let program = first.and_then(|program| folder.join(program).canonicalize().ok());
-    match program {
-        Some(program) if program.is_file() && program.starts_with(folder.canonicalize()?) => {
-            fs::set_permissions(program, Permissions::from_mode(0o755))
-        }
-        _ => Ok(()),
-    }
+    let go = uses_go.then(|| resolved("go", &command.folder, true, sandbox))?.ok()?;
+    Some(go.command.program).filter(|program| program.is_absolute())
 }
 
 /// Says what this machine lacks to keep servers from each other, if it lacks anything.
@@ -198,6 +222,7 @@ pub(crate) fn not_apart(sandbox: &Sandbox) -> Option<String> {
 struct Build<'a> {
     text: &'a str,
     command: &'a NodeCommand,
+    reads: &'a [PathBuf],
     cache: &'a Path,
     temp: &'a Path,
 }
@@ -235,9 +260,9 @@ impl Build<'_> {
     }
 
     fn rules(&self) -> Rules {
-        let Self { text, command, cache, temp } = *self;
+        let Self { command, reads, cache, temp, .. } = *self;
         let mut rules = Rules::of_system();
-        rules.execute.extend(command::folders(command, text, true));
+        rules.execute.extend(reads.iter().cloned());
         rules.write.extend([&*command.folder, cache, temp].map(Path::to_owned));
         rules.processes = true;
         rules.limits = TOOL_LIMITS;

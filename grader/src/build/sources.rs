@@ -8,7 +8,9 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use confine::walk::{self, Walk};
+use backend::work::{Files, LeftOut, Rules};
+use confine::files::Unreadable;
+use confine::walk::Entry;
 
 use super::manifest::{Manifest, PLAIN, Refusal, inherited_edition, is_plain};
 use crate::files::{self, Links, SETTINGS_CAP};
@@ -30,11 +32,6 @@ const RUSTFMT: [&str; 2] = ["rustfmt.toml", ".rustfmt.toml"];
 /// Limits for the sources of a submission: more than any lab needs.
 const MAX_FILES: usize = 1000;
 const MAX_BYTES: u64 = 8 << 20;
-const MAX_DEPTH: usize = 16;
-/// Files and folders that are looked at, sources or not.
-const MAX_ENTRIES: usize = 10_000;
-/// Refusals after which no further files are looked at.
-const MAX_REFUSALS: usize = 20;
 
 impl Sources {
     /// Reads the package in `folder`.
@@ -53,12 +50,9 @@ impl Sources {
         refusals.extend(forbidden_files(folder));
         let Some(manifest) = manifest else { return Err(refusals) };
 
-        let (files, left) = (Vec::new(), Vec::new());
-        let mut taker = SourceCollector { folder, files, refusals, left, bytes: 0 };
         let root =
             manifest.library.components().next().map_or("src".as_ref(), |first| first.as_os_str());
-        taker.take(Path::new(root));
-        let SourceCollector { mut files, mut refusals, left, .. } = taker;
+        let (mut files, left) = take(folder, Path::new(root), &mut refusals);
         refusals.extend(left.into_iter().filter(|Refusal { file, .. }| {
             *file == manifest.library || files.iter().any(|(_, text)| names(text, file))
         }));
@@ -114,85 +108,62 @@ fn names(text: &str, file: &Path) -> bool {
     text.contains(&format!("mod {module}")) || text.contains(&name(file.file_name()))
 }
 
-struct SourceCollector<'a> {
-    folder: &'a Path,
-    files: Vec<(PathBuf, String)>,
-    refusals: Vec<Refusal>,
-    /// Files that cannot be taken, and why. That matters only where a module names it: editors and
-    /// other systems leave files behind that cargo never looks at.
-    left: Vec<Refusal>,
-    bytes: u64,
-}
-
-impl SourceCollector<'_> {
-    fn refuse(&mut self, file: &Path, why: impl Into<String>) {
-        self.refusals.push(Refusal { file: file.to_owned(), line: None, why: why.into() });
+/// The sources below `root` in the `package`, and the files there that cannot be taken. Such a file
+/// matters only where a module names it: editors and other systems leave files behind that cargo
+/// never looks at.
+fn take(
+    package: &Path,
+    root: &Path,
+    refusals: &mut Vec<Refusal>,
+) -> (Vec<(PathBuf, String)>, Vec<Refusal>) {
+    let refusal = |file: &Path, why: String| Refusal { file: file.to_owned(), line: None, why };
+    let (mut sources, mut left) = (Vec::new(), Vec::new());
+    if !package.join(root).symlink_metadata().is_ok_and(|found| found.is_dir()) {
+        let why = "this must be a folder of the package, with its sources";
+        refusals.push(refusal(root, why.into()));
+        return (sources, left);
     }
-
-    fn leave(&mut self, file: &Path, why: impl Into<String>) {
-        self.left.push(Refusal { file: file.to_owned(), line: None, why: why.into() });
-    }
-
-    /// Takes the sources below `folder`, which is relative to the package.
-    fn take(&mut self, folder: &Path) {
-        if !self.folder.join(folder).symlink_metadata().is_ok_and(|found| found.is_dir()) {
-            return self.refuse(folder, "this must be a folder of the package, with its sources");
-        }
-        let (package, root) = (self.folder, self.folder.join(folder));
-        let all = Walk::new(&root, Links::Refused).limit(MAX_ENTRIES);
-        for entry in all.entering(|entry| !entry.is_hidden() && entry.depth() <= MAX_DEPTH) {
-            match entry {
-                Ok(entry) => self.take_entry(&folder.join(&entry.relative), &entry),
-                Err(cut) if cut.error.kind() == io::ErrorKind::QuotaExceeded => {
-                    return self.refuse(Manifest::FILE.as_ref(), cut.error.to_string());
-                }
-                Err(walk::Unlisted { folder, error }) => {
-                    self.refuse(
-                        folder.strip_prefix(package).unwrap_or(&folder),
-                        unreadable(&error),
-                    );
-                }
-            }
-            if self.files.len() > MAX_FILES {
-                return self
-                    .refuse(Manifest::FILE.as_ref(), format!("more than {MAX_FILES} files"));
-            } else if self.refusals.len() >= MAX_REFUSALS {
-                return;
-            }
-        }
-    }
-
-    fn take_entry(&mut self, path: &Path, entry: &walk::Entry) {
-        if entry.is_hidden() {
-            self.leave(path, "the file is hidden; give it a name without a dot in front");
-        } else if entry.kind.is_symlink() {
-            self.leave(path, "the file is a symbolic link; hand in the file itself");
-        } else if entry.kind.is_dir() && entry.depth() > MAX_DEPTH {
-            self.refuse(path, "folders are nested too deeply");
-        } else if !entry.kind.is_dir() && path.extension() == Some("rs".as_ref()) {
-            self.take_file(path);
-        }
-    }
-
-    fn take_file(&mut self, path: &Path) {
-        if !is_plain(path) {
-            return self.leave(path, format!("the path of a source file {PLAIN}"));
-        }
-        match files::text(&self.folder.join(path), MAX_BYTES, Links::Refused) {
-            Ok(text) if self.bytes + text.len() as u64 > MAX_BYTES => {
-                self.refuse(path, format!("more than {} MiB of sources", MAX_BYTES >> 20));
-            }
+    let is_rust = |path: &Path| path.extension() == Some("rs".as_ref());
+    let takes = |entry: &Entry| {
+        (entry.kind.is_dir() && !entry.is_hidden())
+            || entry.kind.is_symlink()
+            || is_rust(&entry.relative)
+    };
+    let mut rules = Rules::default();
+    (rules.takes, rules.links) = (&takes, Links::Refused);
+    (rules.files, rules.bytes) = (MAX_FILES, MAX_BYTES);
+    let Files { taken, left_out, .. } = Files::read(&package.join(root), rules);
+    let is_full = taken.len() == MAX_FILES;
+    for (path, file) in taken {
+        let path = root.join(path);
+        let is_hidden = path.file_name().is_some_and(|it| it.as_encoded_bytes().starts_with(b"."));
+        let why = match String::from_utf8(file.bytes) {
+            _ if is_hidden => "the file is hidden; give it a name without a dot in front".into(),
+            _ if !is_plain(&path) => format!("the path of a source file {PLAIN}"),
+            Err(_) => format!("the file {}", Unreadable::NoText),
             Ok(text) => {
-                self.bytes += text.len() as u64;
-                self.files.push((path.to_owned(), text));
+                sources.push((path, text));
+                continue;
             }
-            Err(why) => self.leave(path, format!("the file {why}")),
-        }
+        };
+        left.push(refusal(&path, why));
     }
-}
-
-fn unreadable(error: &io::Error) -> String {
-    format!("this cannot be read: {error}")
+    for (path, why) in left_out {
+        let path: PathBuf = root.join(path).components().collect();
+        let past = match why {
+            LeftOut::NoRoom if is_rust(&path) && !is_full => {
+                format!("more than {} MiB of sources", MAX_BYTES >> 20)
+            }
+            LeftOut::NoRoom => format!("more than {MAX_FILES} files"),
+            _ => {
+                left.push(refusal(&path, format!("the file {why}")));
+                continue;
+            }
+        };
+        refusals.push(refusal(Manifest::FILE.as_ref(), past));
+        break;
+    }
+    (sources, left)
 }
 
 #[cfg(test)]

@@ -39,8 +39,8 @@ pub(super) fn like(failed: &Servers, output: &str, builder: &RustBuilder<'_>) ->
 
 /// The language with the most source files, for commands that name no language's tool.
 fn main_language(servers: &Servers) -> Option<&'static Language> {
-    let files = servers.files();
-    let count = |language: &Language| files.iter().filter(|it| language.is_source(it)).count();
+    let files = servers.files().taken;
+    let count = |language: &Language| files.keys().filter(|it| language.is_source(it)).count();
     language::all().iter().filter(|language| count(language) > 0).max_by_key(|it| count(it))
 }
 

@@ -151,6 +151,7 @@ fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Resul
         answers.choice(question);
     }
     plan.intake.answers.keep(&plan.out)?;
+    plan.facts().note_former_digests(plan.intake.finder.digests.kept());
     plan.facts().keep()?;
     Ok(rules)
 }

@@ -37,6 +37,11 @@ pub(crate) trait Examiner: Sync {
         logs: PathBuf,
         turn: Turn<'_>,
     ) -> Result<Report>;
+
+    /// The question about `source`, which does not build or start, if the machine may be the cause.
+    fn doubt(&self, _source: &Source) -> Option<String> {
+        None
+    }
 }
 
 impl Examiner for Environment<'_> {
@@ -46,6 +51,10 @@ impl Examiner for Environment<'_> {
 
     fn recheck(&self, entries: &[&Entry], plan: &ClassPlan, journal: &mut Journal) -> Result<()> {
         recheck::all(entries, plan, self, journal)
+    }
+
+    fn doubt(&self, source: &Source) -> Option<String> {
+        crate::intake::doubts::about_failure(source, &self.base.sandbox)
     }
 
     fn prove(&self, plan: &ClassPlan, catalogue: &Catalogue) -> Result<()> {

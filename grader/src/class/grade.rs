@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use anstream::adapter::strip_str;
 use reports::Report;
-use reports::class::Status;
+use reports::class::{Question, Status, Topic};
 use reports::counts::SuiteCounts;
 use reports::units::rounded;
 
@@ -24,6 +24,7 @@ use crate::signals::Interrupt;
 use crate::workers::Turn;
 use crate::workers::environment::GradeOptions;
 use classroom::intake::repository::short;
+use classroom::review::doubt;
 
 /// All that is needed to grade the submissions of a class.
 pub(crate) struct SubmissionGrader<'a> {
@@ -125,6 +126,7 @@ impl SubmissionGrader<'_> {
             }
             Err(failed) => {
                 done.row.status = failed.status;
+                done.questions.extend(self.doubt_about_build(entry));
                 done.cause = Some(failed.why.clone());
                 done.row.notes = reports::remarks::on_files(failed.details.lines());
                 &failed.details
@@ -137,6 +139,13 @@ impl SubmissionGrader<'_> {
         }
         done.row.wall_s = rounded(start.elapsed().as_secs_f64(), 3);
         Ok(done)
+    }
+
+    /// The question about `entry`, which has no report, if the machine may be the cause.
+    fn doubt_about_build(&self, entry: &Entry) -> Option<Question> {
+        let text = self.examiner.doubt(entry.package.as_ref().ok()?)?;
+        let facts = [&*entry.student, &entry.digest, "does not start"];
+        Some(doubt(Topic::Undetermined, &facts, &text, "let the score stand"))
     }
 
     /// Builds the submission and runs its tests.

@@ -18,6 +18,7 @@ use super::journal::{self, Done};
 use crate::cli::values::Span;
 use crate::cli::{ClassArgs, Gradebook};
 use crate::exit::{Result, SETUP, Stop};
+use crate::intake::digests::Digests;
 use crate::intake::finder::{Finder, Lab};
 use crate::intake::starter::Starters;
 use crate::plan::TestPlan;
@@ -112,7 +113,9 @@ impl ClassPlan {
             None => Lab::Any,
         };
         let starter = args.starter.starter.or_else(|| settings.starter.clone());
-        let finder = Finder { lab, starters: Starters::new(starter.as_deref())? };
+        let facts = Facts::read(&out, &args.merge)?;
+        let (starters, digests) = (Starters::new(starter.as_deref())?, Digests::new(&facts));
+        let finder = Finder { lab, starters, digests };
         let file = settings.file.as_ref().map(|file| file.path.clone());
         let own = [&list, &exceptions, &starter, &settings.go.tests, &file];
         let own: Vec<&Path> = own.into_iter().filter_map(Option::as_deref).collect();
@@ -128,7 +131,7 @@ impl ClassPlan {
             intake,
             list: list.as_deref().map(List::read).transpose()?.or_else(|| List::remembered(&out)),
             summary: Class::read(&out).ok(),
-            facts: Mutex::new(Facts::read(&out, &args.merge)?),
+            facts: Mutex::new(facts),
             out,
             exports: match args.export.export {
                 typed if typed.is_empty() => class.export.into_iter().collect(),

@@ -39,7 +39,15 @@ pub(crate) fn all(
 ) -> Result<()> {
     let mut withdrawn = 0;
     for entry in entries {
-        let is_meant = |done: &&Done| done.digest == entry.digest && is_doubtful(done);
+        // Up to version 1.1, servers could fail by a link or by the name of an interpreter.
+        let is_of_servers = |done: &Done| {
+            journal.other_grader().is_some()
+                && done.row.status == Status::DoesNotBuild
+                && entry.package.as_ref().is_ok_and(|source| source.servers().is_some())
+        };
+        let is_meant = |done: &&Done| {
+            done.digest == entry.digest && (is_doubtful(done) || is_of_servers(done))
+        };
         let (Ok(source), Some(done)) = (&entry.package, journal.get(&entry.id).filter(is_meant))
         else {
             continue;
@@ -49,7 +57,12 @@ pub(crate) fn all(
         });
         match built {
             _ if environment.interrupt.signal().is_some() => break,
+            Ok(()) if done.is_verified => {
+                withdrawn += 1;
+                journal.add(Done { is_verified: false, ..done.clone() })?;
+            }
             Ok(()) => withdrawn += 1,
+            Err(_) if done.is_verified => {}
             Err(stop) if stop.defect().is_some() => {
                 journal.add(Done { is_verified: true, ..done.clone() })?;
             }

@@ -7,6 +7,7 @@ use std::os::unix::fs::symlink;
 
 use super::{Entry, Roster};
 use crate::exit::Result;
+use crate::intake::digests::Digests;
 use crate::intake::finder::{Finder, Lab};
 use crate::intake::starter::Starters;
 use crate::plan::submission::Source;
@@ -30,7 +31,8 @@ fn class(files: &[(&str, &str)]) -> tempfile::TempDir {
 }
 
 fn read(list: Option<&Path>, folder: &Path, out: &Path, lab: &Lab) -> Result<Vec<Entry>> {
-    let finder = Finder { lab: lab.clone(), starters: Starters::default() };
+    let finder =
+        Finder { lab: lab.clone(), starters: Starters::default(), digests: Digests::default() };
     let list = list.map(List::read).transpose()?;
     let calendar = Calendar { zone: jiff::tz::TimeZone::UTC, order: None };
     let intake = Intake::new(folder, out, finder, calendar, &[]);

@@ -107,11 +107,11 @@ pub(super) fn renew_digest(done: &mut Done, entry: &Entry) -> bool {
     is_former
 }
 
-/// Accepts the files that are not tested in each row that version 1.0 or an earlier one has left
+/// Accepts the files that are not tested in each row that version 1.1 or an earlier one has left
 /// without a question. Their answers about such files rested on other facts.
 pub(super) fn keep_settled(plan: &ClassPlan, entries: &mut [Entry], grades: &Grades) {
-    let rows =
-        plan.summary.iter().filter(|_| plan.facts().is_new()).flat_map(|old| &old.submissions);
+    let is_earlier = plan.intake.finder.digests.left_at.is_some();
+    let rows = plan.summary.iter().filter(|_| is_earlier).flat_map(|old| &old.submissions);
     let settled: BTreeSet<&str> =
         rows.filter(|row| row.questions.is_empty()).map(|row| row.id.as_str()).collect();
     for entry in entries {

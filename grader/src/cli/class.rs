@@ -109,8 +109,8 @@ pub(crate) struct ExportArgs {
 /// The package that students began with.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct StarterArgs {
-    /// The Rust package that students began with; files that they hand in without a package are
-    /// laid over it [default: that of `grader new`]
+    /// The folder that students began with; it supplies the files that they do not hand in
+    /// [default: that of `grader new`]
     #[arg(long, env = "GRADER_STARTER", value_name = "DIR", hide_env_values = true)]
     pub(crate) starter: Option<PathBuf>,
 }

@@ -9,12 +9,12 @@ use go_labs::plan::course::Course;
 use go_labs::plan::handed_in;
 use protocol::harmless;
 
-use super::starter::{Laid, Starters, rust_files};
-use super::strays;
+use super::digests::Digests;
+use super::starter::{Overlay, Starters};
+use super::{modules, overlay, strays};
 use crate::build;
-use crate::build::manifest::{Manifest, inherited_edition};
-use crate::files::{self, Links, SETTINGS_CAP};
-use crate::package::{self, Package};
+use crate::build::manifest::Manifest;
+use crate::package::{self, SERVERS};
 use crate::plan::search::{self, Found};
 use crate::plan::submission::Source;
 use crate::plan::toolkit;
@@ -51,6 +51,7 @@ impl Lab {
 pub(crate) struct Finder {
     pub(crate) lab: Lab,
     pub(crate) starters: Starters,
+    pub(crate) digests: Digests,
 }
 
 impl Gradable for Source {
@@ -102,10 +103,10 @@ impl finder::Finder for Finder {
             let name = harmless::line(&Path::new(".").join(name).to_string_lossy());
             format!("the untouched starter in `{name}` is not graded")
         };
-        // Whoever spoiled the Cargo.toml is told so, whatever else there is.
+        // Whoever spoiled the manifest is told so, whatever else there is.
         let is_work = |one: &Found<Source>| match &one.package {
             Ok(source) => !self.is_partial(source),
-            Err(_) => package::may_be_submission(&one.path) && self.lab.course().is_none(),
+            Err(_) => has_manifest(&one.path) && self.lab.course().is_none(),
         };
         let is_work = others.iter().any(is_work);
         let mut notes: Vec<String> = starters.iter().map(note).collect();
@@ -118,6 +119,10 @@ impl finder::Finder for Finder {
             );
         }
         Finds { found: others, is_work, notes, guesses: Vec::new() }
+    }
+
+    fn digest(&self, source: &Source) -> String {
+        self.digests.of(source)
     }
 
     fn tested(&self, source: &Source) -> Vec<PathBuf> {
@@ -143,10 +148,8 @@ impl finder::Finder for Finder {
         finds: &Finds<Source>,
         workspace: &Workspace,
     ) -> classroom::Result<Option<Finds<Source>>> {
-        let Some((folder, starters)) = self.single_files(folder, finds) else { return Ok(None) };
-        let written = rust_files(folder, &starters);
-        let laid = self.starters.lay_over(folder, &written, workspace)?;
-        Ok(laid.map(|Laid { folder, note }| Finds {
+        let laid = self.overlay(folder, finds).map(|it| it.write(workspace)).transpose()?;
+        Ok(laid.map(|(folder, note)| Finds {
             found: self.any(&folder, &folder, 1),
             is_work: true,
             notes: vec![note],
@@ -167,37 +170,46 @@ impl Finder {
         all
     }
 
-    /// The folder with single Rust files, if `finds` in `folder` has no whole package of the
-    /// student's; and the untouched starters in it.
-    fn single_files<'a>(
-        &self,
-        folder: &'a Path,
-        finds: &'a Finds<Source>,
-    ) -> Option<(&'a Path, Vec<&'a Path>)> {
-        let paths = || finds.found.iter().map(|one| one.path.as_path()).collect();
-        match &finds.found[..] {
-            _ if self.lab.course().is_some() || folder.is_symlink() || finds.is_work => None,
+    /// The package that the files in `folder` make with a starter, if `finds` there has no whole
+    /// package of the student's.
+    fn overlay(&self, folder: &Path, finds: &Finds<Source>) -> Option<Overlay> {
+        let untouched: Vec<&Path> = match &finds.found[..] {
+            _ if folder.is_symlink() || finds.is_work => return None,
             [Found { package: Ok(source), path }] if self.is_partial(source) => {
-                Some((path, vec![]))
+                let in_rust = || modules::of_files(path, &[], &self.starters);
+                return self.completed(source).or_else(in_rust);
             }
-            [Found { package: Err(_), path }] if path.join(Manifest::FILE).exists() => None,
-            [Found { package: Err(_), .. }] => Some((folder, Vec::new())),
-            _ => Some((folder, paths())),
+            _ if self.lab.course().is_some() => return None,
+            [Found { package: Err(_), path }] if path.join(Manifest::FILE).exists() => return None,
+            [Found { package: Err(_), .. }] => Vec::new(),
+            all => all.iter().map(|one| one.path.as_path()).collect(),
+        };
+        let in_any = || overlay::of_files(folder, &untouched, &self.starters);
+        modules::of_files(folder, &untouched, &self.starters)
+            .or_else(|| (self.lab == Lab::Any).then(in_any)?)
+    }
+
+    /// `source` with the files that it lacks, where it is not in Rust and lacks any.
+    fn completed(&self, source: &Source) -> Option<Overlay> {
+        match source {
+            Source::Command(servers) if servers.is_own => {
+                overlay::complete(servers, &self.starters)
+            }
+            Source::Go(package) => overlay::of_go_lab(package, self.starters.of_go_lab()?),
+            _ => None,
         }
     }
 
-    /// Whether `source` is a package that lacks files which the starter has.
-    fn is_partial(&self, source: &Source) -> bool {
-        let lacks_module = |package: &Package| self.starters.has_missing_module(&package.path);
-        lacks_library(source) || source.package().is_some_and(lacks_module)
+    /// Whether `source` lacks files which the starter has.
+    pub(super) fn is_partial(&self, source: &Source) -> bool {
+        match source.package() {
+            Some(package) => modules::is_partial(&package.path, &self.starters),
+            None => self.completed(source).is_some(),
+        }
     }
 }
 
-/// Whether it is a `Cargo.toml` without the library that it names: a platform has flattened the
-/// folders, or only some files were handed in.
-pub(super) fn lacks_library(source: &Source) -> bool {
-    let Some(Package { path, .. }) = source.package() else { return false };
-    let text = files::text(&path.join(Manifest::FILE), SETTINGS_CAP, Links::Refused);
-    let manifest = Manifest::parse(&text.unwrap_or_default(), inherited_edition(path));
-    manifest.is_ok_and(|manifest| path.join(manifest.library).symlink_metadata().is_err())
+/// Whether `folder` has the manifest of a submission, be it valid or not.
+fn has_manifest(folder: &Path) -> bool {
+    package::may_be_submission(folder) || folder.join(SERVERS).symlink_metadata().is_ok()
 }

@@ -4,12 +4,21 @@
 //! | module | what |
 //! | --- | --- |
 //! | [`finder`] | the submissions in a folder |
-//! | [`starter`] | starter packages, and single files laid over them |
+//! | [`starter`] | the files that students begin with |
+//! | `modules`, `overlay` | a student's files laid over them, in Rust and in other languages |
+//! | `reach` | the files that imports lead to |
 //! | `strays` | the files that are tested, and those that are no solution |
+//! | [`digests`] | the hashes by which a class knows its submissions |
+//! | [`doubts`] | failures that may come from a difference between machines |
 //! | `named` | the one submission that `-S` names |
 
+pub(crate) mod digests;
+pub(crate) mod doubts;
 pub(crate) mod finder;
+mod modules;
 mod named;
+mod overlay;
+mod reach;
 pub(crate) mod starter;
 mod strays;
 

@@ -1,7 +1,7 @@
 //! The submission that `-S` names, where it is an archive or only the files that a student wrote.
 
 use std::env;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use classroom::intake::upload::{Opener, Upload};
 use classroom::intake::workspace::Workspace;
@@ -10,7 +10,8 @@ use confine::walk;
 use etcetera::base_strategy::{BaseStrategy, Xdg};
 use go_labs::plan::course::Course;
 
-use super::finder::{Finder, Lab, lacks_library};
+use super::digests::Digests;
+use super::finder::{Finder, Lab};
 use super::starter::Starters;
 use crate::cli::SubmissionArgs;
 use crate::exit::{Result, Stop, USAGE};
@@ -23,25 +24,32 @@ use crate::{files, terminal};
 pub(crate) fn source(args: &SubmissionArgs, base: &Base) -> Result<Source> {
     let settings = &base.settings;
     let is_other = args.harness.is_some() || args.reference;
-    let Some(place) =
-        args.submission.as_ref().or(settings.submission.as_ref()).filter(|_| !is_other)
-    else {
-        return base.source(args);
-    };
+    let named = args.submission.as_ref().or(settings.submission.as_ref());
     let starter = args.starter.starter.as_deref().or(settings.starter.as_deref());
+    let (starters, digests) = (Starters::new(starter)?, Digests::default());
+    let mut finder = Finder { lab: Lab::Any, starters, digests };
+    let place = named.map_or(Path::new("."), PathBuf::as_path);
     let is_file = place.is_file() && !place.ends_with("Cargo.toml");
-    let plain = match (!is_file).then(|| base.source(args)) {
-        Some(Ok(source)) if !lacks_library(&source) && starter.is_none() => return Ok(source),
-        Some(Err(stop)) if stop.code != USAGE || !place.is_dir() => return Err(stop),
+    let is_whole = |source: &Source| match named {
+        _ if is_other => true,
+        Some(_) => !finder.is_partial(source) && !finder.starters.is_untouched(source),
+        // In the student's own folder, `cargo test` and `go test` get no further files either.
+        None => source.servers().is_none() || !finder.is_partial(source),
+    };
+    let plain = match (!is_file || is_other).then(|| base.source(args)) {
+        Some(Ok(source)) if is_whole(&source) => return Ok(source),
+        Some(Err(stop)) if stop.code != USAGE || !place.is_dir() || named.is_none() || is_other => {
+            return Err(stop);
+        }
         plain => plain,
     };
     let tests = args.go.tests.as_deref().or(settings.go.tests.as_deref());
     let real = place.canonicalize().unwrap_or_else(|_| files::absolute(place));
-    let lab = match tests {
+    finder.lab = match tests {
         Some(tests) => Lab::Go(Course::read(tests, &settings.go, Some(&real))?),
+        None if settings.build.rust_only => Lab::Rust,
         None => Lab::Any,
     };
-    let finder = Finder { lab, starters: Starters::new(starter)? };
     let cache = Xdg::new().map_or_else(|_| env::temp_dir(), |folders| folders.cache_dir());
     let workspace = Workspace::new(&cache.join("grader/unpacked")).part(&real.to_string_lossy());
     let opener =

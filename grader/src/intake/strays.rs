@@ -4,12 +4,18 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use classroom::intake::folders::files_below;
+use confine::walk;
 
+use super::overlay::texts;
+use super::reach;
 use crate::build::manifest::Manifest;
 use crate::build::sources::Sources;
 use crate::files::{self, Links, SETTINGS_CAP};
+use crate::language::syntax::{self, Syntax};
 use crate::package;
-use crate::plan::submission::Source;
+use crate::plan::command::Servers;
+use crate::plan::command::program::usual_name;
+use crate::plan::submission::{GoPackage, Source};
 use crate::plan::toolkit;
 
 /// Files and folders with tests, tools and the code of others.
@@ -25,43 +31,64 @@ const AUXILIARY: [&str; 9] = [
     "vendor",
 ];
 
+/// Endings of the names of tests.
+const TESTS: [&str; 3] = ["_test.go", "_test.py", "Test.java"];
+
 /// The files of `source` that its tests run, canonical.
 pub(super) fn tested(source: &Source) -> Vec<PathBuf> {
-    match source {
-        Source::Package(package) => modules(&package.path),
-        Source::Go(package) => {
-            let labs = package.labs.iter().chain(package.labs.is_empty().then_some(package));
-            let mut files: Vec<PathBuf> = labs.flat_map(|lab| files_below(&lab.folder)).collect();
-            let is_lab = |folder: &Path| {
-                folder == package.folder || package.labs.iter().any(|lab| lab.folder == folder)
-            };
-            files
-                .retain(|file| go_labs::plan::is_source(file) && file.parent().is_some_and(is_lab));
-            files
-        }
-        Source::Command(_) | Source::Harness(_) => files_below(source.path()),
-    }
+    let inside = match source {
+        Source::Package(package) => match Sources::read(&package.path) {
+            Ok(Sources { manifest, files, .. }) => {
+                owned(reach::from_file(&files.into_iter().collect(), &manifest.library))
+            }
+            Err(_) => return files_below(&package.path.join("src")),
+        },
+        Source::Command(servers) => started(servers),
+        Source::Go(package) => return in_labs(package),
+        Source::Harness(_) => Vec::new(),
+    };
+    inside.into_iter().map(|file| source.path().join(file)).collect()
 }
 
-/// The library of the package in `folder`, and the sources that one of its files names.
-fn modules(folder: &Path) -> Vec<PathBuf> {
-    let Ok(Sources { manifest, files, .. }) = Sources::read(folder) else {
-        return files_below(&folder.join("src"));
+fn owned(files: BTreeSet<&Path>) -> Vec<PathBuf> {
+    files.into_iter().map(Path::to_owned).collect()
+}
+
+/// The sources of the labs of `package`. A program beside them is none.
+fn in_labs(package: &GoPackage) -> Vec<PathBuf> {
+    let labs = package.labs.iter().chain(package.labs.is_empty().then_some(package));
+    let mut files: Vec<PathBuf> =
+        labs.flat_map(|lab| walk::entries(&lab.folder)).map(|entry| entry.path).collect();
+    let is_program = |file: &Path| {
+        let text = files::text(file, SETTINGS_CAP, Links::Refused).unwrap_or_default();
+        syntax::package(&text) == Some("main")
     };
-    // Collected once: to search all sources for each file would double a class's intake.
-    let parts = |end: char| files.iter().flat_map(move |(_, text)| text.split(end));
-    let last_words = parts(';').filter_map(|item| item.rsplit_once(' '));
-    let declared: BTreeSet<&str> =
-        last_words.filter_map(|(before, name)| before.ends_with("mod").then_some(name)).collect();
-    let quoted: BTreeSet<&str> = parts('"').filter_map(|text| text.strip_suffix(".rs")).collect();
-    let is_named = |file: &Path| {
-        let module = if file.ends_with("mod.rs") { file.parent() } else { Some(file) };
-        let module = module.and_then(Path::file_stem).unwrap_or_default().to_string_lossy();
-        declared.contains(&*module) || quoted.iter().any(|path| path.ends_with(&*module))
+    files.retain(|file| go_labs::plan::is_source(file) && !is_program(file));
+    files
+}
+
+/// The files that the commands of `servers` lead to, and those beside them that can be no solution.
+fn started(servers: &Servers) -> Vec<PathBuf> {
+    let all = servers.files_as_saved().taken;
+    let (files, commands) = (texts(&all), servers.commands().collect::<Vec<_>>());
+    let reached = reach::from_commands(&files, &commands);
+    let sources = || reached.iter().filter(|file| Syntax::of(file).is_some());
+    let program = shlex::split(&servers.command).and_then(|words| words.into_iter().next());
+    let is_python = program.is_some_and(|name| usual_name(&name) == Some("python3"));
+    // Only in the languages that we know can imports be followed.
+    if sources().next().is_none() && !is_python {
+        return all.into_keys().collect();
+    }
+    let name = |file: &Path| file.file_stem().unwrap_or_default().to_ascii_lowercase();
+    let is_version = |file: &Path| {
+        let stem = name(file).to_string_lossy().into_owned();
+        sources().any(|own| stem.contains(&*name(own).to_string_lossy()))
     };
-    let paths = files.iter().map(|(file, _)| file);
-    let paths = paths.filter(|file| **file == manifest.library || is_named(file));
-    paths.map(|file| folder.join(file)).collect()
+    let is_aside = |file: &Path| match (Syntax::of(file), files.get(file)) {
+        (Some(syntax), Some(text)) => !syntax.may_speak(text) && !is_version(file),
+        _ => file.extension().is_some_and(|ending| ending == "jar" || ending == "whl"),
+    };
+    all.keys().filter(|file| reached.contains(file.as_path()) || is_aside(file)).cloned().collect()
 }
 
 /// Whether `file` in the folder `top` is a test or a tool, or belongs to a crate that is no
@@ -69,6 +96,7 @@ fn modules(folder: &Path) -> Vec<PathBuf> {
 pub(super) fn is_auxiliary(file: &Path, top: &Path) -> bool {
     let inside = file.strip_prefix(top).ok().filter(|_| file != top);
     let inside = inside.or(file.file_name().map(Path::new)).unwrap_or(file);
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
     let is_other_crate = |folder: &Path| {
         let manifest = files::text(&folder.join(Manifest::FILE), SETTINGS_CAP, Links::Refused);
         // The package of a course's lab has copies of the lab's two crates.
@@ -79,6 +107,7 @@ pub(super) fn is_auxiliary(file: &Path, top: &Path) -> bool {
     };
     let mut above = file.ancestors().skip(1).take_while(|up| up.starts_with(top));
     inside.iter().any(|part| AUXILIARY.iter().any(|name| part == *name))
-        || inside.to_string_lossy().ends_with("_test.go")
+        || TESTS.iter().any(|ending| name.ends_with(ending))
+        || (name.starts_with("test_") && name.ends_with(".py"))
         || above.any(|up| toolkit::is_copy(up) || is_other_crate(up))
 }

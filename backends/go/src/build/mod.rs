@@ -82,6 +82,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 
+use backend::work;
 use protocol::Catalogue;
 use runner::Program;
 use sha2::{Digest, Sha256};
@@ -345,7 +346,7 @@ impl<'a> GoBuilder<'a> {
             return Ok(stage);
         }
         let diagnosis = errors::read(&errors::plain(&answer.errors, lab.has_course));
-        Err(with_notes(does_not_build(folder, CompileError::Errors(diagnosis)), &lab.notes))
+        Err(does_not_build(folder, CompileError::Errors(diagnosis)).with_notes(&lab.notes))
     }
 }
 
@@ -356,22 +357,28 @@ fn lab_of(course: &Course) -> Result<Lab> {
     Lab::read(&nothing).map_err(Stop::usage)
 }
 
-/// A hash of all that is taken of the submission `package`; or of why nothing is.
+/// Adds to `hash` all that is taken of the submission `package`; all its files if it is refused.
 pub fn hash(package: &GoPackage, hash: &mut Sha256) {
     if !package.labs.is_empty() {
         return package.labs.iter().for_each(|lab| self::hash(lab, hash));
     }
     match Lab::read(package) {
         Ok(lab) => lab.hash(hash),
-        Err(why) => hash.update(format!("{why:#}")),
+        Err(_) => {
+            let folder = package.root.as_ref().unwrap_or(&package.folder);
+            work::Files::read(folder, work::Rules::default()).hash(hash);
+        }
     }
 }
 
-/// The same end, with the remarks on what was taken in place of what: that may be why.
-fn with_notes(stop: Stop, notes: &[String]) -> Stop {
-    let notes = notes.iter().map(|note| format!("note: {note}\n"));
-    let details = notes.fold(stop.details.clone(), |details, note| details + &note);
-    stop.with_details(details)
+/// Like [`hash`], as version 1.1 did it. Classes of that time know their submissions by it.
+pub(crate) fn former_hash(package: &GoPackage, hash: &mut Sha256) {
+    for package in package.labs.iter().chain(package.labs.is_empty().then_some(package)) {
+        match Lab::read(package) {
+            Ok(lab) => lab.hash(hash),
+            Err(why) => hash.update(format!("{why:#}")),
+        }
+    }
 }
 
 /// The end of a command that finds no tests for `package`. That is the submission's fault only

@@ -1,0 +1,270 @@
+//! Lays a student's files over a starter whose files are placed by their names: that of servers in
+//! other languages, or of a lab in Go.
+//!
+//! A package that builds as it is must stay as it is. So a whole package gets only the files that
+//! it refers to, and single files get all of the starter that does not clash with them.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use backend::work::{File, Files, Rules};
+use classroom::intake::without_copy_number;
+
+use super::reach::{self, Texts};
+use super::starter::{Contents, Overlay, Starter, Starters, is_library, is_source, listed};
+use crate::language::syntax::{self, Syntax};
+use crate::package::SERVERS;
+use crate::plan::command::Servers;
+use crate::plan::submission::GoPackage;
+
+const GO_MODULE: &str = "go.mod";
+
+/// The package of `servers` with the starter's files that it refers to and lacks; none if it lacks
+/// nothing.
+pub(super) fn complete(servers: &Servers, starters: &Starters) -> Option<Overlay> {
+    let is_there = |path: &PathBuf| servers.folder.join(path).is_file();
+    // Most packages have all of one starter, and then nothing need be read.
+    let is_whole = |starter: &Starter| {
+        starter.files.keys().filter(|it| is_needed(it, starter)).all(is_there)
+            && servers.implements.iter().all(|kind| implements(starter, kind))
+    };
+    if starters.of_servers().any(|starter| is_whole(&starter)) {
+        return None;
+    }
+    let own = servers.files_as_saved().taken;
+    let fitting = starters.of_servers().filter(|starter| {
+        servers.implements.iter().all(|kind| implements(starter, kind))
+            && own.keys().any(|path| has_language_of(path, starter))
+    });
+    let starter = likeliest(fitting, &own)?;
+    let commands: Vec<&str> = servers.commands().collect();
+    let both: Contents = starter.files.clone().into_iter().chain(own.clone()).collect();
+    let [alone, together] = [&own, &both].map(|files| -> BTreeSet<PathBuf> {
+        reach::from_commands(&texts(files), &commands).into_iter().map(Path::to_owned).collect()
+    });
+    let mut package = Package::new(own, &starter);
+    package.move_into_folders();
+    package.supply(|path, package| {
+        let elsewhere = package.like(path);
+        let is_module = path == Path::new(GO_MODULE) && servers.build.is_some();
+        (is_module || (together.contains(path) && is_needed(path, &starter)))
+            && elsewhere.is_none_or(|own| !alone.contains(own))
+            && package.calls(path)
+    });
+    let changed = listed(package.supplied.iter().chain(&package.moved))?;
+    let note = format!("completed as in {}: {changed}", starter.name);
+    Some(Overlay { files: package.files, note })
+}
+
+/// The package that the files in `folder` make with a starter of servers, if one of them is a file
+/// that students write. The folders `untouched` have nobody's work.
+pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) -> Option<Overlay> {
+    let all = latest(Files::read(folder, Rules::default()).taken);
+    let is_written = |path: &Path, file: &File, starter: &Starter| {
+        let is_stub = |(place, given): (&PathBuf, &File)| {
+            is_source(place, starter)
+                && !is_library(place)
+                && is_like((path, file), (place, given))
+                && file.text() != given.text()
+        };
+        let speaks = || Syntax::of(path).is_none_or(|syntax| syntax.may_speak(&file.text()));
+        starter.files.iter().any(is_stub) && speaks()
+    };
+    let all_starters: Vec<Starter> = starters.of_servers().collect();
+    let written = all
+        .iter()
+        .filter(|(path, file)| all_starters.iter().any(|starter| is_written(path, file, starter)));
+    let (first, file) = written.min_by_key(|(path, _)| path.iter().count())?;
+    let top = first.parent().unwrap_or(Path::new(""));
+    let is_own = |path: &Path| {
+        let is_around = |starter: &&Path| folder.join(first).starts_with(starter);
+        untouched.iter().all(|it| is_around(it) || !folder.join(path).starts_with(it))
+    };
+    let inside = all.iter().filter(|(path, _)| is_own(path));
+    let inside = inside.filter_map(|(path, file)| Some((path.strip_prefix(top).ok()?, file)));
+    let own: Contents = inside.map(|(path, file)| (path.to_owned(), file.clone())).collect();
+    let fitting = all_starters.iter().filter(|starter| is_written(first, file, starter));
+    let starter = likeliest(fitting.cloned(), &own)?;
+    let used = listed(own.keys().filter(|path| is_source(path, &starter)))?;
+    let mut package = Package::new(own, &starter);
+    package.move_into_folders();
+    package.supply(|_, _| true);
+    Some(Overlay { files: package.files, note: format!("laid over {}: {used}", starter.name) })
+}
+
+/// The lab in Go of `submission` with the files of the course's `starter` that it lacks; none if it
+/// lacks nothing. The course's tests bring the files that nobody may change.
+pub(super) fn of_go_lab(submission: &GoPackage, starter: &Starter) -> Option<Overlay> {
+    let course = submission.course.as_ref()?;
+    let labs = || submission.labs.iter().chain(submission.labs.is_empty().then_some(submission));
+    // A hand-out may have its lab in a folder `src`.
+    let top = starter.files.keys().filter_map(|path| path.parent()).find_map(|folder| {
+        let depth = course.package.iter().count();
+        folder.ancestors().nth(depth).filter(|_| folder.ends_with(&course.package))
+    });
+    let is_students = |path: &&Path| {
+        let is_lab = |folder: &Path| labs().any(|lab| lab.inside() == folder);
+        go_labs::plan::is_source(path)
+            && !path.to_string_lossy().ends_with(go_labs::plan::TEST)
+            && path.parent().is_some_and(|folder| is_lab(folder) || course.is_written(folder))
+            && !course.folder.join(path).exists()
+    };
+    let given = starter.files.iter().filter_map(|(path, file)| {
+        let path = path.strip_prefix(top.unwrap_or(Path::new(""))).ok().filter(is_students)?;
+        Some((path.to_owned(), file.clone()))
+    });
+    let starter = Starter { files: given.collect(), name: starter.name.clone() };
+    let read = |folder: &Path| Files::read(folder, Rules::default()).taken;
+    let is_in_place = |root: &&PathBuf| labs().all(|lab| lab.folder == root.join(lab.inside()));
+    let root = submission.root.as_ref().filter(is_in_place);
+    if root.is_some_and(|root| starter.files.keys().all(|path| root.join(path).exists())) {
+        return None;
+    }
+    let mut own = root.map(|root| read(root)).unwrap_or_default();
+    for lab in labs().filter(|_| root.is_none()) {
+        own.extend(read(&lab.folder).into_iter().map(|(path, it)| (lab.inside().join(path), it)));
+    }
+    let is_whole = own.contains_key(Path::new(GO_MODULE));
+    let mut package = Package::new(own, &starter);
+    package.supply(|path, package| !is_whole || package.calls(path));
+    let note = format!("completed as in {}: {}", starter.name, listed(package.supplied.iter())?);
+    Some(Overlay { files: package.files, note })
+}
+
+/// A package that is being put together.
+struct Package<'a> {
+    starter: &'a Starter,
+    files: Contents,
+    /// The places that were filled, and those to which a file of the student's was moved.
+    supplied: Vec<PathBuf>,
+    moved: Vec<PathBuf>,
+}
+
+impl<'a> Package<'a> {
+    fn new(files: Contents, starter: &'a Starter) -> Self {
+        Self { starter, files, supplied: Vec::new(), moved: Vec::new() }
+    }
+
+    /// The starter's files whose places are empty.
+    fn missing(&self) -> Vec<(&'a PathBuf, &'a File)> {
+        self.starter.files.iter().filter(|(path, _)| !self.files.contains_key(*path)).collect()
+    }
+
+    /// The student's version of the starter's file `place`, wherever it lies.
+    fn like(&self, place: &Path) -> Option<&PathBuf> {
+        let given = (place, &self.starter.files[place]);
+        let all = self.files.iter().filter(|(path, file)| is_like((path, file), given));
+        all.map(|(path, _)| path).min_by_key(|path| path.iter().count())
+    }
+
+    /// Puts files back into the folders that a platform has dropped.
+    fn move_into_folders(&mut self) {
+        for (place, _) in self.missing().into_iter().filter(|(it, _)| it.iter().count() > 1) {
+            let at_top = self.like(place).filter(|own| own.iter().count() == 1).cloned();
+            if let Some(file) = at_top.and_then(|own| self.files.remove(&own)) {
+                self.files.insert(place.clone(), file);
+                self.moved.push(place.clone());
+            }
+        }
+    }
+
+    /// Fills each empty place that `is_wanted`, unless that would clash with the student's files.
+    fn supply(&mut self, is_wanted: impl Fn(&Path, &Self) -> bool) {
+        let mut missing = self.missing();
+        missing.retain(|(place, _)| is_wanted(place, self) && !self.clashes(place));
+        for (place, given) in missing {
+            let own = self.like(place).filter(|_| is_library(place)).map(|own| &self.files[own]);
+            self.files.insert(place.clone(), own.unwrap_or(given).clone());
+            self.supplied.push(place.clone());
+        }
+    }
+
+    /// The texts of the sources beside `place` that differ from the starter's.
+    fn changed_beside(&self, place: &Path) -> Vec<String> {
+        let is_beside =
+            |path: &Path| path.parent() == place.parent() && path.extension() == place.extension();
+        let beside = self.files.iter().filter(|(path, _)| is_beside(path));
+        let texts = beside.map(|(path, file)| (file.text(), self.starter.files.get(path)));
+        let changed = texts.filter(|(text, given)| given.is_none_or(|it| it.text() != *text));
+        changed.map(|(text, _)| text).collect()
+    }
+
+    /// Whether the starter's file `place` declares a name that the student's declare, too, or
+    /// belongs to another version of a library that is compiled as a whole.
+    fn clashes(&self, place: &Path) -> bool {
+        let Some(syntax) = Syntax::of(place) else { return false };
+        let (given, beside) = (self.starter.files[place].text(), self.changed_beside(place));
+        let declared = syntax.declared(&given);
+        (syntax.joins_folders() && is_library(place) && !beside.is_empty())
+            || beside.iter().any(|text| !syntax.declared(text).is_disjoint(&declared))
+    }
+
+    /// Whether the package uses the starter's file `place`, as far as no import says so: files of
+    /// one folder in Go do not import each other.
+    fn calls(&self, place: &Path) -> bool {
+        let syntax = Syntax::of(place).filter(|it| it.joins_folders() && !is_library(place));
+        let Some(syntax) = syntax else { return true };
+        let (given, beside) = (self.starter.files[place].text(), self.changed_beside(place));
+        let is_called = |name: &&str| {
+            let call = format!("{name}(");
+            let starts_word = |line: &str, at: usize| {
+                !line[..at].ends_with(|c: char| c.is_alphanumeric() || c == '_' || c == '.')
+            };
+            let mut lines = beside.iter().flat_map(|text| syntax::code(text));
+            lines.any(|line| line.match_indices(&call).any(|(at, _)| starts_word(line, at)))
+        };
+        syntax.declared(&given).iter().any(is_called)
+    }
+}
+
+/// Whether two files have the same name, and are of the same package.
+fn is_like((path, file): (&Path, &File), (place, given): (&Path, &File)) -> bool {
+    path.file_name() == place.file_name()
+        && syntax::package(&file.text()) == syntax::package(&given.text())
+}
+
+/// Whether a package may need the file `path` of `starter` to build and start.
+fn is_needed(path: &Path, starter: &Starter) -> bool {
+    is_source(path, starter) || path == Path::new(GO_MODULE)
+}
+
+fn has_language_of(path: &Path, starter: &Starter) -> bool {
+    let mut sources = starter.files.keys().filter(|place| is_source(place, starter));
+    sources.any(|place| place.extension() == path.extension())
+}
+
+/// Whether the manifest of `starter` names the contract `kind`. Raft goes without saying.
+fn implements(starter: &Starter, kind: &str) -> bool {
+    kind == crate::lab::RAFT || starter.files[Path::new(SERVERS)].text().contains(kind)
+}
+
+/// The first of the `starters` that share most names of sources with `own`.
+fn likeliest(starters: impl Iterator<Item = Starter>, own: &Contents) -> Option<Starter> {
+    let shared = |starter: &Starter| {
+        let written = starter.files.iter().filter(|(it, _)| is_source(it, starter));
+        let written = written.filter(|(place, _)| !is_library(place));
+        let is_shared = |(place, given): &(&PathBuf, &File)| {
+            own.iter().any(|(path, file)| is_like((path, file), (place, given)))
+        };
+        written.filter(is_shared).count()
+    };
+    starters.min_by_key(|starter| std::cmp::Reverse(shared(starter)))
+}
+
+/// `files` under the names that they had before a browser or a platform numbered them; of `raft.py`
+/// and `raft (1).py`, the later one.
+pub(super) fn latest(files: Contents) -> Contents {
+    let named = |(path, file): (PathBuf, File)| {
+        let (name, copy) = without_copy_number(path.file_name()?.to_str()?, true);
+        Some((copy, path.with_file_name(name), file))
+    };
+    let mut all: Vec<_> = files.into_iter().filter_map(named).collect();
+    all.sort_by_key(|(copy, ..)| *copy);
+    all.into_iter().map(|(_, path, file)| (path, file)).collect()
+}
+
+/// The texts among `files`.
+pub(super) fn texts(files: &Contents) -> Texts {
+    let plain = files.iter().filter(|(_, file)| !file.is_binary());
+    plain.map(|(path, file)| (path.clone(), file.text())).collect()
+}

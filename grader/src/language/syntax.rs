@@ -1,0 +1,139 @@
+//! The facts about a language's sources by which files are found, placed and known to be tested.
+//!
+//! They come from a glance at the text. No parser is needed, since each only decides whether a file
+//! is supplied or asked about.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// Words of a text.
+pub(crate) type Names<'a> = BTreeSet<&'a str>;
+
+/// The facts about one language.
+#[derive(Debug)]
+pub(crate) struct Syntax {
+    /// The ending of its source files.
+    pub(crate) ending: &'static str,
+    /// The stems of files that stand for their folder; `None` if every file does.
+    indexes: Option<&'static [&'static str]>,
+    /// The parts of the paths by which a source refers to others.
+    imports: fn(&str) -> Names<'_>,
+    /// The beginnings of lines that declare a name which no other file of the folder may declare.
+    declarations: &'static [&'static str],
+    /// A source with none of these texts cannot talk to the grader.
+    marks: &'static [&'static str],
+}
+
+pub(crate) static RUST: Syntax = Syntax {
+    ending: "rs",
+    indexes: Some(&["mod"]),
+    imports: modules,
+    declarations: &[],
+    marks: &[],
+};
+
+static OTHERS: [Syntax; 3] = [
+    Syntax {
+        ending: "py",
+        indexes: Some(&["__init__", "__main__"]),
+        imports: python_imports,
+        declarations: &[],
+        marks: &["lab_server", "stdin", "input()"],
+    },
+    Syntax {
+        ending: "go",
+        indexes: None,
+        imports: |text| text.split('"').skip(1).step_by(2).flat_map(|it| it.split('/')).collect(),
+        declarations: &["func ", "type "],
+        marks: &["/lab\"", "Stdin"],
+    },
+    Syntax {
+        ending: "java",
+        indexes: Some(&[]),
+        imports: |text| code(text).flat_map(words).collect(),
+        declarations: &["class ", "final class ", "interface ", "record ", "enum "],
+        marks: &["lab.", "System.in"],
+    },
+];
+
+impl Syntax {
+    /// The syntax of `file`, by its ending.
+    pub(crate) fn of(file: &Path) -> Option<&'static Self> {
+        let ending = file.extension()?;
+        OTHERS.iter().chain([&RUST]).find(|syntax| ending == syntax.ending)
+    }
+
+    /// The path by which other sources refer to `file`.
+    pub(crate) fn module(&self, file: &Path) -> PathBuf {
+        let stem = file.file_stem().unwrap_or_default();
+        match file.parent() {
+            Some(folder) if self.indexes.is_none_or(|all| all.iter().any(|it| stem == *it)) => {
+                folder.to_owned()
+            }
+            _ => file.with_extension(""),
+        }
+    }
+
+    /// Whether all files of a folder are compiled together, whether they are referred to or not.
+    pub(crate) fn joins_folders(&self) -> bool {
+        self.indexes.is_none()
+    }
+
+    /// The parts of the paths by which `text` refers to other sources.
+    pub(crate) fn imports<'a>(&self, text: &'a str) -> Names<'a> {
+        (self.imports)(text)
+    }
+
+    /// The names that `text` declares at its top level; of a method in Go, the name alone.
+    pub(crate) fn declared<'a>(&self, text: &'a str) -> Names<'a> {
+        let name = |line: &'a str| {
+            let line = line.trim_start_matches("public ");
+            let rest = self.declarations.iter().find_map(|start| line.strip_prefix(start))?;
+            let method = rest.strip_prefix('(').and_then(|it| Some(it.split_once(')')?.1));
+            words(method.unwrap_or(rest)).next().filter(|name| *name != "init")
+        };
+        text.lines().filter_map(name).collect()
+    }
+
+    /// Whether `text` may be a server, or a part of one that uses our library.
+    pub(crate) fn may_speak(&self, text: &str) -> bool {
+        self.marks.is_empty() || self.marks.iter().any(|mark| text.contains(mark))
+    }
+}
+
+/// The names and numbers in `text`.
+pub(crate) fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty())
+}
+
+/// The lines of `text` without comments, in a language that has C's.
+pub(crate) fn code(text: &str) -> impl Iterator<Item = &str> {
+    let lines = text.lines().map(|line| line.split("//").next().unwrap_or(line).trim_start());
+    lines.filter(|line| !line.starts_with("/*") && !line.starts_with("* "))
+}
+
+/// The name in the `package` line of `text`.
+pub(crate) fn package(text: &str) -> Option<&str> {
+    text.lines().find_map(|line| words(line.strip_prefix("package ")?).next())
+}
+
+/// The modules that `text` declares, and the parts of the paths of Rust files that it quotes.
+fn modules(text: &str) -> Names<'_> {
+    let declared = text.match_indices("mod ").filter_map(|(at, _)| words(&text[at..]).nth(1));
+    let paths = text.split('"').filter_map(|quoted| quoted.strip_suffix(".rs"));
+    declared.chain(paths.flat_map(|path| path.split('/'))).collect()
+}
+
+/// The words of the statements that import a module or extend the search path.
+fn python_imports(text: &str) -> Names<'_> {
+    let (mut names, mut goes_on) = (Names::new(), false);
+    for line in text.lines().map(|line| line.split('#').next().unwrap_or(line).trim_end()) {
+        let imports = |word: &str| matches!(word, "import" | "import_module" | "__import__");
+        if goes_on || words(line).any(imports) || line.contains("sys.path") {
+            names.extend(words(line));
+            let is_open = (goes_on || line.contains('(')) && !line.contains(')');
+            goes_on = line.ends_with('\\') || (is_open && line.ends_with([',', '(']));
+        }
+    }
+    names
+}

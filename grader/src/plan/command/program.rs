@@ -1,0 +1,215 @@
+//! Finds the program that a command starts on this machine, whatever the student's machine calls it.
+
+use std::env;
+use std::io::Read;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, bail};
+use confine::{Sandbox, walk};
+use protocol::NodeCommand;
+
+use crate::machine::tools::Tool;
+
+/// The folder of a version manager's commands. Each of them starts several processes to find the
+/// program that it stands for, which a server may not.
+const SHIMS: &str = "shims";
+
+/// The name of Python that every machine with it has.
+const PYTHON: &str = "python3";
+
+/// Folders whose programs every sandbox can start.
+const SYSTEM: [&str; 2] = ["/usr", "/bin"];
+
+/// A command, as this machine can start it.
+pub(crate) struct Resolved {
+    pub(crate) command: NodeCommand,
+    /// The places that it may read.
+    pub(crate) reads: Vec<PathBuf>,
+    /// The program that the command names, where another is started in its place.
+    pub(crate) replaced: Option<String>,
+}
+
+/// Reads `text`, the words of a command as a shell reads them, which is started in `folder`. A
+/// program without a path is looked up as a shell does, and `sandbox` must be able to start it.
+/// A command that `is_own` comes from a submission, and so from another machine.
+///
+/// # Errors
+/// One line that says what is wrong with the command.
+pub(crate) fn resolved(
+    text: &str,
+    folder: &Path,
+    is_own: bool,
+    sandbox: &Sandbox,
+) -> anyhow::Result<Resolved> {
+    let mut words = split(text, folder)?;
+    let named = words.remove(0);
+    let mut found = candidates(&named, folder);
+    if is_own && named.contains('/') && usual_name(&named).is_some() {
+        // No installation may be read on a submission's word, so such a path would not start.
+        let is_open = |path: &PathBuf| SYSTEM.iter().any(|top| path.starts_with(top));
+        found.retain(|path| is_open(path) || (named.starts_with("./") && path.starts_with(folder)));
+    }
+    let own = found.len();
+    let usual = usual_name(&named).filter(|usual| *usual != named);
+    found.extend(usual.iter().flat_map(|usual| candidates(usual, folder)));
+    let mut found: Vec<(usize, PathBuf)> = found.into_iter().enumerate().collect();
+    // Where there is a `python` beside `python3`, it may be Python 2.
+    let is_doubtful = |at: usize| at < own && named == "python";
+    let is_shim = |file: &Path| file.parent().is_some_and(|folder| folder.ends_with(SHIMS));
+    found.sort_by_key(|(at, file)| (is_shim(file), is_doubtful(*at)));
+    let (_, first) = found.first().with_context(|| format!("there is no program `{named}`"))?;
+    let starts = |(_, path): &&(usize, PathBuf)| !sandbox.has_ids() || sandbox.is_open(path);
+    let (at, program) = found.iter().find(starts).cloned().with_context(|| {
+        format!(
+            "the sandbox runs servers as another user, who cannot read {}; give others the right \
+             to read it, or use --sandbox off",
+            first.display()
+        )
+    })?;
+    // Windows's launcher takes the version as its first argument.
+    if named == "py" && words.first().is_some_and(|word| word.starts_with("-3")) {
+        words.remove(0);
+    }
+    let is_looked_up = at >= own || !named.contains('/');
+    let installed = installation(&program).filter(|_| is_looked_up || !is_own);
+    let others = installed.chain(settings_of_java()).filter(|place| place.exists());
+    let reads = [folder.to_owned()].into_iter().chain(others).collect();
+    let command = NodeCommand {
+        program,
+        arguments: words,
+        folder: folder.to_owned(),
+        seal: String::new(),
+        check_determinism: false,
+        implements: Vec::new(),
+    };
+    Ok(Resolved { command, reads, replaced: (at >= own).then_some(named) })
+}
+
+/// The words of the command `text`, at least one. A script for Python in `folder` gets the words of
+/// its `#!` line in front, so that its interpreter is looked up like any other.
+fn split(text: &str, folder: &Path) -> anyhow::Result<Vec<String>> {
+    /// Linux reads no more of that line.
+    const LONGEST: u64 = 256;
+    let words = shlex::split(text)
+        .with_context(|| format!("a quotation mark is not closed in {text:?}"))?;
+    let program = words.first().context("expected a command, as in 'python3 raft.py'")?;
+    let (script, mut head) = (folder.join(program), Vec::new());
+    if program.contains('/') && script.is_file() {
+        let _ = std::fs::File::open(script).and_then(|it| it.take(LONGEST).read_to_end(&mut head));
+    }
+    let head = String::from_utf8_lossy(&head);
+    let Some((line, _)) = head.strip_prefix("#!").and_then(|it| it.split_once('\n')) else {
+        return Ok(words);
+    };
+    let is_env = |word: &&str| word.ends_with("/env") || *word == "-S";
+    let before: Vec<&str> = line.split_whitespace().skip_while(is_env).collect();
+    if before.first().is_some_and(|name| usual_name(name) == Some(PYTHON)) {
+        return Ok(before.into_iter().map(str::to_owned).chain(words).collect());
+    } else if line.ends_with('\r') {
+        bail!(
+            "`{program}` has Windows line ends (CRLF), so its `#!` line names no program; save it \
+             with LF line ends"
+        );
+    }
+    Ok(words)
+}
+
+/// The files that `program` may stand for, the first in `PATH` first.
+fn candidates(program: &str, folder: &Path) -> Vec<PathBuf> {
+    let mut found: Vec<PathBuf> = if program.contains('/') {
+        vec![folder.join(program)]
+    } else {
+        let path = env::var_os("PATH").unwrap_or_default();
+        env::split_paths(&path).map(|folder| folder.join(program)).collect()
+    };
+    found.retain(|file| file.is_file());
+    found
+}
+
+/// Whether this machine has a program called `name`, other than a version manager's stand-in.
+pub(crate) fn is_installed(name: &str) -> bool {
+    let is_shim = |file: &PathBuf| file.parent().is_some_and(|folder| folder.ends_with(SHIMS));
+    !candidates(name, Path::new("/")).iter().all(is_shim)
+}
+
+/// The name in `PATH` of the tool that `program` means: `python3` for `.venv/bin/python`.
+pub(crate) fn usual_name(program: &str) -> Option<&'static str> {
+    let name = program.rsplit('/').next()?.trim_end_matches(".exe");
+    let is_number = |c: char| c.is_ascii_digit() || c == '.';
+    let version = ["python", "pypy", "py"].iter().find_map(|start| name.strip_prefix(start));
+    if version.is_some_and(|it| it.chars().all(is_number) && !it.starts_with('2')) {
+        return Some(PYTHON);
+    }
+    // A program in the submission may be called like a tool.
+    let is_elsewhere = program.starts_with(['/', '~']) || !program.contains('/');
+    Tool::started_by(name).filter(|_| is_elsewhere).map(|tool| tool.name)
+}
+
+/// Parts of an installation that a program may need, besides the folder with the program itself.
+/// Without the last one, a file, Python does not start in a virtual environment.
+const INSTALLED: [&str; 7] = ["lib", "lib64", "libexec", "conf", "src", "pkg", "pyvenv.cfg"];
+
+/// The places with which `program` is installed. A home is no installation.
+fn installation(program: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    let links = [Some(program.to_owned()), program.canonicalize().ok()];
+    let home = env::home_dir().unwrap_or_default();
+    let installed = links.into_iter().flatten().filter_map(move |program| {
+        let folder = program.parent().filter(|folder| folder.ends_with("bin"))?;
+        let prefix = folder.parent().filter(|prefix| !home.starts_with(prefix))?;
+        Some([folder.to_owned()].into_iter().chain(INSTALLED.map(|part| prefix.join(part))))
+    });
+    installed.flatten()
+}
+
+/// Where the system keeps the settings of each Java. Its compiler does not start without them.
+fn settings_of_java() -> impl Iterator<Item = PathBuf> {
+    let is_java = |entry: &walk::Entry| entry.name().as_encoded_bytes().starts_with(b"java");
+    walk::entries("/etc").filter(is_java).map(|entry| entry.path)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use confine::Mode;
+
+    use super::*;
+
+    fn resolve(text: &str, folder: &Path, is_own: bool) -> Resolved {
+        let sandbox = Sandbox::new(Mode::Off).expect("none");
+        resolved(text, folder, is_own, &sandbox).expect("a command")
+    }
+
+    #[test]
+    fn a_command_is_read_as_a_shell_reads_it() {
+        let Resolved { command, .. } = resolve("sh -c 'a  b'", Path::new("."), true);
+        assert!(command.program.ends_with("sh") && command.program.is_absolute());
+        assert_eq!(command.arguments, ["-c", "a  b"]);
+    }
+
+    #[test]
+    fn a_submission_does_not_choose_what_it_reads() {
+        let elsewhere = tempfile::tempdir().expect("a folder");
+        let part = |name: &str| elsewhere.path().join(name);
+        fs::create_dir_all(part("bin")).expect("made");
+        fs::create_dir_all(part("src")).expect("made");
+        for name in ["bin/x", "bin/sh", "bin/python3"] {
+            fs::write(part(name), "").expect("written");
+            let text = part(name).display().to_string();
+            let reads = |is_own| resolve(&text, Path::new("/mine"), is_own).reads;
+            assert!(reads(true).iter().all(|place| !place.starts_with(elsewhere.path())));
+            assert!(reads(false).contains(&part("src")));
+        }
+    }
+
+    #[test]
+    fn a_tool_is_known_under_the_names_of_other_machines() {
+        for name in ["python", "py", "python3.13", "pypy3", ".venv/bin/python", "python.exe"] {
+            assert_eq!(usual_name(name), Some(PYTHON), "{name}");
+        }
+        assert_eq!(usual_name("/opt/homebrew/bin/java"), Some("java"));
+        for name in ["python2.7", "pyhton3", "./node", "bin/go", "./server"] {
+            assert_eq!(usual_name(name), None, "{name}");
+        }
+    }
+}
