@@ -60,7 +60,7 @@ impl Program {
             template,
             to,
             from: BufReader::new(from),
-            printed: Some(printed),
+            printed: Some(printed.relative_to(&command.folder)),
             lives: Arc::clone(lives),
             life: lives.begin(),
             event: Vec::new(),

@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::io::{self, ErrorKind, Read, Write};
 use std::os::fd::{AsFd, BorrowedFd};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -40,6 +41,8 @@ pub struct Printed {
     pipe: Arc<File>,
     /// Bytes that it has printed so far.
     bytes: Arc<AtomicUsize>,
+    /// The text that is taken out of it.
+    hidden: Option<String>,
 }
 
 impl OutputReader {
@@ -96,7 +99,13 @@ impl AsFd for Printed {
 impl Printed {
     /// `pipe` must not block when there is nothing.
     pub fn new(pipe: File) -> Self {
-        Self { pipe: Arc::new(pipe), bytes: Arc::default() }
+        Self { pipe: Arc::new(pipe), bytes: Arc::default(), hidden: None }
+    }
+
+    /// The same, with paths in `folder` made relative: it is a copy that is gone after the run.
+    #[must_use]
+    pub fn relative_to(self, folder: &Path) -> Self {
+        Self { hidden: Some(format!("{}/", folder.display())), ..self }
     }
 
     /// Passes on to our standard error what has been printed by now, and of one who does not stop a
@@ -121,7 +130,9 @@ impl Printed {
     fn tell(&self, text: &[u8]) {
         let before = self.bytes.fetch_add(text.len(), Ordering::Relaxed);
         if before + text.len() <= MOST_TOLD {
-            let _ = io::stderr().write_all(text);
+            let shown = self.hidden.as_ref().zip(str::from_utf8(text).ok());
+            let shown = shown.map(|(hidden, text)| text.replace(hidden, ""));
+            let _ = io::stderr().write_all(shown.as_ref().map_or(text, String::as_bytes));
         } else if before <= MOST_TOLD {
             let most = MOST_TOLD >> 20;
             let _ = writeln!(io::stderr(), "\n… it has printed {most} MiB; the rest is left out");
