@@ -40,7 +40,9 @@ impl Tested {
     /// Whether a file in `language` could stand in for one of them. A script that plots a log could
     /// not, and neither could the other packages that come with a lab in Go.
     fn is_akin(&self, language: &Language) -> bool {
+        // Without a tested file, a command has missed the student's sources.
         *language == Language::Changes
+            || self.files.is_empty()
             || self.files.iter().any(|file| match Kind::of(file) {
                 Kind::Source(own @ Language::Go(_)) => own == *language,
                 Kind::Source(own) => own == *language || !self.is_work,

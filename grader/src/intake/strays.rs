@@ -63,7 +63,10 @@ fn in_labs(package: &GoPackage) -> Vec<PathBuf> {
         let text = files::text(file, SETTINGS_CAP, Links::Refused).unwrap_or_default();
         syntax::package(&text) == Some("main")
     };
-    files.retain(|file| go_labs::plan::is_source(file) && !is_program(file));
+    files.retain(|file| go_labs::plan::is_source(file));
+    if !files.iter().all(|file| is_program(file)) {
+        files.retain(|file| !is_program(file));
+    }
     files
 }
 
@@ -76,8 +79,8 @@ fn started(servers: &Servers) -> Vec<PathBuf> {
     let program = shlex::split(&servers.command).and_then(|words| words.into_iter().next());
     let is_python = program.is_some_and(|name| usual_name(&name) == Some("python3"));
     // Only in the languages that we know can imports be followed.
-    if sources().next().is_none() && !is_python {
-        return all.into_keys().collect();
+    if sources().next().is_none() {
+        return all.into_keys().filter(|_| !is_python).collect();
     }
     let name = |file: &Path| file.file_stem().unwrap_or_default().to_ascii_lowercase();
     let is_version = |file: &Path| {
