@@ -5,12 +5,10 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use jiff::Timestamp;
-use protocol::{Clock, SuiteInfo, SuiteKind};
+use protocol::{Clock, NodeCommand, SuiteInfo, SuiteKind};
 use reports::{Aggregate, Report, SourceCheck, part};
-use runner::CancelToken;
-use runner::shares::Holder;
-
-use runner::shares::Load;
+use runner::shares::{Holder, Load};
+use runner::{CancelToken, Program};
 
 use crate::build::exploration::check_explorer;
 use crate::build::{Harness, exploration, lock_rules};
@@ -170,8 +168,13 @@ impl<'a> Grading<'a> {
             let program = programs.get(&test.id).unwrap_or(&program);
             Repeats::new(plan.count, program.starts.is_some())
         });
+        let first = program.command.clone().map(|command| Program {
+            command: Some(NodeCommand { check_determinism: true, ..command }),
+            ..program.clone()
+        });
         Session {
             repeats: repeats.collect(),
+            first,
             program,
             programs,
             hang_tracker: HangTracker::new(tests.iter().map(|test| test.contract.as_deref())),

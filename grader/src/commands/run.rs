@@ -89,14 +89,15 @@ impl Call<'_> {
         // The runs of a shard are given points when they are merged.
         let is_graded = outputs.gives_points() || plan.part.is_some();
         let mut harness = self.build(is_graded, &interrupt)?;
-        if outputs.gives_points() {
+        let is_for_points = is_graded || plan.marking.is_set;
+        if is_for_points || plan.tests.world.is_strict() {
             harness = harness.checking_determinism();
         }
         let mut grading = Grading::new(&plan.tests, &plan.source, &harness, base)?;
         if outputs.gives_points() {
             grading.order = Order::TestByTest;
         }
-        grading.is_for_points = is_graded || plan.marking.is_set;
+        grading.is_for_points = is_for_points;
         plan.marking.check(&harness.catalogue)?;
         if let Some(package) = plan.source.package().filter(|_| grading.reads()) {
             grading.style = Some(build::look(package, base, &interrupt)?);

@@ -43,6 +43,11 @@ impl World {
         Self { clock, ..self.clone() }
     }
 
+    /// Whether even the caller's own code is to run as for a grade: on request, or in CI.
+    pub(crate) fn is_strict(&self) -> bool {
+        isolation::resolve(self.asked, true) == Isolation::Full
+    }
+
     /// Says that the code is the caller's own, and that the result is no grade.
     pub(crate) fn trust(&mut self) {
         self.isolation = isolation::resolve(self.asked, true);

@@ -51,6 +51,9 @@ use repeat::Repeats;
 pub(crate) struct Session {
     /// The harness.
     pub(crate) program: Program,
+    /// The harness for each test's first run, where it differs: that run checks whether servers in
+    /// other languages are deterministic.
+    pub(crate) first: Option<Program>,
     /// Programs in its place for the labs of a whole course, by the ids of their tests.
     pub(crate) programs: std::collections::BTreeMap<String, Program>,
     /// The tests, in the order in which each iteration starts them.
@@ -183,6 +186,17 @@ impl Session {
         self.programs.get(&self.tests[test].id).unwrap_or(&self.program)
     }
 
+    /// The program that makes the run of the test with this index and this seed.
+    fn program_for(&self, test: usize, seed: u64) -> &Program {
+        let first = self.first.as_ref().filter(|_| self.is_first(test, seed));
+        first.unwrap_or_else(|| self.program_of(test))
+    }
+
+    /// Whether `seed` is that of the first run of the test with this index.
+    fn is_first(&self, test: usize, seed: u64) -> bool {
+        seed == self.seed_of(Job { test, iteration: 0 })
+    }
+
     /// The seed of a run.
     pub(crate) fn seed_of(&self, job: Job) -> u64 {
         seeds::of_run(self.seed, &self.tests[job.test].id, job.iteration)
@@ -190,7 +204,7 @@ impl Session {
 
     /// How the run of the test with this index and this seed is hosted, if there is a choice.
     fn isolation_of(&self, test: usize, seed: u64) -> Option<Isolation> {
-        let is_first = seed == self.seed_of(Job { test, iteration: 0 });
+        let is_first = self.is_first(test, seed);
         self.isolation.map(|isolation| self.tests[test].hosting(isolation, is_first))
     }
 
@@ -292,7 +306,7 @@ impl pool::Work for Runs<'_> {
     }
 
     fn program(&self, job: &Job) -> &Program {
-        self.session.program_of(job.test)
+        self.session.program_for(job.test, self.session.seed_of(*job))
     }
 
     fn request(&self, job: &Job, nonce: String) -> Request {

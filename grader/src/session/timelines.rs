@@ -109,12 +109,11 @@ impl Repeater<'_> {
             trace: Some(trace.path().to_owned()),
             ..session.request(Job { test, iteration: 0 }, nonce)
         };
-        let observer = session.program_of(test).observer.as_ref();
-        if observer.is_some_and(|it| !it.wants(&request)) {
+        let program = session.program_for(test, seed);
+        if program.observer.as_ref().is_some_and(|it| !it.wants(&request)) {
             return Ok(None);
         }
-        let result =
-            run_once(session.program_of(test), &request, &session.allowance_of(test, seed), cancel);
+        let result = run_once(program, &request, &session.allowance_of(test, seed), cancel);
         ensure!(is_same(&result), "seed {seed} did not give the same run again");
         let trace = trace.read(&result)?;
         if trace.events.is_empty() {
