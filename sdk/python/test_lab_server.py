@@ -1,5 +1,6 @@
 """Tests of `lab_server`: python3 -m unittest"""
 
+import json
 import unittest
 
 from lab_server import Server
@@ -18,7 +19,7 @@ class Told(Server):
 
     def tell(self, kind, now=0, **fields):
         """What the server does about an event, without the `done`."""
-        actions = self._handle({"type": kind, "now": now, **fields})
+        actions = [json.loads(line) for line in self._handle({"type": kind, "now": now, **fields})]
         assert actions.pop() == {"type": "done"}
         return actions
 

@@ -15,6 +15,7 @@ use std::time::{Duration, Instant};
 use node::spawner::Spawner;
 use protocol::{Failure, FailureKind, NodeCommand, cut, harmless};
 
+use super::habits;
 use super::message::Action;
 use super::program::Program;
 use super::sealed;
@@ -153,7 +154,10 @@ impl Lives {
             differs
         });
         again.stop();
-        differs
+        // The remedy comes first, since reports show only the first details.
+        let mut differs = differs?;
+        differs.details.splice(..0, habits::advice(&command.folder, true));
+        Some(differs)
     }
 }
 
@@ -197,9 +201,6 @@ impl Life {
                 ),
                 format!("its answer in the run: {before}"),
                 format!("its answer when told the same again, alone: {after}"),
-                "an answer may depend on nothing but events: use `now` and timers in place of the \
-                 machine's clock, and draw random numbers from `seed`"
-                    .to_owned(),
             ],
             ..Failure::new(FailureKind::Check, why)
         }

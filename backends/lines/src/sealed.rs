@@ -31,7 +31,9 @@ pub(super) fn start(of: &NodeCommand) -> io::Result<Spawner> {
             .current_dir(&of.folder)
             // Else a set of strings has another order in each process.
             .env("PYTHONHASHSEED", "0")
-            .env("PYTHONDONTWRITEBYTECODE", "1"),
+            .env("PYTHONDONTWRITEBYTECODE", "1")
+            // A library may then wait for the first event as soon as it is loaded.
+            .env("LAB_SERVER", "1"),
     )
 }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use json_lines::examples::Contracts;
-use json_lines::{Launcher, Lives, Mode};
+use json_lines::{Launcher, Lives, Mode, habits};
 use labapi::Submission;
 use protocol::{
     CONVERSATION, Clock, EXAMPLES, Failure, FailureKind, GREETING, Policy, Record, Request,
@@ -53,8 +53,17 @@ pub(crate) fn check_determinism(
             failure.details.extend(differs.details);
             Some(failure)
         }
-        (failure, differs) => failure.or(differs),
+        (Some(failure), None) => Some(with_advice(failure, request)),
+        (None, differs) => differs,
     }
+}
+
+/// Adds to `failure` the places where the servers of `request` wait outside the simulation.
+fn with_advice(mut failure: Failure, request: &Request) -> Failure {
+    if let Some(command) = request.command.as_ref().filter(|_| !failure.kind.says_nothing()) {
+        failure.details.extend(habits::advice(&command.folder, false));
+    }
+    failure
 }
 
 /// Makes the run that `request` asks for; none if it asks for an ordinary one.
@@ -89,7 +98,16 @@ impl Run<'_> {
         self.write(|path| lives.write_to(path))?;
         let mut record = Record::passed(self.request);
         let failure = match ended {
-            Some(failure) if failure.kind == FailureKind::Crash => Some(failure),
+            Some(failure) if failure.kind == FailureKind::Crash && mode == Mode::Greeting => {
+                // After a greeting, people see the log and not the details.
+                for line in habits::advice(&command.folder, false) {
+                    eprintln!("{line}");
+                }
+                Some(failure)
+            }
+            Some(failure) if failure.kind == FailureKind::Crash => {
+                Some(with_advice(failure, self.request))
+            }
             _ if mode == Mode::Greeting => None,
             Some(failure) if failure.kind.says_nothing() => Some(failure),
             Some(Failure { message, .. }) => {

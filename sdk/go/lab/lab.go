@@ -41,9 +41,10 @@
 // # Time and chance
 //
 // Time is the run's own: it stands still while your code runs. Use [Node.Now] and [Node.Sleep]
-// instead of package time, and [Node.Random] for random numbers. Then a run can be repeated by its
-// seed. Two things in Go differ each time and would spoil that: the order in which range visits a
-// map, and the choice of a select statement.
+// instead of package time. Draw random numbers from [Node.Random] or the functions of math/rand,
+// once the server has begun. Then a run can be repeated by its seed. These differ each time and
+// would spoil that: math/rand/v2, crypto/rand, the order in which range visits a map, and the
+// choice of a select statement.
 //
 // What you print, and what package log writes, goes to the log of the run.
 package lab

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand"
+	"os"
 )
 
 // event is what has happened. Each type of event has some of the fields.
@@ -81,6 +82,7 @@ func (n *Node) handle(event *event, begin func(node *Node)) {
 	case "init":
 		n.Me, n.Servers, n.Kind, n.first = event.Me, event.Servers, event.Kind, event
 		n.Random = rand.New(rand.NewSource(int64(event.Seed)))
+		seedGlobal(int64(event.Seed))
 		begin(n)
 	case "reply":
 		then := n.calls[*event.ID]
@@ -97,6 +99,16 @@ func (n *Node) handle(event *event, begin func(node *Node)) {
 	default:
 		n.answer(event, n.handlers[event.Type], "Run, which a Raft needs for "+event.Type)
 	}
+}
+
+// seedGlobal makes the functions of package math/rand follow from the seed. Their numbers are not
+// those of Node.Random.
+func seedGlobal(seed int64) {
+	// If go.mod says 1.24 or later, Seed does nothing without this setting.
+	settings := os.Getenv("GODEBUG")
+	os.Setenv("GODEBUG", settings+",randseednop=0")
+	rand.Seed(^seed)
+	os.Setenv("GODEBUG", settings)
 }
 
 // answer runs a handler in a goroutine. If there is none, missing names what would have set one.
