@@ -11,6 +11,7 @@
 //! | `course` | compiles a course's own labs and tests, and links a judge with them |
 //! | `changes` | a course's scenarios and limits, applied to the suites |
 //! | [`manifest`] | reads a submission's `Cargo.toml` |
+//! | `allowed` | whether it may have a dependency, and what it can write instead |
 //! | [`sources`] | the files of a submission that are taken |
 //! | [`rust`] | compiles a submission in Rust, links it, and keeps the program |
 //! | `rustc` | one call of the compiler |
@@ -28,6 +29,7 @@
 //! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
 //! | `typos` | tells a mistyped name from one of a lab that is not built |
 
+mod allowed;
 pub(crate) mod artifacts;
 pub(crate) mod backends;
 pub(crate) mod cargo;

@@ -10,10 +10,11 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use protocol::{cut, harmless};
-use semver::{Version, VersionReq};
+use semver::Version;
 use serde::Deserialize;
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::allowed;
 use super::artifacts::Artifacts;
 use super::cargo::{Artifact, Built, Order};
 use super::course::{self, Tools};
@@ -24,7 +25,6 @@ use super::manifest::{Dependency, Manifest, Refusal};
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 use crate::plan::toolkit::Toolkit;
-use crate::suggest::hint;
 
 /// The package whose dependencies are the list of what a submission may depend on.
 pub(super) const SUBMISSION_DEPS: &str = "submission-deps";
@@ -273,42 +273,12 @@ impl Prebuilt {
                 let remedy = "if it is a course's own lab, name that grader.toml with --config";
                 return Err(refuse(format!("no lab has the API `{package}`; {remedy}")));
             }
-            return Err(refuse(format!(
-                "a submission may not depend on `{package}`{}; it may depend on {}",
-                hint(package, names.iter().copied()),
-                names.join(", ")
-            )));
+            return Err(refuse(allowed::refusal(package, &names)));
         };
-        if OWN.contains(&package.as_str()) || self.own_apis.contains(package) {
-            return Ok(library);
+        if !OWN.contains(&package.as_str()) && !self.own_apis.contains(package) {
+            allowed::check(dependency, &library.version, &library.features).map_err(refuse)?;
         }
-        if let Some(origin) = dependency.origin {
-            return Err(refuse(format!(
-                "`{package}` must come from the public registry; remove `{origin}`"
-            )));
-        }
-        let version = &library.version;
-        if let Some(versions) = &dependency.versions {
-            let wanted = VersionReq::parse(versions)
-                .map_err(|error| refuse(format!("`{versions}` is not a version: {error}")))?;
-            if !wanted.matches(version) {
-                return Err(refuse(format!(
-                    "`{package}` is available in version {version}, which does not match \
-                     `{versions}`"
-                )));
-            }
-        }
-        match dependency.features.iter().find(|feature| !library.features.contains(feature)) {
-            None => Ok(library),
-            Some(feature) => Err(refuse(format!(
-                "`{package}` is available without its feature `{feature}`; it has {}",
-                if library.features.is_empty() {
-                    "none".into()
-                } else {
-                    library.features.join(", ")
-                }
-            ))),
-        }
+        Ok(library)
     }
 }
 
