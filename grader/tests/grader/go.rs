@@ -226,6 +226,21 @@ func TestSignalsAndFiles(t *testing.T) {
     reported(&dir, "signals", 0);
 }
 
+/// The student's own tests do not refuse it, but a course's would.
+#[needs(go)]
+#[test]
+fn what_a_course_would_refuse_is_named_in_the_students_own_run() {
+    let dir = dir();
+    let test =
+        "package raft\nimport (\"testing\"; _ \"unsafe\")\nfunc TestNothing(*testing.T) {}\n";
+    dir.write("lab/raft/more_test.go", test);
+    let notes = || reported(&dir, "nothing", 0)["notes"].to_string();
+    assert!(!notes().contains("no points"));
+    dir.write("lab/raft/fast.go", "package raft\nimport _ \"unsafe\"\n");
+    let notes = notes();
+    assert!(notes.contains("unless the course allows it: fast.go:2: imports `unsafe`"), "{notes}");
+}
+
 /// Its set-up is run. What it does with the result of the tests is its own affair.
 #[needs(go)]
 #[test]

@@ -164,13 +164,21 @@ impl<'a> GoBuilder<'a> {
     }
 
     /// The harness of a `lab` that was read from `package`, and whose tests are in `catalogue`.
-    fn harness_of(&self, lab: Lab, package: &GoPackage, catalogue: Catalogue) -> Result<Harness> {
+    fn harness_of(
+        &self,
+        mut lab: Lab,
+        package: &GoPackage,
+        catalogue: Catalogue,
+    ) -> Result<Harness> {
         let folder = &package.folder;
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
         // A script's tests share no process with the submission.
-        let is_free =
-            package.course.is_none() || self.base.allow_unsafe || !lab.scripted.is_empty();
-        let refusals = if is_free { Vec::new() } else { refusals::of(&lab) };
+        let is_free = self.base.allow_unsafe || !lab.scripted.is_empty();
+        let has_course = package.course.is_some();
+        if !is_free && !has_course {
+            lab.notes.extend(refusals::warning(&lab));
+        }
+        let refusals = if !is_free && has_course { refusals::of(&lab) } else { Vec::new() };
         if !refusals.is_empty() {
             let stop = refused(&name, folder, &refusals);
             return Err(Stop {

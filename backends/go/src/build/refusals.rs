@@ -3,10 +3,11 @@
 //! It shares a process with those tests. What is refused here leads to their memory, or changes
 //! what their words mean. No honest lab needs it.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::lab::{File, Lab};
 use super::stage::HARNESS;
+use crate::plan::is_test;
 use crate::plan::syntax::{GoFile, Name, line_with};
 use crate::refusal::Refusal;
 
@@ -65,7 +66,10 @@ const WORDS: [&str; 37] = [
 
 /// All that is refused in the files of `lab` that somebody handed in.
 pub(super) fn of(lab: &Lab) -> Vec<Refusal> {
-    let theirs = lab.files.iter().filter(|(_, file)| !file.is_ours);
+    of_files(lab, lab.files.iter().filter(|(_, file)| !file.is_ours))
+}
+
+fn of_files<'a>(lab: &Lab, theirs: impl Iterator<Item = (&'a PathBuf, &'a File)>) -> Vec<Refusal> {
     let mut refusals = Vec::new();
     for (path, File { text, .. }) in theirs {
         let mut refuse = |line: usize, why: String| {
@@ -106,6 +110,23 @@ pub(super) fn of(lab: &Lab) -> Vec<Refusal> {
     refusals
 }
 
+/// The warning for a `lab` that runs with its own tests, if a course's tests would refuse it. Only
+/// the graded package's files that are no part of a tester are surely the student's.
+pub(super) fn warning(lab: &Lab) -> Option<String> {
+    let is_theirs = |(path, file): &(&PathBuf, &File)| {
+        path.parent() == Some(Path::new(&lab.graded))
+            && !GoFile::read(&file.text).imports.iter().any(|it| it.text == "testing")
+            && !is_test(path)
+    };
+    let refusals = of_files(lab, lab.files.iter().filter(is_theirs));
+    let (first, others) = refusals.split_first()?;
+    let more =
+        if others.is_empty() { String::new() } else { format!(" (and {} more)", others.len()) };
+    Some(format!(
+        "this gets no points from a course's tests, unless the course allows it: {first}{more}"
+    ))
+}
+
 /// Whether `pattern`, of a `//go:embed` in `file`, may match a source of the course or a folder
 /// with one. Hidden tests lie beside the submission's files, and no sandbox can tell them apart.
 fn may_embed_course(lab: &Lab, file: &Path, pattern: &str) -> bool {
@@ -116,7 +137,7 @@ fn may_embed_course(lab: &Lab, file: &Path, pattern: &str) -> bool {
     let may_match =
         |name: &str| pattern.contains('\\') || (name.starts_with(start) && name.ends_with(end));
     let folder = file.parent().unwrap_or(Path::new(""));
-    let ours = lab.files.iter().filter(|(_, file)| file.is_ours);
+    let ours = lab.files.iter().filter(|(path, file)| file.is_ours || is_test(path));
     let below = ours.filter_map(|(path, _)| path.strip_prefix(folder).ok());
     let names = below.flat_map(Path::ancestors).filter_map(Path::to_str);
     names.filter(|name| !name.is_empty()).any(may_match)
