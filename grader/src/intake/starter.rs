@@ -16,7 +16,8 @@ use crate::build::sources::Sources;
 use crate::exit::{Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::lab::{Lab, Labs, RAFT};
-use crate::language::{self, Language, syntax::Syntax};
+use crate::language::syntax::{self, Syntax};
+use crate::language::{self, Language};
 use crate::package::SERVERS;
 use crate::plan::command::Servers;
 use crate::plan::submission::Source;
@@ -91,14 +92,18 @@ impl Starters {
         self.course.as_ref().filter(|it| !it.files.contains_key(Path::new(SERVERS)))
     }
 
-    /// Whether `file` has the content of a file that a starter comes with.
+    /// Whether `file` has the content of a starter's file, or is a library's in any version.
     pub(super) fn has_copy(&self, file: &Path) -> bool {
         let Ok(bytes) = files::bytes(file, SETTINGS_CAP, Links::Refused) else { return false };
         let text = File::new(bytes).text();
-        let libraries = language::all().iter().flat_map(|language| language.library);
-        let ours = Labs::all().each().flat_map(Lab::starter_files).map(|(_, text)| text);
+        let mut libraries = language::all().iter().flat_map(|language| language.library);
+        let is_version = |(path, ours): &(&str, &str)| {
+            Path::new(path).file_name() == file.file_name()
+                && syntax::package(ours) == syntax::package(&text)
+        };
         let course = self.given.values().filter(|other| !other.is_binary());
-        ours.chain(libraries.map(|(_, text)| *text)).any(|ours| ours == text)
+        libraries.any(|library| is_version(library) || library.1 == text)
+            || Labs::all().each().flat_map(Lab::starter_files).any(|(_, ours)| ours == text)
             || course.map(File::text).any(|other| other == text)
     }
 

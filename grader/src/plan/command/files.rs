@@ -9,6 +9,7 @@ use backend::work::{File, Files, Rules, is_clutter};
 use confine::walk::{self, Entry};
 
 use super::Servers;
+use super::program::VIRTUAL;
 use crate::language::syntax::{Syntax, words};
 
 /// Endings of the files that compilers make of a source with the same stem.
@@ -75,7 +76,7 @@ impl Servers {
     fn installed_packages(&self) -> Files {
         let program = shlex::split(&self.command).and_then(|words| words.into_iter().next());
         let program = self.folder.join(program.unwrap_or_default());
-        let environment = program.ancestors().nth(2).filter(|it| it.join("pyvenv.cfg").is_file());
+        let environment = program.ancestors().nth(2).filter(|it| it.join(VIRTUAL).is_file());
         let places = environment.into_iter().flat_map(|top| {
             walk::entries(top.join("lib")).map(|python| python.path).chain([top.join("Lib")])
         });

@@ -17,6 +17,9 @@ const SHIMS: &str = "shims";
 /// The name of Python that every machine with it has.
 const PYTHON: &str = "python3";
 
+/// The file that marks a virtual environment of Python.
+pub(super) const VIRTUAL: &str = "pyvenv.cfg";
+
 /// Folders whose programs every sandbox can start.
 const SYSTEM: [&str; 2] = ["/usr", "/bin"];
 
@@ -41,13 +44,19 @@ pub(crate) fn resolved(
     is_own: bool,
     sandbox: &Sandbox,
 ) -> anyhow::Result<Resolved> {
-    let mut words = split(text, folder)?;
+    let mut words = shlex::split(text)
+        .with_context(|| format!("a quotation mark is not closed in {text:?}"))?;
+    let first = words.first().context("expected a command, as in 'python3 raft.py'")?;
+    let interpreter = python_of(first, folder)?;
+    let is_own = is_own || !interpreter.is_empty();
+    words.splice(..0, interpreter);
     let named = words.remove(0);
     let mut found = candidates(&named, folder);
     if is_own && named.contains('/') && usual_name(&named).is_some() {
         // No installation may be read on a submission's word, so such a path would not start.
         let is_open = |path: &PathBuf| SYSTEM.iter().any(|top| path.starts_with(top));
-        found.retain(|path| is_open(path) || (named.starts_with("./") && path.starts_with(folder)));
+        let is_virtual = |path: &Path| path.ancestors().take(3).any(|it| it.join(VIRTUAL).exists());
+        found.retain(|path| is_open(path) || (path.starts_with(folder) && !is_virtual(path)));
     }
     let own = found.len();
     let usual = usual_name(&named).filter(|usual| *usual != named);
@@ -85,33 +94,30 @@ pub(crate) fn resolved(
     Ok(Resolved { command, reads, replaced: (at >= own).then_some(named) })
 }
 
-/// The words of the command `text`, at least one. A script for Python in `folder` gets the words of
-/// its `#!` line in front, so that its interpreter is looked up like any other.
-fn split(text: &str, folder: &Path) -> anyhow::Result<Vec<String>> {
+/// The words of the `#!` line of `program` in `folder`, if it is a script for Python. Its
+/// interpreter is then looked up like any other.
+fn python_of(program: &str, folder: &Path) -> anyhow::Result<Vec<String>> {
     /// Linux reads no more of that line.
     const LONGEST: u64 = 256;
-    let words = shlex::split(text)
-        .with_context(|| format!("a quotation mark is not closed in {text:?}"))?;
-    let program = words.first().context("expected a command, as in 'python3 raft.py'")?;
     let (script, mut head) = (folder.join(program), Vec::new());
     if program.contains('/') && script.is_file() {
         let _ = std::fs::File::open(script).and_then(|it| it.take(LONGEST).read_to_end(&mut head));
     }
     let head = String::from_utf8_lossy(&head);
     let Some((line, _)) = head.strip_prefix("#!").and_then(|it| it.split_once('\n')) else {
-        return Ok(words);
+        return Ok(Vec::new());
     };
     let is_env = |word: &&str| word.ends_with("/env") || *word == "-S";
     let before: Vec<&str> = line.split_whitespace().skip_while(is_env).collect();
     if before.first().is_some_and(|name| usual_name(name) == Some(PYTHON)) {
-        return Ok(before.into_iter().map(str::to_owned).chain(words).collect());
+        return Ok(before.into_iter().map(str::to_owned).collect());
     } else if line.ends_with('\r') {
         bail!(
             "`{program}` has Windows line ends (CRLF), so its `#!` line names no program; save it \
              with LF line ends"
         );
     }
-    Ok(words)
+    Ok(Vec::new())
 }
 
 /// The files that `program` may stand for, the first in `PATH` first.
@@ -147,7 +153,7 @@ pub(crate) fn usual_name(program: &str) -> Option<&'static str> {
 
 /// Parts of an installation that a program may need, besides the folder with the program itself.
 /// Without the last one, a file, Python does not start in a virtual environment.
-const INSTALLED: [&str; 7] = ["lib", "lib64", "libexec", "conf", "src", "pkg", "pyvenv.cfg"];
+const INSTALLED: [&str; 7] = ["lib", "lib64", "libexec", "conf", "src", "pkg", VIRTUAL];
 
 /// The places with which `program` is installed. A home is no installation.
 fn installation(program: &Path) -> impl Iterator<Item = PathBuf> + use<> {
