@@ -6,6 +6,7 @@ use std::time::Instant;
 
 use jiff::Timestamp;
 use protocol::{Clock, SuiteInfo, SuiteKind};
+use reports::remarks::{Note, Subject};
 use reports::{Aggregate, Report, SourceCheck, part};
 use runner::CancelToken;
 use runner::shares::Holder;
@@ -192,14 +193,22 @@ impl<'a> Grading<'a> {
     /// The part of the report about the session as a whole.
     pub(crate) fn about(&self, logs: &Logs, base: &Base) -> reports::Session {
         let world = &self.plan.world;
-        let mut notes = self.harness.notes.clone();
+        let Harness { notes, subjects, .. } = self.harness;
+        let note = |text: &String| {
+            let plain = Note::new(text, Subject::Session);
+            subjects.iter().find(|known| known.text == plain.text).cloned().unwrap_or(plain)
+        };
+        let mut notes: Vec<Note> = notes.iter().map(note).collect();
         notes.extend(self.suites.iter().filter_map(|suite| self.own_clock(suite)));
         let simulated = self.suites.iter().filter(|suite| suite.clock(world.clock) == Clock::Sim);
         let contracts = simulated.filter_map(|suite| suite.needs.as_deref());
-        notes.extend(lock_rules::warning(self.harness, contracts));
+        let warning = lock_rules::warning(self.harness, contracts);
+        notes.extend(warning.map(|text| Note::new(&text, Subject::Warning)));
         if let (Clock::Sim, Err(why)) = (world.clock, runner::addresses::fix()) {
-            notes.push(format!("{why}; a run may differ where a hash depends on addresses"));
+            let text = format!("{why}; a run may differ where a hash depends on addresses");
+            notes.push(Note::new(&text, Subject::Session));
         }
+        let others = notes.iter().filter(|note| !subjects.contains(note));
         reports::Session {
             tool: about::tool(),
             seed: self.plan.seed,
@@ -209,16 +218,18 @@ impl<'a> Grading<'a> {
             started: Timestamp::now(),
             logs: Some(logs.folder().to_owned()),
             sandbox: Some(about::confinement(self.harness, world.clock)),
-            notes,
+            subjects: subjects.iter().chain(others).cloned().collect(),
+            notes: notes.into_iter().map(|note| note.text).collect(),
         }
     }
 
     /// A note on a suite that runs on another clock than was asked for.
-    fn own_clock(&self, suite: &SuiteInfo) -> Option<String> {
+    fn own_clock(&self, suite: &SuiteInfo) -> Option<Note> {
         let wanted = self.plan.world.clock;
         let clock = suite.clock(wanted);
-        (clock != wanted && suite.implemented)
-            .then(|| format!("{} runs on the {} clock only", suite.id, clock.name()))
+        let text = format!("{} runs on the {} clock only", suite.id, clock.name());
+        let subject = Subject::Suites(vec![suite.id.clone()]);
+        (clock != wanted && suite.implemented).then(|| Note::new(&text, subject))
     }
 
     /// Makes the runs, as many at a time as `holder` may have shares for, and returns the report.
@@ -276,12 +287,14 @@ impl<'a> Grading<'a> {
             }
         }
 
-        about.notes.extend(collector.logs.trouble().map(str::to_owned));
+        let trouble = collector.logs.trouble().map(|text| Note::new(text, Subject::Runs));
         about.logs = collector.logs.used().map(PathBuf::from);
         let early = is_cut || collector.ended_early(session, made);
         let unfinished = Unfinished { session, collector: &collector, deadline: self.deadline };
-        about.notes.extend(unfinished.ended_early().filter(|_| early));
         let mut report = report(&about, &collector.aggregate, early);
+        for note in trouble.into_iter().chain(unfinished.ended_early().filter(|_| early)) {
+            report.add_note(&note.text, note.subject);
+        }
         unfinished.mark_given_up(&mut report);
         for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
             let mut all = session.tests.iter().zip(&session.repeats);

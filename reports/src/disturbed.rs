@@ -6,20 +6,14 @@ use crate::model::Report;
 use crate::remarks::listed;
 use crate::units::plural;
 
-/// Marks such a failure in a shard's file, whose runs have no field for it.
-const PREFIX: &str = "the machine may have disturbed the run: ";
-
-/// Returns a failure in place of `failure` that leaves its test undetermined, unless all other runs
-/// fail.
+/// Returns a failure in place of `failure` that does not count. If its run
+/// [`is_disturbed`](protocol::RunOutcome::is_disturbed), the test is undetermined unless all other
+/// runs fail.
 pub fn undetermined(failure: &Failure) -> Failure {
-    let message = protocol::cut(&format!("{PREFIX}{}", failure.message));
+    let message =
+        protocol::cut(&format!("the machine may have disturbed the run: {}", failure.message));
     let details = failure.details.clone();
     Failure { details, ..Failure::new(FailureKind::Undetermined, message) }
-}
-
-/// Whether `failure` was made by [`undetermined`].
-pub(crate) fn is_undetermined(failure: &Failure) -> bool {
-    failure.kind == FailureKind::Undetermined && failure.message.starts_with(PREFIX)
 }
 
 impl Report {

@@ -19,7 +19,7 @@ use crate::terminal::tables::style;
 use crate::terminal::text::Painter;
 use crate::units::{count, plural};
 use crate::verdict::TestVerdict;
-use crate::visible::tells_of_hidden;
+use crate::visible::without;
 
 /// The format `--gradescope`.
 pub const FORMAT: Format = Format {
@@ -297,8 +297,7 @@ fn summary(report: &Report, score: Score, options: Options<'_>) -> String {
         lines.push("Not all runs were made: the grader was interrupted.".to_owned());
     }
     let hidden = |id: &str| (options.visibility)(id) != Visibility::Visible;
-    let remarks = report.remarks().filter(|remark| !tells_of_hidden(remark, report, hidden));
-    lines.extend(remarks.map(|remark| crate::remarks::labelled(&remark)));
+    lines.extend(without(report, hidden).labelled_remarks());
     lines.join("\n")
 }
 

@@ -13,6 +13,7 @@ use protocol::SuiteKind;
 use crate::model::{ComparedRun, Report, Seed, TestReport};
 use crate::origins::Origins;
 use crate::part::{End, Line, Part, PartError, Plan, RunTimeline};
+use crate::remarks::{Note, Subject};
 use crate::shard::Shard;
 use crate::tally::{Aggregate, Session};
 use crate::terms::{self, Terms};
@@ -89,7 +90,9 @@ impl Parts {
                 match add(&mut aggregate, lines)? {
                     Some(mut end) => {
                         if end.interrupted {
-                            end.notes.push(format!("shard {} ended early", part.shard));
+                            let note = format!("shard {} ended early", part.shard);
+                            end.subjects.push(Note::new(&note, Subject::Session));
+                            end.notes.push(note);
                         }
                         planned.add_scenarios(std::mem::take(&mut end.planned), &mut aggregate);
                         ends.push((part.session.started, end));
@@ -289,11 +292,18 @@ fn about(sessions: &[Session], ends: &[(Timestamp, End)]) -> Session {
             notes.push(note.clone());
         }
     }
+    let mut subjects: Vec<Note> = Vec::new();
+    let of_ends = ends.iter().flat_map(|(_, end)| &end.subjects);
+    for note in sessions.iter().flat_map(|session| &session.subjects).chain(of_ends) {
+        if !subjects.contains(note) {
+            subjects.push(note.clone());
+        }
+    }
     let sandboxes = || sessions.iter().filter_map(|session| session.sandbox.as_ref());
     let weakest =
         sandboxes().max_by_key(|sandbox| (sandbox.mode == "off", sandbox.missing().count()));
     let first = sessions.iter().min_by_key(|session| session.started).expect("there is a part");
-    Session { sandbox: weakest.cloned(), logs: None, notes, ..first.clone() }
+    Session { sandbox: weakest.cloned(), logs: None, notes, subjects, ..first.clone() }
 }
 
 /// From the earliest start to the latest end.

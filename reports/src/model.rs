@@ -77,6 +77,9 @@ pub struct Report {
     pub sandbox: Option<Sandbox>,
     /// Remarks on the session as a whole.
     pub notes: Vec<String>,
+    /// The subjects of `notes`, and of the notes below the errors of a lab that does not build.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub subjects: Vec<crate::remarks::Note>,
     /// Folder of the logs of failing runs, where there is one.
     pub logs: Option<String>,
 }

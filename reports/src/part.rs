@@ -71,12 +71,17 @@ pub enum Line {
 }
 
 impl Line {
-    fn from_json(json: &[u8]) -> Result<Self, serde_json::Error> {
+    pub(crate) fn from_json(json: &[u8]) -> Result<Self, serde_json::Error> {
         // Nearly all lines are runs, so these are read in the fastest way.
-        match json.strip_prefix(br#"{"run":"#).and_then(|rest| rest.strip_suffix(b"}")) {
-            Some(run) => RunOutcome::from_json(run).map(|run| Self::Run(Box::new(run))),
-            None => from_json(json),
+        let mut line =
+            match json.strip_prefix(br#"{"run":"#).and_then(|rest| rest.strip_suffix(b"}")) {
+                Some(run) => RunOutcome::from_json(run).map(|run| Self::Run(Box::new(run))),
+                None => from_json(json),
+            }?;
+        if let Self::Run(run) = &mut line {
+            crate::legacy::complete(run);
         }
+        Ok(line)
     }
 }
 
@@ -96,6 +101,9 @@ pub struct End {
     pub disturbed: BTreeMap<String, u64>,
     /// Remarks on the shard as a whole.
     pub notes: Vec<String>,
+    /// See [`Report::subjects`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub subjects: Vec<crate::remarks::Note>,
     /// Timelines of some of its runs.
     pub timelines: Vec<RunTimeline>,
 }
@@ -146,6 +154,7 @@ impl End {
                 .map(|test| (test.id.clone(), test.disturbed_runs))
                 .collect(),
             notes: report.notes.clone(),
+            subjects: report.subjects.clone(),
             timelines: timelines.collect(),
         }
     }

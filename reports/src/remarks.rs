@@ -1,11 +1,48 @@
 //! Remarks on a session as a whole, for its readers.
 
-use std::collections::BTreeSet;
-
 use protocol::harmless;
+use serde::{Deserialize, Serialize};
 
-use crate::account;
 use crate::model::{Report, TestReport};
+use crate::{account, legacy};
+
+/// A note, and what it is about.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[non_exhaustive]
+pub struct Note {
+    /// The note's line.
+    pub text: String,
+    /// The subject, which decides where the note is shown.
+    pub subject: Subject,
+}
+
+impl Note {
+    /// The note `text`, made one harmless line.
+    pub fn new(text: &str, subject: Subject) -> Self {
+        Self { text: harmless::line(text), subject }
+    }
+}
+
+/// The subject of a note.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Subject {
+    /// The session as a whole.
+    Session,
+    /// A weakness of the submission that costs no points.
+    Warning,
+    /// Parts of the submission that were not graded as they were handed in.
+    Files,
+    /// The runs of any test. The note is hidden if some test is.
+    Runs,
+    /// The tests with these ids. The note is hidden if one of them is.
+    Tests(Vec<String>),
+    /// The suites with these ids. The note is hidden if all tests of one of them are.
+    Suites(Vec<String>),
+}
 
 /// How the notes begin that name the files of a submission that did not count.
 pub const REPLACED: &str = "the course's files are used in place of changed ones";
@@ -17,16 +54,9 @@ pub const LEFT_OUT: &str = "files that are not the course's are left out";
 pub const UNSEEN_LOCK: &str = "races are not looked for at a lock that bypasses the runtime";
 
 /// Those notes among `lines`, each once. Below a compiler's errors, they begin with `note: `.
+#[deprecated = "it reads the wording of old releases; use `Report::subjects`"]
 pub fn on_files<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
-    let notes = lines.map(|line| line.strip_prefix("note: ").unwrap_or(line));
-    let notes = notes.filter(|note| note.starts_with(REPLACED) || note.starts_with(LEFT_OUT));
-    notes.map(harmless::line).collect::<BTreeSet<_>>().into_iter().rev().collect()
-}
-
-/// A remark on a session as a line of plain text.
-pub(crate) fn labelled(remark: &str) -> String {
-    let label = if remark.starts_with(UNSEEN_LOCK) { "warning" } else { "note" };
-    format!("{label}: {remark}")
+    legacy::on_files(lines)
 }
 
 /// Most tests that a remark lists by their names.
@@ -51,11 +81,38 @@ impl Report {
         notes.chain(self.given_up()).chain(self.unobserved()).chain(shared)
     }
 
+    /// The [remarks](Self::remarks) as lines of plain text, each with its label.
+    pub(crate) fn labelled_remarks(&self) -> impl Iterator<Item = String> {
+        self.remarks().map(|remark| {
+            let is_warning =
+                self.notes.contains(&remark) && self.subject(&remark) == Subject::Warning;
+            format!("{}: {remark}", if is_warning { "warning" } else { "note" })
+        })
+    }
+
+    /// Adds a note.
+    pub fn add_note(&mut self, text: &str, subject: Subject) {
+        let note = Note::new(text, subject);
+        self.notes.push(note.text.clone());
+        self.subjects.push(note);
+    }
+
+    /// The subject of one of its notes.
+    pub(crate) fn subject(&self, note: &str) -> Subject {
+        let known = self.subjects.iter().find(|known| known.text == note);
+        known.map_or_else(|| legacy::subject(note, self), |known| known.subject.clone())
+    }
+
     /// The parts of the submission that were not graded as they were handed in, a line each.
     pub(crate) fn notes_on_files(&self) -> Vec<String> {
+        if !self.subjects.is_empty() {
+            let mut seen = std::collections::BTreeSet::new();
+            let notes = self.subjects.iter().filter(|note| note.subject == Subject::Files);
+            return notes.filter(|it| seen.insert(&it.text)).map(|it| it.text.clone()).collect();
+        }
         let unbuilt = self.unbuilt();
         let details = unbuilt.iter().flat_map(|lab| &lab.failure.details);
-        let notes = on_files(self.notes.iter().chain(details).map(String::as_str));
+        let notes = legacy::on_files(self.notes.iter().chain(details).map(String::as_str));
         unbuilt.iter().map(|lab| lab.failure.message.clone()).chain(notes).collect()
     }
 

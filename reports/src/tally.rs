@@ -15,7 +15,6 @@ use protocol::{
 use serde::{Deserialize, Serialize};
 
 use crate::distinct::{DISTINCT_CAP, Distinct};
-use crate::disturbed;
 use crate::groups::{Groups, shape};
 use crate::interval::Rate;
 use crate::iterations::Iterations;
@@ -25,6 +24,7 @@ use crate::model::{
 };
 use crate::outcome::{Noted, RunOutcome};
 use crate::properties::Properties;
+use crate::remarks::Note;
 use crate::sample::{Column, Sample, micros, seconds};
 use crate::sandbox::Sandbox;
 use crate::source_check::SourceCheck;
@@ -51,6 +51,9 @@ pub struct Session {
     pub sandbox: Option<Sandbox>,
     /// Remarks on the session as a whole.
     pub notes: Vec<String>,
+    /// See [`Report::subjects`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub subjects: Vec<Note>,
 }
 
 /// All runs so far.
@@ -180,6 +183,7 @@ impl Aggregate {
             iterations: self.iterations.iter().map(Iterations::report).collect(),
             sandbox: session.sandbox.clone(),
             notes: session.notes.iter().map(|note| harmless::line(note)).collect(),
+            subjects: session.subjects.clone(),
             logs: session.logs.as_ref().map(|path| path.to_string_lossy().into_owned()),
         }
     }
@@ -298,7 +302,7 @@ impl Tally {
         let failure = outcome.verdict();
         let kind = failure.as_ref().map(|failure| failure.kind);
         self.counts.add(kind);
-        self.is_disturbed |= failure.as_ref().is_some_and(disturbed::is_undetermined);
+        self.is_disturbed |= outcome.is_disturbed;
         let (group, noted) = match &failure {
             Some(failure) => self.failures.add(outcome, failure),
             None => (None, Noted::passed()),

@@ -216,8 +216,8 @@ fn absent(page: &mut Page, report: &Report) {
 /// sandbox is said only `in_full`.
 fn closing(page: &mut Page, report: &Report, in_full: bool) {
     page.blank();
-    for remark in report.remarks() {
-        page.wrapped(0, &crate::remarks::labelled(&remark));
+    for remark in report.labelled_remarks() {
+        page.wrapped(0, &remark);
     }
     if let Some(sandbox) = report.sandbox.as_ref().filter(|it| in_full || !it.is_whole()) {
         confinement(page, sandbox);

@@ -1,6 +1,7 @@
 //! A report without the tests that its reader is not to see.
 
 use crate::model::{Report, SuiteReport, TestReport, Totals};
+use crate::remarks::Subject;
 use crate::replay;
 use crate::sample::{micros, seconds};
 use crate::score::Score;
@@ -21,7 +22,9 @@ pub fn without(report: &Report, hidden: impl Fn(&str) -> bool) -> Report {
     let suites = report.suites.iter().map(|suite| visible(suite, &hidden));
     let suites: Vec<SuiteReport> = suites.filter(|suite| !suite.tests.is_empty()).collect();
     let mut notes = report.notes.clone();
-    notes.retain(|note| !tells_of_hidden(note, report, &hidden));
+    notes.retain(|note| !tells_of_hidden(&report.subject(note), report, &hidden));
+    let mut subjects = report.subjects.clone();
+    subjects.retain(|note| notes.contains(&note.text));
     let mut marks = report.score.clone();
     if let Some(marks) = &mut marks {
         let scores = suites.iter().flat_map(|suite| &suite.tests).filter_map(|test| test.score);
@@ -36,22 +39,22 @@ pub fn without(report: &Report, hidden: impl Fn(&str) -> bool) -> Report {
         suites,
         iterations,
         notes,
+        subjects,
         score: marks,
         ..report.clone()
     }
 }
 
-/// Whether `remark` names a hidden test, or a suite all of whose tests are.
-pub(crate) fn tells_of_hidden(
-    remark: &str,
-    report: &Report,
-    hidden: impl Fn(&str) -> bool,
-) -> bool {
-    report.suites.iter().any(|suite| {
-        let mut tests = suite.tests.iter().filter(|test| hidden(&test.id)).peekable();
-        let is_hidden = tests.peek().is_some() && suite.tests.iter().all(|test| hidden(&test.id));
-        (is_hidden && remark.contains(&suite.id)) || tests.any(|test| remark.contains(&test.id))
-    })
+/// Whether a note on `subject` may tell of a test of `report` that is `hidden`, as some are.
+fn tells_of_hidden(subject: &Subject, report: &Report, hidden: impl Fn(&str) -> bool) -> bool {
+    match subject {
+        Subject::Session | Subject::Warning | Subject::Files => false,
+        Subject::Runs => true,
+        Subject::Tests(ids) => ids.iter().any(|id| hidden(id)),
+        Subject::Suites(ids) => report.suites.iter().any(|suite| {
+            ids.contains(&suite.id) && suite.tests.iter().all(|test| hidden(&test.id))
+        }),
+    }
 }
 
 /// `report` for somebody on another machine: the lines that repeat failures are for the folder of

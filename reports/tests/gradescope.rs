@@ -9,6 +9,7 @@ use insta::assert_snapshot;
 use proptest::prelude::*;
 use protocol::{Failure, FailureKind, Policy};
 use reports::gradescope::{Options, Output, Visibility, render, render_failure};
+use reports::remarks::Subject;
 use reports::score::{Flaky, Scheme};
 use reports::{Report, RunOutcome};
 use serde_json::Value;
@@ -60,6 +61,20 @@ fn a_note_that_names_a_hidden_test_is_left_out() {
     let results = results(&render(&report, options(&Scheme::default(), &hides)));
     let told = results["output"].as_str().unwrap();
     assert!(told.contains(&ids[0]) && !told.contains(&ids[2]), "{told}");
+}
+
+#[test]
+fn the_subject_of_a_note_decides_where_it_is_shown_and_not_its_words() {
+    let mut report = unfinished();
+    let id = report.tests().nth(2).unwrap().id.clone();
+    report.add_note(&format!("the file {id}.go is left out"), Subject::Files);
+    report.add_note("one test was odd", Subject::Tests(vec![id.clone()]));
+    report.add_note("a lock is unseen", Subject::Warning);
+    let hides = |test: &str| if test == id { Visibility::Hidden } else { Visibility::Visible };
+    let results = results(&render(&report, options(&Scheme::default(), &hides)));
+    let told = results["output"].as_str().unwrap();
+    assert!(told.contains("note: the file ") && told.contains("warning: a lock"), "{told}");
+    assert!(!told.contains("was odd"), "{told}");
 }
 
 #[test]

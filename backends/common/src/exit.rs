@@ -111,6 +111,10 @@ pub struct Stop {
     pub details: String,
     /// Places in the submission that must be corrected, as far as they are known.
     pub mistakes: Vec<Mistake>,
+    /// The part of the message that says why something does not build, without naming it.
+    pub reason: Option<Box<str>>,
+    /// Notes on files of the submission that did not count.
+    pub on_files: Box<[String]>,
 }
 
 /// The result of a step of a command, or the reason why the command ends early.
@@ -121,7 +125,8 @@ impl Stop {
     /// names the causes, too.
     pub fn new(code: u8, message: impl Display) -> Self {
         let message = format!("{message:#}");
-        Self { code, fault: Fault::Other, message, details: String::new(), mistakes: Vec::new() }
+        let (details, mistakes, reason, on_files) = Default::default();
+        Self { code, fault: Fault::Other, message, details, mistakes, reason, on_files }
     }
 
     /// An end because of a `defect` of the submission, which then gets no points.
@@ -137,6 +142,19 @@ impl Stop {
     /// An end because the submission does not build.
     pub fn does_not_build(message: impl Display) -> Self {
         Self::of_submission(Defect::DoesNotBuild, message)
+    }
+
+    /// An end because `what`, a submission or a part of one, does not build for this `reason`.
+    pub fn unbuilt(what: impl Display, reason: &str) -> Self {
+        let stop = Self::does_not_build(format!("{what} does not build: {reason}"));
+        Self { reason: Some(reason.into()), ..stop }
+    }
+
+    /// The same end, with a `remedy` after its message.
+    #[must_use]
+    pub fn with_remedy(self, remedy: &str) -> Self {
+        let reason = self.reason.map(|reason| format!("{reason}; {remedy}").into());
+        Self { message: format!("{}; {remedy}", self.message), reason, ..self }
     }
 
     /// An end because the course's own labs or tests are wrong.

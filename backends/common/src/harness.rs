@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use confine::{Limits, Placed, Sandbox, children};
 use protocol::{Catalogue, Isolation, Request};
+use reports::remarks::Note;
 use runner::Program;
 use tempfile::TempDir;
 
@@ -66,6 +67,8 @@ pub struct Harness {
     pub course: Option<String>,
     /// Remarks on what it was built from, for reports.
     pub notes: Vec<String>,
+    /// The subjects of those remarks that are not about the session as a whole.
+    pub subjects: Vec<Note>,
     /// Why labs of a whole course in Go do not build, while others do. Their tests fail.
     pub unbuilt: Vec<Stop>,
     /// Wall time that went into building the toolkit first, which is not the submission's.
@@ -90,6 +93,7 @@ impl Harness {
             catalogue,
             course: None,
             notes: Vec::new(),
+            subjects: Vec::new(),
             unbuilt: Vec::new(),
             toolkit_time: Duration::ZERO,
         }

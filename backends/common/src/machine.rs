@@ -10,6 +10,7 @@ use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, ErrorKind, Write};
 use std::path::Path;
+use std::sync::Mutex;
 use std::thread;
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -112,8 +113,8 @@ pub fn advice(said: &str) -> Option<&'static str> {
     ADVICE.iter().find(fits).map(|(_, advice)| *advice)
 }
 
-/// The machine's fault, if a line of a failed build says that it got no thread. That may be over
-/// by the time of a trial. A line with a place, such as `a.go:3`, may quote a source.
+/// The machine's fault, if a line of a failed build says that it got no thread.
+#[deprecated = "a submission can print such a line; use `check_room`"]
 pub fn lack_of_threads<'a>(output: impl IntoIterator<Item = &'a str>) -> Option<Stop> {
     let has_place =
         |line: &str| line.split(':').skip(1).any(|rest| rest.starts_with(char::is_numeric));
@@ -147,9 +148,28 @@ pub fn check() -> Result<()> {
 /// # Errors
 /// With what is missing, and what to do.
 pub fn check_jobs(jobs: usize) -> Result<()> {
-    let least = JOB_FILES * jobs as u64;
-    Limit { of: Resource::Nofile, least, what: "open files", flag: "-n" }.check()?;
+    check_files(JOB_FILES * jobs as u64)?;
     check_threads(BUILD_THREADS + JOB_THREADS * jobs)
+}
+
+/// Checks that a process may open `least` files.
+///
+/// # Errors
+/// With the limit, and how to raise it.
+pub fn check_files(least: u64) -> Result<()> {
+    Limit { of: Resource::Nofile, least, what: "open files", flag: "-n" }.check()
+}
+
+/// Checks that the machine has files and `threads` more threads to give at this moment.
+///
+/// # Errors
+/// With what is missing, and what to do.
+pub fn check_room(threads: usize) -> Result<()> {
+    // Checks at the same time would take each other's room.
+    static TURN: Mutex<()> = Mutex::new(());
+    let _turn = TURN.lock();
+    io::pipe().map_err(|error| fault("cannot open a file", error))?;
+    check_threads(threads)
 }
 
 /// Runs at a time that the limit on processes has room for, with as much left for others.
@@ -262,14 +282,6 @@ mod tests {
         assert!(stop.message.contains("ulimit -n"), "{}", stop.message);
         assert!(advice("linker `cc` not found").is_some_and(|advice| advice.contains("gcc")));
         assert_eq!(advice("expected `;`"), None);
-    }
-
-    #[test]
-    fn only_a_tool_can_say_that_it_got_no_thread() {
-        let said = "runtime: failed to create new OS thread (have 5 already; errno=11)";
-        let stop = lack_of_threads(["# lab", said]).expect("the machine's fault");
-        assert!(stop.code == MACHINE && stop.message.contains("ulimit -u"), "{}", stop.message);
-        assert!(lack_of_threads([&*format!("a.go:3:1: {said:?} is not used")]).is_none());
     }
 
     #[test]

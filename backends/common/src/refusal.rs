@@ -46,9 +46,9 @@ pub fn refused(name: &str, path: &Path, refusals: &[Refusal]) -> Stop {
             (format!("{} problems were found", many.len()), all)
         }
     };
-    let message = format!("`{name}` in {} does not build: {why}", path.display());
+    let stop = Stop::unbuilt(format_args!("`{name}` in {}", path.display()), &why);
     let mistakes = refusals.iter().take(REFUSALS_SHOWN).map(|Refusal { file, line, why }| {
         Mistake { file: path.join(file), line: *line, what: why.clone() }
     });
-    Stop::does_not_build(message).with_details(details).with_mistakes(mistakes.collect())
+    stop.with_details(details).with_mistakes(mistakes.collect())
 }

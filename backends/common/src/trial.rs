@@ -17,8 +17,7 @@ pub fn blame(stop: Stop, trial: impl FnOnce(&str) -> Result<()>) -> Stop {
     if !may_be_the_machines(&stop) {
         return stop;
     }
-    let output = stop.details.lines().filter(|_| stop.mistakes.is_empty());
-    machine::lack_of_threads(output).or_else(|| trial(&stop.details).err()).unwrap_or(stop)
+    trial(&stop.details).err().unwrap_or(stop)
 }
 
 /// Whether a broken machine may have caused `stop`: a submission failed to build or to start, or

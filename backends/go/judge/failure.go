@@ -4,10 +4,13 @@ package graderharness
 
 import (
 	"cmp"
+	"flag"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
+	"testing"
 )
 
 // complaint is how the testing package writes what a test logs: raft_test.go:42: no leader
@@ -96,7 +99,7 @@ func (left remains) ending(limits limits) *failure {
 	}
 	ended := left.outcome
 	switch {
-	case left.printed.unknown != "" && ended.Secret == "" && len(tested.Flags) > 0:
+	case ended.Secret == "" && isUndefined(left.printed.unknown):
 		message := "the tests have no option " + left.printed.unknown +
 			", which `flags` under [go] in grader.toml names"
 		return &failure{Kind: "internal", Message: message}
@@ -117,6 +120,34 @@ func (left remains) ending(limits limits) *failure {
 	default:
 		return limits.exceeded(left.printed.figures)
 	}
+}
+
+// howItEnded returns the protocol's Cause for a failed run; nothing if the test came to its end, or
+// our clock ended it. Printed text has no part in this, since a submission can print any.
+func (left remains) howItEnded() string {
+	status, _ := left.state.Sys().(syscall.WaitStatus)
+	stops := []syscall.Signal{syscall.SIGHUP, syscall.SIGINT, syscall.SIGKILL, syscall.SIGTERM}
+	switch {
+	case status.Signaled() && slices.Contains(stops, status.Signal()):
+		return "killed"
+	case left.stopped || left.trace.Over != 0:
+		return ""
+	case status.Signaled() || status.ExitStatus() == crashStatus || left.outcome.Secret == "":
+		return "died"
+	default:
+		return ""
+	}
+}
+
+// isUndefined tells whether the course passes this option although neither its sources nor the
+// testing package have it. The test's process only says so in words.
+func isUndefined(option string) bool {
+	name := strings.TrimLeft(option, "-")
+	if !slices.Contains(tested.ForeignFlags, name) {
+		return false
+	}
+	testing.Init()
+	return flag.Lookup(name) == nil
 }
 
 // complained returns what the test itself said last, and before.

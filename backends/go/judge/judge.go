@@ -85,6 +85,8 @@ func (asked *request) carryOut(about string) *record {
 	told.Steps, told.TraceHash = left.trace.Switches, left.hash()
 	if told.Failure == nil {
 		told.Verdict = "pass"
+	} else {
+		told.Cause = left.howItEnded()
 	}
 	if told.Failure == nil && order.unpaced {
 		told.Warnings = []string{"the test passed with its clients at full speed, but failed " +

@@ -51,6 +51,8 @@ type lab struct {
 	Unbuilt *failure `json:"unbuilt"`
 	// Flags are options that the tests get.
 	Flags []string `json:"flags"`
+	// ForeignFlags are the names of those that the course's sources do not mention.
+	ForeignFlags []string `json:"foreign_flags"`
 	// KnowsLevel tells whether they have an option for the level of their log.
 	KnowsLevel bool `json:"knows_level"`
 }

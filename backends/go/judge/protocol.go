@@ -44,6 +44,7 @@ type record struct {
 	Clock          string   `json:"clock"`
 	Verdict        string   `json:"verdict"`
 	Failure        *failure `json:"failure,omitempty"`
+	Cause          string   `json:"cause,omitempty"`
 	IsReplacement  bool     `json:"is_replacement,omitempty"`
 	Warnings       []string `json:"warnings,omitempty"`
 	VirtualSeconds float64  `json:"virtual_s"`

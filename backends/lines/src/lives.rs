@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use node::spawner::Spawner;
-use protocol::{Failure, FailureKind, NodeCommand, cut, harmless};
+use protocol::{Cause, Failure, FailureKind, NodeCommand, cut, harmless};
 
 use super::message::Action;
 use super::program::Program;
@@ -34,6 +34,8 @@ struct Transcript {
     template: Option<Arc<Spawner>>,
     lives: Vec<Life>,
     bytes: usize,
+    /// How the first process was lost.
+    cause: Option<Cause>,
 }
 
 /// What was said to one process and by it.
@@ -73,6 +75,16 @@ impl Lives {
         let lives = &mut self.said().lives;
         lives.push(Life::default());
         LifeId(lives.len() - 1)
+    }
+
+    /// Notes how a process was lost, unless one was before.
+    pub(super) fn lose(&self, cause: Cause) {
+        self.said().cause.get_or_insert(cause);
+    }
+
+    /// How the first process was lost; after [`retell`](Self::retell), the first of the new ones.
+    pub fn cause(&self) -> Option<Cause> {
+        self.said().cause
     }
 
     /// Ends all processes, and waits until they have ended.
@@ -153,6 +165,7 @@ impl Lives {
             differs
         });
         again.stop();
+        self.said().cause = again.cause();
         differs
     }
 }

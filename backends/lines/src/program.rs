@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use node::output_reader::Printed;
 use node::spawner::{self, Spawner};
 use node::template::order;
-use protocol::NodeCommand;
+use protocol::{Cause, NodeCommand};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use serde::de::IgnoredAny;
 
@@ -53,8 +53,9 @@ impl Program {
     /// # Errors
     /// When it cannot be started.
     pub(super) fn start(command: &NodeCommand, lives: &Arc<Lives>) -> io::Result<Self> {
-        let template = lives.template(command)?;
-        let (process, from, to, printed) = template.begin_with_pipes()?;
+        let lost = |_: &io::Error| lives.lose(Cause::Killed);
+        let template = lives.template(command).inspect_err(lost)?;
+        let (process, from, to, printed) = template.begin_with_pipes().inspect_err(lost)?;
         Ok(Self {
             process,
             template,
@@ -157,9 +158,13 @@ impl Program {
                     self.pass_on();
                     *left = left.saturating_sub(began.elapsed());
                 }
-                Err(error) => return Err(error.into()),
+                Err(error) => {
+                    self.lives.lose(Cause::Killed);
+                    return Err(error.into());
+                }
             }
         }
+        self.lives.lose(Cause::Limit);
         let unfinished = self.answer.rsplit(|byte| *byte == b'\n').next().unwrap_or_default();
         Err(io::Error::other(match unfinished {
             [] => format!("it did not say `done` within {} s", TIMEOUT.as_secs()),
@@ -170,11 +175,16 @@ impl Program {
     fn ended(&mut self) -> io::Error {
         let status = self.template.how(self.process);
         self.pass_on();
-        io::Error::other(match status {
-            Ok(order::NEVER_BEGAN) => "the machine has no process left for it".to_owned(),
-            Ok(status) => format!("it ended with {}", ExitStatus::from_raw(status)),
-            Err(error) => format!("it ended: {error}"),
-        })
+        let (cause, why) = match status {
+            Ok(order::NEVER_BEGAN) => (Cause::Refused, "the run has no process left for it".into()),
+            Ok(status) => {
+                let status = ExitStatus::from_raw(status);
+                (Cause::of_status(status), format!("it ended with {status}"))
+            }
+            Err(error) => (Cause::Killed, format!("it ended: {error}")),
+        };
+        self.lives.lose(cause);
+        io::Error::other(why)
     }
 }
 

@@ -3,14 +3,14 @@
 
 use std::convert::identity;
 use std::path::Path;
-use std::sync::Arc;
-use std::{fs, io};
+use std::sync::{Arc, RwLock};
+use std::{fs, io, thread};
 
 use json_lines::examples::Contracts;
 use json_lines::{Launcher, Lives, Mode};
 use labapi::Submission;
 use protocol::{
-    CONVERSATION, Clock, EXAMPLES, Failure, FailureKind, GREETING, Policy, Record, Request,
+    CONVERSATION, Cause, Clock, EXAMPLES, Failure, FailureKind, GREETING, Policy, Record, Request,
 };
 
 use crate::once::{NoRun, config, failed, in_world};
@@ -35,6 +35,26 @@ pub(crate) fn servers_or<F: FnOnce() -> Submission + Send>(
     let launcher =
         request.command.clone().map(|command| Launcher { command, lives: lives.clone(), mode });
     Ok((lives, move || launcher.map_or_else(other, json_lines::submission)))
+}
+
+/// More threads than a server needs to start, even on a JVM.
+const SERVER_THREADS: usize = 64;
+
+/// How the run of `lives` has lost a server, if it has. One that was refused a thread only says so
+/// in words. So this tries whether the run has room for another, while the rest still live.
+pub(crate) fn cause(lives: &Lives) -> Option<Cause> {
+    let has_room = || {
+        let gate = RwLock::new(());
+        thread::scope(|scope| {
+            let _closed = gate.write();
+            (0..SERVER_THREADS).all(|_| {
+                let small = thread::Builder::new().stack_size(64 << 10);
+                small.spawn_scoped(scope, || drop(gate.read())).is_ok()
+            })
+        })
+    };
+    let cause = lives.cause()?;
+    Some(if cause == Cause::Died && !has_room() { Cause::Refused } else { cause })
 }
 
 /// Replays each server's events to a new process, and adds any difference to `failure`. That is

@@ -97,6 +97,9 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     });
     // Where there are nodes, the world's own threads are ours.
     let busy = nodes.as_ref().map_or(stats.busy, |nodes| nodes.busy());
+    let cause = nodes.as_ref().and_then(|nodes| nodes.cause());
+    #[cfg(feature = "json-lines")]
+    let cause = cause.or_else(|| crate::conversation::cause(&lives));
     if let Some(nodes) = nodes {
         nodes.stop();
     }
@@ -126,7 +129,12 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
         .or_else(|| limits.exceeded(record.virtual_s, record.rpcs, record.bytes))
         .or_else(|| busy::over(limits.busy, &busy));
     #[cfg(feature = "json-lines")]
-    let failure = crate::conversation::check_determinism(failure, request, &lives);
+    let (failure, cause) = {
+        let had_passed = failure.is_none();
+        let failure = crate::conversation::check_determinism(failure, request, &lives);
+        (failure, if had_passed { lives.cause() } else { cause })
+    };
+    let record = Record { cause: cause.filter(|_| failure.is_some()), ..record };
     let notes = busy.iter().map(busy::words).chain(stats.notes);
     Ok(conclude(record, failure, tally, notes.collect()))
 }

@@ -25,6 +25,9 @@ use rustix::stdio::{dup2_stderr, dup2_stdin, dup2_stdout};
 
 use crate::private;
 
+/// The exit status of a life that has not come as far as the submission's code, as in a shell.
+pub(crate) const NOT_STARTED: i32 = 126;
+
 /// Orders of a judge to a template: one byte, and for all but `BEGIN` the life's number in four,
 /// little-endian. Lives are numbered from 0.
 pub mod order {
@@ -132,7 +135,7 @@ fn take_streams(log: OwnedFd) -> io::Result<()> {
 /// Ends a life that would not be kept from the others.
 pub(crate) fn refuse(why: &dyn Error) -> ! {
     eprintln!("error: cannot isolate a node from the others: {why}");
-    exit_now(libc::EXIT_FAILURE)
+    exit_now(NOT_STARTED)
 }
 
 /// The lives that were begun, by number; none where one was waited for, or could not begin.

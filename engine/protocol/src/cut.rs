@@ -129,6 +129,7 @@ mod tests {
             seed: u64::MAX,
             clock: Clock::Sim,
             verdict: Verdict::Fail,
+            cause: Some(crate::Cause::Refused),
             is_replacement: true,
             watched: more.iter().take(16).map(watched).collect(),
             warnings: details.clone(),

@@ -17,6 +17,9 @@ pub struct RunOutcome {
     pub seed: u64,
     /// Reason why the run did not pass; `None` when it passed.
     pub failure: Option<Failure>,
+    /// Whether it has no result because the machine may have disturbed it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_disturbed: bool,
     /// The run's own record, where an acceptable one came.
     pub record: Option<Record>,
     /// Wall seconds from the start of its process to its end.
@@ -85,6 +88,7 @@ mod tests {
             iteration: 0,
             seed: 1,
             failure: Some(Failure::new(FailureKind::Check, text())),
+            is_disturbed: false,
             record: None,
             wall_s: 0.0,
             cpu_s: None,

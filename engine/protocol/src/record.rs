@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Clock, Failure, Request};
+use crate::{Cause, Clock, Failure, Request};
 
 /// How a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -81,6 +81,9 @@ pub struct Record {
     /// Why it did not pass; present exactly when the verdict is a failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<Failure>,
+    /// How the judge has seen a failed run end, if the machine can cause that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<Cause>,
     /// Whether this result replaces that of a simulated attempt which did not pass.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_replacement: bool,
@@ -133,6 +136,7 @@ impl Record {
             clock: request.clock,
             verdict: Verdict::Pass,
             failure: None,
+            cause: None,
             is_replacement: false,
             warnings: Vec::new(),
             watched: Vec::new(),

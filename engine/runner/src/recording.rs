@@ -129,8 +129,9 @@ mod tests {
     fn a_panic_of_a_strict_reader_voids_a_pass_and_excuses_no_failure() {
         let amended = |ending| {
             let (clock, exit, log) = (protocol::Clock::Sim, String::new(), Log::new(0));
+            let (cause, record, pages) = (None, None, Vec::new());
             let mut result =
-                RunResult { clock, ending, record: None, exit, wall_s: 0.0, log, pages: vec![] };
+                RunResult { clock, ending, cause, record, exit, wall_s: 0.0, log, pages };
             unread(&"an overflow", true)(&mut result);
             result.failure().cloned().expect("no pass")
         };

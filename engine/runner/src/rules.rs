@@ -21,7 +21,7 @@ const OWN_THREADS: u64 = 64;
 /// that a solution may start itself.
 const REAL_THREADS: u64 = 16_000;
 /// Processes and their threads, where a run has several.
-const PROCESSES: u64 = 1_000;
+pub const PROCESSES: u64 = 1_000;
 /// Programs that a test may have started at a time. Each may have a thread for every core.
 const STARTED: u64 = 100;
 

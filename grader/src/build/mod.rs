@@ -264,11 +264,19 @@ pub(crate) fn harness_for_points(
 /// Builds a submission. A failure is blamed on it only if it repeats, and the machine passes the
 /// [trial].
 pub(crate) fn for_points(tools: &Tools<'_>, source: &Source, needs: Needs<'_>) -> Result<Harness> {
-    let built = match tools.build(source, needs) {
-        Err(stop) if stop.defect().is_some() => tools.build(source, needs),
-        built => built,
+    let first = match tools.build(source, needs) {
+        Err(stop) => stop,
+        built => return built,
     };
-    built.map_err(|stop| trial::blame(stop, |output| tools.trial(source, output)))
+    let is_own = first.defect().is_some();
+    // The trial comes between the builds, so that one shortage cannot hit both and miss the trial.
+    let blamed = trial::blame(first, |output| tools.trial(source, output));
+    if !is_own {
+        return Err(blamed);
+    }
+    tools.build(source, needs).map_err(|again| {
+        if again.defect().is_some() && blamed.defect().is_none() { blamed } else { again }
+    })
 }
 
 /// Whether these are the toolkit's own solutions.

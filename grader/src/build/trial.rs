@@ -2,6 +2,7 @@
 
 pub(crate) use backend::trial::blame;
 use backend::trial::{attempt, write};
+use reports::Report;
 
 use super::rust::RustBuilder;
 use crate::exit::{Result, Stop};
@@ -21,11 +22,22 @@ pub(super) fn is_suspect(stop: &Stop, source: &Source) -> bool {
         || [&stop.message, &stop.details].iter().any(|it| machine::advice(it).is_some())
 }
 
+/// Whether processes died in the runs of `report`, as they also do on a machine that has broken
+/// since the build.
+pub(crate) fn has_deaths(report: &Report) -> bool {
+    use protocol::FailureKind::{Crash, Exit};
+
+    report.tests().flat_map(|test| &test.failures).any(|it| matches!(it.kind, Crash | Exit))
+}
+
 /// The trial for the language of servers that have `failed`, and printed `output`.
 pub(super) fn like(failed: &Servers, output: &str, builder: &RustBuilder<'_>) -> Result<()> {
     let commands = failed.build.iter().chain([&failed.command]);
-    let started = commands.filter_map(|command| Tool::started_by(command));
-    let tools: Vec<Tool> = started.chain(Tool::missed_in(output)).collect();
+    let started: Vec<_> = commands.map(|command| Tool::started_by(command)).collect();
+    // Only a script or a build tool looks for further tools. Other output is the submission's own.
+    let is_direct = started.iter().all(|tool| tool.is_some_and(|tool| tool.language.is_some()));
+    let missed = Tool::missed_in(output).filter(|_| !is_direct);
+    let tools: Vec<Tool> = started.into_iter().flatten().chain(missed).collect();
     let is_named = |language: &&Language| tools.iter().any(|it| it.language == Some(language.name));
     let mut languages: Vec<_> = language::all().iter().filter(is_named).collect();
     if languages.is_empty() {

@@ -352,6 +352,7 @@ fn points(plan: &ClassPlan, catalogue: &Catalogue) -> Result<f64> {
         logs: None,
         sandbox: None,
         notes: Vec::new(),
+        subjects: Vec::new(),
     };
     let nothing = Aggregate::new(suites, plan.tests.count).report(&about, Duration::ZERO, false);
     let of = plan.marking.scheme.score(&SuiteCounts::of(&nothing)).of;

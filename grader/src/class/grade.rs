@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use anstream::adapter::strip_str;
+use protocol::harmless;
 use reports::Report;
 use reports::class::Status;
 use reports::counts::SuiteCounts;
@@ -126,7 +127,7 @@ impl SubmissionGrader<'_> {
             Err(failed) => {
                 done.row.status = failed.status;
                 done.cause = Some(failed.why.clone());
-                done.row.notes = reports::remarks::on_files(failed.details.lines());
+                done.row.notes = failed.on_files.iter().map(|it| harmless::line(it)).collect();
                 &failed.details
             }
         };
@@ -190,11 +191,12 @@ struct Failed {
     status: Status,
     why: String,
     details: String,
+    on_files: Box<[String]>,
 }
 
 impl Failed {
     fn new(status: Status, why: String) -> Self {
-        Self { status, why, details: String::new() }
+        Self { status, why, details: String::new(), on_files: Box::default() }
     }
 
     /// The reason why the grading of a submission stopped, if that is its own fault.
@@ -208,6 +210,6 @@ impl Failed {
             Some(Defect::DoesNotList | Defect::NoTests) => Status::NoTests,
             None => return Err(stop),
         };
-        Ok(Self { status, why: stop.message, details: stop.details })
+        Ok(Self { status, why: stop.message, details: stop.details, on_files: stop.on_files })
     }
 }

@@ -16,6 +16,45 @@ use super::state::GradingState;
 /// A question, and the submissions that it holds.
 pub(crate) type Shared<'a> = (Question, Vec<&'a Entry>);
 
+/// A way in which most of a class can get nothing.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Loss {
+    Absent,
+    Late,
+    OutOfTime,
+    Unbuilt,
+    Untested,
+}
+
+impl Loss {
+    /// The end of its question, which may be reworded freely.
+    fn words(self) -> &'static str {
+        match self {
+            Self::Absent => {
+                "have no submission: is the download whole, and is it this assignment's?"
+            }
+            Self::Late => "are too late for any points: is `due` right?",
+            Self::OutOfTime => "are out of time: is --submission-time long enough?",
+            Self::Unbuilt => "do not build: are the starter and [build] this lab's?",
+            Self::Untested => "implement nothing that is tested: are the suites this lab's?",
+        }
+    }
+
+    /// Its name in the question's id. Releases hashed their wording, and stored answers rest on
+    /// that. So these never change, and nobody is shown them.
+    fn key(self) -> &'static str {
+        match self {
+            Self::Absent => {
+                "have no submission: is the download whole, and is it this assignment's?"
+            }
+            Self::Late => "are too late for any points: is `due` right?",
+            Self::OutOfTime => "are out of time: is --submission-time long enough?",
+            Self::Unbuilt => "do not build: are the starter and [build] this lab's?",
+            Self::Untested => "implement nothing that is tested: are the suites this lab's?",
+        }
+    }
+}
+
 /// The questions about `entries`, as far as `grades` has their results.
 pub(crate) fn questions<'a>(
     plan: &ClassPlan,
@@ -26,14 +65,15 @@ pub(crate) fn questions<'a>(
     let due = plan.intake.late.as_ref().map(|late| late.due.timestamp().to_string());
     let mut all = Vec::new();
     // Asks if `losers` are most of `among`. The answer rests on the content of all those.
-    let mut ask = |losers: Vec<&'a Entry>, among: &[&Entry], what: &str| {
+    let mut ask = |losers: Vec<&'a Entry>, among: &[&Entry], loss: Loss| {
         let losers: Vec<_> = losers.into_iter().filter(|one| !rules.is_decided(&one.id)).collect();
         if losers.len() > 1 && losers.len() * 2 > among.len() {
-            let text = format!("{} of {} students {what}", losers.len(), among.len());
+            let text = format!("{} of {} students {}", losers.len(), among.len(), loss.words());
             let contents = among.iter().map(|entry| format!("{} {}", entry.id, entry.content()));
             let mut facts: Vec<String> = contents.chain(due.clone()).collect();
             facts.sort();
-            let question = doubt(Topic::Class, &[what, &facts.join("\0")], &text, "they all get 0");
+            let question =
+                doubt(Topic::Class, &[loss.key(), &facts.join("\0")], &text, "they all get 0");
             all.push((question, losers));
         }
     };
@@ -49,12 +89,10 @@ pub(crate) fn questions<'a>(
     if !plan.accept_missing && asked.all(|question| question.topic != Topic::Student) {
         let is_new = |entry: &&Entry| !matches!(state(entry), GradingState::Missing(_));
         let absent = absent.into_iter().filter(is_new).collect();
-        let what = "have no submission: is the download whole, and is it this assignment's?";
-        ask(absent, &entries.iter().collect::<Vec<_>>(), what);
+        ask(absent, &entries.iter().collect::<Vec<_>>(), Loss::Absent);
     }
     let is_too_late = |entry: &&Entry| rules.adjustment(&entry.id, &entry.handed_in).off >= 1.0;
-    let what = "are too late for any points: is `due` right?";
-    ask(present.iter().copied().filter(is_too_late).collect(), &present, what);
+    ask(present.iter().copied().filter(is_too_late).collect(), &present, Loss::Late);
 
     let (mut graded, mut by_cause) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
     for entry in present {
@@ -63,24 +101,24 @@ pub(crate) fn questions<'a>(
             by_cause.entry(cause(&done.row)).or_default().push(entry);
         }
     }
-    for (what, losers) in by_cause {
-        if let Some(what) = what {
-            ask(losers, &graded, what);
+    for (loss, losers) in by_cause {
+        if let Some(loss) = loss {
+            ask(losers, &graded, loss);
         }
     }
     all.extend((!missing.is_empty()).then(|| ask_about_missing(&missing, due.as_deref())));
     all
 }
 
-/// The end of the question about rows like `row`, if it got nothing although no test failed.
-fn cause(row: &Row) -> Option<&'static str> {
+/// Why `row` got nothing although no test failed, if it did.
+fn cause(row: &Row) -> Option<Loss> {
     let has_points = row.earned.unwrap_or(row.score.points) > 0.0;
     match row.status {
         _ if has_points || row.failed_runs > 0 => None,
-        Status::DoesNotBuild => Some("do not build: are the starter and [build] this lab's?"),
-        Status::OutOfTime => Some("are out of time: is --submission-time long enough?"),
+        Status::DoesNotBuild => Some(Loss::Unbuilt),
+        Status::OutOfTime => Some(Loss::OutOfTime),
         _ if row.tests.undetermined > 0 => None,
-        _ => Some("implement nothing that is tested: are the suites this lab's?"),
+        _ => Some(Loss::Untested),
     }
 }
 

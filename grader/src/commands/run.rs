@@ -124,8 +124,9 @@ impl Call<'_> {
         let report = self.report(grading, about, logs, &interrupt);
         let is_out_of_time = report.interrupted && deadline.is_some_and(Deadline::is_over);
         let has_points = report.score.as_ref().is_some_and(|marks| marks.score.points > 0.0);
-        if is_graded && is_out_of_time && !has_points && interrupt.signal().is_none() {
-            // The deadline has cancelled the token of `interrupt`.
+        let is_doubtful = (is_out_of_time && !has_points) || build::trial::has_deaths(&report);
+        if is_graded && is_doubtful && interrupt.signal().is_none() {
+            // A deadline has cancelled the token of `interrupt`.
             Tools::new(base, &Interrupt::listen()?).trial(&plan.source, "")?;
         }
         self.deliver(&report, part, &harness, &interrupt)?;

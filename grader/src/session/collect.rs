@@ -92,6 +92,7 @@ impl<'a> Collector<'a> {
             iteration: job.iteration,
             seed,
             failure,
+            is_disturbed: result.cause == Some(protocol::Cause::Machine),
             record: result.record.clone(),
             wall_s: result.wall_s,
             cpu_s: None,

@@ -115,6 +115,7 @@ mod tests {
             pages: Vec::new(),
             clock: Clock::Sim,
             ending,
+            cause: None,
             record: None,
             exit: String::new(),
             wall_s: 0.0,

@@ -3,6 +3,7 @@
 
 use std::time::{Duration, Instant};
 
+use reports::remarks::Subject;
 use reports::{Aggregate, Report};
 
 /// Takes the report on the runs so far, again and again; each time it replaces the one before.
@@ -55,7 +56,7 @@ impl<'a> Interim<'a> {
         let mut report = known.report(&self.about, self.start.elapsed(), true);
         let note = "written while tests were running; if you see this, the grader was stopped \
                     from outside, by a limit on time or memory";
-        report.notes.push(note.to_owned());
+        report.add_note(note, Subject::Session);
         report
     }
 }

@@ -7,6 +7,7 @@
 
 pub(crate) mod about;
 pub(crate) mod collect;
+mod control;
 mod course_race;
 pub(crate) mod deadline;
 pub(crate) mod early_stop;
@@ -22,7 +23,6 @@ pub(crate) mod queue;
 pub(crate) mod repeat;
 pub(crate) mod replay_line;
 pub(crate) mod second_opinion;
-mod symptom;
 pub(crate) mod timelines;
 pub(crate) mod unfinished;
 

@@ -5,7 +5,8 @@ use protocol::{Clock, Failure, FailureKind, Request};
 use runner::shares::{Holder, Taken};
 use runner::{Allowance, CancelToken, Ending, Log, Program, RunResult, run_once, stall};
 
-use super::repeat::Repeats;
+use super::control::checked;
+use super::repeat::{self, Repeats};
 
 /// Runs that are to be made.
 pub(crate) trait Work: Sync {
@@ -102,9 +103,9 @@ fn run_job<W: Work>(
 /// Makes a run, and repeats it as `repeats` demand. The holder of `taken` pays for one of them.
 fn settled(repeats: Option<&Repeats>, run: impl Fn() -> RunResult, taken: &Taken<'_>) -> RunResult {
     let mut start = stall::now();
-    let first = run();
-    let Some(repeats) = repeats else { return first };
-    repeats.settle(first, || {
+    let Some(repeats) = repeats else { return repeat::unrepeated(run()) };
+    let run = || checked(run(), repeats.starts_programs);
+    repeats.settle(run(), || {
         taken.refund(stall::elapsed(std::mem::replace(&mut start, stall::now())));
         run()
     })
@@ -136,6 +137,7 @@ fn run_judged(
                 FailureKind::Internal,
                 format!("could not draw a nonce: {error}"),
             )),
+            cause: None,
             record: None,
             exit: "never started".into(),
             wall_s: 0.0,

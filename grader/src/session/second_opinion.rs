@@ -13,6 +13,7 @@ use std::time::Duration;
 use go_labs::settings::Disputes;
 use protocol::{Clock, FailureKind, Request};
 use reports::model::TestReport;
+use reports::remarks::Subject;
 use reports::{Report, SecondOpinion, TestVerdict};
 use runner::shares::Holder;
 use runner::{Allowance, CancelToken, Program, RunResult};
@@ -71,7 +72,7 @@ impl RealClock<'_> {
             if report.tests().any(|test| test.replaced_runs > 0) {
                 let note = "runs that passed only in a second attempt count as failed, since \
                             `disputes` in [go] is `simulated`";
-                report.notes.push(note.to_owned());
+                report.add_note(note, Subject::Session);
             }
             return report.fail_replaced_runs(|_| true);
         }
@@ -88,7 +89,10 @@ impl RealClock<'_> {
                  are interrupted there: {tests}"
             )
         });
-        report.notes.extend(note);
+        let raced = Subject::Tests(raced.into_iter().map(str::to_owned).collect());
+        if let Some(note) = note {
+            report.add_note(&note, raced);
+        }
         for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
             test.second_opinion = self.place(test).and_then(|place| opinions.remove(&place));
         }

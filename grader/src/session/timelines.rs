@@ -11,6 +11,7 @@ use std::path::Path;
 use anyhow::{Context, Error, Result, ensure};
 use protocol::{Clock, Request};
 use reports::model::{ComparedRun, FailureGroup, Seed};
+use reports::remarks::Subject;
 use reports::{Report, Timeline};
 use runner::{CancelToken, RunResult, run_once};
 
@@ -66,7 +67,9 @@ pub(crate) fn keep(report: &mut Report, session: &Session, folder: &Path, cancel
             }
         }
     }
-    report.notes.extend(errors.into_iter().next().filter(|_| !cancel.is_cancelled()));
+    if let Some(error) = errors.into_iter().next().filter(|_| !cancel.is_cancelled()) {
+        report.add_note(&error, Subject::Runs);
+    }
     if room < OF_A_SESSION {
         report.logs.get_or_insert_with(|| folder.to_string_lossy().into_owned());
     }

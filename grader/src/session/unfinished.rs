@@ -1,7 +1,7 @@
 //! Notes on what a session did not do, and why.
 
 use reports::Report;
-use reports::remarks::listed;
+use reports::remarks::{Note, Subject, listed};
 use reports::units::plural;
 
 use super::Session;
@@ -39,14 +39,15 @@ impl Unfinished<'_> {
     }
 
     /// A note on a session that ended before all was done.
-    pub(crate) fn ended_early(&self) -> Option<String> {
+    pub(crate) fn ended_early(&self) -> Option<Note> {
         let is_open = |test: &usize| {
             let is_planned = self.session.planned(*test) > 0;
             let ended = self.collector.ended(*test);
             is_planned && ended == 0 && !self.session.hang_tracker.gave_up(*test)
         };
         let not_run: Vec<usize> = self.tests().filter(is_open).collect();
-        let not_run = listed(&self.names(&not_run)).map(|tests| format!("not run: {tests}"));
+        let names = self.names(&not_run);
+        let not_run = listed(&names).map(|tests| format!("not run: {tests}"));
         let over = self.deadline.filter(|deadline| deadline.is_over()).map(|deadline| {
             let ended: u64 = self.tests().map(|test| self.collector.ended(test)).sum();
             let planned = plural(self.session.all_planned(), "run");
@@ -54,7 +55,8 @@ impl Unfinished<'_> {
             format!("the session's time limit of {time} was reached after {ended} of {planned}")
         });
         let notes: Vec<String> = [over, not_run].into_iter().flatten().collect();
-        (!notes.is_empty()).then(|| notes.join("; "))
+        let subject = Subject::Tests(names.into_iter().map(str::to_owned).collect());
+        (!notes.is_empty()).then(|| Note::new(&notes.join("; "), subject))
     }
 
     fn names(&self, tests: &[usize]) -> Vec<&str> {

@@ -114,7 +114,10 @@ impl Environment<'_> {
         let quiet = &mut ProgressReporter::new(ProgressMode::None);
         let reporter = options.reporter.unwrap_or(quiet);
         let mut report = grading.report(&session, about, logs, holder, cancel, reporter);
-        if report.interrupted && !plan.fail_fast && self.interrupt.signal().is_none() {
+        let has_deaths = options.is_for_points && crate::build::trial::has_deaths(&report);
+        if (has_deaths || (report.interrupted && !plan.fail_fast))
+            && self.interrupt.signal().is_none()
+        {
             let _core = holder.take_untimed(Load::Core);
             self.tools().trial(source, "")?;
         }

@@ -63,6 +63,27 @@ fn a_submission_that_counts_its_runs_still_fails() {
 }
 
 #[test]
+fn printed_words_earn_no_second_run() {
+    let dir = TestDir::new();
+    let words = "Resource temporarily unavailable, Too many open files, out of memory (SIGKILL)";
+    let fails = format!("{{ echo '{words}' >&2; exit 1; }}");
+    before_each_run(&dir, &format!("! mkdir \"$0.failed\" 2>/dev/null || {fails}"));
+    dir.report("run --test first --count 4 --seed 1 --gradescope results.json", 120);
+}
+
+#[test]
+fn a_crash_counts_if_it_comes_back_among_many_runs() {
+    let crash =
+        "{ mkdir \"$0.crashed\" 2>/dev/null || [ $(($(wc -l <\"$0.runs\") % EVERY)) = 0 ]; }";
+    for (every, code) in [("99", 0), ("4", 100)] {
+        let dir = TestDir::new();
+        let crash = crash.replace("EVERY", every);
+        before_each_run(&dir, &format!("echo >>\"$0.runs\"; ! {crash} || kill -SEGV $$"));
+        dir.report("run --test first --count 1 --seed 1 --gradescope results.json", code);
+    }
+}
+
+#[test]
 #[ignore = "slow"]
 fn a_stop_of_the_grader_is_no_part_of_the_session_time() {
     let dir = TestDir::new();

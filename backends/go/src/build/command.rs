@@ -17,6 +17,9 @@ use crate::process::{self, End, Line};
 /// Wall time for a call that also compiles Go's own library, which takes a minute.
 const TIMEOUT: Duration = Duration::from_mins(10);
 
+/// Threads that `go` and its compilers need at least.
+const THREADS: usize = 32;
+
 /// Lines of an answer that are kept.
 const MOST_LINES: usize = 1000;
 
@@ -90,8 +93,8 @@ impl<'a> Go<'a> {
             End::Stopped => false,
             End::Exited(status) => status.success(),
         };
-        if !is_ok && let Some(stop) = machine::lack_of_threads(errors.iter().map(String::as_str)) {
-            return Err(stop);
+        if !is_ok {
+            machine::check_room(THREADS)?;
         }
         match errors.first().and_then(|line| job.refusal(line)) {
             Some(why) => Err(failed(why.to_owned())),

@@ -102,6 +102,8 @@ pub(super) struct Lab {
     pub(super) has_course: bool,
     /// Remarks on what was taken in place of what.
     pub(super) notes: Vec<String>,
+    /// The notes that name files of the submission that do not count.
+    pub(super) on_files: Vec<String>,
 }
 
 impl Lab {

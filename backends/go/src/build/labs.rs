@@ -8,6 +8,7 @@ use std::time::Instant;
 
 use protocol::{Catalogue, Failure, FailureKind, PROTOCOL, SuiteInfo};
 use regex_lite::Regex;
+use reports::remarks::{Note, Subject};
 
 use super::lab::{Lab, name};
 use super::{GoBuilder, lab_of, script, suites};
@@ -67,22 +68,22 @@ impl GoBuilder<'_> {
                     let why = format!("the submission has no package `{}`", folder.display());
                     self.failing(&Failure::new(FailureKind::NotImplemented, why), &judge)?
                 }
-                Some(package) => {
-                    let lab =
-                        Lab::read(package).map_err(|why| super::unreadable(&package.folder, &why));
-                    match lab.and_then(|lab| self.harness_of(lab, package, catalogue.clone())) {
-                        Err(stop) if stop.defect() == Some(Defect::DoesNotBuild) => {
-                            let built = self.failing(&failure(&folder, &stop), &judge)?;
-                            broken.push(stop);
-                            built
-                        }
-                        built => built.inspect(|_| has_built = true)?,
+                Some(package) => match self.harness_of_part(package, &catalogue) {
+                    Err(stop) if stop.defect() == Some(Defect::DoesNotBuild) => {
+                        let failure = failure(&folder, &stop);
+                        let notes = [&failure.message].into_iter().chain(&stop.on_files);
+                        let subjects = notes.map(|it| Note::new(it, Subject::Files)).collect();
+                        let built = Harness { subjects, ..self.failing(&failure, &judge)? };
+                        broken.push(stop);
+                        built
                     }
-                }
+                    built => built.inspect(|_| has_built = true)?,
+                },
             };
             let new: Vec<_> =
                 built.notes.iter().filter(|it| !notes.contains(it)).cloned().collect();
             notes.extend(new);
+            harness.subjects.extend(built.subjects.iter().cloned());
             harness.program.network |= built.program.network;
             harness.parts.push(Harness { catalogue, ..built });
         }
@@ -90,11 +91,28 @@ impl GoBuilder<'_> {
             return Err(broken.remove(0));
         }
         // Nobody loses points for a machine that builds nothing.
-        if broken.iter().any(|stop| !has_built || stop.mistakes.is_empty()) {
+        if !has_built && !broken.is_empty() {
             self.trial()?;
         }
         notes.extend(whole.remarks());
         Ok(Harness { catalogue, notes, unbuilt: broken, ..harness })
+    }
+
+    /// Builds one lab of a course. A failure at no place in the sources may be the machine's, so it
+    /// counts only if it comes again after a trial.
+    fn harness_of_part(&self, package: &GoPackage, catalogue: &Catalogue) -> Result<Harness> {
+        let build = || {
+            let lab = Lab::read(package).map_err(|why| super::unreadable(&package.folder, &why))?;
+            self.harness_of(lab, package, catalogue.clone())
+        };
+        match build() {
+            Err(stop)
+                if stop.defect() == Some(Defect::DoesNotBuild) && stop.mistakes.is_empty() =>
+            {
+                self.trial().and_then(|()| build())
+            }
+            built => built,
+        }
     }
 
     /// The suites of all labs of `course`.
@@ -192,7 +210,7 @@ fn joined(parts: &[Part], submission: &str) -> Catalogue {
 
 /// The failure of each test of the lab in `folder`, whose build has ended with `stop`.
 fn failure(folder: &Path, stop: &Stop) -> Failure {
-    let why = stop.message.split_once("does not build: ").map_or(&*stop.message, |(_, why)| why);
+    let why = stop.reason.as_deref().unwrap_or(&stop.message);
     let message = format!("`{}` does not build: {why}", folder.display());
     let lines = stop.details.lines().filter(|line| !line.is_empty()).take(MOST_LINES);
     let details = lines.map(protocol::cut).collect();

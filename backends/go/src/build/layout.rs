@@ -43,6 +43,7 @@ struct About<'a> {
     links: BTreeMap<PathBuf, PathBuf>,
     programs: Vec<PathBuf>,
     flags: &'a [String],
+    foreign_flags: Vec<&'a str>,
     knows_level: bool,
 }
 
@@ -110,6 +111,7 @@ impl GoBuilder<'_> {
             links,
             programs,
             flags,
+            foreign_flags: foreign_flags(lab, flags),
             knows_level: lab.files.values().any(|file| file.text.contains("\"vlevel\"")),
         };
         let about = serde_json::to_string(&about).map_err(|error| self.failed(&error.into()))?;
@@ -187,4 +189,12 @@ fn reuses_timers(lab: &Lab) -> bool {
 fn write_executable(file: &Path, bytes: &[u8]) -> std::io::Result<()> {
     fs::write(file, bytes)?;
     fs::set_permissions(file, fs::Permissions::from_mode(0o755))
+}
+
+/// The names of those `flags` that no source of the course has as a string.
+fn foreign_flags<'a>(lab: &Lab, flags: &'a [String]) -> Vec<&'a str> {
+    let names = flags.iter().filter(|flag| flag.starts_with('-'));
+    let names = names.filter_map(|flag| flag.trim_start_matches('-').split('=').next());
+    let sources = || lab.files.values().filter(|file| file.is_ours);
+    names.filter(|name| !sources().any(|it| it.text.contains(&format!("\"{name}\"")))).collect()
 }

@@ -83,6 +83,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 
 use protocol::Catalogue;
+use reports::remarks::{Note, Subject};
 use runner::Program;
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
@@ -103,6 +104,9 @@ use lab::Lab;
 use network::Network;
 use runtime::Runtime;
 use toolchain::Toolchain;
+
+/// The patched runtime keeps its descriptors just below this number.
+const OPEN_FILES: u64 = 1024;
 
 /// All that is needed to build Go packages.
 pub struct GoBuilder<'a> {
@@ -172,11 +176,7 @@ impl<'a> GoBuilder<'a> {
             package.course.is_none() || self.base.allow_unsafe || !lab.scripted.is_empty();
         let refusals = if is_free { Vec::new() } else { refusals::of(&lab) };
         if !refusals.is_empty() {
-            let stop = refused(&name, folder, &refusals);
-            return Err(Stop {
-                message: format!("{}; {}", stop.message, refusals::REMEDY),
-                ..stop
-            });
+            return Err(refused(&name, folder, &refusals).with_remedy(refusals::REMEDY));
         }
         let mut activity = self.activity(&name);
         let start = Instant::now();
@@ -210,6 +210,9 @@ impl<'a> GoBuilder<'a> {
         flags: &[String],
         judge: &Path,
     ) -> Result<Harness> {
+        if self.runtime.is_some() {
+            machine::check_files(OPEN_FILES)?;
+        }
         let network = Network::of(&lab, &self.base.sandbox)?;
         let stage = self.build(&lab, folder, judge)?;
         let (program, placed) = self.program(&lab, &catalogue, flags, (stage.path(), judge))?;
@@ -219,7 +222,12 @@ impl<'a> GoBuilder<'a> {
         let notes = notes.chain(self.race.then(|| RACES.to_owned())).collect();
         let program = Program { network: network.is_allowed, ..program };
         let files = (placed, Some(stage));
-        Ok(Harness { notes, ..Harness::new(program, files, &self.base.sandbox, catalogue) })
+        let subjects = lab.on_files.iter().map(|note| Note::new(note, Subject::Files)).collect();
+        Ok(Harness {
+            notes,
+            subjects,
+            ..Harness::new(program, files, &self.base.sandbox, catalogue)
+        })
     }
 
     /// Seconds to compile `package` after a change, which `number` makes another than the last.
@@ -345,7 +353,7 @@ impl<'a> GoBuilder<'a> {
             return Ok(stage);
         }
         let diagnosis = errors::read(&errors::plain(&answer.errors, lab.has_course));
-        Err(with_notes(does_not_build(folder, CompileError::Errors(diagnosis)), &lab.notes))
+        Err(with_notes(does_not_build(folder, CompileError::Errors(diagnosis)), lab))
     }
 }
 
@@ -368,10 +376,10 @@ pub fn hash(package: &GoPackage, hash: &mut Sha256) {
 }
 
 /// The same end, with the remarks on what was taken in place of what: that may be why.
-fn with_notes(stop: Stop, notes: &[String]) -> Stop {
-    let notes = notes.iter().map(|note| format!("note: {note}\n"));
+fn with_notes(stop: Stop, lab: &Lab) -> Stop {
+    let notes = lab.notes.iter().map(|note| format!("note: {note}\n"));
     let details = notes.fold(stop.details.clone(), |details, note| details + &note);
-    stop.with_details(details)
+    Stop { details, on_files: lab.on_files.clone().into(), ..stop }
 }
 
 /// The end of a command that finds no tests for `package`. That is the submission's fault only
@@ -396,6 +404,6 @@ fn does_not_build(folder: &Path, compile_error: CompileError) -> Stop {
         CompileError::Errors(diagnosis) => diagnosis.mistakes_in(folder),
         CompileError::Other(_) => Vec::new(),
     };
-    let message = format!("the Go package in {} does not build: {why}", folder.display());
-    Stop::does_not_build(message).with_details(details).with_mistakes(mistakes)
+    let stop = Stop::unbuilt(format_args!("the Go package in {}", folder.display()), &why);
+    stop.with_details(details).with_mistakes(mistakes)
 }

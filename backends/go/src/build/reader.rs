@@ -71,7 +71,7 @@ impl Lab {
 
     fn of(reader: Reader<'_>, data: Data, starts_programs: bool) -> Self {
         let package = reader.package;
-        let mut notes = reader.notes();
+        let (mut notes, on_files) = (reader.notes(), reader.on_files());
         let left_out = [&*data.left_out, &reader.not_embedded].concat();
         notes.extend(remark(&left_out, "files are too large for the tests to get them"));
         let is_written = |folder: &Path| {
@@ -101,6 +101,7 @@ impl Lab {
             is_replaced,
             has_course: package.course.is_some(),
             notes,
+            on_files,
         }
     }
 }
@@ -380,10 +381,15 @@ impl<'a> Reader<'a> {
         sources.filter_map(|entry| Some((entry.relative, text(&entry.path)?))).collect()
     }
 
-    /// Remarks for the report.
-    fn notes(&self) -> Vec<String> {
+    /// Remarks on the files of the submission that do not count.
+    fn on_files(&self) -> Vec<String> {
         let changed = remark(&Vec::from_iter(self.changed.clone()), reports::remarks::REPLACED);
         let left_out = remark(&Vec::from_iter(self.left_out.clone()), reports::remarks::LEFT_OUT);
+        changed.into_iter().chain(left_out).collect()
+    }
+
+    /// Remarks for the report.
+    fn notes(&self) -> Vec<String> {
         let is_excluded =
             |(path, file): &(&PathBuf, &File)| is_test(path) && !is_built(path, &file.text);
         let excluded = self.files.iter().filter(is_excluded);
@@ -391,7 +397,7 @@ impl<'a> Reader<'a> {
             excluded.map(|(path, _)| self.inside.join(name(path)).display().to_string()).collect();
         let excluded =
             remark(&excluded, "build constraints exclude these tests, as with `go test`");
-        changed.into_iter().chain(left_out).chain(excluded).collect()
+        self.on_files().into_iter().chain(excluded).collect()
     }
 }
 

@@ -25,7 +25,7 @@ use labkit::bookkeeping::Lock;
 use labrt::waits::Thread;
 use labrt::world::Busy;
 use protocol::node::{Object, Start, VERSION};
-use protocol::{Clock, NodeProgram, Policy};
+use protocol::{Cause, Clock, NodeProgram, Policy};
 
 use self::node::{Common, Node};
 
@@ -65,7 +65,8 @@ impl Nodes {
         let spawner = Spawner::start(program, role, settings.clock)?;
         let mut hasher = DefaultHasher::new();
         hasher.write(secret.as_bytes());
-        let common = Arc::new(Common { spawner, secret: hasher, busy: Lock::default() });
+        let (busy, cause) = Default::default();
+        let common = Arc::new(Common { spawner, secret: hasher, busy, cause });
         Ok(Arc::new(Self { common, settings, begun: AtomicU64::new(0), all: Lock::default() }))
     }
 
@@ -111,6 +112,11 @@ impl Nodes {
     /// Their threads that look again and again instead of waiting, one of each name.
     pub(crate) fn busy(&self) -> Vec<Busy> {
         self.common.busy.lock().clone()
+    }
+
+    /// Why the run was ended for want of a node, if it was.
+    pub(crate) fn cause(&self) -> Option<Cause> {
+        self.common.cause.get().copied()
     }
 
     /// Ends them all, and waits until they have ended.

@@ -102,6 +102,7 @@ impl Examiner for StandIn {
                 seed: 1,
                 failure: fails.then(|| Failure::new(FailureKind::Check, "it is wrong")),
                 record: (!fails).then(|| Record::passed(&Request::new(&test.id, 1, ""))),
+                is_disturbed: false,
                 replay: String::new(),
                 wall_s: 0.0,
                 cpu_s: None,
@@ -119,6 +120,7 @@ impl Examiner for StandIn {
             logs: None,
             sandbox: None,
             notes: Vec::new(),
+            subjects: Vec::new(),
         };
         Ok(aggregate.report(&session, Duration::ZERO, false))
     }

@@ -90,6 +90,30 @@ fn class() -> TestDir {
 
 #[needs(go)]
 #[test]
+fn too_few_files_end_the_command_before_any_run() {
+    let dir = class();
+    let mut shell = dir.process(Path::new("bash"));
+    shell.args(["-c", "ulimit -n 1023 && exec \"$0\" run -S class/ann"]).arg(program());
+    let done = shell.env("CARGO_TARGET_DIR", target()).output().expect("a shell");
+    let said = String::from_utf8_lossy(&done.stderr);
+    assert_eq!(done.status.code(), Some(MACHINE), "{said}");
+    assert!(said.contains("only 1023 open files, but grading needs 1024"), "{said}");
+}
+
+#[needs(go)]
+#[test]
+fn words_of_a_submission_blame_neither_machine_nor_course() {
+    let dir = class();
+    dir.write("grader.toml", "count = 1\n[go]\ntests = 'family'\nflags = ['-test.short']\n");
+    let words = r"flag provided but not defined: -test.short\nnewosproc: out of memory\n";
+    let init = format!("func init() {{ print(\"{words}\"); panic(0) }}");
+    dir.write("class/ann/name.go", &format!("package family\nconst Name = \"ann\"\n{init}\n"));
+    grader(&dir, "run -S class/ann --gradescope results.json").assert().code(TESTS_FAILED);
+    assert_eq!(crate::read_json(&dir.path("results.json"))["score"], 0.0);
+}
+
+#[needs(go)]
+#[test]
 fn too_few_threads_for_the_jobs_give_no_row_and_no_result() {
     let dir = class();
     let limited = |words: &str| {

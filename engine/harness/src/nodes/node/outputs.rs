@@ -16,9 +16,9 @@ use labrt::{exit_by, exit_now, host, machine};
 use protocol::node::frame::Broken;
 use protocol::node::{Event, MAKING, Output};
 use protocol::trace::TraceEvent;
-use protocol::{Failure, FailureKind};
+use protocol::{Cause, Failure, FailureKind};
 
-use super::{Node, Ready, internal};
+use super::{Node, Ready};
 use crate::outcome;
 
 /// The most busy threads that a run tells of.
@@ -125,9 +125,16 @@ impl Node {
                 how
             });
             match how {
-                Ok(order::NEVER_BEGAN) => internal(format!("no process is left for {}", self.name)),
+                Ok(order::NEVER_BEGAN) => {
+                    let _ = self.common.cause.set(Cause::Refused);
+                    let why = format!("the run has no process left for {}", self.name);
+                    world::end(Failure::new(FailureKind::Crash, why))
+                }
                 Ok(status) => host::stand_still(|| follow(status)),
-                Err(error) => self.broke(&error.to_string()),
+                Err(error) => {
+                    let _ = self.common.cause.set(Cause::Killed);
+                    self.broke(&error.to_string())
+                }
             }
         }
         match why {
