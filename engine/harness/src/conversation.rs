@@ -41,7 +41,8 @@ pub(crate) fn servers_or<F: FnOnce() -> Submission + Send>(
 const SERVER_THREADS: usize = 64;
 
 /// How the run of `lives` has lost a server, if it has. One that was refused a thread only says so
-/// in words. So this tries whether the run has room for another, while the rest still live.
+/// in words, and ends or hangs. So this tries whether the run has room for another, while the rest
+/// still live.
 pub(crate) fn cause(lives: &Lives) -> Option<Cause> {
     let has_room = || {
         let gate = RwLock::new(());
@@ -54,7 +55,11 @@ pub(crate) fn cause(lives: &Lives) -> Option<Cause> {
         })
     };
     let cause = lives.cause()?;
-    Some(if cause == Cause::Died && !has_room() { Cause::Refused } else { cause })
+    Some(if matches!(cause, Cause::Died | Cause::Limit) && !has_room() {
+        Cause::Refused
+    } else {
+        cause
+    })
 }
 
 /// Replays each server's events to a new process, and adds any difference to `failure`. That is

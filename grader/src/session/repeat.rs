@@ -18,6 +18,9 @@ use super::control::checked;
 const PAUSES: [Duration; 3] =
     [Duration::from_millis(20), Duration::from_millis(100), Duration::from_millis(500)];
 
+/// Wall seconds of a run that has outlasted a passing shortage without any pause.
+const LONG_S: f64 = 10.0;
+
 /// A test may have this many runs replaced, and a tenth of its runs. More leave it undetermined,
 /// since the submission may be the cause.
 const MOST_REPLACED: u64 = 5;
@@ -150,7 +153,8 @@ impl Repeats {
         };
         let mut result = again();
         for pause in PAUSES {
-            if !is_disturbed(&result) || self.is_persistent.load(Relaxed) {
+            let has_waited = result.cause == Some(Cause::Refused) && result.wall_s > LONG_S;
+            if !is_disturbed(&result) || has_waited || self.is_persistent.load(Relaxed) {
                 return result;
             }
             thread::sleep(pause);
