@@ -66,6 +66,7 @@ use backend::harness::{TOOL_LIMITS, adopt_orphans, place, request};
 use backend::{cache, diagnosis};
 use confine::Sandbox;
 use protocol::{Catalogue, Isolation, SuiteInfo, harmless};
+use reports::remarks::{Note, Subject};
 use runner::{Judge, Program};
 use serde_json::json;
 use sha2::{Digest, Sha256};
@@ -271,11 +272,19 @@ pub(crate) fn harness_for_points(
 /// Builds a submission. A failure is blamed on it only if it repeats, and the machine passes the
 /// [trial].
 pub(crate) fn for_points(tools: &Tools<'_>, source: &Source, needs: Needs<'_>) -> Result<Harness> {
-    let built = match tools.build(source, needs) {
-        Err(stop) if stop.defect().is_some() => tools.build(source, needs),
-        built => built,
+    let first = match tools.build(source, needs) {
+        Err(stop) => stop,
+        built => return built,
     };
-    built.map_err(|stop| trial::blame(stop, |output| tools.trial(source, output)))
+    let is_own = first.defect().is_some();
+    // The trial comes between the builds, so that one shortage cannot hit both and miss the trial.
+    let blamed = trial::blame(first, |output| tools.trial(source, output));
+    if !is_own {
+        return Err(blamed);
+    }
+    tools.build(source, needs).map_err(|again| {
+        if again.defect().is_some() && blamed.defect().is_none() { blamed } else { again }
+    })
 }
 
 /// Whether these are the toolkit's own solutions.
@@ -358,6 +367,7 @@ impl RustBuilder<'_> {
         let program = Program { sources: reads, command: Some(command), ..program };
         let harness = Harness {
             notes: servers::not_apart(self.sandbox).into_iter().chain(notes.clone()).collect(),
+            subjects: notes.iter().map(|note| Note::new(note, Subject::Files)).collect(),
             toolkit_time: self.artifacts.time(),
             ..Harness::new(
                 program,
@@ -366,7 +376,8 @@ impl RustBuilder<'_> {
                 with_exploration(catalogue),
             )
         };
-        servers::greet(&harness, servers, self.interrupt).map_err(|it| it.with_notes(&notes))?;
+        servers::greet(&harness, servers, self.interrupt)
+            .map_err(|it| servers::noted(it, &notes))?;
         changed(harness, self.settings)
     }
 

@@ -81,7 +81,7 @@ pub(super) fn prepare(
         } else {
             write(&mut files, text, &stage.path().join(PLACE))?;
             let done = build(text, servers, stage.path(), kept, builder);
-            done.map_err(|stop| stop.with_notes(left_out.as_slice()))?;
+            done.map_err(|stop| noted(stop, left_out.as_slice()))?;
             // The products belong to the build's user, and may be links. The servers get a copy.
             files = all_in(&stage.path().join(PLACE))?;
             for left in [PLACE, TEMP] {
@@ -100,7 +100,7 @@ pub(super) fn prepare(
     let folder = stage.path().join("submission");
     write(&mut files, &servers.command, &folder)?;
     let ready = ready(servers, &folder, Some(stage), sandbox);
-    let mut ready = ready.map_err(|stop| stop.with_notes(left_out.as_slice()))?;
+    let mut ready = ready.map_err(|stop| noted(stop, left_out.as_slice()))?;
     ready.notes.extend(left_out);
     Ok(ready)
 }
@@ -128,6 +128,11 @@ fn note_on(files: &Files) -> Option<String> {
     let more = files.left_out.len() - 1;
     let more = if more > 0 { format!(", and {more} more") } else { String::new() };
     Some(harmless::line(&format!("left out: `{}`{more}; it {why}", path.display())))
+}
+
+/// `stop` with `notes` on the submission's files, which may show its cause.
+pub(super) fn noted(stop: Stop, notes: &[String]) -> Stop {
+    Stop { on_files: notes.into(), ..stop.with_notes(notes) }
 }
 
 /// All files in `folder`, which a build has left.

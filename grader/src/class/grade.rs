@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use anstream::adapter::strip_str;
+use protocol::harmless;
 use reports::Report;
 use reports::class::{Question, Status, Topic};
 use reports::counts::SuiteCounts;
@@ -128,7 +129,7 @@ impl SubmissionGrader<'_> {
                 done.row.status = failed.status;
                 done.questions.extend(self.doubt_about_build(entry));
                 done.cause = Some(failed.why.clone());
-                done.row.notes = reports::remarks::on_files(failed.details.lines());
+                done.row.notes = failed.on_files.iter().map(|it| harmless::line(it)).collect();
                 &failed.details
             }
         };
@@ -199,11 +200,12 @@ struct Failed {
     status: Status,
     why: String,
     details: String,
+    on_files: Box<[String]>,
 }
 
 impl Failed {
     fn new(status: Status, why: String) -> Self {
-        Self { status, why, details: String::new() }
+        Self { status, why, details: String::new(), on_files: Box::default() }
     }
 
     /// The reason why the grading of a submission stopped, if that is its own fault.
@@ -217,6 +219,6 @@ impl Failed {
             Some(Defect::DoesNotList | Defect::NoTests) => Status::NoTests,
             None => return Err(stop),
         };
-        Ok(Self { status, why: stop.message, details: stop.details })
+        Ok(Self { status, why: stop.message, details: stop.details, on_files: stop.on_files })
     }
 }

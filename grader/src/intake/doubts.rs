@@ -1,4 +1,4 @@
-//! Says when a submission may fail to build or start only because this machine is not the student's.
+//! Says when a submission may fail to build or start only because of the machine that grades it.
 
 use backend::work::{Files, LeftOut, Rules};
 use confine::Sandbox;

@@ -84,6 +84,7 @@ use std::time::Instant;
 
 use backend::work;
 use protocol::Catalogue;
+use reports::remarks::{Note, Subject};
 use runner::Program;
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
@@ -104,6 +105,9 @@ use lab::Lab;
 use network::Network;
 use runtime::Runtime;
 use toolchain::Toolchain;
+
+/// The patched runtime keeps its descriptors just below this number.
+const OPEN_FILES: u64 = 1024;
 
 /// All that is needed to build Go packages.
 pub struct GoBuilder<'a> {
@@ -181,11 +185,7 @@ impl<'a> GoBuilder<'a> {
         }
         let refusals = if !is_free && has_course { refusals::of(&lab) } else { Vec::new() };
         if !refusals.is_empty() {
-            let stop = refused(&name, folder, &refusals);
-            return Err(Stop {
-                message: format!("{}; {}", stop.message, refusals::REMEDY),
-                ..stop
-            });
+            return Err(refused(&name, folder, &refusals).with_remedy(refusals::REMEDY));
         }
         let mut activity = self.activity(&name);
         let start = Instant::now();
@@ -219,6 +219,9 @@ impl<'a> GoBuilder<'a> {
         flags: &[String],
         judge: &Path,
     ) -> Result<Harness> {
+        if self.runtime.is_some() {
+            machine::check_files(OPEN_FILES)?;
+        }
         let network = Network::of(&lab, &self.base.sandbox)?;
         let stage = self.build(&lab, folder, judge)?;
         let (program, placed) = self.program(&lab, &catalogue, flags, (stage.path(), judge))?;
@@ -228,7 +231,12 @@ impl<'a> GoBuilder<'a> {
         let notes = notes.chain(self.race.then(|| RACES.to_owned())).collect();
         let program = Program { network: network.is_allowed, ..program };
         let files = (placed, Some(stage));
-        Ok(Harness { notes, ..Harness::new(program, files, &self.base.sandbox, catalogue) })
+        let subjects = lab.on_files.iter().map(|note| Note::new(note, Subject::Files)).collect();
+        Ok(Harness {
+            notes,
+            subjects,
+            ..Harness::new(program, files, &self.base.sandbox, catalogue)
+        })
     }
 
     /// Seconds to compile `package` after a change, which `number` makes another than the last.
@@ -354,7 +362,8 @@ impl<'a> GoBuilder<'a> {
             return Ok(stage);
         }
         let diagnosis = errors::read(&errors::plain(&answer.errors, lab.has_course));
-        Err(does_not_build(folder, CompileError::Errors(diagnosis)).with_notes(&lab.notes))
+        let stop = does_not_build(folder, CompileError::Errors(diagnosis)).with_notes(&lab.notes);
+        Err(Stop { on_files: lab.on_files.clone().into(), ..stop })
     }
 }
 
@@ -411,6 +420,6 @@ fn does_not_build(folder: &Path, compile_error: CompileError) -> Stop {
         CompileError::Errors(diagnosis) => diagnosis.mistakes_in(folder),
         CompileError::Other(_) => Vec::new(),
     };
-    let message = format!("the Go package in {} does not build: {why}", folder.display());
-    Stop::does_not_build(message).with_details(details).with_mistakes(mistakes)
+    let stop = Stop::unbuilt(format_args!("the Go package in {}", folder.display()), &why);
+    stop.with_details(details).with_mistakes(mistakes)
 }

@@ -1,4 +1,4 @@
-//! Finds the program that a command starts on this machine, whatever the student's machine calls it.
+//! Finds the program that a command starts here, whatever the student's machine calls it.
 
 use std::env;
 use std::io::Read;
