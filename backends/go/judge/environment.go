@@ -5,7 +5,6 @@ package graderharness
 import (
 	"os"
 	"slices"
-	"strings"
 )
 
 // user is the name of whoever runs a test, on every machine.
@@ -19,30 +18,22 @@ func switches() []string {
 
 // environment returns the variables of a test's process. Of two with one name, the later counts.
 func (o order) environment(at site) []string {
-	temp := tempVariables(at)
-	_, home, _ := strings.Cut(temp[0], "=")
-	login := []string{"USER=" + user, "LOGNAME=" + user, "HOME=" + home, "SHELL=/bin/sh"}
+	login := []string{"USER=" + user, "LOGNAME=" + user, "SHELL=/bin/sh"}
 	inherited := os.Environ()
 	if o.Seeded {
-		// Whatever takes memory changes the run. So the environment is always the same.
-		inherited = nil
-		for _, name := range []string{"HOME", "LANG", "PATH"} {
-			if value := os.Getenv(name); value != "" {
-				inherited = append(inherited, name+"="+value)
-			}
-		}
+		// Whatever takes memory changes the run. So the environment is always the same, and the
+		// machine's time zone is not read.
+		inherited = []string{"LANG=C.UTF-8", "TZ=UTC"}
 	}
-	all := slices.Concat(login, inherited, switches(), temp, []string{
-		"PWD=" + at.folder,
-		"GRADER_SOURCES=" + tested.Module + "=" + labFolder(),
+	all := slices.Concat(login, inherited, switches(), o.tempVariables(), []string{
+		"PATH=" + o.seen(programFolder()) + ":" + os.Getenv("PATH"),
+		"PWD=" + o.seen(at.folder),
+		"GRADER_SOURCES=" + tested.Module + "=" + o.seen(labFolder()),
 		roleMarker + "=test",
 	})
 	if o.needsBubble() && !tested.ReusesTimers {
 		// A bubble refuses the timers of before Go 1.23, and this lab cannot tell the difference.
 		all = append(all, "GODEBUG=asynctimerchan=0")
-	}
-	if tested.RunsGo {
-		all = append(all, offerGo())
 	}
 	return all
 }

@@ -13,24 +13,15 @@ import (
 
 // A run has no compiler. For tests that call `go build`, the judge's program stands in for `go`,
 // and links the program that was built before the run to where it is wanted.
-const (
-	// goFolder, in the run's temporary one, has the link `go`.
-	goFolder = ".grader"
-	// refusedFile, beside it, has the command that could not be answered.
-	refusedFile = "refused"
-)
 
-// offerGo makes the link, and returns the variable with which a test finds it.
-func offerGo() string {
-	folder := filepath.Join(os.TempDir(), goFolder)
-	must(os.MkdirAll(folder, 0o777))
-	must(os.Symlink(os.Args[0], filepath.Join(folder, "go")))
-	return "PATH=" + folder + ":" + os.Getenv("PATH")
+// refusedFile has the command that could not be answered.
+func refusedFile() string {
+	return filepath.Join(programFolder(), "refused")
 }
 
 // refusedGo is the end of a failed run that has asked `go` for more; nil for any other.
 func refusedGo() *failure {
-	command, err := os.ReadFile(filepath.Join(os.TempDir(), goFolder, refusedFile))
+	command, err := os.ReadFile(refusedFile())
 	if err != nil || !tested.RunsGo {
 		return nil
 	}
@@ -46,7 +37,7 @@ func StandIn() {
 	}
 	if err := linkBuilt(os.Args[1:]); err != nil {
 		command := []byte(strings.Join(os.Args[1:], " "))
-		_ = os.WriteFile(filepath.Join(os.TempDir(), goFolder, refusedFile), command, 0o666)
+		_ = os.WriteFile(refusedFile(), command, 0o666)
 		fmt.Fprintln(os.Stderr, "go:", err)
 		os.Exit(1)
 	}

@@ -21,6 +21,8 @@ import (
 // Judge reads the request, runs the test in a process of its own and writes the record.
 func Judge(about string) {
 	hideMemory()
+	resolveTemp()
+	syscall.Umask(0o022)
 	asked := new(request)
 	must(json.NewDecoder(os.Stdin).Decode(asked))
 	must(json.NewEncoder(os.Stdout).Encode(asked.carryOut(about)))
@@ -131,7 +133,7 @@ func (o order) carryOut(at site, shown io.Writer) remains {
 	// Without a time limit of the testing package's own, the runtime notices a deadlock.
 	flags := slices.Concat([]string{"-test.paniconexit0", "-test.timeout=0"}, tested.Flags, o.flags)
 	command := exec.Command(at.program, flags...)
-	command.ExtraFiles = []*os.File{results}
+	command.Args[0], command.ExtraFiles = o.seen(at.link), []*os.File{results}
 	command.Dir, command.Env = at.folder, o.environment(at)
 	var notes *os.File
 	if o.Seeded {

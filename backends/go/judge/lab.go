@@ -39,6 +39,8 @@ type lab struct {
 	// Module is the import path of Top, the lab's own folder in the run's temporary one.
 	Module string `json:"module"`
 	Top    string `json:"top"`
+	// Aliases are further places of folders, and these folders, in the run's temporary one.
+	Aliases map[string]string `json:"aliases"`
 	// Folder is the working folder of its tests, seen from the run's temporary one.
 	Folder string `json:"folder"`
 	// Data is a zip file with the files that each run gets, if there are any.
@@ -63,10 +65,26 @@ func labFolder() string {
 	return filepath.Join(os.TempDir(), tested.Top)
 }
 
+// programFolder returns the path of the folder with a link to each executable of this run.
+func programFolder() string {
+	return filepath.Join(os.TempDir(), ".grader")
+}
+
+// linked returns the path of a link with this name there. Tests know executables only by these
+// links, which are the same wherever the files lie.
+func linked(executable, name string) string {
+	link := filepath.Join(programFolder(), name)
+	must(os.MkdirAll(programFolder(), 0o777))
+	if err := os.Symlink(executable, link); !os.IsExist(err) {
+		must(err)
+	}
+	return link
+}
+
 // A site is the place of one run.
 type site struct {
-	// program is the test binary.
-	program string
+	// program is the test binary, and link the path by which it knows itself.
+	program, link string
 	// folder is the working folder of the test, in the run's temporary folder.
 	folder string
 	// programs are the other executables that were built with the test binary's runtime.
@@ -88,10 +106,20 @@ func (asked *request) setUp(about string) site {
 	for _, place := range slices.Sorted(maps.Keys(tested.Links)) {
 		link := filepath.Join(top, place)
 		must(os.MkdirAll(filepath.Dir(link), 0o777))
+		program := linked(tested.Links[place], filepath.Base(tested.Links[place]))
 		// A guessed place may be taken by a folder.
-		if err := os.Symlink(tested.Links[place], link); !os.IsExist(err) {
+		if err := os.Symlink(program, link); !os.IsExist(err) {
 			must(err)
 		}
 	}
-	return site{program: asked.Node.Path, folder: folder, programs: tested.Programs}
+	for alias, folder := range tested.Aliases {
+		// The lab may have something else of that name.
+		_ = os.Symlink(filepath.Base(folder), filepath.Join(top, alias))
+	}
+	if tested.RunsGo {
+		linked(os.Args[0], "go")
+	}
+	at := site{program: asked.Node.Path, folder: folder, programs: tested.Programs}
+	at.link = linked(at.program, filepath.Base(at.program))
+	return at
 }

@@ -116,7 +116,8 @@ func withoutLabFolder(line string) string {
 	if tested.Top == "" || !strings.Contains(line, tested.Top) {
 		return line
 	}
-	return strings.ReplaceAll(line, labFolder()+"/", tested.Module+"/")
+	line = strings.ReplaceAll(line, labFolder()+"/", tested.Module+"/")
+	return strings.ReplaceAll(line, seenTemp+"/"+tested.Top+"/", tested.Module+"/")
 }
 
 var (

@@ -8,19 +8,40 @@ import (
 	"strings"
 )
 
-// tempVariables tell the test where its temporary files go; the first is TMPDIR. Unless the run's
-// folder is mounted at /tmp, our runtime puts it in place of that in all paths.
-func tempVariables(at site) []string {
-	own := os.TempDir()
-	if !tested.Seeded || own == "/tmp" {
-		return []string{"TMPDIR=" + own}
+const (
+	// seenTemp is the run's temporary folder, as our runtime shows it.
+	seenTemp = "/tmp"
+	// room is the length of that folder's path in a run with a seed, as in syscall_temp.go.
+	room = 512
+)
+
+// seen returns a path in the run's temporary folder as the test knows it. A run with a seed knows
+// no path of the machine, since whatever takes memory changes the run.
+func (o order) seen(path string) string {
+	if o.Seeded {
+		return seenTemp + strings.TrimPrefix(path, os.TempDir())
 	}
-	// A test that starts its own binary again must find it there, too.
-	if below, ok := strings.CutPrefix(at.program, "/tmp/"); ok && tested.StartsPrograms {
-		top, _, _ := strings.Cut(below, "/")
-		_ = os.Symlink("/tmp/"+top, filepath.Join(own, top))
+	return path
+}
+
+// tempVariables tell the test where its temporary files go. Unless the run's folder is mounted at
+// /tmp, our runtime puts it in place of that in all paths.
+func (o order) tempVariables() []string {
+	temp, own := os.TempDir(), ""
+	if tested.Seeded && temp != seenTemp {
+		temp, own = seenTemp, temp
 	}
-	return []string{"TMPDIR=/tmp", "GRADER_TMP=" + own}
+	if o.Seeded {
+		own += strings.Repeat("/", max(room-len(own), 0))
+	}
+	return []string{"HOME=" + temp, "TMPDIR=" + temp, "GRADER_TMP=" + own}
+}
+
+// resolveTemp names the run's temporary folder as the kernel does, without symbolic links.
+func resolveTemp() {
+	if resolved, err := filepath.EvalSymlinks(os.TempDir()); err == nil {
+		must(os.Setenv("TMPDIR", resolved))
+	}
 }
 
 // clearTemp removes what an attempt has left. What cannot be removed is the sandbox's.

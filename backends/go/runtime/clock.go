@@ -89,6 +89,13 @@ func fillSeeded(b []byte) bool {
 	return true
 }
 
+// isSeeded tells whether this process is in a run with a seed.
+//
+//go:linkname isSeeded os.runtime_isSeeded
+func isSeeded() bool {
+	return faketime != 0
+}
+
 // noteFileTime takes in that somebody reads when a file was changed, which is by the real clock.
 //
 //go:linkname noteFileTime os.runtime_noteFileTime

@@ -146,6 +146,7 @@ func adopt(pid int, file [2]uint64, readsPipe bool) int {
 	return int(child.id)
 }
 
+//go:linkname isProgram syscall.runtime_isProgram
 func isProgram(file [2]uint64) bool {
 	for _, program := range &sim.programs {
 		if program == file && file != [2]uint64{} {

@@ -6,6 +6,7 @@ package syscall
 
 func runtime_ownIDs() (id, parent int)
 func runtime_adopt(pid int, file [2]uint64, readsPipe bool) int
+func runtime_isProgram(file [2]uint64) bool
 func runtime_reap(id int, mayWait bool) (pid, found int)
 func runtime_sendSignal(id int, signal uint32) bool
 func runtime_noteBlocking()
@@ -71,9 +72,10 @@ func forkExec(program string, arguments []string, attr *ProcAttr) (pid int, err 
 		sys := *how.Sys
 		sys.Setpgid, sys.Setsid, how.Sys = false, false, &sys
 	}
-	how.Env = append(withOwnTemp(how.Env), tempVariable+"="+own, logVariable+"="+logPipe)
+	how.Env = how.Env[:len(how.Env):len(how.Env)]
+	how.Env = append(how.Env, tempVariable+"="+filledOwn, logVariable+"="+logPipe)
 	if !isSimulated() {
-		return realForkExec(program, withOwnTemp(arguments), &how)
+		return realForkExec(forTool, program, arguments, &how)
 	}
 	// Nobody reads or writes while a tool runs.
 	for _, file := range how.Files {
@@ -85,10 +87,14 @@ func forkExec(program string, arguments []string, attr *ProcAttr) (pid int, err 
 	}
 	Stat(path, &about)
 	readsPipe := len(how.Files) > 0 && isPipe(how.Files[0])
-	if pid, err = realForkExec(program, withOwnTemp(arguments), &how); err != nil {
+	file, convert := [2]uint64{uint64(about.Dev), about.Ino}, forTool
+	if runtime_isProgram(file) {
+		convert = SlicePtrFromStrings
+	}
+	if pid, err = realForkExec(convert, program, arguments, &how); err != nil {
 		return 0, err
 	}
-	return runtime_adopt(pid, [2]uint64{uint64(about.Dev), about.Ino}, readsPipe), nil
+	return runtime_adopt(pid, file, readsPipe), nil
 }
 
 func Wait4(id int, status *WaitStatus, options int, usage *Rusage) (int, error) {

@@ -127,6 +127,7 @@ func (sh *shell) fields(words []node) (all []string) {
 var (
 	wildcard = regexp.MustCompile(`(?s)^(\\.|[^\\])*([*?]|\[.+\])`)
 	escaped  = regexp.MustCompile(`\\(.)`)
+	special  = regexp.MustCompile(`[*?[\\]`)
 	// plain are the names of variables, and dynamic those that bash sets itself.
 	plain   = regexp.MustCompile(`^[A-Za-z_]\w*$`)
 	dynamic = regexp.MustCompile(`^(_|BASH.*|EPOCH.*|S?RANDOM|SECONDS|LINENO|FUNCNAME|PIPESTATUS|` +
@@ -138,11 +139,12 @@ func (sh *shell) glob(folder, pattern string) (found []string) {
 	first, rest, goesOn := strings.Cut(pattern, "/")
 	names := []string{escaped.ReplaceAllString(first, "$1")}
 	if wildcard.MatchString(first) {
-		entries, _ := os.ReadDir(sh.path(folder + "."))
+		// With Glob, files that do not match cost nothing, so they do not change the run.
+		place := special.ReplaceAllString(sh.path(folder+"."), `\$0`)
+		paths, _ := filepath.Glob(place + "/" + sh.adapted(first))
 		names = nil
-		for _, entry := range entries {
-			name := entry.Name()
-			if (name[0] != '.' || first[0] == '.') && sh.matches(first, name) {
+		for _, one := range paths {
+			if name := filepath.Base(one); name[0] != '.' || first[0] == '.' {
 				names = append(names, name)
 			}
 		}
@@ -159,12 +161,17 @@ func (sh *shell) glob(folder, pattern string) (found []string) {
 
 // matches tells whether text matches a pattern, in which a slash is a character like any other.
 func (sh *shell) matches(pattern, text string) bool {
+	does, _ := path.Match(sh.adapted(pattern), strings.ReplaceAll(text, "/", "\x00"))
+	return does
+}
+
+// adapted returns a pattern of bash as one of Go, with zero bytes for its slashes.
+func (sh *shell) adapted(pattern string) string {
 	adapted := strings.NewReplacer(`\\`, `\\`, `\[`, `\[`, "[!", "[^", "/", "\x00").Replace(pattern)
-	does, err := path.Match(adapted, strings.ReplaceAll(text, "/", "\x00"))
-	if err != nil || strings.Contains(pattern, "[:") {
+	if _, err := path.Match(adapted, ""); err != nil || strings.Contains(pattern, "[:") {
 		sh.unknown("the pattern " + strconv.Quote(pattern))
 	}
-	return does
+	return adapted
 }
 
 func (sh *shell) variable(name string) string {

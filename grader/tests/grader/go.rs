@@ -21,6 +21,7 @@ mod machine;
 mod mapreduce;
 mod modules;
 mod network;
+mod places;
 mod race;
 mod second_opinion;
 mod seeds;

@@ -15,6 +15,7 @@ use std::time::Duration;
 use sha2::{Digest, Sha256};
 
 use super::command::{Answer, Go};
+use super::dependencies::COPIES;
 use super::fetch::Fetched;
 use super::lab::{Lab, name};
 use super::{GoBuilder, judge, stage};
@@ -30,8 +31,6 @@ const TIMEOUT_WITH_C: Duration = Duration::from_mins(10);
 
 /// The folder of a stage with the executables.
 const MADE: &str = "made";
-/// The one with copies of other modules.
-const DEPENDENCIES: &str = "dependencies";
 
 /// Kinds of executables, in the order in which they are built.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -80,7 +79,7 @@ impl GoBuilder<'_> {
             Some(Fetched::Refused(answer)) => return Ok(answer),
         };
         if modules.is_some() && self.runtime.is_some() {
-            self.count_in_dependencies(lab, &sources, &stage.join(DEPENDENCIES))?;
+            self.count_in_dependencies(lab, &sources)?;
         }
         let reads: Vec<&Path> = lab.settings.local.iter().map(|it| &**it).chain([judge]).collect();
         let folder = &sources.join(lab.staged(lab.graded.as_ref()));
@@ -110,7 +109,7 @@ impl GoBuilder<'_> {
                 let _ = kept.as_ref().map(|kept| keep(&made(stage, lab, package), kept));
             }
         }
-        let _ = [sources, stage.join(DEPENDENCIES)].map(fs::remove_dir_all);
+        let _ = [sources, stage.join(COPIES)].map(fs::remove_dir_all);
         Ok(Answer::FINE)
     }
 
@@ -138,7 +137,8 @@ impl GoBuilder<'_> {
         let loads_plugins = lab.imports(&lab.package, "plugin");
         let target = |(package, kind): (&'a str, Kind)| {
             let mut slot = Sha256::new_with_prefix(self.key());
-            slot.update(format!("{} {package} {loads_plugins}", lab.root.display()));
+            let home = lab.root.join(&lab.home.folder);
+            slot.update(format!("{} {package} {loads_plugins}", home.display()));
             let mut content = Sha256::new();
             lab.hash_of(package, &mut content);
             let slot = self.target.join(format!("programs/go-{}", short_name(slot)));

@@ -14,6 +14,9 @@ use super::spins::Spins;
 use super::{GoBuilder, loops};
 use crate::exit::Result;
 
+/// The folder of a stage with the copies.
+pub(super) const COPIES: &str = "dependencies";
+
 /// For each package of another module: the module's path, version and folder, and the package's
 /// folder and files.
 const FORMAT: &str = "{{with .Module}}{{if not .Main}}{{.Path}}\t{{.Version}}\t{{.Dir}}\t{{$.Dir}}\
@@ -23,25 +26,21 @@ const FORMAT: &str = "{{with .Module}}{{if not .Main}}{{.Path}}\t{{.Version}}\t{
     {{range $.HFiles}}\t{{.}}{{end}}{{end}}{{end}}";
 
 impl GoBuilder<'_> {
-    /// Makes the module in `sources` use such copies, which lie in the folder `copies`. The modules
-    /// have been fetched, and checked against `go.sum`.
-    pub(super) fn count_in_dependencies(
-        &self,
-        lab: &Lab,
-        sources: &Path,
-        copies: &Path,
-    ) -> Result<()> {
+    /// Makes the module in `sources` use such copies. The modules have been fetched, and checked
+    /// against `go.sum`.
+    pub(super) fn count_in_dependencies(&self, lab: &Lab, sources: &Path) -> Result<()> {
         let mut list = self.own_go(sources);
         list.args(["list", "-e", "-deps", "-mod=readonly", "-buildvcs=false", "-f", FORMAT]);
         list.args(&lab.foreign).env("GOPROXY", "off").env("GONOPROXY", "none");
         let packages = self.lines(&mut list)?;
-        replace(&packages, &sources.join(MODULE), copies).map_err(|error| self.failed(&error))
+        replace(&packages, sources).map_err(|error| self.failed(&error))
     }
 }
 
-/// Copies the `packages`, a line of [`FORMAT`] each, and names them in the `go.mod` at `main`.
-fn replace(packages: &[String], main: &Path, copies: &Path) -> io::Result<()> {
-    let original = fs::read_to_string(main)?;
+/// Copies the `packages`, a line of [`FORMAT`] each, and names them in the `go.mod` in `sources`.
+fn replace(packages: &[String], sources: &Path) -> io::Result<()> {
+    let main = sources.join(MODULE);
+    let original = fs::read_to_string(&main)?;
     let mut text = original.clone();
     for line in packages {
         let [module, version, root, folder, files @ ..] = &line.split('\t').collect::<Vec<_>>()[..]
@@ -54,12 +53,13 @@ fn replace(packages: &[String], main: &Path, copies: &Path) -> io::Result<()> {
         if root.is_empty() || original.contains(&directive) {
             continue;
         }
-        let copy = copies.join(module.replace('/', "+"));
+        let relative = format!("../{COPIES}/{}", module.replace('/', "+"));
+        let copy = sources.join(&relative);
         if !copy.exists() {
             // Modules from before there were any have no such file.
             let own = fs::read(Path::new(root).join(MODULE));
             write(copy.join(MODULE), &own.unwrap_or_else(|_| format!("module {module}\n").into()))?;
-            let _ = writeln!(text, "{directive} {:?}", copy.display().to_string());
+            let _ = writeln!(text, "{directive} {relative:?}");
         }
         for file in files.iter().map(Path::new) {
             let mut bytes = fs::read(Path::new(folder).join(file))?;

@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use sha2::{Digest, Sha256};
 
 use super::data::Data;
-use super::imports::{PROGRAM_FOLDER, VENDOR, beside};
+use super::home::Home;
+use super::imports::{PROGRAM_FOLDER, VENDOR};
 use super::module::Module;
 use super::script::Scripted;
 use super::toolchain::Toolchain;
@@ -15,9 +16,6 @@ use crate::plan::constraints::is_built;
 use crate::plan::course::Course;
 use crate::plan::is_test;
 use crate::plan::syntax::GoFile;
-
-/// The folder of a run in which the lab's own lies.
-const RUN_FOLDER: &str = "course";
 
 /// A file of a lab.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,8 +73,8 @@ pub(super) struct Lab {
     pub(super) module_folder: PathBuf,
     /// The submission's folder.
     pub(super) root: PathBuf,
-    /// The name of the lab's folder in a run.
-    pub(super) top: PathBuf,
+    /// The folder from which import paths and places in a run count.
+    pub(super) home: Home,
     /// The imported packages of other modules.
     pub(super) foreign: BTreeSet<String>,
     /// A hash of the modules that `replace` takes from folders.
@@ -161,12 +159,6 @@ impl Lab {
     /// The place in the staged module of a file or a folder with this import path.
     pub(super) fn staged<'a>(&self, path: &'a Path) -> &'a Path {
         path.strip_prefix(&self.module).unwrap_or(path)
-    }
-
-    /// The place in a run's temporary folder of a `path` in the lab.
-    pub(super) fn in_run(&self, path: &Path) -> PathBuf {
-        let top = Path::new(RUN_FOLDER).join(&self.top);
-        beside(&top, &path.to_string_lossy()).unwrap_or(top)
     }
 
     /// Whether the file is that of a program, which shares no process with the tests.

@@ -12,6 +12,7 @@ use runner::{Judge, Program};
 use serde::Serialize;
 
 use super::compile::made;
+use super::home::IN_RUN;
 use super::hooks::Hooks;
 use super::lab::{Lab, name};
 use super::{GoBuilder, runtime, suites};
@@ -37,7 +38,8 @@ struct About<'a> {
     runs_go: bool,
     reuses_timers: bool,
     module: &'a str,
-    top: PathBuf,
+    top: &'a str,
+    aliases: BTreeMap<PathBuf, PathBuf>,
     folder: PathBuf,
     data: Option<PathBuf>,
     links: BTreeMap<PathBuf, PathBuf>,
@@ -65,13 +67,13 @@ impl GoBuilder<'_> {
             Ok(placed[&file].path().to_owned())
         };
         let (mut links, mut programs) = (BTreeMap::new(), Vec::new());
-        let data = lab.data.files.iter().map(|(path, bytes)| (lab.in_run(path), &**bytes));
+        let data = lab.data.files.iter().map(|(path, bytes)| (lab.home.in_run(path), &**bytes));
         let mut data: BTreeMap<PathBuf, &[u8]> = data.collect();
         for program in &lab.programs {
             let file = put(made(stage, lab, &program.package))?;
             programs.extend((!program.is_plugin).then(|| file.clone()));
-            data.remove(&lab.in_run(&program.output));
-            links.insert(lab.in_run(&program.output), file);
+            data.remove(&lab.home.in_run(&program.output));
+            links.insert(lab.home.in_run(&program.output), file);
         }
         let zip = stage.join("data.zip");
         let packed = super::data::packed(&data).and_then(|bytes| write_executable(&zip, &bytes));
@@ -104,8 +106,9 @@ impl GoBuilder<'_> {
             runs_go: runs_go(lab),
             reuses_timers: reuses_timers(lab),
             module: &lab.module,
-            top: lab.in_run(Path::new("")),
-            folder: lab.in_run(lab.inside()),
+            top: IN_RUN,
+            aliases: alias(lab).into_iter().collect(),
+            folder: lab.home.in_run(lab.inside()),
             data,
             links,
             programs,
@@ -137,6 +140,16 @@ impl GoBuilder<'_> {
 fn files_of(lab: &Lab, of_course: bool) -> Vec<&Path> {
     let files = lab.files.iter().filter(|(path, it)| (it.is_ours || is_test(path)) == of_course);
     files.map(|(path, _)| &**path).take(256).collect()
+}
+
+/// A link that gives the home of `lab` its own name back, if a test goes there by `../NAME`: the
+/// link's place in the run, and the home's.
+fn alias(lab: &Lab) -> Option<(PathBuf, PathBuf)> {
+    let own = lab.root.file_name().filter(|_| !lab.has_course);
+    let name = lab.home.folder.file_name().or(own)?.to_str()?;
+    let home = lab.home.in_run(&lab.home.folder);
+    let is_used = lab.files.values().any(|file| file.text.contains(&format!("../{name}")));
+    is_used.then(|| (home.with_file_name(name), home))
 }
 
 /// Whether `lab` has a Raft, by the name of its package or the words of its sources.

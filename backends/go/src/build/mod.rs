@@ -12,6 +12,7 @@
 //! | `reader` | finds these files, and says which of two counts |
 //! | `module` | its `go.mod` |
 //! | `imports` | import paths, and the folders that they mean |
+//! | `home` | the places of its folders in import paths and in a run |
 //! | `data` | the files that its tests read |
 //! | `variables` | the environment variables that it reads |
 //! | `refusals` | what a submission may not have in it |
@@ -51,6 +52,7 @@ mod data;
 mod dependencies;
 mod errors;
 mod fetch;
+mod home;
 mod hooks;
 mod imports;
 pub mod install;

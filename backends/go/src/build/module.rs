@@ -12,6 +12,9 @@ use super::stage::HARNESS;
 pub(super) const MODULE: &str = "go.mod";
 pub(super) const SUMS: &str = "go.sum";
 
+/// The link by which the staged module finds our package.
+pub(super) const HARNESS_LINK: &str = "../harness";
+
 /// The directives that are passed on as they are.
 const KEPT: [&str; 4] = ["exclude", "godebug", "replace", "require"];
 
@@ -91,15 +94,17 @@ impl Module {
         self.directives.retain(|words| !words.get(1).is_some_and(is_written));
     }
 
-    /// The `go.mod` of the module `name` for the toolchain of this `version`, with our package in
-    /// the folder `harness`. Without `dependencies`, `go` need not know the modules that it names.
-    pub(super) fn text(
-        &self,
-        name: &str,
-        version: &str,
-        harness: &Path,
-        dependencies: bool,
-    ) -> String {
+    /// The [`local`](Self::local) folders, each with the link by which the staged module finds it.
+    pub(super) fn links(&self) -> impl Iterator<Item = (&Path, String)> {
+        self.local.iter().enumerate().map(|(at, folder)| (&**folder, format!("../module-{at}")))
+    }
+
+    /// The `go.mod` of the module `name` for the toolchain of this `version`. Without
+    /// `dependencies`, `go` need not know the modules that it names.
+    ///
+    /// It names no path of the machine. `go` writes each `replace` into the executable, where its
+    /// length would move addresses, and with them the order of maps.
+    pub(super) fn text(&self, name: &str, version: &str, dependencies: bool) -> String {
         let own = numbers(version.split_once("go").map_or("", |(_, numbers)| numbers));
         let said = self.first_words("go").next().map(numbers).filter(|said| said.len() > 1);
         // No other toolchain is fetched, and most labs need nothing of a newer one.
@@ -112,11 +117,12 @@ impl Module {
         }
         let is_kept = |verb: &str| KEPT.contains(&verb) && (dependencies || verb == "godebug");
         for words in self.directives.iter().filter(|words| is_kept(&words[0])) {
-            let words: Vec<_> = words.iter().map(|word| quoted(word)).collect();
+            let link = |word: &String| self.links().find(|(folder, _)| *folder == Path::new(word));
+            let staged = |word| link(word).map_or_else(|| quoted(word), |(_, link)| link);
+            let words: Vec<_> = words.iter().map(staged).collect();
             let _ = writeln!(text, "{}", words.join(" "));
         }
-        let harness = quoted(&harness.display().to_string());
-        let _ = writeln!(text, "require {HARNESS} v0.0.0\nreplace {HARNESS} => {harness}");
+        let _ = writeln!(text, "require {HARNESS} v0.0.0\nreplace {HARNESS} => {HARNESS_LINK}");
         text
     }
 
@@ -162,8 +168,8 @@ mod tests {
     use super::*;
 
     fn staged(text: &str) -> String {
-        let text = Module::read(text).text("lab", "go1.25.5", Path::new("/my judge"), true);
-        let ours = "require graderharness v0.0.0\nreplace graderharness => \"/my judge\"\n";
+        let text = Module::read(text).text("lab", "go1.25.5", true);
+        let ours = "require graderharness v0.0.0\nreplace graderharness => ../harness\n";
         text.strip_prefix("module \"lab\"\n")
             .and_then(|it| it.strip_suffix(ours))
             .expect(&text)

@@ -12,6 +12,7 @@ use confine::walk;
 use sha2::{Digest, Sha256};
 
 use super::data::{self, Data};
+use super::home::Home;
 use super::imports::{UNNAMED, beside, import_path, plain};
 use super::lab::{self, Executable, File, Generated, Lab, name};
 use super::module::{MODULE, Module, SUMS};
@@ -36,12 +37,13 @@ impl Lab {
     /// When it cannot be read, or has more files than a lab needs.
     pub(super) fn read(package: &GoPackage) -> Result<Self> {
         let mut reader = Reader::new(package)?;
-        let (inside, path) = (reader.inside.clone(), import_path(&reader.module, &reader.inside));
+        let inside = reader.inside.clone();
         if let Some(generated) = script::generated(package, &inside)? {
             return Self::generated(reader, generated);
         }
         let files = reader.files_of(&inside);
-        reader.take(&inside, &path, files)?;
+        reader.find_home(&files);
+        reader.take(&inside, &reader.path_of(&inside), files)?;
         reader.check_own()?;
         let starts_programs = reader.files.values().any(|file| starts_programs(&file.text));
         if starts_programs {
@@ -62,7 +64,7 @@ impl Lab {
         let ours = |(name, text)| (name, File { text, is_ours: true });
         reader.take(Path::new(""), &package, generated.files.into_iter().map(ours).collect())?;
         generated.programs.into_iter().try_for_each(|wanted| reader.take_program(wanted))?;
-        if reader.places.contains_key(Path::new(&import_path(&reader.module, &reader.inside))) {
+        if reader.places.contains_key(Path::new(&reader.path_of(&reader.inside))) {
             reader.check_own()?;
         }
         let data = reader.data(true);
@@ -82,11 +84,11 @@ impl Lab {
         let is_replaced = changed.any(|file| file.parent().is_some_and(is_written));
         let root = package.root.as_ref().unwrap_or(&package.folder);
         Self {
-            package: import_path(&reader.module, &reader.inside),
-            graded: import_path(&reader.module, &reader.inside),
+            package: reader.path_of(&reader.inside),
+            graded: reader.path_of(&reader.inside),
             module_folder: package.course.as_ref().map_or(root, |course| &course.folder).clone(),
             root: root.clone(),
-            top: reader.top(),
+            home: reader.home,
             local: hash_of_modules(&reader.settings.local),
             module: reader.module,
             settings: reader.settings,
@@ -113,6 +115,7 @@ struct Reader<'a> {
     /// The course's files, by their places in the lab.
     course: BTreeMap<PathBuf, String>,
     module: String,
+    home: Home,
     /// The module's name in the submission's own `go.mod`.
     renamed: Option<String>,
     settings: Module,
@@ -140,6 +143,7 @@ impl<'a> Reader<'a> {
             inside,
             course: ours.unwrap_or_default(),
             module: String::new(),
+            home: Home::default(),
             renamed: None,
             settings: Module::default(),
             foreign: BTreeSet::new(),
@@ -225,7 +229,7 @@ impl<'a> Reader<'a> {
                 // From the last one, so that the places of the others stay right.
                 for import in imports.iter().rev() {
                     if let Some(target) = self.resolve(&folder, &import.text) {
-                        let path = import_path(&self.module, &target);
+                        let path = self.path_of(&target);
                         found.text.replace_range(import.at.clone(), &path);
                         open.push((target, path, None));
                     } else if self.is_foreign(&import.text) {
@@ -276,7 +280,7 @@ impl<'a> Reader<'a> {
 
     /// Refuses a package of which nothing is the submission's: everybody would get the same result.
     fn check_own(&self) -> Result<()> {
-        let folder = import_path(&self.module, &self.inside);
+        let folder = self.path_of(&self.inside);
         let mut own = self
             .files
             .iter()

@@ -35,7 +35,8 @@ const CHANGES: &str = go_source!("runtime/changes.toml");
 const CLOCK: (&str, &str) = ("runtime/time_fake.go", go_source!("runtime/clock.go"));
 
 /// Files that are added.
-const ADDED: [(&str, &str); 16] = [
+const ADDED: [(&str, &str); 17] = [
+    ("os/grader_machine.go", go_source!("runtime/os_machine.go")),
     ("runtime/grader_blocking.go", go_source!("runtime/blocking.go")),
     ("runtime/grader_course.go", go_source!("runtime/course.go")),
     ("runtime/grader_fairness.go", go_source!("runtime/fairness.go")),

@@ -4,13 +4,14 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
 use super::GoBuilder;
 use super::data::is_compiled;
 use super::hooks::Hooks;
 use super::lab::Lab;
-use super::module::{MODULE, SUMS};
+use super::module::{HARNESS_LINK, MODULE, SUMS};
 use super::spins::Spins;
 use super::{loops, redirect};
 use crate::plan::constraints::is_built;
@@ -87,20 +88,23 @@ pub(super) fn write_module(
     let (version, harness) = (&builder.toolchain.version, judge.join(SOURCES).join(HARNESS));
     let sources = stage.join(SOURCES);
     fs::create_dir_all(&sources)?;
-    fs::write(
-        sources.join(MODULE),
-        lab.settings.text(&lab.module, version, &harness, dependencies),
-    )?;
+    for (folder, link) in lab.settings.links().chain([(&*harness, HARNESS_LINK.to_owned())]) {
+        symlink(folder, sources.join(link))?;
+    }
+    fs::write(sources.join(MODULE), lab.settings.text(&lab.module, version, dependencies))?;
     fs::write(sources.join(SUMS), &lab.settings.sums)
 }
 
-/// Makes each package of the submission in `stage` import ours, so that Go initializes ours first.
+/// Makes each package in `stage` import ours, so that Go initializes ours first. The course's do so
+/// too, or a student's own run would have another executable than the graded one.
 /// Programs that the tests start know no secret, and start faster without it.
 pub(super) fn put_harness_first(lab: &Lab, stage: &Path) -> io::Result<()> {
-    let theirs = lab.files.iter().filter(|(path, file)| !file.is_ours && !lab.has_test(path));
-    let theirs: BTreeMap<_, _> =
-        theirs.map(|(path, it)| (path.with_file_name(FIRST), it)).collect();
-    for (path, file) in theirs {
+    let mut files: Vec<_> = lab.files.iter().filter(|(path, _)| !lab.has_test(path)).collect();
+    // The last file of a folder names its package. One that is not built may be of another.
+    files.sort_by_key(|(path, file)| is_built(path, &file.text));
+    let files: BTreeMap<_, _> =
+        files.into_iter().map(|(path, it)| (path.with_file_name(FIRST), it)).collect();
+    for (path, file) in files {
         let package = GoFile::read(&file.text).package;
         let text = format!("package {package}\n\nimport _ \"{HARNESS}\"\n");
         fs::write(stage.join(SOURCES).join(lab.staged(&path)), text)?;

@@ -7,7 +7,8 @@ use crate::plan::package::GoPackage;
 use crate::plan::syntax::{Kind, Token, tokens};
 
 /// Variables to which the judge gives the same value in every run.
-const FIXED: [&str; 8] = ["HOME", "LANG", "LOGNAME", "PATH", "PWD", "SHELL", "TMPDIR", "USER"];
+const FIXED: [&str; 9] =
+    ["HOME", "LANG", "LOGNAME", "PATH", "PWD", "SHELL", "TMPDIR", "TZ", "USER"];
 
 /// The names of the variables that the sources of `package` read, and that a run does not set. A
 /// package that cannot be read has none.

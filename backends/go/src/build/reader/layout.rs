@@ -1,28 +1,50 @@
 //! Chooses the files that a run finds around its test. Each run has its own copy, so those of other
 //! folders than the package's are laid out only where its sources may reach them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use super::Reader;
 use super::programs::paths_in;
 use crate::build::data::{self, Data};
-use crate::build::lab::name;
-use crate::plan::syntax::line_with;
+use crate::build::home::Home;
+use crate::build::lab::{File, name};
+use crate::plan::syntax::{GoFile, line_with};
 
-/// The name of the folder with the `go.mod` in most courses, some of whose testers look for it.
+/// The name of the folder with the `go.mod` in most courses.
 const SRC: &str = "src";
 
 /// Functions with which a test finds its way to other folders without a `..`.
 const WAYS: [&str; 5] = ["Abs", "Caller", "Command", "CommandContext", "Getwd"];
 
 impl Reader<'_> {
-    /// The name of the lab's folder in a run. With a course, it does not depend on what students or
-    /// Gradescope call theirs.
-    pub(super) fn top(&self) -> PathBuf {
-        let own = self.package.root.as_deref().filter(|_| self.package.course.is_none());
-        own.and_then(Path::file_name).unwrap_or(SRC.as_ref()).into()
+    /// Chooses the [`Home`] of the package with these `files`, so that a student's own run has the
+    /// same import paths as one with the course's tests.
+    pub(super) fn find_home(&mut self, files: &BTreeMap<PathBuf, File>) {
+        let sources: Vec<_> = files.values().map(|file| GoFile::read(&file.text)).collect();
+        let imports = sources.iter().flat_map(|source| &source.imports);
+        let mut imported = imports.filter_map(|import| self.resolve(&self.inside, &import.text));
+        let (module, written) = (self.settings.name(), &self.settings.written);
+        // Without a module, the folder of a package that stands alone may have any name.
+        let is_alone =
+            module.is_none() && self.renamed.is_none() && imported.all(|it| it == self.inside);
+        let name = sources.first().map(|source| source.package.trim_end_matches("_test"));
+        if let Some(name) = name.filter(|name| is_alone && name.is_ascii()) {
+            self.home = Home { folder: self.inside.clone(), name: name.into() };
+        } else if let Some((path, folder)) = written.first()
+            && *path == module.clone().unwrap_or_default()
+            && written.iter().all(|(_, other)| other == folder)
+        {
+            // The course has a module or a GOPATH for each assignment.
+            self.home.folder.clone_from(folder);
+            self.module = module.unwrap_or_else(|| self.module.clone());
+        }
+    }
+
+    /// The import path of a folder of the lab.
+    pub(super) fn path_of(&self, folder: &Path) -> String {
+        self.home.import_path(&self.module, folder)
     }
 
     /// The files for the tests by their paths from the lab's folder, of which `..` is the one above

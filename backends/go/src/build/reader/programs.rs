@@ -10,7 +10,7 @@ use anyhow::{Result, ensure};
 use sha2::{Digest, Sha256};
 
 use super::Reader;
-use crate::build::imports::{PROGRAM_FOLDER, beside, import_path};
+use crate::build::imports::{PROGRAM_FOLDER, beside};
 use crate::build::lab::{Executable, File, Wanted, name};
 use crate::cache::short_name;
 use crate::folders;
@@ -111,8 +111,9 @@ impl Reader<'_> {
         let Wanted { source, output, is_plugin } = wanted;
         let is_file = source.extension().is_some_and(|kind| kind == "go");
         let folder = if is_file { source.parent().unwrap_or(Path::new("")) } else { &source };
-        let hash = short_name(Sha256::new_with_prefix(source.as_os_str().as_encoded_bytes()));
-        let package = import_path(&self.module, &folder.join(format!("{PROGRAM_FOLDER}{hash}")));
+        let staged = self.home.staged(&source);
+        let hash = short_name(Sha256::new_with_prefix(staged.as_os_str().as_encoded_bytes()));
+        let package = self.path_of(&folder.join(format!("{PROGRAM_FOLDER}{hash}")));
         let mut files = if is_file { self.main_files(folder) } else { self.files_of(folder) };
         files.retain(|file, _| if is_file { *file == name(&source) } else { !is_test(file) });
         ensure!(!files.is_empty(), "there is no program {}", source.display());
