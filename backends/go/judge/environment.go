@@ -7,9 +7,6 @@ import (
 	"slices"
 )
 
-// user is the name of whoever runs a test, on every machine.
-const user = "student"
-
 // switches returns the variables that a replay passes on, such as VERBOSE=1. They are the judge's
 // arguments after the lab; a graded run has none.
 func switches() []string {

@@ -30,11 +30,18 @@ func refusedGo() *failure {
 	return &failure{Kind: "internal", Message: message}
 }
 
-// StandIn does the part of `go`, if this program was started by that name, and does not return.
+// StandIn does the part of `go` or `id`, if this program was started by such a name, and does not
+// return then.
 func StandIn() {
-	if filepath.Base(os.Args[0]) != "go" {
-		return
+	switch filepath.Base(os.Args[0]) {
+	case "go":
+		actAsGo()
+	case "id":
+		actAsID()
 	}
+}
+
+func actAsGo() {
 	if err := linkBuilt(os.Args[1:]); err != nil {
 		command := []byte(strings.Join(os.Args[1:], " "))
 		_ = os.WriteFile(refusedFile(), command, 0o666)

@@ -119,6 +119,9 @@ func (asked *request) setUp(about string) site {
 	if tested.RunsGo {
 		linked(os.Args[0], "go")
 	}
+	if tested.Seeded && asked.Clock == simulated {
+		linked(os.Args[0], "id")
+	}
 	at := site{program: asked.Node.Path, folder: folder, programs: tested.Programs}
 	at.link = linked(at.program, filepath.Base(at.program))
 	return at

@@ -201,8 +201,9 @@ func (o *output) read(line string) {
 	}
 	o.readRace(line)
 	if o.crash == nil {
-		// The name of the run's folder is drawn by the machine.
-		_, _ = io.WriteString(o.hash, strings.ReplaceAll(line, os.TempDir(), "/tmp")+"\n")
+		// Where the run's folder is not mounted, tools name it by a path that the machine draws.
+		seen := strings.ReplaceAll(line, os.TempDir(), seenTemp)
+		_, _ = io.WriteString(o.hash, strings.ReplaceAll(seen, "/var/tmp", seenTemp)+"\n")
 	} else if len(o.crash) < mostLines {
 		o.crash = append(o.crash, line)
 	}

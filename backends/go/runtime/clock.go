@@ -39,6 +39,8 @@ func seedinit() {
 	debug.gcstoptheworld = 2
 	// Encoding an RPC takes a deep stack, and growing one for each takes a tenth of a run.
 	startingStackSize, debug.adaptivestackstart, debug.gcshrinkstackoff = 16<<10, 0, 1
+	// The size of huge pages decides how long the scavenger works, and the sandbox hides it.
+	physHugePageSize = 0
 	// The system gives these bytes to seed the runtime with. It refuses them if all are zero.
 	for i := range startupRand {
 		startupRand[i] = byte(seeded()>>32) | 1

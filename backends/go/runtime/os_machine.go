@@ -20,7 +20,7 @@ func runtime_isSeeded() bool
 // seenID returns the id of a user or a group that the run sees. Labs name their sockets after it.
 func seenID(real int) int {
 	if runtime_isSeeded() {
-		// The sandbox's first id has no entry in /etc/passwd.
+		// It has no entry in /etc/passwd. The judge's identity.go tells it to scripts.
 		return 60706
 	}
 	return real

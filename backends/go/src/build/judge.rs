@@ -32,6 +32,7 @@ const FILES: &[(&str, &str)] = &[
     ("gobuild.go", go_source!("judge/gobuild.go")),
     ("goroutines.go", go_source!("judge/goroutines.go")),
     ("harness.go", go_source!("judge/harness.go")),
+    ("identity.go", go_source!("judge/identity.go")),
     ("judge.go", go_source!("judge/judge.go")),
     ("lab.go", go_source!("judge/lab.go")),
     ("one.go", go_source!("judge/one.go")),

@@ -30,6 +30,9 @@ func TestAround(t *testing.T) {
     child := exec.Command(os.Args[0], must(os.Getwd()))
     child.Env = append(os.Environ(), "IS_CHILD=1")
     fmt.Printf("%s", must(child.Output()))
+    if id := must(exec.Command("id", "-u").Output()); string(id) != fmt.Sprintln(os.Getuid()) {
+        t.Fatal("a script would look for the socket of another user")
+    }
     must(0, os.Chdir(t.TempDir()))
     must(exec.Command("touch", must(os.Getwd())+"/a", "b", "c", "d", "e").Output())
     fmt.Println(must(net.Listen("unix", must(os.Getwd())+"/socket")).Addr())
