@@ -26,8 +26,8 @@ func seenID(real int) int {
 	return real
 }
 
-// readEntries is ReadDirent, but with a seed it reads all entries at once, and sorts them. Each file
-// system has an order of its own. The buffer is replaced if it is too small.
+// readEntries is ReadDirent, but with a seed it reads all entries at once, and sorts them. Each
+// file system has an order of its own. The buffer is replaced if it is too small.
 func (f *File) readEntries(buffer *[]byte) (int, error) {
 	if !runtime_isSeeded() {
 		return f.pfd.ReadDirent(*buffer)
@@ -65,7 +65,7 @@ func GraderNames(folder *File, isWanted func(name string) bool) []string {
 	return each
 }
 
-// entries returns the wanted ones of those that are left to read. Their order decides no allocation.
+// entries returns the wanted ones of those that are left. Their order decides no allocation.
 func (f *File) entries(block []byte, isWanted func(string) bool) (all []byte, count int, _ error) {
 	isTemp := stringslite.HasPrefix(stringslite.TrimPrefix(f.name, "/var"), "/tmp")
 	for {
@@ -101,8 +101,8 @@ func nameOf(entry []byte) string {
 	return unsafe.String(&entry[nameAt], slices.Index(entry[nameAt:], 0))
 }
 
-// isMount tells whether an entry of f is a folder on another device. The sandbox mounts such ones in
-// a run's /tmp, as the way to programs that lie in the machine's.
+// isMount tells whether an entry of f is a folder on another device. The sandbox mounts such ones
+// in a run's /tmp, as the way to programs that lie in the machine's.
 func (f *File) isMount(entry []byte) bool {
 	const statAt = 262*goarch.IsAmd64 + 79*goarch.IsArm64
 	device := func(name *byte) uint64 {
