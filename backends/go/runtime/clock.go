@@ -39,6 +39,8 @@ func seedinit() {
 	debug.gcstoptheworld = 2
 	// Encoding an RPC takes a deep stack, and growing one for each takes a tenth of a run.
 	startingStackSize, debug.adaptivestackstart, debug.gcshrinkstackoff = 16<<10, 0, 1
+	// The size of huge pages decides how long the scavenger works, and the sandbox hides it.
+	physHugePageSize = 0
 	// The system gives these bytes to seed the runtime with. It refuses them if all are zero.
 	for i := range startupRand {
 		startupRand[i] = byte(seeded()>>32) | 1
@@ -87,6 +89,13 @@ func fillSeeded(b []byte) bool {
 		b[i] = byte(seeded() >> 32)
 	}
 	return true
+}
+
+// isSeeded tells whether this process is in a run with a seed.
+//
+//go:linkname isSeeded os.runtime_isSeeded
+func isSeeded() bool {
+	return faketime != 0
 }
 
 // noteFileTime takes in that somebody reads when a file was changed, which is by the real clock.
