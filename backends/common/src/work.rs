@@ -17,8 +17,9 @@ use sha2::Sha256;
 use crate::files::{self, Links};
 use crate::interface::add;
 
-/// Entries that are looked at, for each file that may be taken.
+/// Entries that are looked at: so many for each file that may be taken, and at least so many.
 const ENTRIES_PER_FILE: usize = 10;
+const ENTRIES: usize = 10_000;
 
 /// A choice of files, and the limits for it.
 #[derive(Clone, Copy)]
@@ -144,7 +145,7 @@ impl Files {
             let is_loop = entry.path.parent()?.canonicalize().ok()?.starts_with(&real);
             (real.starts_with(&top) && !is_loop).then_some(real)
         };
-        let all = Walk::new(folder, rules.links).limit(rules.files * ENTRIES_PER_FILE);
+        let all = Walk::new(folder, rules.links).limit(ENTRIES.max(rules.files * ENTRIES_PER_FILE));
         let mut found = Vec::new();
         for entry in all.entering(|entry| (rules.takes)(entry) && real(entry).is_some()) {
             let (path, why) = match entry {

@@ -1,16 +1,17 @@
 //! Files of a lab that are no sources. Its tests read them, and `//go:embed` takes them into the
 //! program.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::{self, Cursor, Read, Write};
 use std::path::{Path, PathBuf};
 
-use confine::walk::{self, Walk};
+use backend::work::{Files, Rules};
+use confine::walk::{self, Entry};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
-use crate::files::{self, Links};
+use crate::files::Links;
 use crate::plan::is_source;
 
 /// The folder that Go leaves to tests, whatever is in it.
@@ -19,8 +20,6 @@ const TESTDATA: &str = "testdata";
 /// Most files, and most bytes of all of them: each run gets its own.
 const MAX_FILES: usize = 1000;
 pub(super) const MAX_BYTES: u64 = 16 << 20;
-/// Entries of folders that are looked at.
-const MAX_ENTRIES: usize = 10_000;
 
 /// What Go would compile, or refuse, beside the sources.
 const COMPILED: [&str; 19] = [
@@ -41,10 +40,17 @@ impl Data {
     /// many, those in `testdata` come first, and then the small ones: what others leave there is
     /// often large.
     pub(super) fn read(folder: &Path, room: u64) -> Self {
-        let mut found = list(folder);
-        found.sort_by_key(|(path, bytes)| (!path.starts_with(TESTDATA), *bytes, path.clone()));
+        // A folder with Go files is a package of its own.
+        let takes = |entry: &Entry| {
+            if entry.kind.is_dir() {
+                entry.relative.starts_with(TESTDATA)
+                    || !walk::entries(&entry.path).any(|file| is_source(&file.relative))
+            } else {
+                entry.depth() > 1 || !is_compiled(&entry.relative)
+            }
+        };
         let mut data = Self::default();
-        data.take(found.into_iter().map(|(path, _)| (folder.join(&path), path)), room);
+        data.take(folder, Path::new(""), room, &takes);
         data
     }
 
@@ -57,32 +63,32 @@ impl Data {
     /// Adds the files in all folders of `root`, which is called `seen_as`, that `is_wanted`, the
     /// small ones first. Executables that somebody built there are of no use.
     pub(super) fn add(&mut self, root: &Path, seen_as: &Path, is_wanted: impl Fn(&Path) -> bool) {
-        let mut found = Vec::new();
-        for (file, bytes) in sized(root, |folder| folder.name() != "vendor") {
-            let path = seen_as.join(&file.relative);
-            let is_new = !is_compiled(&path) && !self.files.contains_key(&path);
-            if is_new && file.name() != "vendor" && is_wanted(&path) && !is_executable(&file.path) {
-                found.push((bytes, file.path, path));
-            }
-        }
-        found.sort();
+        let known: BTreeSet<PathBuf> = self.files.keys().cloned().collect();
+        let takes = |entry: &Entry| {
+            let path = seen_as.join(&entry.relative);
+            let is_new = || !is_compiled(&path) && !known.contains(&path);
+            entry.name() != "vendor"
+                && (entry.kind.is_dir()
+                    || (is_new() && is_wanted(&path) && !is_executable(&entry.path)))
+        };
         let taken: usize = self.files.values().map(Vec::len).sum();
-        let found = found.into_iter().map(|(_, file, path)| (file, path));
-        self.take(found, MAX_BYTES.saturating_sub(taken as u64));
+        self.take(root, seen_as, MAX_BYTES.saturating_sub(taken as u64), &takes);
     }
 
-    /// Takes each of the `found` files under its second path, as long as there is `room`.
-    fn take(&mut self, found: impl Iterator<Item = (PathBuf, PathBuf)>, mut room: u64) {
-        for (file, path) in found {
-            let bytes = files::bytes(&file, room, Links::Refused);
-            match bytes.ok().filter(|_| self.files.len() < MAX_FILES) {
-                Some(bytes) => {
-                    room -= bytes.len() as u64;
-                    self.files.insert(path, bytes);
-                }
-                None => self.left_out.push(path.display().to_string()),
-            }
-        }
+    /// Adds the files in `folder` that it `takes` below `seen_as`, as long as there is `room`. A
+    /// test may read a file that is clutter elsewhere, such as a log, so only hidden ones stay out.
+    fn take(&mut self, folder: &Path, seen_as: &Path, room: u64, takes: &dyn Fn(&Entry) -> bool) {
+        let takes = |entry: &Entry| {
+            (entry.kind.is_dir() || entry.kind.is_file()) && !entry.is_hidden() && takes(entry)
+        };
+        let mut rules = Rules::default();
+        (rules.takes, rules.prefers) = (&takes, &|path: &Path| path.starts_with(TESTDATA));
+        (rules.links, rules.bytes) = (Links::Refused, room);
+        rules.files = MAX_FILES.saturating_sub(self.files.len());
+        let Files { taken, left_out, .. } = Files::read(folder, rules);
+        self.files.extend(taken.into_iter().map(|(path, file)| (seen_as.join(path), file.bytes)));
+        let files = left_out.into_keys().filter(|path| folder.join(path).is_file());
+        self.left_out.extend(files.map(|path| seen_as.join(path).display().to_string()));
     }
 }
 
@@ -107,26 +113,6 @@ fn is_executable(file: &Path) -> bool {
     let mut start = [0; 4];
     let read = fs::File::open(file).and_then(|mut file| file.read_exact(&mut start));
     read.is_ok() && start == *b"\x7fELF"
-}
-
-/// The data files of `package`, with their lengths. A folder with Go files is a package of its own.
-fn list(package: &Path) -> Vec<(PathBuf, u64)> {
-    let is_data = |folder: &walk::Entry| {
-        folder.relative.starts_with(TESTDATA)
-            || !walk::entries(&folder.path).any(|file| is_source(&file.relative))
-    };
-    let files = sized(package, is_data).into_iter();
-    let files = files.filter(|(file, _)| file.depth() > 1 || !is_compiled(&file.relative));
-    files.map(|(file, bytes)| (file.relative, bytes)).collect()
-}
-
-/// The regular files in `root` and in the folders that it `enters`, with their lengths. None is
-/// hidden.
-fn sized(root: &Path, enters: impl Fn(&walk::Entry) -> bool) -> Vec<(walk::Entry, u64)> {
-    let all = Walk::new(root, Links::Refused).limit(MAX_ENTRIES);
-    let all = all.entering(|folder| !folder.is_hidden() && enters(folder)).flatten();
-    let files = all.filter(|entry| entry.kind.is_file() && !entry.is_hidden());
-    files.filter_map(|file| file.path.metadata().ok().map(|about| (file, about.len()))).collect()
 }
 
 #[cfg(test)]

@@ -393,7 +393,7 @@ pub fn hash(package: &GoPackage, hash: &mut Sha256) {
 /// Like [`hash`], as version 1.1 did it. Classes of that time know their submissions by it.
 pub(crate) fn former_hash(package: &GoPackage, hash: &mut Sha256) {
     for package in package.labs.iter().chain(package.labs.is_empty().then_some(package)) {
-        match Lab::read(package) {
+        match Lab::read_as_before(package) {
             Ok(lab) => lab.hash(hash),
             Err(why) => hash.update(format!("{why:#}")),
         }

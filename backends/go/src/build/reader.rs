@@ -36,13 +36,25 @@ impl Lab {
     /// # Errors
     /// When it cannot be read, or has more files than a lab needs.
     pub(super) fn read(package: &GoPackage) -> Result<Self> {
+        Self::read_with(package, Reader::find_home)
+    }
+
+    /// Reads it with the import paths of version 1.1, which stored classes have hashed.
+    pub(super) fn read_as_before(package: &GoPackage) -> Result<Self> {
+        Self::read_with(package, |_, _| {})
+    }
+
+    fn read_with<'a>(
+        package: &'a GoPackage,
+        find_home: fn(&mut Reader<'a>, &BTreeMap<PathBuf, File>),
+    ) -> Result<Self> {
         let mut reader = Reader::new(package)?;
         let inside = reader.inside.clone();
         if let Some(generated) = script::generated(package, &inside)? {
             return Self::generated(reader, generated);
         }
         let files = reader.files_of(&inside);
-        reader.find_home(&files);
+        find_home(&mut reader, &files);
         reader.take(&inside, &reader.path_of(&inside), files)?;
         reader.check_own()?;
         let starts_programs = reader.files.values().any(|file| starts_programs(&file.text));
