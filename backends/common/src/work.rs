@@ -136,14 +136,15 @@ impl Files {
 
     /// The path, the real path and the metadata of each file that `rules` take.
     fn list(&mut self, folder: &Path, rules: Rules<'_>) -> Vec<(PathBuf, PathBuf, fs::Metadata)> {
-        let top = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
         let real = |entry: &Entry| {
-            if !entry.path.is_symlink() {
-                return Some(entry.path.clone());
+            match rules.links {
+                Links::Refused => return (!entry.kind.is_symlink()).then(|| entry.path.clone()),
+                Links::Followed if !entry.path.is_symlink() => return Some(entry.path.clone()),
+                Links::Followed => {}
             }
-            let real = entry.path.canonicalize().ok().filter(|_| rules.links == Links::Followed)?;
+            let (top, real) = (folder.canonicalize().ok()?, entry.path.canonicalize().ok()?);
             let is_loop = entry.path.parent()?.canonicalize().ok()?.starts_with(&real);
-            (real.starts_with(&top) && !is_loop).then_some(real)
+            (real.starts_with(top) && !is_loop).then_some(real)
         };
         let all = Walk::new(folder, rules.links).limit(ENTRIES.max(rules.files * ENTRIES_PER_FILE));
         let mut found = Vec::new();

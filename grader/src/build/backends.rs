@@ -211,7 +211,7 @@ impl Buildable for Servers {
     fn hash(&self, hash: &mut Sha256) {
         add(hash, &self.command);
         add(hash, format!("{:?} {:?}", self.build, self.implements));
-        self.files().hash(hash);
+        self.work().hash(hash);
     }
 
     fn former_hash(&self, hash: &mut Sha256) {

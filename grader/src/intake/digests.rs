@@ -47,6 +47,11 @@ impl Digests {
         known.cloned().unwrap_or(today)
     }
 
+    /// Whether an earlier version began the class.
+    pub(super) fn are_former(&self) -> bool {
+        self.left_at.is_some() || !self.former().is_empty()
+    }
+
     /// The former digests that have to be kept.
     pub(crate) fn kept(&self) -> FormerDigests {
         let mut all = self.former().clone();

@@ -90,6 +90,18 @@ impl finder::Finder for Finder {
             let inside = inside.iter().flat_map(|folder| self.any(folder, root, depth));
             others.extend(inside.filter(|one| one.package.is_ok() && !is_untouched(one)));
         }
+        // As in Rust, a package within the work is a backup, or an editor's copy of the manifest.
+        // An earlier version's class may have a row or an answer for it.
+        let is_server = |one: &&Found<Source>| matches!(&one.package, Ok(Source::Command(_)));
+        let around: Vec<PathBuf> =
+            others.iter().filter(is_server).map(|it| it.path.clone()).collect();
+        if !self.digests.are_former() {
+            others.retain(|one| {
+                let is_inside =
+                    one.path.ancestors().skip(1).any(|up| around.iter().any(|it| it == up));
+                !(is_inside && one.path.join(SERVERS).exists())
+            });
+        }
         if others.is_empty() {
             return Finds {
                 found: starters,

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use backend::interface::Find;
 pub(crate) use classroom::intake::finder::Found;
-use classroom::intake::folders::{MAX_FOLDERS, files_below};
+use classroom::intake::folders::MAX_FOLDERS;
 pub(crate) use classroom::intake::folders::{below, folders};
 use go_labs::plan::handed_in;
 
@@ -71,17 +71,7 @@ impl Find<Source> for InAnyLanguage {
             let mut above = place.ancestors().skip(1).take_while(|up| up.starts_with(folder));
             place.join(SERVERS).symlink_metadata().is_ok() && !above.any(toolkit::is_copy)
         };
-        let all: Vec<PathBuf> =
-            below(folder, depth).into_iter().filter(is_own).filter(is_inside).collect();
-        // IntelliJ and Eclipse copy the manifest to the compiled classes.
-        let is_product = |place: &PathBuf| {
-            let has = |ending: &str| {
-                files_below(place).iter().any(|file| file.extension() == Some(ending.as_ref()))
-            };
-            all.len() > 1 && has("class") && !has("java")
-        };
-        let has_others = !all.iter().all(is_product);
-        let found = all.iter().filter(|place| !(has_others && is_product(place))).cloned();
+        let found = below(folder, depth).into_iter().filter(is_own).filter(is_inside);
         let found = found.filter_map(|path| {
             let package = Servers::own(&path)?.map(Source::Command);
             Some(Found { path, package: package.map_err(NoPackage::from) })

@@ -18,6 +18,9 @@ const COMPILED: [&str; 3] = ["class", "o", "pyc"];
 /// Endings of scripts for a shell, which need no `#!` line.
 const SCRIPTS: [&str; 3] = ["sh", "bash", "mk"];
 
+/// Endings of texts and pictures for people.
+const DOCUMENTS: [&str; 6] = ["md", "pdf", "docx", "png", "jpg", "jpeg"];
+
 impl Servers {
     /// The files of the submission, as its servers and its build get them.
     pub(crate) fn files(&self) -> Files {
@@ -38,12 +41,21 @@ impl Servers {
         files
     }
 
+    /// The files that its results depend on. A new report is no change of the work.
+    pub(crate) fn work(&self) -> Files {
+        let mut files = self.files();
+        files.taken.retain(|path, _| !has_ending(path, &DOCUMENTS));
+        files
+    }
+
     /// The files of the submission with the bytes that they were handed in with.
     pub(crate) fn files_as_saved(&self) -> Files {
         let named: BTreeSet<&str> = self.commands().flat_map(words).collect();
         let is_needed = |entry: &Entry| match entry.name().to_str() {
             // Nothing can be downloaded, so a server in JavaScript brings its dependencies.
-            Some("node_modules") => entry.path.with_file_name("package.json").exists(),
+            Some("node_modules") => {
+                named.contains("node") || entry.path.with_file_name("package.json").exists()
+            }
             Some(name @ ("target" | "build")) => self.build.is_none() && named.contains(name),
             _ => false,
         };
