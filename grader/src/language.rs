@@ -1,5 +1,6 @@
 //! The languages other than Rust in which `grader new` can create a package.
 
+pub(crate) mod reach;
 pub(crate) mod syntax;
 
 use std::collections::BTreeMap;

@@ -70,8 +70,8 @@ pub(super) fn prepare(
     if !servers.is_own && is_readable(&servers.folder) {
         return ready(servers, &servers.folder, None, sandbox);
     }
-    let mut files = servers.files();
-    let left_out = note_on(&files);
+    let (mut files, packages) = servers.noted_files();
+    let notes = Vec::from_iter(note_on(&files).into_iter().chain(packages));
     let stage = open_folder("servers-", sandbox.temp()).map_err(no_room)?;
     if let Some(text) = &servers.build {
         let built = kept.map(|it| it.join(super::digest(Ok(&Source::Command(servers.clone())))));
@@ -81,7 +81,7 @@ pub(super) fn prepare(
         } else {
             write(&mut files, text, &stage.path().join(PLACE))?;
             let done = build(text, servers, stage.path(), kept, builder);
-            done.map_err(|stop| noted(stop, left_out.as_slice()))?;
+            done.map_err(|stop| noted(stop, &notes))?;
             // The products belong to the build's user, and may be links. The servers get a copy.
             files = all_in(&stage.path().join(PLACE))?;
             for left in [PLACE, TEMP] {
@@ -100,8 +100,8 @@ pub(super) fn prepare(
     let folder = stage.path().join("submission");
     write(&mut files, &servers.command, &folder)?;
     let ready = ready(servers, &folder, Some(stage), sandbox);
-    let mut ready = ready.map_err(|stop| noted(stop, left_out.as_slice()))?;
-    ready.notes.extend(left_out);
+    let mut ready = ready.map_err(|stop| noted(stop, &notes))?;
+    ready.notes.extend(notes.into_iter().chain(servers.machines_packages(&files, &ready.reads)));
     Ok(ready)
 }
 
@@ -117,7 +117,11 @@ fn ready(
             .map_err(|why| wrong(servers, why))?;
     let used = command.program.file_name().unwrap_or_default().display();
     let note = |named| harmless::line(&format!("`{used}` is started in place of `{named}`"));
-    let notes = replaced.map(note).into_iter().collect();
+    // Other names for a tool are not worth a note.
+    let has_version = |named: &String| {
+        named.ends_with(|c: char| c.is_ascii_digit()) && !named.ends_with(&*used.to_string())
+    };
+    let notes = replaced.filter(has_version).map(note).into_iter().collect();
     let command = NodeCommand { implements: servers.implements.clone(), ..command };
     Ok(Ready { command, reads, stage, notes })
 }

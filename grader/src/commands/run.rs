@@ -229,6 +229,10 @@ impl Call<'_> {
             real_clock.settle(&mut report, self.base.settings.go.disputes, &mut reporter);
         });
         let mut report = self.marked(report);
+        let loses = report.score.as_ref().is_some_and(|it| it.score.points < it.score.of);
+        if loses && let Some(note) = intake::strays::note_on_untested(&self.plan.source) {
+            report.add_note(&note, reports::remarks::Subject::Files);
+        }
         let mut activity = Activity::new("recording some runs for the report".to_owned());
         activity.waits("each is made once more");
         deadline::keep(deadline, aftermath, || {

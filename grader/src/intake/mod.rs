@@ -5,9 +5,9 @@
 //! | --- | --- |
 //! | [`finder`] | the submissions in a folder |
 //! | [`starter`] | the files that students begin with |
+//! | `flattened` | the folders that a platform has dropped |
 //! | `modules`, `overlay` | a student's files laid over them, in Rust and in other languages |
-//! | `reach` | the files that imports lead to |
-//! | `strays` | the files that are tested, and those that are no solution |
+//! | [`strays`] | the files that are tested, and those that are no solution |
 //! | [`digests`] | the hashes by which a class knows its submissions |
 //! | [`doubts`] | failures that may come from a difference between machines |
 //! | `named` | the one submission that `-S` names |
@@ -15,11 +15,11 @@
 pub(crate) mod digests;
 pub(crate) mod doubts;
 pub(crate) mod finder;
+mod flattened;
 mod modules;
 mod named;
 mod overlay;
-mod reach;
 pub(crate) mod starter;
-mod strays;
+pub(crate) mod strays;
 
 pub(crate) use named::source;

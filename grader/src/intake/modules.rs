@@ -9,11 +9,11 @@ use confine::walk::Entry;
 use regex_lite::Regex;
 
 use super::overlay::latest;
-use super::reach::Texts;
 use super::starter::{Overlay, Starters, has, listed};
 use crate::build::manifest::{Manifest, inherited_edition};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::lab::{Lab, Labs};
+use crate::language::reach::Texts;
 use crate::package::Package;
 use crate::scaffold::draft::Draft;
 

@@ -10,8 +10,9 @@ use std::path::{Path, PathBuf};
 use backend::work::{File, Files, Rules};
 use classroom::intake::without_copy_number;
 
-use super::reach::{self, Texts};
+use super::flattened;
 use super::starter::{Contents, Overlay, Starter, Starters, is_library, is_source, listed};
+use crate::language::reach::{self, texts};
 use crate::language::syntax::{self, Syntax};
 use crate::package::SERVERS;
 use crate::plan::command::Servers;
@@ -22,15 +23,6 @@ const GO_MODULE: &str = "go.mod";
 /// The package of `servers` with the starter's files that it refers to and lacks; none if it lacks
 /// nothing.
 pub(super) fn complete(servers: &Servers, starters: &Starters) -> Option<Overlay> {
-    let is_there = |path: &PathBuf| servers.folder.join(path).is_file();
-    // Most packages have all of one starter, and then nothing need be read.
-    let is_whole = |starter: &Starter| {
-        starter.files.keys().filter(|it| is_needed(it, starter)).all(is_there)
-            && servers.implements.iter().all(|kind| implements(starter, kind))
-    };
-    if starters.of_servers().any(|starter| is_whole(&starter)) {
-        return None;
-    }
     let own = servers.files_as_saved().taken;
     let fitting = starters.of_servers().filter(|starter| {
         servers.implements.iter().all(|kind| implements(starter, kind))
@@ -38,12 +30,16 @@ pub(super) fn complete(servers: &Servers, starters: &Starters) -> Option<Overlay
     });
     let starter = likeliest(fitting, &own)?;
     let commands: Vec<&str> = servers.commands().collect();
-    let both: Contents = starter.files.clone().into_iter().chain(own.clone()).collect();
-    let [alone, together] = [&own, &both].map(|files| -> BTreeSet<PathBuf> {
+    let mut package = Package::new(own, &starter);
+    package.restore_folders(&commands);
+    let mut missing = package.missing().into_iter();
+    if package.moved.is_empty() && !missing.any(|(path, _)| is_needed(path, &starter)) {
+        return None;
+    }
+    let both: Contents = starter.files.clone().into_iter().chain(package.files.clone()).collect();
+    let [alone, together] = [&package.files, &both].map(|files| -> BTreeSet<PathBuf> {
         reach::from_commands(&texts(files), &commands).into_iter().map(Path::to_owned).collect()
     });
-    let mut package = Package::new(own, &starter);
-    package.move_into_folders();
     package.supply(|path, package| {
         let elsewhere = package.like(path);
         let is_module = path == Path::new(GO_MODULE) && servers.build.is_some();
@@ -53,7 +49,7 @@ pub(super) fn complete(servers: &Servers, starters: &Starters) -> Option<Overlay
     });
     let changed = listed(package.supplied.iter().chain(&package.moved))?;
     let note = format!("completed as in {}: {changed}", starter.name);
-    Some(Overlay { files: package.files, note })
+    Some(Overlay { files: with_packages(package.files, Some(servers)), note })
 }
 
 /// The package that the files in `folder` make with a starter of servers, if one of them is a file
@@ -87,9 +83,12 @@ pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) 
     let starter = likeliest(fitting.cloned(), &own)?;
     let used = listed(own.keys().filter(|path| is_source(path, &starter)))?;
     let mut package = Package::new(own, &starter);
-    package.move_into_folders();
+    package.restore_folders(&[]);
     package.supply(|_, _| true);
-    Some(Overlay { files: package.files, note: format!("laid over {}: {used}", starter.name) })
+    let manifest = package.files.get(Path::new(SERVERS)).map(File::text).unwrap_or_default();
+    let servers = Servers::parse(&manifest, &folder.join(top), Path::new(SERVERS)).ok();
+    let files = with_packages(package.files, servers.as_ref());
+    Some(Overlay { files, note: format!("laid over {}: {used}", starter.name) })
 }
 
 /// The lab in Go of `submission` with the files of the course's `starter` that it lacks; none if it
@@ -131,6 +130,17 @@ pub(super) fn of_go_lab(submission: &GoPackage, starter: &Starter) -> Option<Ove
     Some(Overlay { files: package.files, note })
 }
 
+/// `contents` with the packages that they import from a virtual environment of `servers`, which
+/// stays behind as clutter.
+fn with_packages(contents: Contents, servers: Option<&Servers>) -> Contents {
+    let mut files = Files::default();
+    files.taken = contents;
+    if let Some(servers) = servers {
+        servers.add_packages(&mut files);
+    }
+    files.taken
+}
+
 /// A package that is being put together.
 struct Package<'a> {
     starter: &'a Starter,
@@ -157,14 +167,29 @@ impl<'a> Package<'a> {
         all.map(|(path, _)| path).min_by_key(|path| path.iter().count())
     }
 
-    /// Puts files back into the folders that a platform has dropped.
-    fn move_into_folders(&mut self) {
-        for (place, _) in self.missing().into_iter().filter(|(it, _)| it.iter().count() > 1) {
-            let at_top = self.like(place).filter(|own| own.iter().count() == 1).cloned();
-            if let Some(file) = at_top.and_then(|own| self.files.remove(&own)) {
-                self.files.insert(place.clone(), file);
-                self.moved.push(place.clone());
+    /// Puts files back into the folders that a platform has dropped, unless one of `commands` names
+    /// them where they are.
+    fn restore_folders(&mut self, commands: &[&str]) {
+        let missing = self.missing().into_iter().filter(|(place, _)| place.iter().count() > 1);
+        let mut moves: Vec<(PathBuf, PathBuf)> = missing
+            .filter_map(|(place, _)| Some((self.like(place)?.clone(), place.clone())))
+            .filter(|(own, _)| own.iter().count() == 1)
+            .collect();
+        moves.extend(flattened::places(&self.files));
+        for (own, place) in moves {
+            let pattern = Path::new("*").with_extension(own.extension().unwrap_or_default());
+            let mut words =
+                commands.iter().flat_map(|it| it.split([' ', '\'', '"'])).map(Path::new);
+            if words.any(|word| word == own || word == pattern) || self.files.contains_key(&place) {
+                continue;
             }
+            let Some(file) = self.files.get(&own).cloned() else { continue };
+            // A module in Python does not say where it belongs, and may be needed in both places.
+            if syntax::package(&file.text()).is_some() {
+                self.files.remove(&own);
+            }
+            self.files.insert(place.clone(), file);
+            self.moved.push(place);
         }
     }
 
@@ -261,10 +286,4 @@ pub(super) fn latest(files: Contents) -> Contents {
     let mut all: Vec<_> = files.into_iter().filter_map(named).collect();
     all.sort_by_key(|(copy, ..)| *copy);
     all.into_iter().map(|(_, path, file)| (path, file)).collect()
-}
-
-/// The texts among `files`.
-pub(super) fn texts(files: &Contents) -> Texts {
-    let plain = files.iter().filter(|(_, file)| !file.is_binary());
-    plain.map(|(path, file)| (path.clone(), file.text())).collect()
 }

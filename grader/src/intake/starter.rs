@@ -10,12 +10,12 @@ use reports::remarks;
 use sha2::{Digest, Sha256};
 
 use super::modules;
-use super::reach::Texts;
 use crate::build::manifest::Manifest;
 use crate::build::sources::Sources;
 use crate::exit::{Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::lab::{Lab, Labs, RAFT};
+use crate::language::reach::Texts;
 use crate::language::syntax::{self, Syntax};
 use crate::language::{self, Language};
 use crate::package::SERVERS;

@@ -1,16 +1,18 @@
 //! Says which source files of an upload are tested, and which others are nobody's solution.
 
 use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
+use backend::work::File;
 use classroom::intake::folders::files_below;
 use confine::walk;
 
-use super::overlay::texts;
-use super::reach;
+use super::starter::listed;
 use crate::build::manifest::Manifest;
 use crate::build::sources::Sources;
 use crate::files::{self, Links, SETTINGS_CAP};
+use crate::language::reach::{self, texts};
 use crate::language::syntax::{self, Syntax};
 use crate::package;
 use crate::plan::command::Servers;
@@ -31,6 +33,9 @@ const AUXILIARY: [&str; 9] = [
     "vendor",
 ];
 
+/// Endings of archives and patches, which may hold sources.
+const PACKED: [&str; 8] = ["zip", "tar", "gz", "tgz", "7z", "rar", "patch", "diff"];
+
 /// Endings of the names of tests.
 const TESTS: [&str; 3] = ["_test.go", "_test.py", "Test.java"];
 
@@ -48,6 +53,29 @@ pub(super) fn tested(source: &Source) -> Vec<PathBuf> {
         Source::Harness(_) => Vec::new(),
     };
     inside.into_iter().map(|file| source.path().join(file)).collect()
+}
+
+/// A note on the sources in the folder of `source` that could be work and are not tested, for a
+/// platform, where nobody can be asked about them.
+pub(crate) fn note_on_untested(source: &Source) -> Option<String> {
+    let (tested, top) = (tested(source), source.path());
+    let text = |file: &PathBuf| {
+        files::bytes(file, SETTINGS_CAP, Links::Refused).ok().map(|it| File::new(it).text())
+    };
+    let copies: BTreeSet<String> = tested.iter().filter_map(text).collect();
+    let is_akin = |file: &PathBuf| {
+        Syntax::of(file).is_some() && tested.iter().any(|own| own.extension() == file.extension())
+    };
+    let mut others = files_below(top);
+    others.retain(|file| {
+        source.has_contracts()
+            && is_akin(file)
+            && !is_auxiliary(file, top)
+            && text(file).is_some_and(|text| !copies.contains(&text))
+    });
+    let inside: Vec<PathBuf> =
+        others.iter().flat_map(|it| it.strip_prefix(top)).map(Path::to_owned).collect();
+    Some(format!("not tested, since no import leads there: {}", listed(inside.iter())?))
 }
 
 fn owned(files: BTreeSet<&Path>) -> Vec<PathBuf> {
@@ -89,7 +117,10 @@ fn started(servers: &Servers) -> Vec<PathBuf> {
     };
     let is_aside = |file: &Path| match (Syntax::of(file), files.get(file)) {
         (Some(syntax), Some(text)) => !syntax.may_speak(text) && !is_version(file),
-        _ => file.extension().is_some_and(|ending| ending == "jar" || ending == "whl"),
+        _ => {
+            let is_packed = |ending: &OsStr| PACKED.iter().any(|it| ending == *it);
+            !is_version(file) && !file.extension().is_some_and(is_packed)
+        }
     };
     all.keys().filter(|file| reached.contains(file.as_path()) || is_aside(file)).cloned().collect()
 }

@@ -1,6 +1,7 @@
 //! A submission in any language: the command that starts one of its servers.
 
 mod files;
+mod packages;
 pub(crate) mod program;
 
 use std::path::{Path, PathBuf};
@@ -80,9 +81,14 @@ impl Servers {
         let shown = file.display();
         let saved =
             bytes(file, SETTINGS_CAP, Links::Refused).map_err(|why| anyhow!("{shown} {why}"))?;
-        let (text, _) = decoded(&saved);
+        Self::parse(&decoded(&saved).0, folder, file)
+    }
+
+    /// The servers in `folder` by the `text` of the manifest `file`.
+    pub(crate) fn parse(text: &str, folder: &Path, file: &Path) -> anyhow::Result<Self> {
+        let shown = file.display();
         let NodeManifest { command, build, mut implements } =
-            settings::parse(&text).map_err(|wrong| anyhow!("{shown}{wrong:#}"))?;
+            settings::parse(text).map_err(|wrong| anyhow!("{shown}{wrong:#}"))?;
         let folder = folder.canonicalize().with_context(|| shown.to_string())?;
         let known: Vec<&str> = Labs::all().each().flat_map(Lab::kinds_in_any_language).collect();
         if let Some(unknown) = implements.iter().find(|it| !known.contains(&it.as_str())) {

@@ -422,8 +422,12 @@ func TestStations(t *testing.T) {
         if _, err := listener.Accept(); err != nil { t.Fatal(err) }
     }
     time.Sleep(time.Second)
-    // The third is the lab's folder.
-    if files, err := os.ReadDir("/tmp"); err != nil || len(files) != 3 { t.Fatal(files, err) }
+    files, err := os.ReadDir("/tmp")
+    own := 0
+    for _, file := range files {
+        if file.Name() != "course" && file.Name() != ".grader" { own++ }
+    }
+    if err != nil || own != 2 { t.Fatal(files, err) }
     if err := os.RemoveAll("/tmp/station.sock"); err != nil { t.Fatal(err) }
 }
 "#;

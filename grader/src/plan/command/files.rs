@@ -6,10 +6,9 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use backend::work::{File, Files, Rules, is_clutter};
-use confine::walk::{self, Entry};
+use confine::walk::Entry;
 
 use super::Servers;
-use super::program::VIRTUAL;
 use crate::language::syntax::{Syntax, words};
 
 /// Endings of the files that compilers make of a source with the same stem.
@@ -24,6 +23,11 @@ const DOCUMENTS: [&str; 6] = ["md", "pdf", "docx", "png", "jpg", "jpeg"];
 impl Servers {
     /// The files of the submission, as its servers and its build get them.
     pub(crate) fn files(&self) -> Files {
+        self.noted_files().0
+    }
+
+    /// Those files, and a note if some come from a virtual environment.
+    pub(crate) fn noted_files(&self) -> (Files, Option<String>) {
         let mut files = self.files_as_saved();
         for (path, file) in &mut files.taken {
             if is_tidied(path, file) {
@@ -35,10 +39,8 @@ impl Servers {
         if self.build.is_some() {
             self.drop_products(&mut files);
         }
-        for (path, file) in self.installed_packages().taken {
-            files.taken.entry(path).or_insert(file);
-        }
-        files
+        let note = self.add_packages(&mut files);
+        (files, note)
     }
 
     /// The files that its results depend on. A new report is no change of the work.
@@ -81,25 +83,6 @@ impl Servers {
                 || (has_code && outputs.windows(2).any(is_output))
         };
         files.taken.retain(|path, file| !(file.is_binary() && is_product(path)));
-    }
-
-    /// The packages in the virtual environment whose Python the command names. The machine's Python
-    /// is started in its place, and finds them beside the student's modules.
-    fn installed_packages(&self) -> Files {
-        let program = shlex::split(&self.command).and_then(|words| words.into_iter().next());
-        let program = self.folder.join(program.unwrap_or_default());
-        let environment = program.ancestors().nth(2).filter(|it| it.join(VIRTUAL).is_file());
-        let places = environment.into_iter().flat_map(|top| {
-            walk::entries(top.join("lib")).map(|python| python.path).chain([top.join("Lib")])
-        });
-        let mut places = places.filter_map(|it| it.join("site-packages").canonicalize().ok());
-        let Some(place) = places.find(|it| it.starts_with(&self.folder)) else {
-            return Files::default();
-        };
-        let takes = |entry: &Entry| !is_clutter(entry) && entry.relative != Path::new("pip");
-        let mut rules = Rules::default();
-        rules.takes = &takes;
-        Files::read(&place, rules)
     }
 }
 

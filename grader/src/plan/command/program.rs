@@ -44,8 +44,7 @@ pub(crate) fn resolved(
     is_own: bool,
     sandbox: &Sandbox,
 ) -> anyhow::Result<Resolved> {
-    let mut words = shlex::split(text)
-        .with_context(|| format!("a quotation mark is not closed in {text:?}"))?;
+    let mut words = split(text, is_own)?;
     let first = words.first().context("expected a command, as in 'python3 raft.py'")?;
     let interpreter = python_of(first, folder)?;
     let is_own = is_own || !interpreter.is_empty();
@@ -92,6 +91,28 @@ pub(crate) fn resolved(
         implements: Vec::new(),
     };
     Ok(Resolved { command, reads, replaced: (at >= own).then_some(named) })
+}
+
+/// The words of the command `text`. One that `is_own` may have Windows's paths and class paths.
+///
+/// # Errors
+/// When it is no command.
+pub(crate) fn split(text: &str, is_own: bool) -> anyhow::Result<Vec<String>> {
+    // Within quotation marks, or before anything but a name, a backslash is meant for a shell.
+    let is_path = |rest: &str| rest.starts_with(|c: char| c.is_alphanumeric() || c == '.');
+    let has_paths = is_own && !text.contains(['"', '\'']) && text.split('\\').skip(1).all(is_path);
+    let mut words =
+        shlex::split(&if has_paths { text.replace('\\', "/") } else { text.to_owned() })
+            .with_context(|| format!("a quotation mark is not closed in {text:?}"))?;
+    if let Some(first) = words.first().filter(|it| it.contains('=') && !it.contains('/')) {
+        bail!("no shell reads the command, so `{first}` sets no variable; write `env` before it");
+    }
+    for at in 1..words.len() {
+        if is_own && matches!(&*words[at - 1], "-cp" | "-classpath" | "--class-path") {
+            words[at] = words[at].replace(';', ":").replace('\\', "/");
+        }
+    }
+    Ok(words)
 }
 
 /// The words of the `#!` line of `program` in `folder`, if it is a script for Python. Its

@@ -4,13 +4,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
-use crate::language::syntax::{Names, Syntax, words};
+use backend::work::File;
+
+use super::syntax::{Names, Syntax, words};
 
 /// Texts of files, by their paths in a submission.
-pub(super) type Texts = BTreeMap<PathBuf, String>;
+pub(crate) type Texts = BTreeMap<PathBuf, String>;
+
+/// The texts among `files`.
+pub(crate) fn texts(files: &BTreeMap<PathBuf, File>) -> Texts {
+    let plain = files.iter().filter(|(_, file)| !file.is_binary());
+    plain.map(|(path, file)| (path.clone(), file.text())).collect()
+}
 
 /// The `files` that `commands` name, those that these refer to, and so on.
-pub(super) fn from_commands<'a>(files: &'a Texts, commands: &[&str]) -> BTreeSet<&'a Path> {
+pub(crate) fn from_commands<'a>(files: &'a Texts, commands: &[&str]) -> BTreeSet<&'a Path> {
     let mut search = Search::new(files);
     for command in commands {
         search.follow(Path::new(""), &in_script(command));
@@ -19,7 +27,7 @@ pub(super) fn from_commands<'a>(files: &'a Texts, commands: &[&str]) -> BTreeSet
 }
 
 /// The file `first`, the `files` that it refers to, and so on.
-pub(super) fn from_file<'a>(files: &'a Texts, first: &Path) -> BTreeSet<&'a Path> {
+pub(crate) fn from_file<'a>(files: &'a Texts, first: &Path) -> BTreeSet<&'a Path> {
     let mut search = Search::new(files);
     search.open.extend(files.get_key_value(first).map(|(file, _)| &**file));
     search.finish()
@@ -76,8 +84,9 @@ impl<'a> Search<'a> {
 /// The words of a command or a script, and the parts of its paths with and without their endings.
 fn in_script(text: &str) -> Names<'_> {
     let quoted = text.split(['"', '\'']);
-    let parts =
-        quoted.flat_map(|it| it.split_whitespace().chain([it])).flat_map(|it| it.split('/'));
+    let parts = quoted
+        .flat_map(|it| it.split_whitespace().chain([it]))
+        .flat_map(|it| it.split(['/', '\\']));
     let parts = parts.flat_map(|part| [part, part.rsplit_once('.').map_or(part, |it| it.0)]);
     let mut names: Names<'_> = words(text).chain(parts).collect();
     if names.contains("make") {
