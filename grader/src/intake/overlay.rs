@@ -167,8 +167,8 @@ impl<'a> Package<'a> {
         all.map(|(path, _)| path).min_by_key(|path| path.iter().count())
     }
 
-    /// Puts files back into the folders that a platform has dropped, unless one of `commands` names
-    /// them where they are.
+    /// Puts files back into the folders that a platform has dropped, unless one of `commands` or a
+    /// script names them where they are.
     fn restore_folders(&mut self, commands: &[&str]) {
         let missing = self.missing().into_iter().filter(|(place, _)| place.iter().count() > 1);
         let mut moves: Vec<(PathBuf, PathBuf)> = missing
@@ -176,10 +176,18 @@ impl<'a> Package<'a> {
             .filter(|(own, _)| own.iter().count() == 1)
             .collect();
         moves.extend(flattened::places(&self.files));
+        let is_script = |(path, file): &(&PathBuf, &File)| {
+            file.bytes.starts_with(b"#!")
+                || path.ends_with("Makefile")
+                || path.extension() == Some("sh".as_ref())
+        };
+        let scripts: Vec<String> =
+            self.files.iter().filter(is_script).map(|it| it.1.text()).collect();
         for (own, place) in moves {
             let pattern = Path::new("*").with_extension(own.extension().unwrap_or_default());
-            let mut words =
-                commands.iter().flat_map(|it| it.split([' ', '\'', '"'])).map(Path::new);
+            let lines = commands.iter().copied().chain(scripts.iter().map(String::as_str));
+            let words = lines.flat_map(|line| line.split([' ', '\t', '\n', '\'', '"']));
+            let mut words = words.map(|word| Path::new(word.trim_start_matches("./")));
             if words.any(|word| word == own || word == pattern) || self.files.contains_key(&place) {
                 continue;
             }
