@@ -1,5 +1,6 @@
 //! Says when a submission may fail to build or start only because of the way that it came here.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use backend::work::{Files, LeftOut, Rules};
@@ -7,7 +8,6 @@ use confine::Sandbox;
 use confine::files::Unreadable;
 use protocol::harmless;
 
-use super::strays::is_auxiliary;
 use crate::language::reach::{self, Texts, texts};
 use crate::language::syntax::{Syntax, words};
 use crate::plan::command::Servers;
@@ -76,6 +76,10 @@ fn unused_file(servers: &Servers, files: &Files, texts: &Texts) -> Option<Doubt>
         return Some((format!("it has dependencies in `{list}`"), INSTALL));
     }
     let reached = reach::from_commands(texts, &servers.commands().collect::<Vec<_>>());
+    let mentioned: BTreeSet<&str> = reached.iter().flat_map(|file| words(&texts[*file])).collect();
+    let is_mentioned = |file: &Path| {
+        file.file_stem().and_then(|stem| stem.to_str()).is_some_and(|stem| mentioned.contains(stem))
+    };
     let is_unused = |file: &Path| match file.extension().and_then(|ending| ending.to_str()) {
         Some("jar") => {
             let folder = file.with_file_name("*");
@@ -89,7 +93,7 @@ fn unused_file(servers: &Servers, files: &Files, texts: &Texts) -> Option<Doubt>
         }
         // Beside a file that can be the solution, there is a question already.
         _ => Syntax::of(file).zip(texts.get(file)).is_some_and(|(syntax, text)| {
-            !reached.contains(file) && !syntax.may_speak(text) && !is_auxiliary(file, Path::new(""))
+            !reached.contains(file) && !syntax.may_speak(text) && is_mentioned(file)
         }),
     };
     let file = files.taken.keys().find(|file| is_unused(file))?;

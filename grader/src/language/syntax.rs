@@ -124,12 +124,13 @@ fn modules(text: &str) -> Names<'_> {
     declared.chain(paths.flat_map(|path| path.split('/'))).collect()
 }
 
-/// The words of the statements that import a module or extend the search path.
+/// The words of the statements that import a module, name its file or extend the search path.
 fn python_imports(text: &str) -> Names<'_> {
     let (mut names, mut goes_on) = (Names::new(), false);
     for line in text.lines().map(|line| line.split('#').next().unwrap_or(line).trim_end()) {
         let imports = |word: &str| matches!(word, "import" | "import_module" | "__import__");
-        if goes_on || words(line).any(imports) || line.contains("sys.path") {
+        let has_path = ["sys.path", ".py'", ".py\""].iter().any(|part| line.contains(part));
+        if goes_on || has_path || words(line).any(imports) {
             names.extend(words(line));
             let is_open = (goes_on || line.contains('(')) && !line.contains(')');
             goes_on = line.ends_with('\\') || (is_open && line.ends_with([',', '(']));
