@@ -69,11 +69,33 @@ fn missing_program(servers: &Servers, files: &Texts, sandbox: &Sandbox) -> Optio
     names.find(is_missing).map(|name| (format!("this machine has no `{name}`"), INSTALL))
 }
 
-/// A list of dependencies, or code that the commands do not lead to: a platform may have dropped
-/// its folder, or the student's own `node.toml`.
+/// Dependencies that are missing, or code that the commands do not lead to: a platform may have
+/// dropped its folder, or the student's own `node.toml`.
 fn unused_file(servers: &Servers, files: &Files, texts: &Texts) -> Option<Doubt> {
     if let Some(list) = DEPENDENCIES.iter().find(|list| texts.contains_key(Path::new(list))) {
         return Some((format!("it has dependencies in `{list}`"), INSTALL));
+    }
+    let entries: Vec<String> = servers
+        .commands()
+        .flat_map(|command| split(command, true).unwrap_or_default())
+        .flat_map(|word| word.split(':').map(str::to_owned).collect::<Vec<_>>())
+        .collect();
+    let has = |entry: &str, file: &Path| {
+        let entry = Path::new(entry.trim_start_matches("./"));
+        entry == file || entry == file.with_file_name("*")
+    };
+    let is_missing = |entry: &&String| {
+        let is_of_system = entry.starts_with("/usr/") && Path::new(entry).exists();
+        (entry.ends_with("/*") || Path::new(entry).extension() == Some("jar".as_ref()))
+            && !is_of_system
+            && !files.taken.keys().any(|file| has(entry, file))
+    };
+    // Only the compiler's jars must be there before the build.
+    let in_build = |entry: &&String| {
+        servers.build.as_ref().is_some_and(|it| it.starts_with("javac") && it.contains(&**entry))
+    };
+    if let Some(entry) = entries.iter().filter(in_build).find(is_missing) {
+        return Some((format!("it lacks the library `{entry}`"), INSTALL));
     }
     let reached = reach::from_commands(texts, &servers.commands().collect::<Vec<_>>());
     let mentioned: BTreeSet<&str> = reached.iter().flat_map(|file| words(&texts[*file])).collect();
@@ -81,16 +103,7 @@ fn unused_file(servers: &Servers, files: &Files, texts: &Texts) -> Option<Doubt>
         file.file_stem().and_then(|stem| stem.to_str()).is_some_and(|stem| mentioned.contains(stem))
     };
     let is_unused = |file: &Path| match file.extension().and_then(|ending| ending.to_str()) {
-        Some("jar") => {
-            let folder = file.with_file_name("*");
-            let names = |it: &str| {
-                [file, &folder].iter().any(|path| {
-                    it.split([' ', ':', ';', '\'', '"'])
-                        .any(|word| Path::new(word.trim_start_matches("./")) == *path)
-                })
-            };
-            !servers.commands().any(names)
-        }
+        Some("jar") => !entries.iter().any(|entry| has(entry, file)),
         // Beside a file that can be the solution, there is a question already.
         _ => Syntax::of(file).zip(texts.get(file)).is_some_and(|(syntax, text)| {
             !reached.contains(file) && !syntax.may_speak(text) && is_mentioned(file)
