@@ -175,7 +175,7 @@ impl Files {
     }
 
     /// Adds the paths and the content to `hash`. Of a file that was left out, the path counts.
-    pub fn hash(&self, hash: &mut Sha256) {
+    pub fn add_to(&self, hash: &mut Sha256) {
         for (path, file) in &self.taken {
             add(hash, path.as_os_str().as_encoded_bytes());
             add(hash, &file.bytes);

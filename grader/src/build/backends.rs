@@ -135,16 +135,14 @@ impl Buildable for Package {
     }
 
     fn hash(&self, hash: &mut Sha256) {
-        match Sources::read(&self.path) {
-            Err(_) => Files::read(&self.path, Rules::default()).hash(hash),
-            Ok(sources) => {
-                for (file, text) in &sources.files {
-                    add(hash, file.as_os_str().as_encoded_bytes());
-                    add(hash, text);
-                }
-                add(hash, sources.rustfmt.unwrap_or_default());
-            }
+        let Ok(sources) = Sources::read(&self.path) else {
+            return Files::read(&self.path, Rules::default()).add_to(hash);
+        };
+        for (file, text) in &sources.files {
+            add(hash, file.as_os_str().as_encoded_bytes());
+            add(hash, text);
         }
+        add(hash, sources.rustfmt.unwrap_or_default());
     }
 
     fn former_hash(&self, hash: &mut Sha256) {
@@ -211,14 +209,16 @@ impl Buildable for Servers {
     fn hash(&self, hash: &mut Sha256) {
         add(hash, &self.command);
         add(hash, format!("{:?} {:?}", self.build, self.implements));
-        self.work().hash(hash);
+        self.work().add_to(hash);
     }
 
     fn former_hash(&self, hash: &mut Sha256) {
         add(hash, &self.command);
         add(hash, format!("{:?}", self.build));
         let parts = self.former_files().unwrap_or_else(|why| vec![format!("{why:#}").into()]);
-        parts.iter().for_each(|part| add(hash, part));
+        for part in parts {
+            add(hash, part);
+        }
     }
 
     fn options(&self) -> Vec<OsString> {

@@ -71,7 +71,7 @@ pub(super) fn prepare(
         return ready(servers, &servers.folder, None, sandbox);
     }
     let (mut files, packages) = servers.noted_files();
-    let notes = Vec::from_iter(note_on(&files).into_iter().chain(packages));
+    let notes: Vec<String> = note_on(&files).into_iter().chain(packages).collect();
     let stage = open_folder("servers-", sandbox.temp()).map_err(no_room)?;
     if let Some(text) = &servers.build {
         let built = kept.map(|it| it.join(super::digest(Ok(&Source::Command(servers.clone())))));

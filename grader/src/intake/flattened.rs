@@ -60,7 +60,10 @@ fn imported_from(stem: &str, texts: &Texts) -> Option<PathBuf> {
     let sources = texts.iter().filter(|(path, _)| path.extension() == Some("py".as_ref()));
     let lines = || sources.clone().flat_map(|(_, text)| text.lines());
     // Whoever imports it by its bare name has it at the top.
-    let is_bare = |line: &str| matches!(line.split_whitespace().collect::<Vec<_>>()[..], ["import" | "from", name, ..] if name == stem);
+    let is_bare = |line: &str| {
+        let mut words = line.split_whitespace();
+        matches!(words.next(), Some("import" | "from")) && words.next() == Some(stem)
+    };
     lines().find_map(package).filter(|_| !lines().any(is_bare))
 }
 

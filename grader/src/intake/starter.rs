@@ -129,7 +129,7 @@ impl Overlay {
     pub(super) fn write(self, workspace: &Workspace) -> classroom::Result<(PathBuf, String)> {
         let (mut files, mut hash) = (Files::default(), Sha256::new());
         files.taken = self.files;
-        files.hash(&mut hash);
+        files.add_to(&mut hash);
         let stamp = backend::cache::short_name(hash);
         let (folder, ()) = workspace.part("package").fill(&stamp, |to| files.write(to))?;
         Ok((folder, self.note))

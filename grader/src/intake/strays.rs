@@ -115,12 +115,10 @@ fn started(servers: &Servers) -> Vec<PathBuf> {
         let stem = name(file).to_string_lossy().into_owned();
         sources().any(|own| stem.contains(&*name(own).to_string_lossy()))
     };
-    let is_aside = |file: &Path| match (Syntax::of(file), files.get(file)) {
-        (Some(syntax), Some(text)) => !syntax.may_speak(text) && !is_version(file),
-        _ => {
-            let is_packed = |ending: &OsStr| PACKED.iter().any(|it| ending == *it);
-            !is_version(file) && !file.extension().is_some_and(is_packed)
-        }
+    let is_packed = |ending: &OsStr| PACKED.iter().any(|it| ending == *it);
+    let is_aside = |file: &Path| {
+        let speaks = Syntax::of(file).zip(files.get(file)).map(|(it, text)| it.may_speak(text));
+        !is_version(file) && !speaks.unwrap_or_else(|| file.extension().is_some_and(is_packed))
     };
     all.keys().filter(|file| reached.contains(file.as_path()) || is_aside(file)).cloned().collect()
 }

@@ -381,13 +381,11 @@ pub fn hash(package: &GoPackage, hash: &mut Sha256) {
     if !package.labs.is_empty() {
         return package.labs.iter().for_each(|lab| self::hash(lab, hash));
     }
-    match Lab::read(package) {
-        Ok(lab) => lab.hash(hash),
-        Err(_) => {
-            let folder = package.root.as_ref().unwrap_or(&package.folder);
-            work::Files::read(folder, work::Rules::default()).hash(hash);
-        }
+    if let Ok(lab) = Lab::read(package) {
+        return lab.hash(hash);
     }
+    let folder = package.root.as_ref().unwrap_or(&package.folder);
+    work::Files::read(folder, work::Rules::default()).add_to(hash);
 }
 
 /// Like [`hash`], as version 1.1 did it. Classes of that time know their submissions by it.
