@@ -264,7 +264,13 @@ impl Build<'_> {
             return Err(machine::fault("cannot start a build", why));
         }
         let text = harmless::line(self.text);
-        let message = format!("the submission does not build: `{text}`: {why}");
+        let is_for_shell =
+            |word: &String| matches!(&**word, "&&" | "|" | ">") || word.contains("*.");
+        let needs_shell = !self.command.program.ends_with("sh")
+            && self.command.arguments.iter().any(is_for_shell);
+        let remedy =
+            if needs_shell { "; no shell reads it, unless you write sh -c '…'" } else { "" };
+        let message = format!("the submission does not build: `{text}`: {why}{remedy}");
         Err(Stop::does_not_build(message).with_details(printed(&lines)))
     }
 

@@ -1,7 +1,7 @@
 //! Says when a submission may fail to build or start only because of the way that it came here.
 
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use backend::work::{Files, LeftOut, Rules};
 use confine::Sandbox;
@@ -11,6 +11,7 @@ use protocol::harmless;
 use crate::language::reach::{self, Texts, texts};
 use crate::language::syntax::{Syntax, words};
 use crate::plan::command::Servers;
+use crate::plan::command::packages::python_modules;
 use crate::plan::command::program::{is_installed, resolved, split, usual_name};
 use crate::plan::submission::Source;
 
@@ -19,15 +20,13 @@ type Doubt = (String, &'static str);
 
 const INSTALL: &str = "install what it needs, or correct the node.toml";
 
-/// Files that list dependencies, which nobody downloads for a submission.
-const DEPENDENCIES: [&str; 4] = ["requirements.txt", "Pipfile", "uv.lock", "poetry.lock"];
-
 /// The question about `source`, which does not build or start, if it may do so for its author.
 pub(crate) fn about_failure(source: &Source, sandbox: &Sandbox) -> Option<String> {
     let of_servers = source.servers().and_then(|servers| {
         let files = servers.files();
         let texts = texts(&files.taken);
-        missing_program(servers, &texts, sandbox).or_else(|| unused_file(servers, &files, &texts))
+        missing_program(servers, &texts, sandbox)
+            .or_else(|| missing_import(servers, &files, sandbox))
     });
     let (why, remedy) = unread_file(source).or(of_servers)?;
     let why = harmless::line(&why);
@@ -43,13 +42,8 @@ fn missing_program(servers: &Servers, files: &Texts, sandbox: &Sandbox) -> Optio
         let program = split(command, true).ok()?.into_iter().next()?;
         let is_in_folder = program.contains('/') && !program.starts_with(['/', '~']);
         let why = match resolved(command, &servers.folder, true, sandbox).map(|it| it.replaced) {
-            Ok(Some(named)) if is_in_folder => {
-                let top = named.split('/').find(|part| *part != ".")?;
-                let is_missing = !servers.folder.join(top).exists();
-                is_missing.then(|| format!("`{top}` and its packages were not handed in"))
-            }
             // These two mean whichever Python there is.
-            Ok(Some(named)) if named != "python" && named != "py" => {
+            Ok(Some(named)) if named != "python" && named != "py" && !is_in_folder => {
                 Some(format!("this machine's `{}` stood in for `{named}`", usual_name(&named)?))
             }
             Err(_) if !is_in_folder => Some(format!("this machine cannot start `{program}`")),
@@ -69,48 +63,41 @@ fn missing_program(servers: &Servers, files: &Texts, sandbox: &Sandbox) -> Optio
     names.find(is_missing).map(|name| (format!("this machine has no `{name}`"), INSTALL))
 }
 
-/// Dependencies that are missing, or code that the commands do not lead to: a platform may have
-/// dropped its folder, or the student's own `node.toml`.
-fn unused_file(servers: &Servers, files: &Files, texts: &Texts) -> Option<Doubt> {
-    if let Some(list) = DEPENDENCIES.iter().find(|list| texts.contains_key(Path::new(list))) {
-        return Some((format!("it has dependencies in `{list}`"), INSTALL));
-    }
-    let entries: Vec<String> = servers
-        .commands()
-        .flat_map(|command| split(command, true).unwrap_or_default())
-        .flat_map(|word| word.split(':').map(str::to_owned).collect::<Vec<_>>())
+/// A module or a package that the servers import, and that neither they nor their language have.
+fn missing_import(servers: &Servers, files: &Files, sandbox: &Sandbox) -> Option<Doubt> {
+    let texts = texts(&files.taken);
+    let reached = reach::from_commands(&texts, &servers.commands().collect::<Vec<_>>());
+    let places = resolved(&servers.command, &servers.folder, true, sandbox).map(|it| it.reads);
+    let of_python = python_modules(&places.unwrap_or_default());
+    let mut jars = files.taken.keys().filter(|file| file.extension() == Some("jar".as_ref()));
+    let is_used = |jar: &PathBuf| {
+        let paths = [jar.clone(), jar.with_file_name("*")];
+        paths.iter().any(|it| servers.commands().any(|text| text.contains(&*it.to_string_lossy())))
+    };
+    let has_jars = jars.any(is_used);
+    let own: BTreeSet<PathBuf> = reached
+        .iter()
+        .flat_map(|file| file.iter())
+        .map(|it| Path::new(it).with_extension(""))
         .collect();
-    let has = |entry: &str, file: &Path| {
-        let entry = Path::new(entry.trim_start_matches("./"));
-        entry == file || entry == file.with_file_name("*")
+    let is_there = |ending: &str, name: &str| match ending {
+        "py" => of_python.contains(name) || own.contains(Path::new(name)),
+        "java" => {
+            has_jars || matches!(name, "java" | "javax" | "jdk") || own.contains(Path::new(name))
+        }
+        "go" => {
+            let is_module = |text: &String| text.contains(&format!("module {name}"));
+            !name.contains('.')
+                || servers.folder.join("vendor").is_dir()
+                || texts.get(Path::new("go.mod")).is_some_and(is_module)
+        }
+        _ => true,
     };
-    let is_missing = |entry: &&String| {
-        let is_of_system = entry.starts_with("/usr/") && Path::new(entry).exists();
-        (entry.ends_with("/*") || Path::new(entry).extension() == Some("jar".as_ref()))
-            && !is_of_system
-            && !files.taken.keys().any(|file| has(entry, file))
-    };
-    // Only the compiler's jars must be there before the build.
-    let in_build = |entry: &&String| {
-        servers.build.as_ref().is_some_and(|it| it.starts_with("javac") && it.contains(&**entry))
-    };
-    if let Some(entry) = entries.iter().filter(in_build).find(is_missing) {
-        return Some((format!("it lacks the library `{entry}`"), INSTALL));
-    }
-    let reached = reach::from_commands(texts, &servers.commands().collect::<Vec<_>>());
-    let mentioned: BTreeSet<&str> = reached.iter().flat_map(|file| words(&texts[*file])).collect();
-    let is_mentioned = |file: &Path| {
-        file.file_stem().and_then(|stem| stem.to_str()).is_some_and(|stem| mentioned.contains(stem))
-    };
-    let is_unused = |file: &Path| match file.extension().and_then(|ending| ending.to_str()) {
-        Some("jar") => !entries.iter().any(|entry| has(entry, file)),
-        // Beside a file that can be the solution, there is a question already.
-        _ => Syntax::of(file).zip(texts.get(file)).is_some_and(|(syntax, text)| {
-            !reached.contains(file) && !syntax.may_speak(text) && is_mentioned(file)
-        }),
-    };
-    let file = files.taken.keys().find(|file| is_unused(file))?;
-    Some((format!("nothing leads to `{}`", file.display()), "put the files where they belong"))
+    let missing = reached.iter().find_map(|file| {
+        let syntax = Syntax::of(file)?;
+        syntax.libraries(&texts[*file]).find(|name| !is_there(syntax.ending, name))
+    })?;
+    Some((format!("it imports `{missing}`, which is not there"), INSTALL))
 }
 
 /// A file of `source` that only its mode, its size or a link keeps from being read.

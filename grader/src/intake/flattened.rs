@@ -1,15 +1,76 @@
-//! Finds the folders of a student's own packages, where a platform has put all files side by side.
+//! Puts files back into the folders that a platform or a student has dropped.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
+
+use backend::work::File;
 
 use super::starter::Contents;
 use crate::language::reach::{Texts, texts};
 use crate::language::syntax::{self, Syntax, words};
 
+/// Moves those of `files` that belong elsewhere, and returns their new places. `commands` say where
+/// files are expected, and so do the places `expected`.
+pub(super) fn restore(files: &mut Contents, commands: &[&str], expected: &[&Path]) -> Vec<PathBuf> {
+    let is_script = |(path, file): &(&PathBuf, &File)| {
+        let is_shell = path.extension() == Some("sh".as_ref());
+        file.bytes.starts_with(b"#!") || path.ends_with("Makefile") || is_shell
+    };
+    let scripts = files.iter().filter(is_script).filter(|(path, _)| Syntax::of(path).is_none());
+    let scripts: Vec<String> = scripts.map(|(_, file)| file.text().replace('\\', "/")).collect();
+    let commands: Vec<String> = commands.iter().map(|it| it.replace('\\', "/")).collect();
+    let words = commands.iter().chain(&scripts).flat_map(|it| it.split(is_between_paths));
+    let words = words.map(|word| Path::new(word.trim_start_matches("./")));
+    let is_inside = |path: &&Path| path.components().all(|it| matches!(it, Component::Normal(_)));
+    let named: Vec<&Path> = words.filter(is_inside).chain(expected.iter().copied()).collect();
+    let is_named = |own: &Path| {
+        let pattern = own.with_file_name("*").with_extension(own.extension().unwrap_or_default());
+        named.iter().any(|word| *word == own || *word == pattern)
+    };
+    let mut moved = Vec::new();
+    for (own, place) in places(files).into_iter().filter(|(own, _)| !is_named(own)) {
+        let file = files[&own].clone();
+        // A module in Python does not say where it belongs, and may be needed in both places.
+        if syntax::package(&file.text()).is_some() {
+            files.remove(&own);
+        }
+        files.insert(place.clone(), file);
+        moved.push(place);
+    }
+    // All sources go with the one that is expected in a folder such as `src`.
+    let base = named.iter().filter(|place| !files.contains_key(**place)).find_map(|place| {
+        let mut own = files.keys().filter(|own| Syntax::of(own).is_some() && !is_named(own));
+        place.ancestors().nth(own.find(|own| place.ends_with(own))?.iter().count())
+    });
+    let place = |own: &Path| match base {
+        Some(base) if Syntax::of(own).is_some() => (!own.starts_with(base)).then(|| base.join(own)),
+        _ if own.extension() != Some("jar".as_ref()) || is_named(own) => None,
+        _ => {
+            let is_place = |it: &&&Path| it.ends_with(own) || it.ends_with("*");
+            let folder = named.iter().find(is_place)?.parent()?;
+            (own.iter().count() == 1 && folder != Path::new("")).then(|| folder.join(own))
+        }
+    };
+    let moves: Vec<_> = files.keys().filter_map(|own| Some((own.clone(), place(own)?))).collect();
+    for (own, place) in moves {
+        if !files.contains_key(&place)
+            && let Some(file) = files.remove(&own)
+        {
+            files.insert(place.clone(), file);
+            moved.retain(|earlier| *earlier != own);
+            moved.push(place);
+        }
+    }
+    moved
+}
+
+fn is_between_paths(c: char) -> bool {
+    c.is_whitespace() || matches!(c, '\'' | '"' | ':' | ';')
+}
+
 /// The place that the `package` line or an import gives each source at the top of `files`. There is
 /// none if any source is in a folder already.
-pub(super) fn places(files: &Contents) -> BTreeMap<PathBuf, PathBuf> {
+fn places(files: &Contents) -> BTreeMap<PathBuf, PathBuf> {
     let mut sources = files.keys().filter(|path| Syntax::of(path).is_some());
     if sources.any(|path| path.iter().count() > 1) {
         return BTreeMap::new();

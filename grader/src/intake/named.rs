@@ -16,7 +16,7 @@ use super::starter::Starters;
 use crate::cli::SubmissionArgs;
 use crate::exit::{Result, Stop, USAGE};
 use crate::plan::Base;
-use crate::plan::search::Found;
+use crate::plan::search::{self, Found};
 use crate::plan::submission::Source;
 use crate::{files, terminal};
 
@@ -56,10 +56,22 @@ pub(crate) fn source(args: &SubmissionArgs, base: &Base) -> Result<Source> {
         Opener { finder: &finder, answers: &Answers::default(), late: None, has_one_row: false };
     let opened = opener.open(&Upload::named(PathBuf::new(), real.clone()), &real, &workspace)?;
     let folder = match (&opened.found[..], plain) {
-        (_, Some(plain)) if opened.notes.is_empty() && opened.folder == real => return plain,
+        (_, Some(Ok(plain))) if opened.notes.is_empty() && opened.folder == real => {
+            return Ok(plain);
+        }
+        // Only the search for servers and for single files goes beyond that of `base`.
+        ([Found { package: Ok(source), .. }], Some(Err(stop)))
+            if opened.notes.is_empty() && opened.folder == real && source.servers().is_none() =>
+        {
+            return Err(stop);
+        }
         ([Found { package: Ok(source), .. }], _) => {
             let lab = source.go().and_then(|package| package.root.as_deref());
             lab.filter(|root| root.starts_with(&opened.folder)).unwrap_or(source.path()).to_owned()
+        }
+        (several @ [Found { package: Ok(Source::Command(_)), .. }, _, ..], None | Some(Err(_))) => {
+            let only = search::only(&opened.folder, several.to_vec()).package;
+            return only.map_err(Stop::no_package);
         }
         (_, Some(plain)) if opened.folder == real => return plain,
         ([Found { package: Err(why), .. }], _) if opened.folder == real => {

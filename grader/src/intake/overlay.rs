@@ -12,6 +12,7 @@ use classroom::intake::without_copy_number;
 
 use super::flattened;
 use super::starter::{Contents, Overlay, Starter, Starters, is_library, is_source, listed};
+use crate::language;
 use crate::language::reach::{self, texts};
 use crate::language::syntax::{self, Syntax};
 use crate::package::SERVERS;
@@ -31,9 +32,9 @@ pub(super) fn complete(servers: &Servers, starters: &Starters) -> Option<Overlay
     let starter = likeliest(fitting, &own)?;
     let commands: Vec<&str> = servers.commands().collect();
     let mut package = Package::new(own, &starter);
-    package.restore_folders(&commands);
+    let moved = flattened::restore(&mut package.files, &commands, &[]);
     let mut missing = package.missing().into_iter();
-    if package.moved.is_empty() && !missing.any(|(path, _)| is_needed(path, &starter)) {
+    if moved.is_empty() && !missing.any(|(path, _)| is_needed(path, &starter)) {
         return None;
     }
     let both: Contents = starter.files.clone().into_iter().chain(package.files.clone()).collect();
@@ -41,14 +42,20 @@ pub(super) fn complete(servers: &Servers, starters: &Starters) -> Option<Overlay
         reach::from_commands(&texts(files), &commands).into_iter().map(Path::to_owned).collect()
     });
     package.supply(|path, package| {
-        let elsewhere = package.like(path);
         let is_module = path == Path::new(GO_MODULE) && servers.build.is_some();
+        // A library in Python may lie in a backup, and is then needed beside the work, too.
+        let is_python = path.extension() == Some("py".as_ref());
+        let is_there = |own: &PathBuf| alone.contains(own) || (own.ends_with(path) && !is_python);
         (is_module || (together.contains(path) && is_needed(path, &starter)))
-            && elsewhere.is_none_or(|own| !alone.contains(own))
+            && !package.like(path).is_some_and(is_there)
+            && (is_library(path) || is_module || !package.has_replaced(path))
+            && (is_python || servers.build.is_some() || Syntax::of(path).is_none())
             && package.calls(path)
     });
-    let changed = listed(package.supplied.iter().chain(&package.moved))?;
-    let note = format!("completed as in {}: {changed}", starter.name);
+    let moved = listed(moved.iter()).map(|it| format!("put back into their folders: {it}"));
+    let supplied = listed(package.supplied.iter());
+    let supplied = supplied.map(|it| format!("completed as in {}: {it}", starter.name));
+    let note = moved.into_iter().chain(supplied).reduce(|one, other| one + "; " + &other)?;
     Some(Overlay { files: with_packages(package.files, Some(servers)), note })
 }
 
@@ -71,7 +78,13 @@ pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) 
         .iter()
         .filter(|(path, file)| all_starters.iter().any(|starter| is_written(path, file, starter)));
     let (first, file) = written.min_by_key(|(path, _)| path.iter().count())?;
-    let top = first.parent().unwrap_or(Path::new(""));
+    let fitting = all_starters.iter().filter(|starter| is_written(first, file, starter));
+    let starter = likeliest(fitting.cloned(), &all)?;
+    let places = starter.files.iter().filter(|(place, it)| is_like((first, file), (place, it)));
+    let places: Vec<&Path> = places.map(|(place, _)| &**place).collect();
+    // Where the file has the path that it has in the starter, the package begins above that path.
+    let depth = places.iter().filter(|it| first.ends_with(it)).map(|it| it.iter().count()).max();
+    let top = first.ancestors().nth(depth.unwrap_or(1))?;
     let is_own = |path: &Path| {
         let is_around = |starter: &&Path| folder.join(first).starts_with(starter);
         untouched.iter().all(|it| is_around(it) || !folder.join(path).starts_with(it))
@@ -79,11 +92,9 @@ pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) 
     let inside = all.iter().filter(|(path, _)| is_own(path));
     let inside = inside.filter_map(|(path, file)| Some((path.strip_prefix(top).ok()?, file)));
     let own: Contents = inside.map(|(path, file)| (path.to_owned(), file.clone())).collect();
-    let fitting = all_starters.iter().filter(|starter| is_written(first, file, starter));
-    let starter = likeliest(fitting.cloned(), &own)?;
     let used = listed(own.keys().filter(|path| is_source(path, &starter)))?;
     let mut package = Package::new(own, &starter);
-    package.restore_folders(&[]);
+    flattened::restore(&mut package.files, &[], &places[..1]);
     package.supply(|_, _| true);
     let manifest = package.files.get(Path::new(SERVERS)).map(File::text).unwrap_or_default();
     let servers = Servers::parse(&manifest, &folder.join(top), Path::new(SERVERS)).ok();
@@ -145,14 +156,13 @@ fn with_packages(contents: Contents, servers: Option<&Servers>) -> Contents {
 struct Package<'a> {
     starter: &'a Starter,
     files: Contents,
-    /// The places that were filled, and those to which a file of the student's was moved.
+    /// The places that were filled.
     supplied: Vec<PathBuf>,
-    moved: Vec<PathBuf>,
 }
 
 impl<'a> Package<'a> {
     fn new(files: Contents, starter: &'a Starter) -> Self {
-        Self { starter, files, supplied: Vec::new(), moved: Vec::new() }
+        Self { starter, files, supplied: Vec::new() }
     }
 
     /// The starter's files whose places are empty.
@@ -167,38 +177,12 @@ impl<'a> Package<'a> {
         all.map(|(path, _)| path).min_by_key(|path| path.iter().count())
     }
 
-    /// Puts files back into the folders that a platform has dropped, unless one of `commands` or a
-    /// script names them where they are.
-    fn restore_folders(&mut self, commands: &[&str]) {
-        let missing = self.missing().into_iter().filter(|(place, _)| place.iter().count() > 1);
-        let mut moves: Vec<(PathBuf, PathBuf)> = missing
-            .filter_map(|(place, _)| Some((self.like(place)?.clone(), place.clone())))
-            .filter(|(own, _)| own.iter().count() == 1)
-            .collect();
-        moves.extend(flattened::places(&self.files));
-        let is_script = |(path, file): &(&PathBuf, &File)| {
-            file.bytes.starts_with(b"#!")
-                || path.ends_with("Makefile")
-                || path.extension() == Some("sh".as_ref())
-        };
-        let scripts: Vec<String> =
-            self.files.iter().filter(is_script).map(|it| it.1.text()).collect();
-        for (own, place) in moves {
-            let pattern = Path::new("*").with_extension(own.extension().unwrap_or_default());
-            let lines = commands.iter().copied().chain(scripts.iter().map(String::as_str));
-            let words = lines.flat_map(|line| line.split([' ', '\t', '\n', '\'', '"']));
-            let mut words = words.map(|word| Path::new(word.trim_start_matches("./")));
-            if words.any(|word| word == own || word == pattern) || self.files.contains_key(&place) {
-                continue;
-            }
-            let Some(file) = self.files.get(&own).cloned() else { continue };
-            // A module in Python does not say where it belongs, and may be needed in both places.
-            if syntax::package(&file.text()).is_some() {
-                self.files.remove(&own);
-            }
-            self.files.insert(place.clone(), file);
-            self.moved.push(place);
-        }
+    /// Whether the student's own work stands for the starter's file `place`: it is a module of that
+    /// name in another form or folder, or it must be, since the file is only a stub of ours.
+    fn has_replaced(&self, place: &Path) -> bool {
+        let mut parts = self.files.keys().flat_map(|path| path.iter().map(Path::new));
+        language::all().iter().any(|language| place == Path::new(language.source))
+            || parts.any(|part| part.file_stem() == place.file_stem())
     }
 
     /// Fills each empty place that `is_wanted`, unless that would clash with the student's files.
@@ -206,7 +190,10 @@ impl<'a> Package<'a> {
         let mut missing = self.missing();
         missing.retain(|(place, _)| is_wanted(place, self) && !self.clashes(place));
         for (place, given) in missing {
-            let own = self.like(place).filter(|_| is_library(place)).map(|own| &self.files[own]);
+            let own = self
+                .like(place)
+                .filter(|_| !place.ends_with("__init__.py"))
+                .map(|own| &self.files[own]);
             self.files.insert(place.clone(), own.unwrap_or(given).clone());
             self.supplied.push(place.clone());
         }

@@ -47,6 +47,9 @@ impl<'a> Search<'a> {
         let mut left = BTreeMap::<_, Vec<_>>::new();
         for file in files.keys() {
             let module = Syntax::of(file).map_or(file.clone(), |syntax| syntax.module(file));
+            // Only in Go does the top folder count without being named.
+            let is_joined = Syntax::of(file).is_some_and(Syntax::joins_folders);
+            let module = if module == Path::new("") && !is_joined { file.clone() } else { module };
             let key = module.file_name().unwrap_or_default().to_owned();
             left.entry(key).or_default().push((module, &**file));
         }

@@ -84,6 +84,21 @@ impl Syntax {
         (self.imports)(text)
     }
 
+    /// The first part of each path that `text` imports: the name of a library, or of own code.
+    pub(crate) fn libraries<'a>(&self, text: &'a str) -> impl Iterator<Item = &'a str> {
+        let is_go = self.joins_folders();
+        let head = text.lines().take_while(move |line| !is_go || !line.starts_with("func "));
+        head.filter_map(move |line| {
+            if is_go {
+                let (before, path) = line.trim_end().strip_suffix('"')?.split_once('"')?;
+                return path.split('/').next().filter(|_| !before.contains(['=', '/']));
+            }
+            let from = line.strip_prefix("from ").filter(|rest| rest.contains(" import "));
+            let path = from.or(line.strip_prefix("import "))?.trim_start_matches("static ");
+            words(path).next().filter(|_| !path.starts_with('.'))
+        })
+    }
+
     /// The names that `text` declares at its top level; of a method in Go, the name alone.
     pub(crate) fn declared<'a>(&self, text: &'a str) -> Names<'a> {
         let name = |line: &'a str| {

@@ -1,7 +1,7 @@
 //! A submission in any language: the command that starts one of its servers.
 
 mod files;
-mod packages;
+pub(crate) mod packages;
 pub(crate) mod program;
 
 use std::path::{Path, PathBuf};

@@ -21,6 +21,10 @@ const INSTALLERS: [&str; 3] = ["pip", "setuptools", "pkg_resources"];
 /// Endings of the compiled modules of Windows and macOS.
 const FOREIGN: [&str; 2] = [".pyd", "darwin.so"];
 
+/// The modules that may be compiled into Python, and then have no file.
+const BUILT_IN: &str = "array atexit binascii builtins cmath errno faulthandler fcntl gc grp \
+    itertools marshal math posix pwd select sys time unicodedata zlib";
+
 const REMEDY: &str = "put a copy beside your sources with `pip install --target . NAME`";
 
 impl Servers {
@@ -93,6 +97,15 @@ impl Servers {
         }
         names
     }
+}
+
+/// The names of all modules that the Python with the installation `places` has.
+pub(crate) fn python_modules(places: &[PathBuf]) -> BTreeSet<String> {
+    let installed: Vec<PathBuf> = places.iter().flat_map(|lib| site_packages(lib)).collect();
+    let standard = installed.iter().filter_map(|it| it.parent());
+    let standard = standard.flat_map(|it| [it.to_owned(), it.join("lib-dynload")]);
+    let entries = standard.chain(installed.clone()).flat_map(walk::entries);
+    entries.map(|it| module(&it)).chain(BUILT_IN.split(' ').map(str::to_owned)).collect()
 }
 
 /// The words with which `text` imports modules, if `file` is in Python.

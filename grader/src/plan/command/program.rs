@@ -98,12 +98,9 @@ pub(crate) fn resolved(
 /// # Errors
 /// When it is no command.
 pub(crate) fn split(text: &str, is_own: bool) -> anyhow::Result<Vec<String>> {
-    // Within quotation marks, or before anything but a name, a backslash is meant for a shell.
-    let is_path = |rest: &str| rest.starts_with(|c: char| c.is_alphanumeric() || c == '.');
-    let has_paths = is_own && !text.contains(['"', '\'']) && text.split('\\').skip(1).all(is_path);
-    let mut words =
-        shlex::split(&if has_paths { text.replace('\\', "/") } else { text.to_owned() })
-            .with_context(|| format!("a quotation mark is not closed in {text:?}"))?;
+    let linux = if is_own { with_slashes(text) } else { text.to_owned() };
+    let mut words = shlex::split(&linux)
+        .with_context(|| format!("a quotation mark is not closed in {text:?}"))?;
     if let Some(first) = words.first().filter(|it| it.contains('=') && !it.contains('/')) {
         bail!("no shell reads the command, so `{first}` sets no variable; write `env` before it");
     }
@@ -113,6 +110,23 @@ pub(crate) fn split(text: &str, is_own: bool) -> anyhow::Result<Vec<String>> {
         }
     }
     Ok(words)
+}
+
+/// `text` with `/` between the parts of its paths. Within quotation marks, or beside anything but a
+/// name, a backslash is meant for a shell.
+fn with_slashes(text: &str) -> String {
+    // TOML has read the start of `src\raft.py` as a carriage return.
+    let text = text.replace('\r', "\\r").replace('\x08', "\\b").replace('\x0c', "\\f");
+    let is_name = |c: char| c.is_alphanumeric() || matches!(c, '.' | '*' | '_');
+    let mut quote = None;
+    let change = |(at, c): (usize, char)| {
+        if c == '"' || c == '\'' {
+            quote = if quote == Some(c) { None } else { quote.or(Some(c)) };
+        }
+        let is_within = || text[..at].ends_with(is_name) && text[at + 1..].starts_with(is_name);
+        if c == '\\' && quote.is_none() && is_within() { '/' } else { c }
+    };
+    text.char_indices().map(change).collect()
 }
 
 /// The words of the `#!` line of `program` in `folder`, if it is a script for Python. Its
