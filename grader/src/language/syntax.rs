@@ -93,6 +93,12 @@ impl Syntax {
                 let (before, path) = line.trim_end().strip_suffix('"')?.split_once('"')?;
                 return path.split('/').next().filter(|_| !before.contains(['=', '/']));
             }
+            // Java needs no import for a class that is named in full.
+            if let Some(domain) =
+                ["org.", "com."].iter().find(|it| line.contains(&format!(" {it}")))
+            {
+                return words(domain).next().filter(|_| line.trim_end().ends_with([';', '}']));
+            }
             let from = line.strip_prefix("from ").filter(|rest| rest.contains(" import "));
             let path = from.or(line.strip_prefix("import "))?.trim_start_matches("static ");
             words(path).next().filter(|_| !path.starts_with('.'))
