@@ -83,7 +83,7 @@ impl File {
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum LeftOut {
-    /// It cannot be read, or is longer than all files may be.
+    /// The file cannot be read, or is longer than all files may be.
     Unreadable(Unreadable),
     /// The other files have left no room for it.
     NoRoom,

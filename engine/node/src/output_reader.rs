@@ -102,7 +102,7 @@ impl Printed {
         Self { pipe: Arc::new(pipe), bytes: Arc::default(), hidden: None }
     }
 
-    /// The same, with paths in `folder` made relative: it is a copy that is gone after the run.
+    /// Makes the printed paths in `folder` relative, since that copy is gone after the run.
     #[must_use]
     pub fn relative_to(self, folder: &Path) -> Self {
         Self { hidden: Some(format!("{}/", folder.display())), ..self }

@@ -38,8 +38,11 @@ pub(crate) fn run(mut args: RunArgs, base: &Base) -> Result<u8> {
     let start = runner::stall::now();
     let outputs = Outputs::open(std::mem::take(&mut args.outputs), &base.settings)?;
     let no_tests = args.tests.no_tests.or(base.settings.no_tests).unwrap_or_default();
-    let source = machine::check().and_then(|()| intake::source(&args.submission, base));
+    let mut notes = Vec::new();
+    let source =
+        machine::check().and_then(|()| intake::noted_source(&args.submission, base, &mut notes));
     let plan = source.and_then(|source| Plan::new(args, source, base, outputs.gives_points()));
+    let plan = plan.map(|plan| Plan { notes, ..plan });
     if outputs.gives_points() && plan.as_ref().is_ok_and(|plan| plan.part.is_some()) {
         // No platform has started this, so none waits for a result.
         let why = "points are given for all runs: give them with `grader merge`";
@@ -230,8 +233,12 @@ impl Call<'_> {
         });
         let mut report = self.marked(report);
         let loses = report.score.as_ref().is_some_and(|it| it.score.points < it.score.of);
-        if loses && let Some(note) = intake::strays::note_on_untested(&self.plan.source) {
-            report.add_note(&note, reports::remarks::Subject::Files);
+        // On a platform nobody can be asked, so the student is told which files counted.
+        if loses {
+            let untested = intake::strays::note_on_untested(&self.plan.source);
+            for note in self.plan.notes.iter().chain(&untested) {
+                report.add_note(note, reports::remarks::Subject::Files);
+            }
         }
         let mut activity = Activity::new("recording some runs for the report".to_owned());
         activity.waits("each is made once more");

@@ -97,7 +97,7 @@ fn missing_import(servers: &Servers, files: &Files, sandbox: &Sandbox) -> Option
         let syntax = Syntax::of(file)?;
         syntax.libraries(&texts[*file]).find(|name| !is_there(syntax.ending, name))
     })?;
-    Some((format!("it imports `{missing}`, which is not there"), INSTALL))
+    Some((format!("it imports `{missing}`, which is not there"), "add it to the upload"))
 }
 
 /// A file of `source` that only its mode, its size or a link keeps from being read.

@@ -37,13 +37,26 @@ pub(super) fn restore(files: &mut Contents, commands: &[&str], expected: &[&Path
         files.insert(place.clone(), file);
         moved.push(place);
     }
+    // A source finds its data beside itself.
+    let data =
+        files.iter().filter(|(path, _)| Syntax::of(path).is_none() && path.iter().count() == 1);
+    let beside = |(path, file): (&PathBuf, &File)| {
+        let name = path.to_str().filter(|name| name.contains('.'))?;
+        let source = moved.iter().find(|source| files[*source].text().contains(name))?;
+        Some((source.with_file_name(name), file.clone()))
+    };
+    let copies: Vec<_> = data.filter_map(beside).collect();
+    let copied: Vec<PathBuf> = copies.iter().map(|(path, _)| path.clone()).collect();
+    files.extend(copies);
     // All sources go with the one that is expected in a folder such as `src`.
     let base = named.iter().filter(|place| !files.contains_key(**place)).find_map(|place| {
         let mut own = files.keys().filter(|own| Syntax::of(own).is_some() && !is_named(own));
         place.ancestors().nth(own.find(|own| place.ends_with(own))?.iter().count())
     });
     let place = |own: &Path| match base {
-        Some(base) if Syntax::of(own).is_some() => (!own.starts_with(base)).then(|| base.join(own)),
+        Some(base) if Syntax::of(own).is_some() || copied.iter().any(|it| it == own) => {
+            (!own.starts_with(base)).then(|| base.join(own))
+        }
         _ if own.extension() != Some("jar".as_ref()) || is_named(own) => None,
         _ => {
             let is_place = |it: &&&Path| it.ends_with(own) || it.ends_with("*");

@@ -22,4 +22,4 @@ mod overlay;
 pub(crate) mod starter;
 pub(crate) mod strays;
 
-pub(crate) use named::source;
+pub(crate) use named::{noted_source, source};

@@ -22,6 +22,15 @@ use crate::{files, terminal};
 
 /// The submission that the flags or the settings name.
 pub(crate) fn source(args: &SubmissionArgs, base: &Base) -> Result<Source> {
+    noted_source(args, base, &mut Vec::new())
+}
+
+/// Like [`source`], and adds the `notes` on what was chosen and supplied.
+pub(crate) fn noted_source(
+    args: &SubmissionArgs,
+    base: &Base,
+    notes: &mut Vec<String>,
+) -> Result<Source> {
     let settings = &base.settings;
     let is_other = args.harness.is_some() || args.reference;
     let named = args.submission.as_ref().or(settings.submission.as_ref());
@@ -81,6 +90,7 @@ pub(crate) fn source(args: &SubmissionArgs, base: &Base) -> Result<Source> {
         _ => innermost(opened.folder.clone()),
     };
     opened.notes.iter().for_each(|note| terminal::tell(&format!("note: {note}\n")));
+    notes.extend(opened.notes);
     base.source(&SubmissionArgs { submission: Some(folder), ..args.clone() })
 }
 

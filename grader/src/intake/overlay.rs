@@ -5,7 +5,7 @@
 //! it refers to, and single files get all of the starter that does not clash with them.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use backend::work::{File, Files, Rules};
 use classroom::intake::without_copy_number;
@@ -62,7 +62,8 @@ pub(super) fn complete(servers: &Servers, starters: &Starters) -> Option<Overlay
 /// The package that the files in `folder` make with a starter of servers, if one of them is a file
 /// that students write. The folders `untouched` have nobody's work.
 pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) -> Option<Overlay> {
-    let all = latest(Files::read(folder, Rules::default()).taken);
+    let as_named = Files::read(folder, Rules::default()).taken;
+    let all = latest(as_named.clone());
     let is_written = |path: &Path, file: &File, starter: &Starter| {
         let is_stub = |(place, given): (&PathBuf, &File)| {
             is_source(place, starter)
@@ -92,7 +93,11 @@ pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) 
     let inside = all.iter().filter(|(path, _)| is_own(path));
     let inside = inside.filter_map(|(path, file)| Some((path.strip_prefix(top).ok()?, file)));
     let own: Contents = inside.map(|(path, file)| (path.to_owned(), file.clone())).collect();
-    let used = listed(own.keys().filter(|path| is_source(path, &starter)))?;
+    // The note has the names that the student gave, since `raft (1).py` may stand for `raft.py`.
+    let is_used = |(path, file): &(&PathBuf, &File)| {
+        is_source(path, &starter) && own.values().any(|used| used == *file)
+    };
+    let used = listed(as_named.iter().filter(is_used).map(|(path, _)| path))?;
     let mut package = Package::new(own, &starter);
     flattened::restore(&mut package.files, &[], &places[..1]);
     package.supply(|_, _| true);
@@ -275,6 +280,9 @@ fn likeliest(starters: impl Iterator<Item = Starter>, own: &Contents) -> Option<
 /// and `raft (1).py`, the later one.
 pub(super) fn latest(files: Contents) -> Contents {
     let named = |(path, file): (PathBuf, File)| {
+        // Some tools unpack the paths of an archive from Windows as names.
+        let path = PathBuf::from(path.to_str()?.replace('\\', "/"));
+        path.components().all(|part| matches!(part, Component::Normal(_))).then_some(())?;
         let (name, copy) = without_copy_number(path.file_name()?.to_str()?, true);
         Some((copy, path.with_file_name(name), file))
     };

@@ -64,7 +64,9 @@ pub(crate) fn note_on_untested(source: &Source) -> Option<String> {
     };
     let copies: BTreeSet<String> = tested.iter().filter_map(text).collect();
     let is_akin = |file: &PathBuf| {
-        Syntax::of(file).is_some() && tested.iter().any(|own| own.extension() == file.extension())
+        let name = file.file_name().unwrap_or_default().to_string_lossy();
+        let has_ending = |ending| name.split('.').skip(1).any(|part| part == ending);
+        tested.iter().filter_map(|own| Syntax::of(own)).any(|own| has_ending(own.ending))
     };
     let mut others = files_below(top);
     others.retain(|file| {

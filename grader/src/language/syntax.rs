@@ -86,7 +86,7 @@ impl Syntax {
 
     /// The first part of each path that `text` imports: the name of a library, or of own code.
     pub(crate) fn libraries<'a>(&self, text: &'a str) -> impl Iterator<Item = &'a str> {
-        let is_go = self.joins_folders();
+        let (is_go, is_java) = (self.ending == "go", self.ending == "java");
         let head = text.lines().take_while(move |line| !is_go || !line.starts_with("func "));
         head.filter_map(move |line| {
             if is_go {
@@ -94,10 +94,10 @@ impl Syntax {
                 return path.split('/').next().filter(|_| !before.contains(['=', '/']));
             }
             // Java needs no import for a class that is named in full.
-            if let Some(domain) =
-                ["org.", "com."].iter().find(|it| line.contains(&format!(" {it}")))
-            {
-                return words(domain).next().filter(|_| line.trim_end().ends_with([';', '}']));
+            let mut names = line.split(|c: char| !c.is_alphanumeric() && c != '.');
+            let in_full = names.find(|it| it.starts_with("org.") || it.starts_with("com."));
+            if is_java && let Some(name) = in_full.filter(|it| it.matches('.').count() > 2) {
+                return words(name).next();
             }
             let from = line.strip_prefix("from ").filter(|rest| rest.contains(" import "));
             let path = from.or(line.strip_prefix("import "))?.trim_start_matches("static ");

@@ -225,6 +225,8 @@ pub(crate) struct Plan {
     pub(crate) no_run: bool,
     /// Whether frequent failures are tried on the real clock.
     pub(crate) confirms: bool,
+    /// Remarks on how the submission was put together from what was handed in.
+    pub(crate) notes: Vec<String>,
 }
 
 /// The tests to run, how often and how.
@@ -288,6 +290,7 @@ impl Plan {
             session_time: args.session_time.or(settings.session_time).map(|time| time.0),
             is_kept: !args.no_history.unwrap_or(settings.history.off),
             no_run,
+            notes: Vec::new(),
             confirms: args.confirm || gives_points,
         })
     }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use backend::interface::Find;
 pub(crate) use classroom::intake::finder::Found;
-use classroom::intake::folders::MAX_FOLDERS;
+use classroom::intake::folders::{MAX_FOLDERS, files_below};
 pub(crate) use classroom::intake::folders::{below, folders};
 use go_labs::plan::handed_in;
 
@@ -19,6 +19,10 @@ const MANIFEST: &str = "Cargo.toml";
 
 /// Said of a lab in Go where only Rust is expected.
 const IN_GO: &str = "it is in Go; name the folder with the course's tests with --tests DIR";
+
+/// Said of files in Python or Java that make no package.
+const IN_OTHER: &str = "there is no Cargo.toml or node.toml, and no file has the name that it has \
+                        in the starter, such as raft.py or Raft.java; hand in the whole folder";
 
 /// The submission in a folder that was named lies at most so many folders down.
 const DEPTH: usize = 5;
@@ -37,7 +41,16 @@ pub(crate) fn all(folder: &Path, root: &Path, depth: usize) -> Vec<Found<Package
     }
     if found.is_empty() {
         let is_go = below(folder, depth).iter().any(|folder| handed_in::is_package(folder));
-        found.push(Found::nothing(folder, if is_go { IN_GO } else { "there is no Cargo.toml" }));
+        let is_other =
+            |file: &PathBuf| file.extension().is_some_and(|it| it == "py" || it == "java");
+        let files = files_below(folder);
+        let has_rust = files.iter().any(|file| file.extension() == Some("rs".as_ref()));
+        let why = match () {
+            () if is_go => IN_GO,
+            () if !has_rust && files.iter().any(is_other) => IN_OTHER,
+            () => "there is no Cargo.toml",
+        };
+        found.push(Found::nothing(folder, why));
     }
     found
 }

@@ -26,7 +26,7 @@ impl Servers {
         self.noted_files().0
     }
 
-    /// Those files, and a note if some come from a virtual environment.
+    /// The [files](Self::files), and a note if some come from a virtual environment.
     pub(crate) fn noted_files(&self) -> (Files, Option<String>) {
         let mut files = self.files_as_saved();
         for (path, file) in &mut files.taken {
