@@ -37,12 +37,14 @@ pub(super) fn restore(files: &mut Contents, commands: &[&str], expected: &[&Path
         files.insert(place.clone(), file);
         moved.push(place);
     }
-    // A source finds its data beside itself.
+    // A source finds the data whose name it quotes beside itself.
     let data =
         files.iter().filter(|(path, _)| Syntax::of(path).is_none() && path.iter().count() == 1);
     let beside = |(path, file): (&PathBuf, &File)| {
         let name = path.to_str().filter(|name| name.contains('.'))?;
-        let source = moved.iter().find(|source| files[*source].text().contains(name))?;
+        let quotes =
+            |text: String| ['"', '\''].iter().any(|it| text.contains(&format!("{name}{it}")));
+        let source = moved.iter().find(|source| quotes(files[*source].text()))?;
         Some((source.with_file_name(name), file.clone()))
     };
     let copies: Vec<_> = data.filter_map(beside).collect();
