@@ -8,6 +8,7 @@ use classroom::intake::workspace::Workspace;
 use classroom::review::Answers;
 use confine::walk;
 use etcetera::base_strategy::{BaseStrategy, Xdg};
+use go_labs::plan::TEST;
 use go_labs::plan::course::Course;
 
 use super::digests::Digests;
@@ -41,6 +42,7 @@ pub(crate) fn noted_source(
     let is_file = place.is_file() && !place.ends_with("Cargo.toml");
     let is_whole = |source: &Source| match named {
         _ if is_other => true,
+        Some(_) if is_untested_go(source) => false,
         Some(_) => !finder.is_partial(source) && !finder.starters.is_untouched(source),
         // In the student's own folder, `cargo test` and `go test` get no further files either.
         None => source.servers().is_none() || !finder.is_partial(source),
@@ -92,6 +94,16 @@ pub(crate) fn noted_source(
     opened.notes.iter().for_each(|note| terminal::tell(&format!("note: {note}\n")));
     notes.extend(opened.notes);
     base.source(&SubmissionArgs { submission: Some(folder), ..args.clone() })
+}
+
+/// Whether `source` has Go files and no tests. They may be a server's, without its `node.toml`.
+fn is_untested_go(source: &Source) -> bool {
+    source.go().is_some_and(|package| {
+        let is_test = |entry: walk::Entry| entry.name().to_string_lossy().ends_with(TEST);
+        package.course.is_none()
+            && package.labs.is_empty()
+            && !walk::entries(&package.folder).any(is_test)
+    })
 }
 
 /// `folder`, or the folder in it as long as there is nothing else.
