@@ -150,7 +150,7 @@ impl Stop {
         Self { reason: Some(reason.into()), ..stop }
     }
 
-    /// The same end, with a `remedy` after its message.
+    /// Adds a `remedy` to the end of the message.
     #[must_use]
     pub fn with_remedy(self, remedy: &str) -> Self {
         let reason = self.reason.map(|reason| format!("{reason}; {remedy}").into());
@@ -168,7 +168,7 @@ impl Stop {
         Self { details, ..self }
     }
 
-    /// The same end, with remarks below its details that may show the cause.
+    /// Adds `notes` that may show the cause below the details.
     #[must_use]
     pub fn with_notes(mut self, notes: &[String]) -> Self {
         self.details.extend(notes.iter().map(|note| format!("note: {note}\n")));

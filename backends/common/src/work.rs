@@ -54,7 +54,7 @@ impl Default for Rules<'_> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct File {
-    /// Its content.
+    /// The file's content.
     pub bytes: Vec<u8>,
     /// Whether it can be started. Archives and Windows lose the mode, so the content counts, too.
     pub is_program: bool,
@@ -73,7 +73,7 @@ impl File {
         !is_utf16 && self.bytes.iter().take(1024).any(|byte| *byte == 0)
     }
 
-    /// Its text, however it was saved.
+    /// Returns the file's text with Linux's line ends, whatever its encoding.
     pub fn text(&self) -> String {
         files::decoded(&self.bytes).0.replace("\r\n", "\n")
     }

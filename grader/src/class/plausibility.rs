@@ -27,7 +27,7 @@ enum Loss {
 }
 
 impl Loss {
-    /// The end of its question, which may be reworded freely.
+    /// The end of the question, which may be reworded freely.
     fn words(self) -> &'static str {
         match self {
             Self::Absent => {
@@ -40,8 +40,8 @@ impl Loss {
         }
     }
 
-    /// Its name in the question's id. Releases hashed their wording, and stored answers rest on
-    /// that. So these never change, and nobody is shown them.
+    /// The text that the question's id is made of. Stored answers rest on it, so it stays as it is
+    /// when [`words`](Self::words) are changed.
     fn key(self) -> &'static str {
         match self {
             Self::Absent => {

@@ -115,7 +115,7 @@ impl finder::Finder for Finder {
             let name = harmless::line(&Path::new(".").join(name).to_string_lossy());
             format!("the untouched starter in `{name}` is not graded")
         };
-        // Whoever spoiled the manifest is told so, whatever else there is.
+        // An invalid manifest counts as work, so that the student sees its error.
         let is_work = |one: &Found<Source>| match &one.package {
             Ok(source) => !self.is_partial(source),
             Err(_) => has_manifest(&one.path) && self.lab.course().is_none(),
