@@ -6,18 +6,16 @@ use std::path::{Component, Path, PathBuf};
 use backend::work::File;
 
 use super::starter::Contents;
-use crate::language::reach::{Texts, texts};
+use crate::language::reach::{self, Texts, texts};
 use crate::language::syntax::{self, Syntax, words};
 
 /// Moves those of `files` that belong elsewhere, and returns their new places. `commands` say where
 /// files are expected, and so do the places `expected`.
 pub(super) fn restore(files: &mut Contents, commands: &[&str], expected: &[&Path]) -> Vec<PathBuf> {
-    let is_script = |(path, file): &(&PathBuf, &File)| {
-        let is_shell = path.extension() == Some("sh".as_ref());
-        file.bytes.starts_with(b"#!") || path.ends_with("Makefile") || is_shell
-    };
-    let scripts = files.iter().filter(is_script).filter(|(path, _)| Syntax::of(path).is_none());
-    let scripts: Vec<String> = scripts.map(|(_, file)| file.text().replace('\\', "/")).collect();
+    let all = texts(files);
+    let reached = reach::from_commands(&all, commands).into_iter();
+    let scripts = reached.filter(|path| Syntax::of(path).is_none());
+    let scripts: Vec<String> = scripts.map(|path| all[path].replace('\\', "/")).collect();
     let commands: Vec<String> = commands.iter().map(|it| it.replace('\\', "/")).collect();
     let words = commands.iter().chain(&scripts).flat_map(|it| it.split(is_between_paths));
     let words = words.map(|word| Path::new(word.trim_start_matches("./")));
@@ -50,9 +48,12 @@ pub(super) fn restore(files: &mut Contents, commands: &[&str], expected: &[&Path
     let copies: Vec<_> = data.filter_map(beside).collect();
     let copied: Vec<PathBuf> = copies.iter().map(|(path, _)| path.clone()).collect();
     files.extend(copies);
-    // All sources go with the one that is expected in a folder such as `src`.
-    let base = named.iter().filter(|place| !files.contains_key(**place)).find_map(|place| {
-        let mut own = files.keys().filter(|own| Syntax::of(own).is_some() && !is_named(own));
+    // All sources go with the one that is expected in a folder such as `src`, unless one of them
+    // is expected where it is.
+    let is_in_place = files.keys().any(|own| Syntax::of(own).is_some() && is_named(own));
+    let mut empty = named.iter().filter(|place| !is_in_place && !files.contains_key(**place));
+    let base = empty.find_map(|place| {
+        let mut own = files.keys().filter(|own| Syntax::of(own).is_some());
         place.ancestors().nth(own.find(|own| place.ends_with(own))?.iter().count())
     });
     let place = |own: &Path| match base {
