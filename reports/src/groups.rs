@@ -48,6 +48,18 @@ impl Key {
             shape: if words_count { shape(&cut(&failure.message)) } else { String::new() },
         }
     }
+
+    /// The key by which failures of different tests are shown as one cause. Tests check at lines
+    /// of their own, while a crash has one line and many messages.
+    pub fn across_tests(failure: &Failure) -> Self {
+        let key = Self::of(failure);
+        match failure.kind {
+            FailureKind::Check => Self { location: None, ..key },
+            FailureKind::Liveness => Self { shape: shape(&cut(&failure.message)), ..key },
+            _ if key.location.is_some() => Self { shape: String::new(), ..key },
+            _ => key,
+        }
+    }
 }
 
 /// One group: how many runs, the earliest seeds, and the run that tells it.

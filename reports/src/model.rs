@@ -90,6 +90,14 @@ impl Report {
         self.suites.iter().flat_map(|suite| &suite.tests)
     }
 
+    /// The failures that `grader replay --failure` counts, with their tests. Checks of the sources
+    /// and labs that do not build have no run to replay.
+    pub fn replayable(&self) -> impl Iterator<Item = (&TestReport, &FailureGroup)> {
+        let tests = self.suites.iter().filter(|suite| suite.has_runs()).flat_map(|of| &of.tests);
+        let built = tests.filter(|test| !test.is_unbuilt());
+        built.flat_map(|test| test.failures.iter().map(move |failure| (test, failure)))
+    }
+
     /// Names its logs and timelines in `folder`, to which they have been moved.
     pub fn move_logs(&mut self, folder: &Path) {
         let moved = |file: &mut String| {

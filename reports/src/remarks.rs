@@ -83,11 +83,14 @@ impl Report {
 
     /// The [remarks](Self::remarks) as lines of plain text, each with its label.
     pub(crate) fn labelled_remarks(&self) -> impl Iterator<Item = String> {
-        self.remarks().map(|remark| {
-            let is_warning =
-                self.notes.contains(&remark) && self.subject(&remark) == Subject::Warning;
-            format!("{}: {remark}", if is_warning { "warning" } else { "note" })
-        })
+        self.remarks().map(|remark| self.labelled(&remark))
+    }
+
+    /// One of the [remarks](Self::remarks), after `note: ` or `warning: `.
+    pub(crate) fn labelled(&self, remark: &str) -> String {
+        let is_note = self.notes.iter().any(|note| note == remark);
+        let is_warning = is_note && self.subject(remark) == Subject::Warning;
+        format!("{}: {remark}", if is_warning { "warning" } else { "note" })
     }
 
     /// Adds a note.

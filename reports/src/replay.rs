@@ -56,6 +56,15 @@ pub fn elsewhere(line: &str) -> String {
     self::line(kept)
 }
 
+/// `line` without the submission's path, if that is `folder`, where the line will be typed.
+pub(crate) fn within(line: &str, folder: &std::path::Path) -> String {
+    let Some(mut words) = words(line) else { return line.to_owned() };
+    if let Some(at) = words.windows(2).position(|pair| pair[0] == "-S" && pair[1] == folder) {
+        words.drain(at..at + 2);
+    }
+    self::line(words)
+}
+
 /// The command that shrinks the failure which `line` repeats. Only a test of drawn scenarios has
 /// one, and only on the simulated clock.
 pub(crate) fn shrinking(line: &str) -> Option<String> {

@@ -2,6 +2,8 @@
 //! says it all. It is read at midnight, so it says things in words.
 
 pub mod audit;
+mod brevity;
+mod causes;
 pub mod exploration;
 mod findings;
 pub(crate) mod iterations;
@@ -52,8 +54,15 @@ pub fn render(report: &Report, options: Options) -> String {
         iterations::section(&mut page, report);
     }
     unwritten::section(&mut page, report);
-    findings::failures(&mut page, report, usize::MAX);
-    findings::warnings(&mut page, report);
+    findings::failures(&mut page, report);
+    findings::warnings(&mut page, report, usize::MAX);
+    page.blank();
+    for remark in report.labelled_remarks() {
+        page.wrapped(0, &remark);
+    }
+    if let Some(sandbox) = &report.sandbox {
+        confinement(&mut page, sandbox);
+    }
     closing(&mut page, report, true);
     page.into_text()
 }
@@ -212,16 +221,8 @@ fn absent(page: &mut Page, report: &Report) {
     }
 }
 
-/// Notes, where the logs are, and the line that says it all. That nothing was missing from the
-/// sandbox is said only `in_full`.
-fn closing(page: &mut Page, report: &Report, in_full: bool) {
-    page.blank();
-    for remark in report.labelled_remarks() {
-        page.wrapped(0, &remark);
-    }
-    if let Some(sandbox) = report.sandbox.as_ref().filter(|it| in_full || !it.is_whole()) {
-        confinement(page, sandbox);
-    }
+/// The last lines: points and verdicts, and `with_figures` also the logs' folder and the times.
+fn closing(page: &mut Page, report: &Report, with_figures: bool) {
     if report.interrupted {
         let planned: u64 = report
             .tests()
@@ -235,7 +236,7 @@ fn closing(page: &mut Page, report: &Report, in_full: bool) {
     let logged = run_tests(report).any(|test| {
         !unwritten::is_unwritten(test) && test.failures.iter().any(|failure| failure.log.is_some())
     });
-    if let Some(logs) = report.logs.as_ref().filter(|_| logged) {
+    if let Some(logs) = report.logs.as_ref().filter(|_| logged && with_figures) {
         page.line(&format!("logs of failing runs: {}", plain(logs)));
     }
     for line in score::story(report) {
@@ -243,7 +244,9 @@ fn closing(page: &mut Page, report: &Report, in_full: bool) {
     }
     let verdicts = verdicts(page.painter, report);
     page.line(&verdicts);
-    page.wrapped(0, &work(report));
+    if with_figures {
+        page.wrapped(0, &work(report));
+    }
 }
 
 /// How far the runs were confined: in passing when all protections were in force.

@@ -16,7 +16,8 @@ use crossbeam_channel::{RecvTimeoutError, Sender, bounded};
 use protocol::harmless;
 use reports::audit::Audit;
 use reports::exploration::Exploration;
-use reports::terminal::{Options, summary};
+use reports::terminal::Options;
+use reports::terminal::summary::{self, Layout};
 use reports::{Report, Writer};
 use rustix::fd::AsFd;
 use rustix::termios::tcgetwinsize;
@@ -114,8 +115,9 @@ pub enum Screen {
     Stderr,
 }
 
-/// Lines that follow a report: the next step, and the prompt.
-const BELOW_REPORT: usize = 5;
+/// The size with which terminals open.
+const STANDARD_COLUMNS: usize = 80;
+const STANDARD_ROWS: usize = 24;
 
 /// Columns where there is no window to ask.
 pub const WIDTH: usize = 120;
@@ -153,19 +155,32 @@ impl Screen {
         }
     }
 
-    /// `report` as text that fits. A person sees one failure in full if the window has room for it,
-    /// and can ask for more; a file or the log of a CI service has them all.
+    /// `report` as text that fits. In a window its failures take one screen, and a person can ask
+    /// for more; a file or the log of a CI service has them all.
     pub fn render(self, report: &Report, detail: Detail) -> String {
-        let short = |in_full| match detail {
-            Detail::Failures => summary::quiet(report, self.options(), in_full),
-            Detail::Summary => summary::render(report, self.options(), in_full),
-            Detail::All => reports::terminal::render(report, self.options()),
-        };
-        let Some(rows) = self.rows().filter(|_| self.is_terminal()) else {
-            return short(usize::MAX);
-        };
-        let text = short(1);
-        if text.lines().count() + BELOW_REPORT > rows { short(0) } else { text }
+        self.render_in(report, detail, Layout::default(), "")
+    }
+
+    /// As [`render`](Self::render), for a report that is followed by the text `below`. A session
+    /// that stops at its first failure takes one standard screen even where there is no window.
+    pub fn render_in(
+        self,
+        report: &Report,
+        detail: Detail,
+        mut layout: Layout<'_>,
+        below: &str,
+    ) -> String {
+        if detail == Detail::All {
+            return reports::terminal::render(report, self.options());
+        }
+        let (mut options, mut rows) = (self.options(), self.rows());
+        if layout.fail_fast && rows.is_none() && report.totals.failed_runs > 0 {
+            (options.width, rows) = (STANDARD_COLUMNS, Some(STANDARD_ROWS));
+        }
+        // The shell's prompt takes a row, too.
+        layout.rows = rows.map(|rows| rows.saturating_sub(below.lines().count() + 1));
+        layout.is_quiet = detail == Detail::Failures;
+        summary::fitted(report, options, &layout)
     }
 
     /// Lines of its window, where it has one.
@@ -174,10 +189,11 @@ impl Screen {
             Self::Stdout => tcgetwinsize(io::stdout()),
             Self::Stderr => tcgetwinsize(io::stderr()),
         };
-        size.ok().map(|size| usize::from(size.ws_row))
+        size.ok().map(|size| usize::from(size.ws_row)).filter(|&rows| rows > 0)
     }
 
-    fn is_terminal(self) -> bool {
+    /// Whether it is a terminal.
+    pub fn is_terminal(self) -> bool {
         match self {
             Self::Stdout => io::stdout().is_terminal(),
             Self::Stderr => io::stderr().is_terminal(),

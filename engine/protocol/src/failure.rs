@@ -196,6 +196,17 @@ impl Failure {
     pub fn title(&self) -> String {
         self.kind.title(self.property.as_deref())
     }
+
+    /// The message, after the [title](Self::title) unless that adds nothing to it.
+    pub fn headline(&self) -> String {
+        let (title, message) = (self.title(), &self.message);
+        let says_it = match self.kind {
+            FailureKind::Check | FailureKind::Crash => self.property.is_none(),
+            FailureKind::Panic => message.contains(" panicked"),
+            _ => false,
+        };
+        if says_it { message.clone() } else { format!("{title}: {message}") }
+    }
 }
 
 impl fmt::Display for Failure {

@@ -18,8 +18,7 @@ const ELECTIONS: [&str; 2] = ["part1", "4a"];
 const VOTES: &str = "request-vote";
 
 /// One line with the next step after `report`, whose tests had `count` runs each; `suites` are all
-/// that could have been run. If the screen shows only some of the failures, a line before it says
-/// where the others are.
+/// that could have been run.
 pub(super) fn after(report: &Report, count: u64, suites: &[SuiteInfo]) -> String {
     let is_unwritten = |failure: &&FailureGroup| failure.kind == FailureKind::NotImplemented;
     let failures = || report.tests().flat_map(|test| &test.failures);
@@ -31,15 +30,13 @@ pub(super) fn after(report: &Report, count: u64, suites: &[SuiteInfo]) -> String
             format!("next: write {place}, then run this command again\n")
         });
     }
-    let rest = if real.is_empty() { "" } else { "all failures in full: `grader show -v`\n" };
     let ran = report.suites.iter().map(|suite| (&*suite.id, misbehaves(suite))).collect();
     let rule =
         real.iter().find_map(|failure| rule_tests(Property::named(failure.property.as_ref()?)?));
     let elects_wrongly = |suite: &SuiteReport| ELECTIONS.contains(&&*suite.id) && misbehaves(suite);
     let rule = rule.or_else(|| report.suites.iter().any(elects_wrongly).then_some(VOTES));
     let next = words(&report.totals, count, suites, &ran, rule);
-    let next = next.map_or_else(String::new, |words| format!("next: {words}\n"));
-    format!("{rest}{next}")
+    next.map_or_else(String::new, |words| format!("next: {words}\n"))
 }
 
 /// Whether the servers did something wrong in any test, other than to panic or to hang.
@@ -58,11 +55,11 @@ fn rule_tests(property: Property) -> Option<&'static str> {
         TermsNeverGoBack,
     };
     match property {
-        OneVoteATerm | ElectionSafety | ElectionRestriction => Some(VOTES),
+        OneVoteATerm | ElectionSafety | ElectionRestriction | LeaderCompleteness => Some(VOTES),
         LogMatching | AcknowledgedEntriesStay | NoGaps | StateMachineSafety => {
             Some("append-entries")
         }
-        CommitRule | LeaderCompleteness => Some("commit"),
+        CommitRule => Some("commit"),
         MatchIndex => Some("send-append-entries"),
         StaleTermsAreRefused | TermsNeverGoBack => Some("old-term"),
         LeaderAppendOnly | LeadersAreFollowed | NothingButMessages => None,
@@ -83,13 +80,9 @@ fn words(
         if let Some(id) = rules(suites, ran) {
             let (name, which) =
                 rule.map_or((id, "each rule of Raft"), |name| (name, "the rules behind it"));
-            return Some(format!(
-                "`grader replay --log` shows the first failure step by step\n\
-                 and `grader run {name}` tests {which} alone, without a cluster"
-            ));
+            return Some(format!("`grader run {name}` tests {which} on one server"));
         }
-        "`grader replay --log` shows the first failure step by step\n\
-         after a change: `grader run --rerun-failed` repeats the tests that failed"
+        "after a change, `grader run --rerun-failed` repeats the tests that failed"
     } else if totals.pass == 0 || totals.not_implemented + totals.undetermined > 0 {
         return None;
     } else if count < ENOUGH {
@@ -147,7 +140,7 @@ mod tests {
         let passed = Totals { tests: 2, pass: 2, ..Totals::default() };
         let failed = Totals { failed_runs: 1, ..passed };
         assert!(next(failed, 50, &[("part1", true)]).contains("grader run p2unit"));
-        assert!(next(failed, 50, &[("part1", true), ("p2unit", false)]).contains("replay --log"));
+        assert!(next(failed, 50, &[("part1", true), ("p2unit", false)]).contains("rerun-failed"));
         assert!(next(failed, 50, &[("explore", true)]).contains("p2unit"));
         assert!(next(passed, 1, &[("part1", false)]).contains("--count 50"));
         assert!(next(passed, 50, &[("part1", false)]).contains("grader explore"));

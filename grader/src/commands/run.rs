@@ -6,6 +6,7 @@ use std::time::Instant;
 use protocol::Isolation;
 use reports::model::TestReport;
 use reports::part::{self, Head, Part};
+use reports::terminal::summary::Layout;
 use reports::units::{clocks, count, plural};
 use reports::{Report, Shard, TestVerdict, Writer};
 use runner::shares::Shares;
@@ -16,7 +17,7 @@ use crate::build::{self, Harness, Needs};
 use crate::cli::values::Seed;
 use crate::cli::{NoTests, RunArgs};
 use crate::exit::{self, Fault, NO_TESTS, Result, Stop};
-use crate::files::absolute;
+use crate::files::{absolute, current_folder};
 use crate::grading::Grading;
 use crate::intake;
 use crate::machine;
@@ -31,7 +32,7 @@ use crate::session::queue::Order;
 use crate::session::second_opinion::{Budget, RealClock};
 use crate::session::{Session, probe, timelines};
 use crate::signals::Interrupt;
-use crate::terminal::{self, Activity, Detail};
+use crate::terminal::{self, Activity, Detail, Screen};
 
 /// Builds, runs, reports. If no test can be run, the reason goes to the outputs.
 pub(crate) fn run(mut args: RunArgs, base: &Base) -> Result<u8> {
@@ -257,23 +258,25 @@ impl Call<'_> {
         interrupt: &Interrupt,
     ) -> Result<()> {
         let Self { plan, base, outputs } = *self;
-        let screen = outputs.screen();
-        let gap = if base.detail == Detail::Failures { "" } else { "\n" };
-        let shown = screen.print(&format!("{gap}{}", screen.render(report, base.detail)));
-        let written = outputs.write(report, &plan.marking);
         let is_over = interrupt.signal().is_none();
-        match (part, &plan.part) {
-            (Some(part), Some(path)) => {
-                // Whoever merges the parts sees that one without an end is not whole.
-                if is_over {
-                    part.end(report)?;
-                }
-                let (shard, path) = (plan.tests.shard, path.display());
-                terminal::tell(&format!("the runs of shard {shard} are in {path}\n"));
+        let next = if is_over && base.detail != Detail::Failures && terminal::is_watched() {
+            next_step::after(report, plan.tests.count, &harness.catalogue.suites)
+        } else {
+            String::new()
+        };
+        let next = Screen::Stderr.wrapped(&next);
+        let written = outputs.write(report, &plan.marking);
+        // A session without a run says nothing of any test, and would hide the one before.
+        let is_kept =
+            part.is_none() && plan.is_kept && report.totals.runs > 0 && keep(report, base);
+        let shown = self.show(report, is_kept, &next);
+        if let (Some(part), Some(path)) = (part, &plan.part) {
+            // Whoever merges the parts sees that one without an end is not whole.
+            if is_over {
+                part.end(report)?;
             }
-            // A session without a run says nothing of any test, and would hide the one before.
-            _ if plan.is_kept && report.totals.runs > 0 => keep(report, base),
-            _ => {}
+            let (shard, path) = (plan.tests.shard, path.display());
+            terminal::tell(&format!("the runs of shard {shard} are in {path}\n"));
         }
         written.and(shown)?;
         // Only the full report lists them, and they decide the exit code.
@@ -281,11 +284,29 @@ impl Call<'_> {
         if base.detail == Detail::Failures && plan.tests.selection.is_named() && absent > 0 {
             terminal::warn(&format!("named, but not in this package: {}", plural(absent, "test")));
         }
-        if is_over && base.detail != Detail::Failures && terminal::is_watched() {
-            let next = next_step::after(report, plan.tests.count, &harness.catalogue.suites);
-            terminal::tell(&next);
-        }
+        terminal::tell(&next);
         Ok(())
+    }
+
+    /// Prints the report so that the text `next` has room below it.
+    fn show(&self, report: &Report, is_kept: bool, next: &str) -> Result<()> {
+        let Self { plan, base, outputs } = *self;
+        let screen = outputs.screen();
+        // A log may be read on another machine, which has neither this folder nor this history.
+        let folder = current_folder().ok().filter(|_| screen.is_terminal());
+        let is_found_from = |folder: &Path| {
+            report.submission.path.as_deref().is_some_and(|path| folder == path)
+                || base.history().is_ok_and(|store| store.only_of(folder).is_empty())
+        };
+        let mut layout = Layout::default();
+        layout.fail_fast = plan.tests.fail_fast;
+        layout.folder = folder.as_deref();
+        layout.is_latest = is_kept
+            && report.totals.failed_runs > 0
+            && base.has_usual_history()
+            && layout.folder.is_some_and(is_found_from);
+        let gap = if base.detail == Detail::Failures { "" } else { "\n" };
+        screen.print(&format!("{gap}{}", screen.render_in(report, base.detail, layout, next)))
     }
 
     /// The exit code of a session that nobody has stopped.
@@ -333,15 +354,16 @@ fn begin_part(
     PartFile::begin(path, &head, &plan).map(Some)
 }
 
-/// Keeps the session for later. It has been reported already, so an error is only a warning.
-pub(super) fn keep(report: &Report, base: &Base) {
+/// Keeps the session for later. Returns whether that worked; an error is only a warning.
+pub(super) fn keep(report: &Report, base: &Base) -> bool {
     let kept = base.history().map_err(|stop| stop.message).and_then(|store| {
         let place = store.folder().display().to_string();
         store.keep(report).map_err(|error| format!("{place}: {error}"))
     });
-    if let Err(why) = kept {
+    if let Err(why) = &kept {
         terminal::warn(&format!("the session is not kept in the history: {why}"));
     }
+    kept.is_ok()
 }
 
 /// Does what `action` says when no test matches. Any other error stays an error.

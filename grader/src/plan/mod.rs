@@ -136,6 +136,12 @@ impl Base {
         Store::new(self.named_history.clone(), self.settings.history.keep())
     }
 
+    /// Whether a later command finds the same history without `--history`.
+    pub(crate) fn has_usual_history(&self) -> bool {
+        let variable = std::env::var_os("GRADER_HISTORY").map(PathBuf::from);
+        self.named_history == variable.or_else(|| self.settings.history.folder.clone())
+    }
+
     /// The submission, where it needs no unpacking.
     pub(crate) fn source(&self, args: &SubmissionArgs) -> Result<Source> {
         let source = self.named_source(args)?;

@@ -1,6 +1,6 @@
 //! The part of a report on one test: its verdict, its costs and its failures.
 
-use protocol::{FailureKind, Limits, TestInfo};
+use protocol::{Failure, FailureKind, Limits, TestInfo};
 use serde::{Deserialize, Serialize};
 
 use super::Seed;
@@ -159,6 +159,11 @@ impl TestReport {
     /// Runs that passed.
     pub fn passed(&self) -> u64 {
         self.runs - self.failed
+    }
+
+    /// The failure rate, if there is more than one run to measure it by.
+    pub(crate) fn measured_rate(&self) -> Option<Rate> {
+        self.failure_rate.filter(|_| self.runs > 1)
     }
 
     /// Whether its runs that do not count need the real clock, and none ended in an error of ours.
@@ -352,6 +357,12 @@ impl FailureGroup {
     /// The kind of failure, in words: `safety violated (election safety)`.
     pub fn title(&self) -> String {
         self.kind.title(self.property.as_deref())
+    }
+
+    /// The failure as its run reported it, without the details.
+    pub(crate) fn as_failure(&self) -> Failure {
+        let (property, location) = (self.property.clone(), self.location.clone());
+        Failure { property, location, ..Failure::new(self.kind, &self.message) }
     }
 }
 

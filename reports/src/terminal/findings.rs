@@ -1,15 +1,15 @@
 //! The failures: each distinct one once, with all that a student needs to go after it.
 
-use std::collections::BTreeSet;
-
 use protocol::FailureKind;
+use raft_trace::Property;
 
 use super::Page;
+use super::brevity::Brevity;
 use super::tables::style;
 use super::text::{TextStyle, plain, wrap};
 use super::unwritten::is_unwritten;
 use crate::account;
-use crate::groups::shape;
+use crate::groups::{OUTPUT_LINES, shape};
 use crate::model::{FailureGroup, Report, TestReport, Warning};
 use crate::score::Score;
 use crate::units::{count, plural};
@@ -19,7 +19,7 @@ const FAILURES_SHOWN: usize = 5;
 
 /// Most lines of a failure's details that are shown; more of those that each are a place to go to.
 const DETAILS_SHOWN: usize = 8;
-const PLACES_SHOWN: usize = 20;
+pub(super) const PLACES_SHOWN: usize = 20;
 
 /// Indent of the second and later lines of a wrapped detail.
 const HANG: &str = "    ";
@@ -27,87 +27,63 @@ const HANG: &str = "    ";
 /// Columns of the labels "step", "at", "log", "replay".
 pub(super) const LABEL: usize = 8;
 
-/// The failures of all tests, test by test: the first `in_full` with all that is known of them, and
-/// of any later test only the most common failure, in short. A property that was violated before is
-/// not told again.
-pub(super) fn failures(page: &mut Page, report: &Report, mut in_full: usize) {
-    for lab in report.unbuilt() {
-        page.blank();
-        page.styled(TextStyle::Bad, &lab.failure.message);
-        details(page, 2, lab.failure);
-        page.wrapped(2, &lab.consequence());
-    }
+/// The failures of all tests, test by test, with all that is known of them.
+pub(super) fn failures(page: &mut Page, report: &Report) {
+    unbuilt(page, report, Brevity::unlimited(0));
     let failed = |test: &&TestReport| {
         (!test.failures.is_empty() || test.is_disputed())
             && !is_unwritten(test)
             && !test.is_unbuilt()
     };
-    let (mut told, mut alike) = (BTreeSet::new(), Vec::new());
     for test in report.tests().filter(failed) {
-        let property = test.failures.first().and_then(|failure| failure.property.as_deref());
-        if property.is_some_and(|property| !told.insert(property)) && in_full == 0 {
-            alike.push(plain(&test.id));
-            continue;
-        }
         page.blank();
-        heading(page, test, in_full > 0);
-        let shown = if in_full > 0 { FAILURES_SHOWN } else { 1 };
-        for (i, failure) in test.failures.iter().take(shown).enumerate() {
-            if in_full > 0 || i > 0 {
-                page.blank();
-            }
-            describe(page, i + 1, failure, test, in_full > 0);
-            in_full = in_full.saturating_sub(1);
+        heading(page, test);
+        for (i, failure) in test.failures.iter().take(FAILURES_SHOWN).enumerate() {
+            page.blank();
+            describe(page, i + 1, failure, test);
         }
-        others(page, test, shown);
-    }
-    if !alike.is_empty() {
-        page.blank();
-        let tests = plural(alike.len() as u64, "more test");
-        page.wrapped(0, &format!("{tests} failed with the same violations: {}", alike.join(", ")));
+        others(page, test);
     }
 }
 
-/// How many more distinct failures a test has than the first `shown`.
-fn others(page: &mut Page, test: &TestReport, shown: usize) {
-    let hidden = test.failures.iter().skip(shown);
+/// The labs that do not build, each with the compiler's first errors.
+pub(super) fn unbuilt(page: &mut Page, report: &Report, brevity: Brevity) {
+    for lab in report.unbuilt() {
+        page.blank();
+        page.styled(TextStyle::Bad, &lab.failure.message);
+        details(page, 2, lab.failure, brevity.details);
+        page.wrapped(2, &lab.consequence());
+    }
+}
+
+/// How many more distinct failures a test has than are shown.
+fn others(page: &mut Page, test: &TestReport) {
+    let hidden = test.failures.iter().skip(FAILURES_SHOWN);
     let hidden_runs: u64 = hidden.clone().map(|failure| failure.runs).sum();
     let runs = hidden_runs + test.unlisted_failures;
     if runs == 0 {
         return;
     }
     let more = if test.unlisted_failures > 0 { "more than " } else { "" };
-    let place = if shown == FAILURES_SHOWN { "; a JSON report lists them" } else { "" };
     let number = plural(hidden.count() as u64, "other distinct failure");
     page.blank();
-    page.wrapped(4, &format!("and {more}{number} in {}{place}", plural(runs, "run")));
+    let runs = plural(runs, "run");
+    page.wrapped(4, &format!("and {more}{number} in {runs}; a JSON report lists them"));
 }
 
-/// `part2/reconcile-long-logs: flaky`, with its points where they are given; `in_full` also how
-/// often it failed and what it tests.
-fn heading(page: &mut Page, test: &TestReport, in_full: bool) {
+/// `part2/reconcile-long-logs: flaky`, with its points where they are given.
+pub(super) fn verdict(page: &Page, test: &TestReport) -> String {
     let name = page.painter.paint(TextStyle::Bold, &plain(&test.id));
     let verdict = page.painter.paint(style(test.verdict), test.words());
     let score = test.score.map(Score::rounded).filter(|score| score.of > 0.0);
     let points = score.map(|Score { points, of }| format!(" ({points} of {of} points)"));
-    page.line(&format!("{name}: {verdict}{}", points.unwrap_or_default()));
-    if !in_full {
-        return;
-    }
-    if let Some(rate) = test.failure_rate.filter(|_| test.failed > 0) {
-        let often = match (test.failed, test.runs) {
-            (1, 1) => "its only run".to_owned(),
-            (failed, runs) if failed == runs => format!("all {} runs", count(runs)),
-            (failed, runs) => format!("{} of {} runs", count(failed), count(runs)),
-        };
-        page.wrapped(2, &format!("failed in {often} ({})", rate.words()));
-    }
-    if let Some(words) = test.second_opinion_words() {
-        page.wrapped(2, &words);
-    }
-    if test.errors > 0 {
+    format!("{name}: {verdict}{}", points.unwrap_or_default())
+}
+
+/// Sentences that qualify a test's verdict: its second opinion, and runs that do not count.
+pub(super) fn caveats(test: &TestReport) -> Vec<String> {
+    let uncounted = (test.errors > 0).then(|| {
         let do_not = if test.errors == 1 { "does not" } else { "do not" };
-        let errors = plural(test.errors, "run");
         let why = if test.needs_real_clock() {
             "cannot be judged on this clock"
         } else if test.lacks_verdicts() {
@@ -115,8 +91,23 @@ fn heading(page: &mut Page, test: &TestReport, in_full: bool) {
         } else {
             "ended in an internal error of the grader"
         };
-        let words = format!("{errors} {why} and {do_not} count");
-        page.wrapped(2, &words);
+        format!("{} {why} and {do_not} count", plural(test.errors, "run"))
+    });
+    test.second_opinion_words().into_iter().chain(uncounted).collect()
+}
+
+/// A test's verdict, how often it failed, and what it tests.
+fn heading(page: &mut Page, test: &TestReport) {
+    page.line(&verdict(page, test));
+    if let Some(rate) = test.measured_rate().filter(|_| test.failed > 0) {
+        let often = match (test.failed, test.runs) {
+            (failed, runs) if failed == runs => format!("all {} runs", count(runs)),
+            (failed, runs) => format!("{} of {} runs", count(failed), count(runs)),
+        };
+        page.wrapped(2, &format!("failed in {often} ({})", rate.words()));
+    }
+    for caveat in caveats(test) {
+        page.wrapped(2, &caveat);
     }
     match test.course_name.as_str() {
         "" => page.wrapped(2, &test.description),
@@ -124,14 +115,8 @@ fn heading(page: &mut Page, test: &TestReport, in_full: bool) {
     }
 }
 
-/// One failure: what went wrong and how to repeat it, and `in_full` what led there.
-fn describe(
-    page: &mut Page,
-    number: usize,
-    failure: &FailureGroup,
-    test: &TestReport,
-    in_full: bool,
-) {
+/// One failure: what went wrong, what led there, and how to repeat it.
+fn describe(page: &mut Page, number: usize, failure: &FailureGroup, test: &TestReport) {
     let of = if failure.kind.says_nothing() { test.errors } else { test.runs };
     let often = match (failure.runs, of) {
         (1, 1) => String::new(),
@@ -142,34 +127,46 @@ fn describe(
     let title = page.painter.paint(TextStyle::Bad, &plain(&failure.title()));
     page.line(&format!("{number}{title}{often}"));
     page.wrapped(indent, &failure.message);
-    if in_full {
-        circumstances(page, indent, failure);
-    }
+    circumstances(page, indent, failure, Brevity::unlimited(1));
+    page.verbatim(indent, "log", TextStyle::Plain, failure.log.as_deref());
     page.verbatim(indent, "replay", TextStyle::Command, Some(&failure.replay));
     let shrink = crate::replay::shrinking(&failure.replay);
     page.verbatim(indent, "shrink", TextStyle::Command, shrink.as_deref());
 }
 
-/// Where it happened, what led there, what the submission printed, and where its log is.
-fn circumstances(page: &mut Page, indent: usize, failure: &FailureGroup) {
-    for (label, text) in [("step", &failure.step), ("at", &failure.location)] {
+/// Where a failure happened, which code to look at, what led there, and what the run printed.
+pub(super) fn circumstances(
+    page: &mut Page,
+    indent: usize,
+    failure: &FailureGroup,
+    brevity: Brevity,
+) {
+    let code = failure.property.as_deref().and_then(Property::named).map(Property::kept_by);
+    let (place, step) = (failure.location.as_deref(), failure.step.as_deref());
+    for (label, text) in [("at", place), ("look at", code), ("step", step)] {
         if let Some(text) = text {
             page.labelled(indent, LABEL, (label, TextStyle::Dim), text);
         }
     }
-    details(page, indent, failure);
-    for line in account::printed(failure) {
-        // Each piece of a line is marked as what the submission said, and not we.
-        let mark = if line.starts_with("> ") { "> " } else { "" };
-        for piece in wrap(&line[mark.len()..], page.width.saturating_sub(indent + mark.len())) {
-            page.line(&format!("{:indent$}{mark}{piece}", ""));
-        }
+    details(page, indent, failure, brevity.details);
+    // Each piece of a line is marked as what the submission said, and not we.
+    let width = page.width.saturating_sub(indent + 2);
+    let most = if brevity.output < OUTPUT_LINES { brevity.output } else { usize::MAX };
+    let pieces: Vec<String> = failure.output.iter().flat_map(|line| wrap(line, width)).collect();
+    let pieces = &pieces[pieces.len().saturating_sub(most)..];
+    if !pieces.is_empty() {
+        page.wrapped(indent, account::LAST_OUTPUT);
     }
-    page.verbatim(indent, "log", TextStyle::Plain, failure.log.as_deref());
+    for piece in pieces {
+        page.line(&format!("{:indent$}> {piece}", ""));
+    }
 }
 
-/// The details, as far as there is room: the end of a history, the beginning of all else.
-fn details(page: &mut Page, indent: usize, failure: &FailureGroup) {
+/// At most `most` lines of the details: the end of a history, the beginning of all else.
+fn details(page: &mut Page, indent: usize, failure: &FailureGroup, most: usize) {
+    if most == 0 {
+        return;
+    }
     let width = page.width.saturating_sub(indent + 2 + HANG.len());
     let hanging = |(i, line)| if i == 0 { line } else { format!("{HANG}{line}") };
     let wrapped = |line: &String| wrap(line, width).into_iter().enumerate().map(hanging);
@@ -178,6 +175,8 @@ fn details(page: &mut Page, indent: usize, failure: &FailureGroup) {
         FailureKind::Style => PLACES_SHOWN,
         _ => DETAILS_SHOWN,
     };
+    // A line that counts one hidden line saves nothing.
+    let shown = if lines.len() == shown.min(most) + 1 { lines.len() } else { shown.min(most) };
     let hidden = lines.len().saturating_sub(shown);
     if hidden > 0 && failure.kind == FailureKind::Safety {
         // A history's lines begin with their times. What a course's tester has said stays above.
@@ -211,8 +210,9 @@ impl Page {
     }
 }
 
-/// The warnings, each once, with the tests in which it was given.
-pub(super) fn warnings(page: &mut Page, report: &Report) {
+/// The first `most` warnings, each once, with the tests in which it was given. Those of tests that
+/// failed come first.
+pub(super) fn warnings(page: &mut Page, report: &Report, most: usize) {
     let mut all: Vec<(&Warning, u64, Vec<&TestReport>)> = Vec::new();
     for test in report.tests() {
         for warning @ Warning { message, runs, replay } in &test.warnings {
@@ -230,7 +230,12 @@ pub(super) fn warnings(page: &mut Page, report: &Report) {
             }
         }
     }
+    all.sort_by_key(|(.., tests)| tests.iter().all(|test| test.failed == 0));
+    let hidden = all.split_off(most.min(all.len())).len() as u64;
     if all.is_empty() {
+        if hidden > 0 {
+            page.line(&format!("and {}", plural(hidden, "warning")));
+        }
         return;
     }
     page.blank();
@@ -239,6 +244,9 @@ pub(super) fn warnings(page: &mut Page, report: &Report) {
         let runs = plural(runs, "run");
         page.wrapped(2, &format!("{message} (in {runs} of {})", names_of(&tests)));
         page.verbatim(2, "replay", TextStyle::Command, replay.as_deref());
+    }
+    if hidden > 0 {
+        page.wrapped(2, &format!("and {hidden} more"));
     }
 }
 

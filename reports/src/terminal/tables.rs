@@ -52,6 +52,7 @@ pub(super) fn verdicts(tests: &[&TestReport], width: usize) -> Table {
 
 fn verdict_table(tests: &[&TestReport], label: fn(&TestReport) -> Cell, width: usize) -> Table {
     let table = flat("test", tests, label, verdict_headings(), verdict_cells);
+    let table = table.without_empty_columns();
     if table.width() <= width { table } else { tall_verdicts(tests, label) }
 }
 
@@ -152,7 +153,7 @@ fn verdict_cells(test: &TestReport) -> Vec<Cell> {
         count(test.passed()).into(),
         Cell::new(count(test.failed), failed_style),
         Cell::new(format!("{}{mark}", test.words()), style(test.verdict)),
-        test.failure_rate.map_or_else(|| NOTHING.to_owned(), Rate::brief).into(),
+        test.measured_rate().map_or_else(|| NOTHING.to_owned(), Rate::brief).into(),
     ]
 }
 

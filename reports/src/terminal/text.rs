@@ -52,6 +52,19 @@ pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
     text.lines().flat_map(|line| wrap_line(plain(line).trim_end(), width)).collect()
 }
 
+/// `line`, which is plain, cut to `width` columns with an ellipsis if it is longer.
+pub(crate) fn shortened(line: &str, width: usize) -> String {
+    if line.width() <= width {
+        return line.to_owned();
+    }
+    format!("{}…", line[..fitting(line, width - 1)].trim_end())
+}
+
+/// The rows that `text` takes in a window `width` columns wide, which breaks longer lines.
+pub(crate) fn rows(text: &str, width: usize) -> usize {
+    text.lines().map(|line| line.width().div_ceil(width).max(1)).sum()
+}
+
 fn wrap_line(line: &str, width: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let mut rest = line;

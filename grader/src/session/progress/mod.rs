@@ -5,15 +5,16 @@ mod ask;
 mod bars;
 mod status;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
 use anstyle::{AnsiColor, Style};
 use protocol::{Clock, Failure, FailureKind};
+use reports::groups::{GROUP_CAP, Key};
 use reports::unbuilt::STEP;
 use reports::units::on_real_clock;
-use reports::{Noted, Overrun, RunOutcome, TestVerdict};
+use reports::{Overrun, RunOutcome, TestVerdict};
 
 use self::ask::StatusListener;
 use self::bars::Bars;
@@ -61,6 +62,9 @@ struct View {
     clocks: Vec<(Clock, u64)>,
     /// The tests whose labs do not build, each with the message that names its lab.
     unbuilt: BTreeMap<usize, String>,
+    /// The causes of failure that were shown. `None` if none is to be: the session ends at the
+    /// first, and its report follows at once.
+    causes: Option<BTreeSet<Key>>,
 }
 
 impl View {
@@ -75,11 +79,12 @@ impl View {
         // Progress is still shown if questions cannot be heard.
         let listener = StatusListener::begin(bars.is_some(), answer).ok();
         let clocks = session.tests.iter().map(|test| (test.clock, 0)).collect();
-        Self { listener, progress, bars, status, clocks, unbuilt: BTreeMap::new() }
+        let causes = (!session.fail_fast).then(BTreeSet::new);
+        Self { listener, progress, bars, status, clocks, unbuilt: BTreeMap::new(), causes }
     }
 
     fn see(&mut self, event: &Event<'_>) {
-        let Self { listener, progress, bars, status, clocks, unbuilt } = self;
+        let Self { listener, progress, bars, status, clocks, unbuilt, causes } = self;
         status.see(event);
         match (event, bars) {
             (Event::RunStarted { job, seed }, Some(bars)) => {
@@ -101,7 +106,7 @@ impl View {
                             unbuilt.insert(job.test, message.clone());
                             is_new.then(|| format!("{} {message}", styled(FAILED, "FAIL")))
                         }
-                        None => new_failure(outcome, noted),
+                        None => causes.as_mut().and_then(|shown| new_failure(outcome, shown)),
                     };
                 match line {
                     Some(line) if bars.is_some() => progress.line(&bars::cut(&line, 0)),
@@ -150,22 +155,18 @@ fn styled(style: Style, text: impl fmt::Display) -> String {
     format!("{style}{text}{style:#}")
 }
 
-/// A failure of a kind not seen before, as it happens. Code that is not written is no news, and
-/// often the same for many tests.
-fn new_failure(outcome: &RunOutcome, noted: &Noted) -> Option<String> {
-    let is_unwritten = |failure: &Failure| failure.kind == FailureKind::NotImplemented;
-    if !noted.new_failure || outcome.failure.as_ref().is_some_and(is_unwritten) {
+/// The line for a failure whose cause is not among those `shown`, as it happens. Code that is not
+/// written is no news.
+fn new_failure(outcome: &RunOutcome, shown: &mut BTreeSet<Key>) -> Option<String> {
+    let failure = outcome.verdict().filter(|of| of.kind != FailureKind::NotImplemented)?;
+    if shown.len() >= GROUP_CAP || !shown.insert(Key::across_tests(&failure)) {
         return None;
     }
     let failed = styled(FAILED, "FAIL");
-    let (test, seed) = (&outcome.test, outcome.seed);
-    let failure = outcome.failure.as_ref();
-    let (kind, message) = failure.map_or_else(
-        || ("no result".to_owned(), ""),
-        |failure| (failure.title(), failure.message.lines().next().unwrap_or_default()),
-    );
-    let number = outcome.iteration + 1;
-    Some(format!("{failed} {test}, run {number}: {kind}: {message} (seed {seed})"))
+    let (test, seed, number) = (&outcome.test, outcome.seed, outcome.iteration + 1);
+    let headline = failure.headline();
+    let headline = headline.lines().next().unwrap_or_default();
+    Some(format!("{failed} {test}, run {number}: {headline} (seed {seed})"))
 }
 
 /// An iteration that took longer than its suites may take as a whole, as it happens.

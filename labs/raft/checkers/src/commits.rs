@@ -306,7 +306,15 @@ impl Checkers {
         }
         self.coverage.count(CommitRule);
         let Some(term) = self.commits.term_at(index) else {
-            let who = format!("server {server} applies index {index}");
+            let follows = self.leaders.values().next_back().is_some_and(|of| of.server != server);
+            let who = if follows && index > self.servers[server].commit_heard {
+                format!(
+                    "server {server}, a follower, applies index {index} before any leader has said \
+                     that it is committed"
+                )
+            } else {
+                format!("server {server} applies index {index}")
+            };
             return Err(self.uncommitted(who, index).servers([server]));
         };
         let message = format!(

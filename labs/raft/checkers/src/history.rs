@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::fmt;
 
 use crate::{LogIndex, ServerId, Term};
-use raft_trace::Property::ElectionRestriction;
+use raft_trace::Property::{ElectionRestriction, LeaderCompleteness};
 use std::time::Duration;
 
 use super::violation::Violation;
@@ -129,8 +129,8 @@ impl Moment {
             EventKind::Asks { term, .. } => of_servers && of_terms(term),
             EventKind::Votes { term, candidate } => {
                 let of_candidate = violation.servers.contains(&candidate);
-                let is_of_votes =
-                    violation.index.is_none() || violation.property == ElectionRestriction;
+                let is_of_votes = violation.index.is_none()
+                    || matches!(violation.property, ElectionRestriction | LeaderCompleteness);
                 (of_servers || of_candidate) && of_terms(term) && is_of_votes
             }
             EventKind::Accepts { index, .. } => violation.index == Some(index),

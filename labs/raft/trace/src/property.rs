@@ -95,6 +95,34 @@ impl Property {
         Self::ALL.into_iter().find(|property| property.name() == name)
     }
 
+    /// The parts of a Raft that keep this property, as a place to start looking for the mistake.
+    pub const fn kept_by(self) -> &'static str {
+        match self {
+            Self::ElectionSafety => "how a candidate counts votes, and how RequestVote grants them",
+            Self::OneVoteATerm => "where the vote is granted (RequestVote), cleared and saved",
+            Self::ElectionRestriction => "how the RequestVote handler compares logs",
+            Self::LeaderCompleteness => {
+                "how the RequestVote handler compares logs, and that logs are saved"
+            }
+            Self::LeaderAppendOnly => "where a leader adds a command to its log",
+            Self::LogMatching => "how the AppendEntries handler checks and stores entries",
+            Self::AcknowledgedEntriesStay => {
+                "when the AppendEntries handler removes entries, and that it saves"
+            }
+            Self::StateMachineSafety => {
+                "how the AppendEntries handler stores and commits, and the applier"
+            }
+            Self::CommitRule => "where that server raises its commit index",
+            Self::MatchIndex => "how a leader handles the reply to an AppendEntries",
+            Self::NoGaps => "the code that applies committed entries",
+            Self::TermsNeverGoBack => "where the term is set, saved and restored",
+            Self::StaleTermsAreRefused | Self::LeadersAreFollowed => {
+                "how the handler of that request compares terms"
+            }
+            Self::NothingButMessages => "global variables and files that servers share",
+        }
+    }
+
     /// Where the Raft paper has it: a section of the extended version, or a figure.
     const fn source(self) -> &'static str {
         match self {
