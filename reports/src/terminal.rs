@@ -46,9 +46,11 @@ pub fn render(report: &Report, options: Options) -> String {
         .any(|test| test.runs > 0 && !unwritten::is_unwritten(test) && !test.is_unbuilt());
     if measured {
         page.blank();
-        let legend = "Failure rates come with their 95 % interval. Costs are those of one run: \
-                      min/median/max, or one figure where all runs agree.";
-        page.styled(TextStyle::Dim, legend);
+        let has_rates = run_tests(report).any(|test| test.measured_rate().is_some());
+        let rates = if has_rates { "Failure rates come with their 95 % interval. " } else { "" };
+        let costs =
+            "Costs are those of one run: min/median/max, or one figure where all runs agree.";
+        page.styled(TextStyle::Dim, &format!("{rates}{costs}"));
     }
     if measured || report.iterations.iter().any(|all| all.over > 0) {
         iterations::section(&mut page, report);

@@ -18,6 +18,7 @@ mod merge;
 mod properties;
 mod schemas;
 mod score;
+mod screen;
 mod sessions;
 mod tally;
 mod terminal;

@@ -203,7 +203,7 @@ impl Failure {
         let says_it = match self.kind {
             FailureKind::Check | FailureKind::Crash => self.property.is_none(),
             FailureKind::Panic => message.contains(" panicked"),
-            _ => false,
+            _ => message.starts_with(&title),
         };
         if says_it { message.clone() } else { format!("{title}: {message}") }
     }

@@ -89,8 +89,10 @@ pub(super) fn section(
             views(page, report, failure, layout);
         }
     }
-    if !rest.is_empty() {
-        list(page, rest, brevity.listed);
+    let beyond = |test: &TestReport| test.failures.len().saturating_sub(CAUSES_OF_A_TEST);
+    let others = rest.len() + report.tests().map(beyond).sum::<usize>();
+    if others > 0 {
+        list(page, others, &rest[..brevity.listed.min(rest.len())]);
     }
 }
 
@@ -100,8 +102,12 @@ impl Cause<'_> {
         let Self { test, failure, .. } = *self;
         let mut line = findings::verdict(page, test);
         if let Some(failure) = failure.filter(|of| test.runs > 1 && !of.kind.says_nothing()) {
-            let how = if failure.runs < test.failed { "failed like this" } else { "failed" };
-            line = format!("{line}, {how} in {} of {} runs", count(failure.runs), count(test.runs));
+            let (runs, all) = (count(failure.runs), count(test.runs));
+            line += &match failure.runs {
+                failed if failed == test.runs => format!(" in all {all} runs"),
+                failed if failed == test.failed => format!(", failed in {runs} of {all} runs"),
+                _ => format!(", failed like this in {runs} of {all} runs"),
+            };
         }
         page.line(&line);
         for caveat in findings::caveats(test) {
@@ -163,12 +169,12 @@ fn views(page: &mut Page, report: &Report, failure: &FailureGroup, layout: &Layo
     }
 }
 
-/// One line for each of the first `most` causes, under the number of all.
-fn list(page: &mut Page, causes: &[Cause<'_>], most: usize) {
+/// The number of `others` that were not described, and one line for each of `causes` among them.
+fn list(page: &mut Page, others: usize, causes: &[Cause<'_>]) {
     page.blank();
-    let colon = if most > 0 { ":" } else { "" };
-    page.line(&format!("and {}{colon}", plural(causes.len() as u64, "other failure")));
-    for cause in causes.iter().take(most) {
+    let colon = if causes.is_empty() { "" } else { ":" };
+    page.line(&format!("and {}{colon}", plural(others as u64, "other failure")));
+    for cause in causes {
         let what = cause.failure.map(|failure| failure.as_failure().headline());
         let line = format!("{}: {}", cause.test.id, what.as_deref().unwrap_or(cause.test.words()));
         page.line(&format!("{:INDENT$}{}", "", shortened(&plain(&line), page.width - INDENT)));
