@@ -32,12 +32,21 @@ func begin(node *lab.Node) lab.Server {
 	r.Load("log", &r.log)
 	lab.Serve(node, "Raft.RequestVote", r.requestVote)
 	lab.Serve(node, "Raft.AppendEntries", r.appendEntries)
-	// Elections (§5.2): wait until this server has heard of no leader for several heartbeats. Draw
-	// the time from r.Random, so that not all servers stand at once. Then begin a new term, vote
-	// for this server, save both, and call "Raft.RequestVote" on all others at once, each in a
-	// goroutine. With the votes of a majority it leads.
+	// Elections (§5.2): set the election timer with r.SetTimer. All times are in milliseconds. Draw
+	// 400 to 800 from r.Random, anew each time. Restart the timer only when this server hears from
+	// the current leader, grants a vote, starts an election, or stops leading.
+	//
+	// When the election timer runs out and this server does not lead: begin a new term, vote for
+	// this server, save both, and send "Raft.RequestVote" to all others at once, with lab.Send.
+	// Every 100 ms, ask those again who have not answered. With the votes of a majority, its own
+	// included, it leads.
 	// It adds no blank entry (§8): the courses' tests expect the first command at index 1.
-	// A leader calls "Raft.AppendEntries" on all others, some ten times a second.
+	//
+	// A leader sends "Raft.AppendEntries" to all others at once, and then every 100 ms, but no more
+	// often while it has no new entries. A follower gets all entries from its next index on; if it
+	// has not answered since it last got some, it gets none.
+	// After a success, the follower matches up to the last entry that was sent; a late answer never
+	// lowers that. After a refusal, go on from NextIndex, but stay above what matches.
 	r.Todo("start elections, and remove this line")
 	return r
 }
@@ -56,9 +65,12 @@ type VoteReply struct {
 	VoteGranted bool `json:"vote_granted"`
 }
 
-// In every message and every answer, a later term makes this server a follower (§5.1).
+// In every message and every answer, a later term makes this server a follower in that term, with
+// no vote (§5.1). A message of an earlier term is refused. An answer counts only if the term and
+// the role are still those in which it was asked for. With lab.Send, it is nil if it was lost.
 func (r *Raft) requestVote(ballot Ballot) VoteReply {
-	// Vote once in a term, and only for a log that is at least as up to date (§5.4.1).
+	// Vote for one candidate in a term, also when it asks again, and only for a log that is at
+	// least as up to date (§5.4.1).
 	return VoteReply{Term: r.term}
 }
 
@@ -81,16 +93,23 @@ type AppendReply struct {
 }
 
 func (r *Raft) appendEntries(message Append) AppendReply {
-	// Refuse what does not fit to the log (§5.3), and say with NextIndex where the leader should go
-	// on. Remove only entries that conflict. Then commit as far as the leader has, and call Apply
-	// for each committed entry, in order.
+	// A heartbeat takes the same steps (§5.3):
+	// 1. The sender leads this term, so a candidate gives up. Restart the election timer.
+	// 2. Refuse if the log has no entry of PrevLogTerm at PrevLogIndex. Then NextIndex is one past
+	//    the end of a log that is too short, or else the first index of the conflicting term.
+	// 3. Remove entries only from the first conflict on, append what is missing, and save.
+	// 4. The message ends at PrevLogIndex plus the number of its entries. Commit as far as the
+	//    leader has, but not past that end, and never go back. Call Apply for each newly committed
+	//    entry, in order.
+	// 5. On success, NextIndex is one past that end.
 	return AppendReply{Term: r.term, NextIndex: 1}
 }
 
 // Start adds a command to the log, if this server leads, and returns its index and the term.
 func (r *Raft) Start(command lab.Command) (index, term int, leads bool) {
-	// Save the entry and send it to the others (§5.3). It is committed when a majority has it and
-	// it is of this term (§5.4.2).
+	// A leader appends the command to its log, saves it, and sends it to the others (§5.3). An
+	// entry is committed, with all before it, when a majority has it and it is of this term
+	// (§5.4.2). The leader counts itself, and applies committed entries, too.
 	return 0, r.term, false
 }
 

@@ -33,12 +33,21 @@ public final class Raft extends Server {
         log = new ArrayList<>(saved.log());
         serve("Raft.RequestVote", Ballot.class, this::requestVote);
         serve("Raft.AppendEntries", Append.class, this::appendEntries);
-        // Elections (§5.2): set a timer that runs out if this server hears of no leader for several
-        // heartbeats. Draw its time from `random()`, so that not all servers stand at once. When it
-        // runs out, begin a new term, vote for this server, save both, and send "Raft.RequestVote"
-        // to all others. With the votes of a majority it leads.
+        // Elections (§5.2): set the election timer with `setTimer`. All times are in milliseconds.
+        // Draw 400 to 800 from `random()`, anew each time. Restart the timer only when this server
+        // hears from the current leader, grants a vote, starts an election, or stops leading.
+        //
+        // When the election timer runs out and this server does not lead: begin a new term, vote
+        // for this server, save both, and send "Raft.RequestVote" to all others. Every 100 ms, ask
+        // those again who have not answered. With the votes of a majority, its own included, it
+        // leads.
         // It adds no blank entry (§8): the courses' tests expect the first command at index 1.
-        // A leader's timer: send "Raft.AppendEntries" to all others, some ten times a second.
+        //
+        // A leader sends "Raft.AppendEntries" to all others at once, and then every 100 ms, but no
+        // more often while it has no new entries. A follower gets all entries from its next index
+        // on; if it has not answered since it last got some, it gets none.
+        // After a success, the follower matches up to the last entry that was sent; a late answer
+        // never lowers that. After a refusal, go on from `nextIndex`, but stay above what matches.
         todo("start elections, and remove this line");
     }
 
@@ -50,9 +59,14 @@ public final class Raft extends Server {
 
     record BallotReply(int term, boolean voteGranted) {}
 
-    /** In every message and every answer, a later term makes this server a follower (§5.1). */
+    /**
+     * In every message and every answer, a later term makes this server a follower in that term,
+     * with no vote (§5.1). A message of an earlier term is refused. An answer counts only if the
+     * term and the role are still those in which it was asked for. It is null if it was lost.
+     */
     private BallotReply requestVote(Ballot ballot) {
-        // Vote once in a term, and only for a log that is at least as up to date (§5.4.1).
+        // Vote for one candidate in a term, also when it asks again, and only for a log that is at
+        // least as up to date (§5.4.1).
         return new BallotReply(term, false);
     }
 
@@ -65,16 +79,24 @@ public final class Raft extends Server {
     record AppendReply(int term, boolean success, int nextIndex) {}
 
     private AppendReply appendEntries(Append message) {
-        // Refuse what does not fit to the log (§5.3), and say with `nextIndex` where the leader
-        // should go on. Remove only entries that conflict. Then commit as far as the leader has,
-        // and `apply` each committed entry, in order.
+        // A heartbeat takes the same steps (§5.3):
+        // 1. The sender leads this term, so a candidate gives up. Restart the election timer.
+        // 2. Refuse if the log has no entry of `prevLogTerm` at `prevLogIndex`. Then `nextIndex` is
+        //    one past the end of a log that is too short, or else the first index of the
+        //    conflicting term.
+        // 3. Remove entries only from the first conflict on, append what is missing, and save.
+        // 4. The message ends at `prevLogIndex` plus the number of its entries. Commit as far as
+        //    the leader has, but not past that end, and never go back. Call `apply` for each newly
+        //    committed entry, in order.
+        // 5. On success, `nextIndex` is one past that end.
         return new AppendReply(term, false, 1);
     }
 
     @Override
     protected Started onStart(Object command) {
         // A leader appends the command to its log, saves it, and sends it to the others (§5.3). An
-        // entry is committed when a majority has it and it is of this term (§5.4.2).
+        // entry is committed, with all before it, when a majority has it and it is of this term
+        // (§5.4.2). The leader counts itself, and applies committed entries, too.
         // Return the entry's index and the term; null if this server does not lead.
         return null;
     }

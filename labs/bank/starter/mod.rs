@@ -81,7 +81,8 @@ impl bank::Bank for Bank {
     ///
     /// Both accounts change in one step: the sum over all accounts is the same whenever anybody
     /// looks. From an account to itself nothing changes, but whether it succeeds is decided as for
-    /// any other. Errors are those of `deposit`, for either account.
+    /// any other. Errors are those of `deposit`, for either account. Check the sender's money
+    /// before overflow: a refused transfer is `Ok(false)`, even if the sum would not have fit.
     fn transfer(
         &self,
         from: AccountId,

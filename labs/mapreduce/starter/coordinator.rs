@@ -11,9 +11,9 @@ impl mapreduce::Coordinator for Coordinator {
     /// on in threads.
     ///
     /// Each input file is one map task, and there are `job.reduces` reduce tasks. Return an error
-    /// that names the file or the socket when an input cannot be read, when the folder cannot be
-    /// written, or when another coordinator listens at the socket. If nobody answers at the socket,
-    /// its coordinator is gone, and you may replace it.
+    /// that names the file or the socket when an input cannot be read or is a folder, when
+    /// `job.folder` cannot be written, or when another coordinator listens at the socket. If nobody
+    /// answers at the socket, its coordinator is gone, and you may replace it.
     ///
     /// A task that is not finished `job.reissue_after` after it was handed out goes to the next
     /// worker that asks (§3.3). The coordinator cannot tell a worker that died from one that is

@@ -7,9 +7,10 @@ use contracts::mapreduce::{Application, Error, Workplace};
 /// Asks the coordinator at `workplace.socket` for a task, runs it, says that it is done, and asks
 /// again, until the job is done or the coordinator cannot be reached (any more).
 ///
-/// *Map task X*: reads the input file as text and hands it to `application.map`. Each pair goes to
-/// the intermediate file `mr-X-Y` in `workplace.folder`, where Y is
-/// [`bucket`](contracts::mapreduce::bucket)`(key, reduces)`; you choose the format.
+/// *Map task X*: reads the input file as text and hands it to `application.map`, with the file's
+/// whole path as it stands in `job.files`. Each pair goes to the intermediate file `mr-X-Y` in
+/// `workplace.folder`, where Y is [`bucket`](contracts::mapreduce::bucket)`(key, reduces)`; you
+/// choose the format.
 ///
 /// *Reduce task Y*: reads `mr-X-Y` of every X, sorts by key, and calls `application.reduce` once
 /// for each key with all its values ([`Listed`](contracts::mapreduce::Listed) makes `Values` of a

@@ -42,6 +42,8 @@ impl State {
     /// 6. The commit index rises to the leader's, but never past the last entry that *this message*
     ///    vouches for, which is `prev_log_index` plus the number of its entries. It never goes
     ///    back.
+    /// 7. It succeeds. `next_index` of the reply is one past that same entry: `prev_log_index` plus
+    ///    the number of entries plus 1, even if this log is longer.
     pub(super) fn append_entries(&mut self, args: AppendEntriesArgs) -> AppendEntriesReply {
         todo!("answer AppendEntries")
     }
@@ -54,9 +56,10 @@ impl State {
     /// answered shows that a server is there again, and that lost entries can be sent once more.
     ///
     /// On success the follower has what was *sent*: compute its match index from `args`. The log
-    /// may have grown since, and a late answer must not take the match index back. On a refusal, go
-    /// on from the answer's `next_index`, though never below what is known to match. Then, from
-    /// part 2 on, see what is committed now ([`update_commit_index`](State::update_commit_index)).
+    /// may have grown since, and a late answer must not take the match index back. The next index
+    /// is then one past the match index. On a refusal, go on from the answer's `next_index`, but
+    /// keep the next index *above* the match index. Then, from part 2 on, see what is committed now
+    /// ([`update_commit_index`](State::update_commit_index)).
     pub(super) fn handle_append_reply(
         &mut self,
         from: ServerId,

@@ -27,7 +27,7 @@ impl Raft for Server {
     /// Creates a server and starts its threads. It returns at once.
     ///
     /// 1. Restore what the persister holds (`persist::restore`); on a first start that is nothing.
-    ///    A server always starts as a follower, whatever it was before the crash (§5.2).
+    ///    A server always starts as a follower, with its election timer running (§5.2).
     /// 2. Start its threads, each with an `Arc` of the server. A simple design has one that runs
     ///    `run_elections`, one for each peer that runs `replicate_to`, and from part 2 on one that
     ///    runs `apply_committed`. `labrt::thread::Builder::new().name("…")` gives a thread the name

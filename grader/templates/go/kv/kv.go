@@ -33,16 +33,18 @@ func beginServer(node *lab.Node, snapshotEvery int) lab.Server {
 }
 
 func (s *KVServer) execute(request Request) Response {
-	// Give the request to s.raft.Start as a command, which is a string in JSON. Wait until it is
-	// applied, but not for ever: a leader that is cut off never commits. Another leader's entry may
-	// come to stand at its index.
+	// Give the request to s.raft.Start as a command, which is a string in JSON; a get, too. Wait
+	// until it is applied (UntilFor), but for 500 ms at most: a leader that is cut off never
+	// commits. Another leader's entry may come to stand at its index, so answer that it is done
+	// only if this request has taken effect.
 	return Response{}
 }
 
 // Apply carries out a committed command. It must not wait.
 func (s *KVServer) Apply(index int, command lab.Command) {
-	// A request may be in the log twice, and takes effect once. When a snapshot is due, give the
-	// whole state to s.raft.Snapshot, including what recognizes a retry.
+	// A request may be in the log twice, and takes effect once: note the number of each client's
+	// latest one. When a snapshot is due, give the whole state to s.raft.Snapshot, including those
+	// numbers.
 }
 
 // Restore replaces the state with a snapshot of all commands up to index.
@@ -51,8 +53,10 @@ func (s *KVServer) Restore(index int, data string) {}
 // beginClient makes a client. Its number is node.Me, and it gets one call at a time.
 func beginClient(node *lab.Node) {
 	lab.OnCall(node, func(call lab.KVCall) string {
-		// Ask one server after the other with node.Call, until one has done it. Return the value of
-		// a get: "" for a key that has none.
+		// Number the calls; a retry keeps its number. Call "Kv.Execute" of one server after the
+		// other with node.Call, until one has done it. Begin with the one that answered last, and
+		// wait 100 ms when all were asked in vain. Return the value of a get: "" for a key that has
+		// none.
 		node.Todo("send the call to the servers")
 		return ""
 	})

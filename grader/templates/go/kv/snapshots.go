@@ -5,7 +5,13 @@ package main
 //	lab.Serve(node, "Raft.InstallSnapshot", r.installSnapshot)
 //
 // After a restart, begin hands the saved snapshot to the state machine with Restore, before any
-// command. A leader sends its snapshot to a follower that needs entries which are discarded.
+// command. All up to the index of a restored snapshot counts as committed and applied.
+//
+// A leader sends its snapshot to a follower that needs entries which are discarded. The answer
+// counts as a success up to that index.
+//
+// An AppendEntries may begin before the snapshot's index. Those entries are committed, so they
+// match: skip them, and go on with the rest.
 
 // Install has the arguments of InstallSnapshot.
 type Install struct {
@@ -28,8 +34,9 @@ func (r *Raft) Snapshot(index int, data string) {
 }
 
 func (r *Raft) installSnapshot(message Install) (reply InstallReply) {
-	// Ignore a snapshot that ends at or before the last applied index. Otherwise save it, keep the
-	// entries after it only if the log matches it, and hand it to the state machine with Restore.
+	// Treat term and timer as for an AppendEntries. Ignore a snapshot that ends at or before the
+	// last applied index. Otherwise save it, keep the entries after it only if the log matches it,
+	// and hand it to the state machine with Restore.
 	reply.Term, _ = r.State()
 	return reply
 }

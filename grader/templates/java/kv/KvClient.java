@@ -10,8 +10,10 @@ final class KvClient extends Node {
     }
 
     private void call(Request<Kv.Call> call) {
-        // `send` "Kv.Execute" to one server after the other, until one has done it. Then answer
-        // with `call.reply`: for a get the value, or "" for a key that has none.
+        // Number the calls; a retry keeps its number. `send` "Kv.Execute" to one server after the
+        // other, until one has done it. Begin with the one that answered last, and wait 100 ms when
+        // all were asked in vain. Then answer with `call.reply`: for a get the value, or "" for a
+        // key that has none.
         todo("send the call to the servers");
     }
 }

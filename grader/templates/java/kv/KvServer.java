@@ -23,16 +23,18 @@ public final class KvServer implements Kv.StateMachine {
     }
 
     private void execute(Request<Operation> request) {
-        // Give the operation to `raft.onStart` as a string, which `lab.Json.encode` makes. Reply
-        // when it is applied, or when a timer runs out: a leader that is cut off never commits.
-        // Another leader's entry may come to stand at its index.
+        // Give the operation to `raft.onStart` as a string, which `lab.Json.encode` makes; a get,
+        // too. Reply when it is applied, or when a timer of 500 ms runs out: a leader that is cut
+        // off never commits. Another leader's entry may come to stand at its index, so answer that
+        // it is done only if this operation has taken effect.
         request.reply(new Response(false, null));
     }
 
     @Override
     public void apply(int index, Object command) {
-        // An operation may be in the log twice, and takes effect once. When a snapshot is due, give
-        // the whole state to `raft.onSnapshot`, including what recognizes a retry.
+        // An operation may be in the log twice, and takes effect once: note the number of each
+        // client's latest one. When a snapshot is due, give the whole state to `raft.onSnapshot`,
+        // including those numbers.
     }
 
     @Override
