@@ -42,9 +42,9 @@ func begin(node *lab.Node) lab.Server {
 	// included, it leads.
 	// It adds no blank entry (§8): the courses' tests expect the first command at index 1.
 	//
-	// A leader sends "Raft.AppendEntries" to all others at once, and then every 100 ms, but no more
-	// often while it has no new entries. A follower gets all entries from its next index on; if it
-	// has not answered since it last got some, it gets none.
+	// A leader sends "Raft.AppendEntries" to all others as soon as it has won. It does so again
+	// every 100 ms, but no more often while it has no new entries. A follower gets all entries from
+	// its next index on; if it has not answered since it last got some, it gets a heartbeat.
 	// After a success, the follower matches up to the last entry that was sent; a late answer never
 	// lowers that. After a refusal, go on from NextIndex, but stay above what matches.
 	r.Todo("start elections, and remove this line")

@@ -43,9 +43,10 @@ public final class Raft extends Server {
         // leads.
         // It adds no blank entry (§8): the courses' tests expect the first command at index 1.
         //
-        // A leader sends "Raft.AppendEntries" to all others at once, and then every 100 ms, but no
-        // more often while it has no new entries. A follower gets all entries from its next index
-        // on; if it has not answered since it last got some, it gets none.
+        // A leader sends "Raft.AppendEntries" to all others as soon as it has won. It does so again
+        // every 100 ms, but no more often while it has no new entries. A follower gets all entries
+        // from its next index on; if it has not answered since it last got some, it gets a
+        // heartbeat.
         // After a success, the follower matches up to the last entry that was sent; a late answer
         // never lowers that. After a refusal, go on from `nextIndex`, but stay above what matches.
         todo("start elections, and remove this line");
