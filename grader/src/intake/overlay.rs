@@ -11,7 +11,9 @@ use backend::work::{File, Files, Rules};
 use classroom::intake::without_copy_number;
 
 use super::flattened;
-use super::starter::{Contents, Overlay, Starter, Starters, is_library, is_source, listed};
+use super::starter::{
+    Contents, Overlay, Starter, Starters, is_library, is_source, is_unchanged, listed,
+};
 use crate::language;
 use crate::language::reach::{self, texts};
 use crate::language::syntax::{self, Syntax};
@@ -69,7 +71,7 @@ pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) 
             is_source(place, starter)
                 && !is_library(place)
                 && is_like((path, file), (place, given))
-                && file.text() != given.text()
+                && !is_unchanged(place, &given.text(), &file.text())
         };
         let speaks = || Syntax::of(path).is_none_or(|syntax| syntax.may_speak(&file.text()));
         starter.files.iter().any(is_stub) && speaks()
@@ -210,7 +212,9 @@ impl<'a> Package<'a> {
             |path: &Path| path.parent() == place.parent() && path.extension() == place.extension();
         let beside = self.files.iter().filter(|(path, _)| is_beside(path));
         let texts = beside.map(|(path, file)| (file.text(), self.starter.files.get(path)));
-        let changed = texts.filter(|(text, given)| given.is_none_or(|it| it.text() != *text));
+        let changed = texts.filter(|(text, given)| {
+            given.is_none_or(|given| !is_unchanged(place, &given.text(), text))
+        });
         changed.map(|(text, _)| text).collect()
     }
 

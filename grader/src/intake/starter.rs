@@ -92,7 +92,7 @@ impl Starters {
         self.course.as_ref().filter(|it| !it.files.contains_key(Path::new(SERVERS)))
     }
 
-    /// Whether `file` has the content of a starter's file, or is a library's in any version.
+    /// Whether `file` has the code of a starter's file, or is a library's in any version.
     pub(super) fn has_copy(&self, file: &Path) -> bool {
         let Ok(bytes) = files::bytes(file, SETTINGS_CAP, Links::Refused) else { return false };
         let text = File::new(bytes).text();
@@ -101,10 +101,11 @@ impl Starters {
             Path::new(path).file_name() == file.file_name()
                 && syntax::package(ours) == syntax::package(&text)
         };
-        let course = self.given.values().filter(|other| !other.is_binary());
+        let mut ours = Labs::all().each().flat_map(Lab::starter_files);
+        let mut course = self.given.iter().filter(|(_, given)| !given.is_binary());
         libraries.any(|library| is_version(library) || library.1 == text)
-            || Labs::all().each().flat_map(Lab::starter_files).any(|(_, ours)| ours == text)
-            || course.map(File::text).any(|other| other == text)
+            || ours.any(|(place, given)| is_unchanged(place.as_ref(), given, &text))
+            || course.any(|(place, given)| is_unchanged(place, &given.text(), &text))
     }
 
     /// Whether `source` is a starter in which no source file was changed.
@@ -163,10 +164,19 @@ pub(super) fn is_source(path: &Path, starter: &Starter) -> bool {
         || path.extension().and_then(|it| it.to_str()).is_some_and(is_started)
 }
 
-/// Whether `file` has `text`, however it was saved.
+/// Whether `own` is the text `given` of the starter's file `place`, apart from comments. Students
+/// keep the starter that they got, while later versions improve its comments.
+pub(super) fn is_unchanged(place: &Path, given: &str, own: &str) -> bool {
+    match Syntax::of(place) {
+        Some(syntax) => syntax.without_comments(own) == syntax.without_comments(given),
+        None => own.lines().eq(given.lines()),
+    }
+}
+
+/// Whether `file` [is unchanged](is_unchanged) from the starter's `text`, however it was saved.
 pub(super) fn has(file: &Path, text: &str) -> bool {
     let own = files::bytes(file, SETTINGS_CAP, Links::Refused);
-    own.is_ok_and(|own| File::new(own).text().lines().eq(text.lines()))
+    own.is_ok_and(|own| is_unchanged(file, text, &File::new(own).text()))
 }
 
 /// The first few of `files`, for a note.

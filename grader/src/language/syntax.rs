@@ -22,7 +22,18 @@ pub(crate) struct Syntax {
     declarations: &'static [&'static str],
     /// A source with none of these texts cannot talk to the grader.
     marks: &'static [&'static str],
+    comments: Comments,
 }
+
+/// The marks of comments. A docstring of Python counts as a block.
+#[derive(Debug)]
+struct Comments {
+    line: &'static str,
+    open: &'static str,
+    close: &'static str,
+}
+
+const AS_IN_C: Comments = Comments { line: "//", open: "/*", close: "*/" };
 
 pub(crate) static RUST: Syntax = Syntax {
     ending: "rs",
@@ -30,6 +41,7 @@ pub(crate) static RUST: Syntax = Syntax {
     imports: modules,
     declarations: &[],
     marks: &[],
+    comments: AS_IN_C,
 };
 
 static OTHERS: [Syntax; 3] = [
@@ -39,6 +51,7 @@ static OTHERS: [Syntax; 3] = [
         imports: python_imports,
         declarations: &[],
         marks: &["lab_server", "stdin", "input()"],
+        comments: Comments { line: "#", open: "\"\"\"", close: "\"\"\"" },
     },
     Syntax {
         ending: "go",
@@ -46,6 +59,7 @@ static OTHERS: [Syntax; 3] = [
         imports: |text| text.split('"').skip(1).step_by(2).flat_map(|it| it.split('/')).collect(),
         declarations: &["func ", "type "],
         marks: &["/lab\"", "Stdin"],
+        comments: AS_IN_C,
     },
     Syntax {
         ending: "java",
@@ -53,6 +67,7 @@ static OTHERS: [Syntax; 3] = [
         imports: |text| code(text).flat_map(words).collect(),
         declarations: &["class ", "final class ", "interface ", "record ", "enum "],
         marks: &["lab.", "System.in"],
+        comments: AS_IN_C,
     },
 ];
 
@@ -120,6 +135,26 @@ impl Syntax {
     pub(crate) fn may_speak(&self, text: &str) -> bool {
         self.marks.is_empty() || self.marks.iter().any(|mark| text.contains(mark))
     }
+
+    /// The lines of `text` without blank ones, and without the comments that begin a line. A mark
+    /// further on in a line may be part of a string, so it stays.
+    pub(crate) fn without_comments<'a>(&self, text: &'a str) -> Vec<&'a str> {
+        let Comments { line: mark, open, close } = self.comments;
+        let (mut lines, mut rest) = (Vec::new(), text);
+        while !rest.is_empty() {
+            let block = rest.trim_start().strip_prefix(open);
+            if let Some((_, after)) = block.and_then(|block| block.split_once(close)) {
+                rest = after;
+                continue;
+            }
+            let (line, after) = rest.split_once(['\n', '\r']).unwrap_or((rest, ""));
+            if !line.trim().is_empty() && !line.trim_start().starts_with(mark) {
+                lines.push(line.trim_end());
+            }
+            rest = after;
+        }
+        lines
+    }
 }
 
 /// The names and numbers in `text`.
@@ -158,4 +193,22 @@ fn python_imports(text: &str) -> Names<'_> {
         }
     }
     names
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn kept<'a>(file: &str, text: &'a str) -> Vec<&'a str> {
+        Syntax::of(file.as_ref()).unwrap().without_comments(text)
+    }
+
+    #[test]
+    fn comments_go_and_all_code_stays() {
+        let python = "\"\"\"One.\r\n\r\nTwo.\"\"\"\r\nif a:\r\n    # why\r\n    b = '#' \r\n";
+        assert_eq!(kept("raft.py", python), ["if a:", "    b = '#'"]);
+        let java = "/**\n * One.\n */ a();\n\n  // why\rb(\"//\");\n * c;\n/* open\nd();";
+        assert_eq!(kept("Raft.java", java), [" a();", "b(\"//\");", " * c;", "/* open", "d();"]);
+        assert_eq!(kept("mod.rs", "//! One.\n#[test]\n"), ["#[test]"]);
+    }
 }

@@ -17,6 +17,8 @@ fn other_work_holds_a_row_that_loses_points_whatever_its_name_and_place() {
     let dir = dir_with_toolkit();
     let (good, whole) = (library("good"), zip(&[package("", "good")]));
     let report = format!("# Design\nIt begins so:\n```\n{good}```\n");
+    let starter = include_str!("../../../../labs/raft/starter/election.rs");
+    let (earlier, begun) = (starter.replace('§', "section "), starter.replace("todo!", "panic!"));
     let others = [
         ("a1", "lib.rs", good.as_bytes()),
         ("a2", "lab/final.pdf", good.as_bytes()),
@@ -24,6 +26,7 @@ fn other_work_holds_a_row_that_loses_points_whatever_its_name_and_place() {
         ("a4", "lab/final.zip", &whole),
         ("a5", "report.pdf", &whole),
         ("a6", "lab/final.7z", b"7z\xbc\xaf\x27\x1c"),
+        ("a7", "lab/election.rs", begun.as_bytes()),
         ("b1", "report.pdf", b"%PDF-1.4"),
         ("b2", "lab/README.md", report.as_bytes()),
         ("b3", "lab/tests/own.rs", b"fn helper() {\n}\n"),
@@ -31,6 +34,7 @@ fn other_work_holds_a_row_that_loses_points_whatever_its_name_and_place() {
         ("b5", "lab/logs.zip", &zip(&[file("log.txt", "a log")])),
         ("b6", "lab/backup.zip", &zip(&[package("", "half")])),
         ("b7", "lib.rs", &library("half").replace('\n', "\r\n").into_bytes()),
+        ("b8", "lab/election.rs", earlier.as_bytes()),
     ];
     for (id, name, content) in others {
         let other = file(&format!("class/{id}/{name}"), content);
@@ -38,7 +42,7 @@ fn other_work_holds_a_row_that_loses_points_whatever_its_name_and_place() {
     }
     put(&dir, &[package("class/c/", "good"), file("class/c/old.rs", library("bad"))]);
     said(&dir, "class class", 124);
-    assert_eq!(held(&dir), "a1 a2 a3 a4 a5 a6");
+    assert_eq!(held(&dir), "a1 a2 a3 a4 a5 a6 a7");
 
     said(&dir, "class class --answer all=accept", 0);
     dir.write("class/a1/lib.rs", &good.replace("good", "best"));
