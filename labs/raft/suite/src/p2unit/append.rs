@@ -5,6 +5,8 @@ use raft_api::{AppendEntriesArgs, LogIndex, RaftInternals, Role, State, Term};
 
 use super::expect;
 use super::given::{TERM, append, append_reply, build, candidate, follower, log};
+use super::recorded::RecordedServer;
+use super::rules::Subject;
 use super::test;
 
 /// The log of the conflict tests.
@@ -26,15 +28,14 @@ fn check(
     given: State,
     args: AppendEntriesArgs,
     expected: &Expected<'_>,
-) -> Result<Box<dyn RaftInternals>, Failure> {
+) -> Result<RecordedServer, Failure> {
     let server = build(ctx, given)?;
     ctx.at("handle AppendEntries");
     let reply = server.append_entries(args);
     let (term, success, next) = expected.reply;
-    expect::equal("reply", reply, append_reply(term, success, next))?;
-    expect::log(&*server, &log(expected.log))?;
-    let commit_index = server.state().commit_index;
-    expect::equal("commit index", commit_index, expected.commit_index)?;
+    expect::append_reply(&server, &reply, &append_reply(term, success, next))?;
+    expect::log(&server, &log(expected.log))?;
+    expect::commit_index(&server, expected.commit_index)?;
     Ok(server)
 }
 
@@ -51,10 +52,10 @@ pub(super) const OLD_TERM: Test = test(
     |ctx| {
         let server = build(ctx, follower())?;
         let reply = server.append_entries(append(20, (0, 0), &[20], 1));
-        expect::equal("term of the reply", reply.term, TERM)?;
-        expect::success(reply.success, false)?;
-        expect::log(&*server, &[])?;
-        expect::role(&*server, Role::Follower, TERM)
+        expect::reply_term(&server, reply.term, TERM)?;
+        expect::success(&server, reply.success, false)?;
+        expect::log(&server, &[])?;
+        expect::role(&server, Role::Follower, TERM)
     },
 );
 
@@ -66,8 +67,8 @@ pub(super) const NEW_TERM: Test = test(
     |ctx| {
         let server = build(ctx, follower())?;
         let reply = server.append_entries(append(30, (0, 0), &[], 0));
-        expect::equal("term of the reply", reply.term, 30)?;
-        expect::role(&*server, Role::Follower, 30)
+        expect::reply_term(&server, reply.term, 30)?;
+        expect::role(&server, Role::Follower, 30)
     },
 );
 
@@ -80,14 +81,14 @@ pub(super) const EMPTY_LOG: Test = test(
     |ctx| {
         let server = build(ctx, follower())?;
         let reply = server.append_entries(append(TERM, (0, 0), &[], 10));
-        expect::equal("reply", reply, append_reply(TERM, true, 1))?;
+        expect::append_reply(&server, &reply, &append_reply(TERM, true, 1))?;
         match server.state().commit_index {
             0 => Ok(()),
             10 => {
                 ctx.warn(COURSE_VALUE);
                 Ok(())
             }
-            other => expect::equal("commit index", other, 0),
+            other => expect::equal(&server, Subject::CommitIndex, "commit index", other, 0),
         }
     },
 );
@@ -176,8 +177,8 @@ pub(super) const REPEATED: Test = test(
         let args = append(TERM, (1, 2), &[3, 3], 0);
         let server = check(ctx, with_log(&[2]), args.clone(), &expected)?;
         ctx.at("handle the same AppendEntries again");
-        expect::equal("second reply", server.append_entries(args), append_reply(TERM, true, 4))?;
-        expect::log(&*server, &log(&[2, 3, 3]))
+        expect::append_reply(&server, &server.append_entries(args), &append_reply(TERM, true, 4))?;
+        expect::log(&server, &log(&[2, 3, 3]))
     },
 );
 
@@ -264,8 +265,8 @@ pub(super) const CANDIDATE_STEPS_DOWN: Test = test(
     |ctx| {
         let server = build(ctx, candidate())?;
         let reply = server.append_entries(append(TERM, (0, 0), &[], 0));
-        expect::equal("reply", reply, append_reply(TERM, true, 1))?;
-        expect::role(&*server, Role::Follower, TERM)?;
-        expect::equal("vote", server.state().voted_for, Some(super::given::ME))
+        expect::append_reply(&server, &reply, &append_reply(TERM, true, 1))?;
+        expect::role(&server, Role::Follower, TERM)?;
+        expect::vote(&server, Some(super::given::ME))
     },
 );

@@ -4,6 +4,8 @@ use labkit::{Context, Failure, Test};
 use raft_api::{RaftInternals, RequestVoteArgs, Role, State, Term};
 
 use super::given::{ME, TERM, build, follower, followers, log, vote};
+use super::recorded::RecordedServer;
+use super::rules::Subject;
 use super::{expect, test};
 use crate::blank;
 
@@ -11,7 +13,7 @@ use crate::blank;
 const ELECTION: Term = TERM + 1;
 
 /// Server 1 of five, with log `[2 3]`, has just started an election.
-fn running(ctx: &Context) -> Result<(Box<dyn RaftInternals>, RequestVoteArgs), Failure> {
+fn running(ctx: &Context) -> Result<(RecordedServer, RequestVoteArgs), Failure> {
     let given =
         State { log: log(&[2, 3]), followers: followers(ME, &[1; 4], &[0; 4]), ..follower() };
     let server = build(ctx, given)?;
@@ -33,9 +35,9 @@ pub(super) const START_ELECTION: Test = test(
             last_log_index: 2,
             last_log_term: 3,
         };
-        expect::equal("ballot", ballot, expected)?;
-        expect::role(&*server, Role::Candidate, ELECTION)?;
-        expect::equal("vote", server.state().voted_for, Some(ME))
+        expect::equal(&server, Subject::Ballot, "ballot", ballot, expected)?;
+        expect::role(&server, Role::Candidate, ELECTION)?;
+        expect::vote(&server, Some(ME))
     },
 );
 
@@ -51,8 +53,8 @@ pub(super) const FIRST_ELECTION: Test = test(
         let ballot = server.start_election();
         let expected =
             RequestVoteArgs { term: 1, candidate_id: ME, last_log_index: 0, last_log_term: 0 };
-        expect::equal("ballot", ballot, expected)?;
-        expect::role(&*server, Role::Candidate, 1)
+        expect::equal(&server, Subject::Ballot, "ballot", ballot, expected)?;
+        expect::role(&server, Role::Candidate, 1)
     },
 );
 
@@ -68,16 +70,16 @@ pub(super) const MAJORITY: Test = test(
     |ctx| {
         let (server, ballot) = running(ctx)?;
         server.handle_vote_reply(0, ballot.clone(), vote(ELECTION, true));
-        expect::role(&*server, Role::Candidate, ELECTION)?;
+        expect::role(&server, Role::Candidate, ELECTION)?;
         server.handle_vote_reply(3, ballot, vote(ELECTION, true));
-        expect::role(&*server, Role::Leader, ELECTION)?;
+        expect::role(&server, Role::Leader, ELECTION)?;
         let entries = server.state().log;
         if entries.len() == 3 && entries[2].term == ELECTION {
             let failure = Failure::check("log: expected 2 entries, saw 3");
             return Err(blank::was_added(failure, 3, "leave it out"));
         }
-        expect::log(&*server, &log(&[2, 3]))?;
-        [0, 2, 3, 4].into_iter().try_for_each(|id| expect::indices(&*server, id, 3, 0))
+        expect::log(&server, &log(&[2, 3]))?;
+        [0, 2, 3, 4].into_iter().try_for_each(|id| expect::indices(&server, id, 3, 0))
     },
 );
 
@@ -90,7 +92,7 @@ pub(super) const SAME_VOTER: Test = test(
         let (server, ballot) = running(ctx)?;
         server.handle_vote_reply(0, ballot.clone(), vote(ELECTION, true));
         server.handle_vote_reply(0, ballot, vote(ELECTION, true));
-        expect::role(&*server, Role::Candidate, ELECTION)
+        expect::role(&server, Role::Candidate, ELECTION)
     },
 );
 
@@ -104,7 +106,7 @@ pub(super) const REFUSED: Test = test(
         for id in [0, 2, 3, 4] {
             server.handle_vote_reply(id, ballot.clone(), vote(ELECTION, false));
         }
-        expect::role(&*server, Role::Candidate, ELECTION)
+        expect::role(&server, Role::Candidate, ELECTION)
     },
 );
 
@@ -116,8 +118,8 @@ pub(super) const HIGHER_TERM: Test = test(
     |ctx| {
         let (server, ballot) = running(ctx)?;
         server.handle_vote_reply(0, ballot, vote(30, false));
-        expect::role(&*server, Role::Follower, 30)?;
-        expect::equal("vote", server.state().voted_for, None)
+        expect::role(&server, Role::Follower, 30)?;
+        expect::vote(&server, None)
     },
 );
 
@@ -134,14 +136,14 @@ pub(super) const STALE_TERM: Test = test(
     |ctx| {
         let (server, old_ballot) = running(ctx)?;
         server.handle_vote_reply(4, old_ballot.clone(), vote(ELECTION, true));
-        expect::role(&*server, Role::Candidate, ELECTION)?;
+        expect::role(&server, Role::Candidate, ELECTION)?;
         let ballot = server.start_election();
         for id in [0, 2, 3] {
             server.handle_vote_reply(id, old_ballot.clone(), vote(ELECTION, true));
         }
-        expect::role(&*server, Role::Candidate, ELECTION + 1)?;
+        expect::role(&server, Role::Candidate, ELECTION + 1)?;
         server.handle_vote_reply(0, ballot, vote(ELECTION + 1, true));
-        expect::role(&*server, Role::Candidate, ELECTION + 1)
+        expect::role(&server, Role::Candidate, ELECTION + 1)
     },
 );
 
@@ -162,6 +164,6 @@ pub(super) const NOT_RUNNING: Test = test(
         for id in [0, 2, 3] {
             server.handle_vote_reply(id, ballot.clone(), vote(ELECTION, true));
         }
-        expect::role(&*server, Role::Follower, ELECTION)
+        expect::role(&server, Role::Follower, ELECTION)
     },
 );

@@ -1,9 +1,10 @@
 //! A leader advances its commit index (last rule for leaders in Figure 2; §5.3, §5.4.2).
 
 use labkit::{Context, Failure, Test};
-use raft_api::{LogIndex, State, Term};
+use raft_api::{LogIndex, RaftInternals, State, Term};
 
 use super::given::{build, followers, leader, log};
+use super::rules::Subject;
 use super::{expect, test};
 
 const TERM: Term = 3;
@@ -70,7 +71,7 @@ fn check(ctx: &Context, case: &Case) -> Result<(), Failure> {
             break;
         }
         let allowed = seen > index && may_commit(case.matched, seen);
-        expect::check(allowed, || {
+        server.check(allowed, Subject::CommitIndex, || {
             let why = if seen < index {
                 ": a commit index never goes back".to_owned()
             } else {
@@ -81,7 +82,7 @@ fn check(ctx: &Context, case: &Case) -> Result<(), Failure> {
         index = seen;
     }
     let what = format!("commit index in case {}", case.name);
-    expect::equal(&what, index, case.expected)
+    expect::equal(&server, Subject::CommitIndex, &what, index, case.expected)
 }
 
 /// Whether the paper lets a leader with this log commit up to `index`: it is of the leader's term,

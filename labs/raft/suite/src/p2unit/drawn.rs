@@ -6,10 +6,13 @@
 
 use labkit::{Context, Failure, Test};
 use labrt::rand::rng;
-use raft_api::{AppendEntriesArgs, Entry, Follower, LogIndex, RequestVoteArgs, State, Term};
+use raft_api::{
+    AppendEntriesArgs, Entry, Follower, LogIndex, RaftInternals, RequestVoteArgs, State, Term,
+};
 use rand::RngExt;
 
 use super::given::{self, ME, TERM, append_reply, build, entries};
+use super::rules::Subject;
 use super::{expect, figure2, test};
 
 /// Cases of each test.
@@ -96,10 +99,10 @@ fn append_as_in_figure2(
     let mut expected = given.clone();
     let reply = figure2::append_entries(&mut expected, &args);
     let server = build(ctx, given)?;
-    expect::equal("reply", server.append_entries(args), reply)?;
-    expect::role(&*server, expected.role, expected.current_term)?;
-    expect::log(&*server, &expected.log)?;
-    expect::equal("commit index", server.state().commit_index, expected.commit_index)
+    expect::append_reply(&server, &server.append_entries(args), &reply)?;
+    expect::role(&server, expected.role, expected.current_term)?;
+    expect::log(&server, &expected.log)?;
+    expect::commit_index(&server, expected.commit_index)
 }
 
 pub(super) const REQUEST_VOTE: Test = test(
@@ -131,10 +134,10 @@ fn vote_as_in_figure2(ctx: &Context, given: State, args: RequestVoteArgs) -> Res
     let mut expected = given.clone();
     let reply = figure2::request_vote(&mut expected, &args);
     let server = build(ctx, given)?;
-    expect::equal("reply", server.request_vote(args), reply)?;
+    expect::vote_reply(&server, server.request_vote(args), reply)?;
     let state = server.state();
-    expect::equal("term", state.current_term, expected.current_term)?;
-    expect::equal("vote", state.voted_for, expected.voted_for)
+    expect::equal(&server, Subject::Term, "term", state.current_term, expected.current_term)?;
+    expect::equal(&server, Subject::Vote, "vote", state.voted_for, expected.voted_for)
 }
 
 pub(super) const APPEND_REPLY: Test = test(
@@ -168,5 +171,5 @@ fn one_reply(ctx: &Context, longest: usize) -> Result<(), Failure> {
     let Follower { next_index, match_index, .. } = expected.followers[0];
     let server = build(ctx, given)?;
     server.handle_append_reply(0, args, reply);
-    expect::indices(&*server, 0, next_index, match_index)
+    expect::indices(&server, 0, next_index, match_index)
 }

@@ -6,8 +6,8 @@
 
 use labkit::{Context, Failure};
 use raft_api::{
-    AppendEntriesArgs, AppendEntriesReply, Command, Entry, Follower, LogIndex, RaftInternals,
-    RequestVoteArgs, RequestVoteReply, Role, ServerId, State, Term,
+    AppendEntriesArgs, AppendEntriesReply, Command, Entry, Follower, LogIndex, RequestVoteArgs,
+    RequestVoteReply, Role, ServerId, State, Term,
 };
 
 use super::recorded::RecordedServer;
@@ -106,10 +106,9 @@ pub(super) fn vote(term: Term, vote_granted: bool) -> RequestVoteReply {
 }
 
 /// A server of the submission in the given state.
-pub(super) fn build(ctx: &Context, state: State) -> Result<Box<dyn RaftInternals>, Failure> {
+pub(super) fn build(ctx: &Context, state: State) -> Result<RecordedServer, Failure> {
     ctx.at("build the server");
     ctx.set_servers(1);
-    let server = RecordedServer::build(ctx, state)
-        .map(|recorded| Box::new(recorded) as Box<dyn RaftInternals>);
+    let server = RecordedServer::build(ctx, state);
     server.ok_or_else(|| Failure::check("the submission does not open its internals"))
 }

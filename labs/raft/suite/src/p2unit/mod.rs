@@ -11,6 +11,7 @@
 //! | `recorded` | a server that writes down what was given to it and called |
 //! | `words` | states, messages and replies in words |
 //! | `expect` | checks that say what was expected and what was seen |
+//! | `rules` | the rule that a failed check has found broken |
 //! | `append` | a follower handles AppendEntries |
 //! | `replies` | a leader handles the replies to its AppendEntries |
 //! | `commit` | a leader advances its commit index |
@@ -29,6 +30,7 @@ mod figure2;
 mod given;
 mod recorded;
 mod replies;
+mod rules;
 mod timer;
 mod vote;
 mod words;

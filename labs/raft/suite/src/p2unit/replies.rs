@@ -1,7 +1,7 @@
 //! A leader handles the replies to its AppendEntries (Figure 2, "Rules for Servers: Leaders").
 
 use labkit::Test;
-use raft_api::{Role, State};
+use raft_api::{RaftInternals, Role, State};
 
 use super::expect;
 use super::given::{TERM, append_reply, build, follower, followers, leader, log, sent};
@@ -16,8 +16,8 @@ pub(super) const NO_OP: Test = test(
         let server = build(ctx, leader())?;
         let args = sent(TERM, (0, 0), &[]);
         server.handle_append_reply(0, args, append_reply(TERM, true, 1));
-        expect::role(&*server, Role::Leader, TERM)?;
-        expect::indices(&*server, 0, 1, 0)
+        expect::role(&server, Role::Leader, TERM)?;
+        expect::indices(&server, 0, 1, 0)
     },
 );
 
@@ -30,8 +30,8 @@ pub(super) const STOPS_LEADING: Test = test(
         let server = build(ctx, leader())?;
         let args = sent(TERM, (0, 0), &[]);
         server.handle_append_reply(0, args, append_reply(25, false, 0));
-        expect::role(&*server, Role::Follower, 25)?;
-        expect::equal("vote", server.state().voted_for, None)
+        expect::role(&server, Role::Follower, 25)?;
+        expect::vote(&server, None)
     },
 );
 
@@ -52,8 +52,8 @@ pub(super) const SUCCESS_UPDATE_INDICES: Test = test(
         let server = build(ctx, given)?;
         let args = sent(TERM, (1, 22), &[22; 3]);
         server.handle_append_reply(0, args, append_reply(TERM, true, 0));
-        expect::role(&*server, Role::Leader, TERM)?;
-        expect::indices(&*server, 0, 5, 4)
+        expect::role(&server, Role::Leader, TERM)?;
+        expect::indices(&server, 0, 5, 4)
     },
 );
 
@@ -72,8 +72,8 @@ pub(super) const FAILURE_UPDATE_INDICES: Test = test(
         let server = build(ctx, given)?;
         let args = sent(TERM, (5, 22), &[22; 3]);
         server.handle_append_reply(0, args, append_reply(TERM, false, 3));
-        expect::role(&*server, Role::Leader, TERM)?;
-        expect::indices(&*server, 0, 3, 1)
+        expect::role(&server, Role::Leader, TERM)?;
+        expect::indices(&server, 0, 3, 1)
     },
 );
 
@@ -96,7 +96,7 @@ pub(super) const OLDER_REQUEST: Test = test(
         let server = build(ctx, halfway())?;
         let args = sent(TERM, (2, 22), &[22; 4]);
         server.handle_append_reply(0, args, append_reply(TERM, true, 7));
-        expect::indices(&*server, 0, 7, 6)
+        expect::indices(&server, 0, 7, 6)
     },
 );
 
@@ -113,9 +113,7 @@ pub(super) const LATE_SUCCESS: Test = test(
         let server = build(ctx, halfway())?;
         let args = sent(TERM, (0, 0), &[22]);
         server.handle_append_reply(0, args, append_reply(TERM, true, 2));
-        let (next, matched) = expect::follower(&server.state(), 0)?;
-        expect::equal("match index of server 0", matched, 4)?;
-        expect::that(next > 4, "a next index past the match index 4", next)
+        expect::next_above(&server, 0, 4)
     },
 );
 
@@ -132,9 +130,7 @@ pub(super) const LATE_FAILURE: Test = test(
         let server = build(ctx, halfway())?;
         let args = sent(TERM, (3, 22), &[22]);
         server.handle_append_reply(0, args, append_reply(TERM, false, 1));
-        let (next, matched) = expect::follower(&server.state(), 0)?;
-        expect::equal("match index of server 0", matched, 4)?;
-        expect::that(next > 4, "a next index past the match index 4", next)
+        expect::next_above(&server, 0, 4)
     },
 );
 
@@ -151,10 +147,10 @@ pub(super) const STALE_TERM: Test = test(
         let server = build(ctx, halfway())?;
         let args = sent(20, (5, 22), &[22; 2]);
         server.handle_append_reply(0, args.clone(), append_reply(20, true, 8));
-        expect::indices(&*server, 0, 5, 4)?;
+        expect::indices(&server, 0, 5, 4)?;
         server.handle_append_reply(0, args, append_reply(20, false, 2));
-        expect::indices(&*server, 0, 5, 4)?;
-        expect::role(&*server, Role::Leader, TERM)
+        expect::indices(&server, 0, 5, 4)?;
+        expect::role(&server, Role::Leader, TERM)
     },
 );
 
@@ -172,8 +168,8 @@ pub(super) const NOT_LEADING: Test = test(
         let server = build(ctx, given)?;
         let args = sent(20, (0, 0), &[20; 3]);
         server.handle_append_reply(0, args, append_reply(20, true, 4));
-        expect::role(&*server, Role::Follower, TERM)?;
-        expect::log(&*server, &log(&[20; 3]))?;
-        expect::equal("commit index", server.state().commit_index, 0)
+        expect::role(&server, Role::Follower, TERM)?;
+        expect::log(&server, &log(&[20; 3]))?;
+        expect::commit_index(&server, 0)
     },
 );

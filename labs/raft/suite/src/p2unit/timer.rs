@@ -5,12 +5,15 @@
 //! test lets the timer of a server without threads run out, which has no consequence, makes one
 //! call, and looks whether it runs again.
 
+use labkit::expect::that;
 use labkit::{Context, Failure, Test};
 use labrt::thread;
 use labrt::time::Duration;
 use raft_api::{RaftInternals, State};
 
 use super::given::{TERM, append, ask, build, candidate, follower, log, vote};
+use super::recorded::RecordedServer;
+use super::rules::Subject;
 use super::words::list;
 use super::{expect, test};
 
@@ -22,30 +25,28 @@ fn check(
     ctx: &Context,
     given: State,
     restarts: bool,
-    call: impl FnOnce(&dyn RaftInternals) -> Result<(), Failure>,
+    call: impl FnOnce(&RecordedServer) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let server = build(ctx, given)?;
     ctx.at("let the election timer run out");
     let drawn = server.election_timer();
     let running = Duration::ZERO < drawn && drawn <= LONGEST;
-    expect::that(running, "a new server's election timer to run for up to 60 s", drawn)?;
+    server.check(running, Subject::Timeout, || {
+        format!("expected a new server's election timer to run for up to 60 s, saw {drawn:?}")
+    })?;
     thread::sleep(drawn + Duration::from_millis(1));
     let left = server.election_timer();
-    expect::that(left.is_zero(), "no time left when the election timer has run out", left)?;
+    that(left.is_zero(), "no time left when the election timer has run out", left)?;
     ctx.at("make the call");
-    call(&*server)?;
+    call(&server)?;
     let left = server.election_timer();
-    match (restarts, left.is_zero()) {
-        (true, true) => Err(Failure::check(
-            "expected the call to restart the expired election timer; it did not",
-        )),
-        (false, false) => Err(Failure::check(format!(
-            "expected the call to leave the expired election timer alone; it restarted the timer, \
-             which now runs for {} ms",
-            left.as_millis()
-        ))),
-        _ => Ok(()),
-    }
+    server.check(restarts != left.is_zero(), Subject::TimerRestart, || {
+        if restarts {
+            return "the expired election timer was not restarted".to_owned();
+        }
+        let left = left.as_millis();
+        format!("the expired election timer runs again, for {left} ms; it must stay expired")
+    })
 }
 
 pub(super) const APPEND_ENTRIES: Test = test(
@@ -61,7 +62,7 @@ pub(super) const APPEND_ENTRIES: Test = test(
         [&[][..], &[TERM]].into_iter().try_for_each(|entries| {
             check(ctx, follower(), true, |server| {
                 let reply = server.append_entries(append(TERM, (0, 0), entries, 0));
-                expect::success(reply.success, true)
+                expect::success(server, reply.success, true)
             })
         })
     },
@@ -75,7 +76,7 @@ pub(super) const APPEND_ENTRIES_REFUSED: Test = test(
     |ctx| {
         check(ctx, follower(), true, |server| {
             let reply = server.append_entries(append(TERM, (5, 1), &[], 0));
-            expect::success(reply.success, false)
+            expect::success(server, reply.success, false)
         })
     },
 );
@@ -88,7 +89,7 @@ pub(super) const APPEND_ENTRIES_OLD_TERM: Test = test(
     |ctx| {
         check(ctx, follower(), false, |server| {
             let reply = server.append_entries(append(20, (0, 0), &[], 0));
-            expect::success(reply.success, false)
+            expect::success(server, reply.success, false)
         })
     },
 );
@@ -101,7 +102,7 @@ pub(super) const VOTE_GRANTED: Test = test(
     |ctx| {
         check(ctx, follower(), true, |server| {
             let reply = server.request_vote(ask(TERM, (0, 0)));
-            expect::equal("reply", reply, vote(TERM, true))
+            expect::vote_reply(server, reply, vote(TERM, true))
         })
     },
 );
@@ -115,7 +116,7 @@ pub(super) const VOTE_REFUSED: Test = test(
         let given = State { voted_for: Some(0), ..follower() };
         check(ctx, given, false, |server| {
             let reply = server.request_vote(ask(TERM, (0, 0)));
-            expect::equal("reply", reply, vote(TERM, false))
+            expect::vote_reply(server, reply, vote(TERM, false))
         })
     },
 );
@@ -130,7 +131,7 @@ pub(super) const VOTE_REFUSED_NEW_TERM: Test = test(
         let given = State { log: log(&[2, 3]), ..follower() };
         check(ctx, given, false, |server| {
             let reply = server.request_vote(ask(25, (0, 0)));
-            expect::equal("reply", reply, vote(25, false))
+            expect::vote_reply(server, reply, vote(25, false))
         })
     },
 );
@@ -143,7 +144,7 @@ pub(super) const VOTE_OLD_TERM: Test = test(
     |ctx| {
         check(ctx, follower(), false, |server| {
             let reply = server.request_vote(ask(20, (0, 0)));
-            expect::equal("reply", reply, vote(TERM, false))
+            expect::vote_reply(server, reply, vote(TERM, false))
         })
     },
 );
@@ -155,7 +156,13 @@ pub(super) const ELECTION: Test = test(
     &["Build a follower", "Start an election", "The timer runs again"],
     |ctx| {
         check(ctx, follower(), true, |server| {
-            expect::equal("term of the ballot", server.start_election().term, TERM + 1)
+            expect::equal(
+                server,
+                Subject::Ballot,
+                "term of the ballot",
+                server.start_election().term,
+                TERM + 1,
+            )
         })
     },
 );
@@ -170,7 +177,7 @@ pub(super) const BALLOT_REPLY: Test = test(
             let mut ballot = ask(TERM, (0, 0));
             ballot.candidate_id = super::given::ME;
             server.handle_vote_reply(2, ballot, vote(30, false));
-            expect::equal("term", server.state().current_term, 30)
+            expect::equal(server, Subject::Term, "term", server.state().current_term, 30)
         })
     },
 );
@@ -199,7 +206,7 @@ pub(super) const DRAWN_ANEW: Test = test(
             .collect();
         let (shortest, longest) = (drawn.iter().min(), drawn.iter().max());
         let apart = longest.zip(shortest).map(|(longest, shortest)| longest.abs_diff(*shortest));
-        expect::check(apart >= Some(APART), || {
+        server.check(apart >= Some(APART), Subject::Timeout, || {
             format!(
                 "expected election time-outs that differ by {} ms or more, saw {} ms",
                 APART.as_millis(),

@@ -4,6 +4,7 @@ use labkit::{Context, Failure, Test};
 use raft_api::{LogIndex, RaftInternals, RequestVoteArgs, Role, ServerId, State, Term};
 
 use super::given::{TERM, ask, build, follower, leader, log, vote};
+use super::recorded::RecordedServer;
 use super::{expect, test};
 
 /// The warning of a leader that goes on although somebody asks for votes in a later term.
@@ -17,12 +18,12 @@ fn check(
     args: RequestVoteArgs,
     reply: (Term, bool),
     voted_for: Option<ServerId>,
-) -> Result<Box<dyn RaftInternals>, Failure> {
+) -> Result<RecordedServer, Failure> {
     let server = build(ctx, given)?;
     ctx.at("handle RequestVote");
     let seen = server.request_vote(args);
-    expect::equal("reply", seen, vote(reply.0, reply.1))?;
-    expect::equal("vote", server.state().voted_for, voted_for)?;
+    expect::vote_reply(&server, seen, vote(reply.0, reply.1))?;
+    expect::vote(&server, voted_for)?;
     Ok(server)
 }
 
@@ -31,7 +32,7 @@ fn check_up_to_date(ctx: &Context, last: (LogIndex, Term), granted: bool) -> Res
     let given = State { log: log(&[2, 3, 3]), ..follower() };
     let voted_for = granted.then_some(2);
     let server = check(ctx, given, ask(23, last), (23, granted), voted_for)?;
-    expect::role(&*server, Role::Follower, 23)
+    expect::role(&server, Role::Follower, 23)
 }
 
 pub(super) const GRANTED: Test = test(
@@ -58,7 +59,7 @@ pub(super) const NEW_TERM: Test = test(
     |ctx| {
         let given = State { voted_for: Some(0), ..follower() };
         let server = check(ctx, given, ask(30, (0, 0)), (30, true), Some(2))?;
-        expect::role(&*server, Role::Follower, 30)
+        expect::role(&server, Role::Follower, 30)
     },
 );
 
@@ -135,8 +136,8 @@ pub(super) const LEADER_STEPS_DOWN: Test = test(
             ctx.warn(DISREGARDS);
             return Ok(());
         }
-        expect::equal("reply", reply, vote(25, false))?;
-        expect::equal("vote", server.state().voted_for, None)?;
-        expect::role(&*server, Role::Follower, 25)
+        expect::vote_reply(&server, reply, vote(25, false))?;
+        expect::vote(&server, None)?;
+        expect::role(&server, Role::Follower, 25)
     },
 );
