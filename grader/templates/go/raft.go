@@ -14,6 +14,9 @@ type Raft struct {
 	*lab.Node
 	// Persistent state (Figure 2). Call Save whenever it changes, before you answer or send
 	// anything.
+	// To save the whole log each time is too slow for the thousands of entries in 4b. Before that
+	// suite, save each entry under its index as the key, save nil for a removed one, and change
+	// begin to match.
 	term     int
 	votedFor int
 	log      []Entry

@@ -13,6 +13,9 @@ public final class Raft extends Server {
 
     // Persistent state (Figure 2). Call `persist` whenever it changes, before you answer or send
     // anything.
+    // To save the whole log each time is too slow for the thousands of entries in 4b. Before that
+    // suite, save each entry under its index as the key, save null for a removed one, and change
+    // `persist` and `onBegin` to match.
     private int term;
     private Integer votedFor;
     private List<Entry> log;
