@@ -2,7 +2,7 @@
 //! summary.
 
 use std::fmt::Write;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use crate::account::{self, words};
 use crate::markdown;
@@ -112,7 +112,10 @@ fn of_test(kind: &str, suite: &SuiteReport, test: &TestReport, root: &Path) -> S
 fn place(failure: &FailureGroup, root: &Path) -> Option<(String, String)> {
     let mut parts = failure.location.as_deref()?.split(':');
     let (file, number) = (Path::new(parts.next()?), parts.next()?);
-    let is_own = file.is_relative() && file.starts_with("src");
+    // A file in Rust that lies elsewhere belongs to the toolkit or to a course's suite.
+    let is_other_language = file.extension().is_some_and(|ending| ending != "rs");
+    let is_inside = file.components().all(|part| matches!(part, Component::Normal(_)));
+    let is_own = is_inside && (file.starts_with("src") || is_other_language);
     let is_number = !number.is_empty() && number.chars().all(|c| c.is_ascii_digit());
     (is_own && is_number)
         .then(|| (root.join(file).to_string_lossy().into_owned(), number.to_owned()))

@@ -7,14 +7,16 @@ use labrpc::{ClientEnd, RpcError, Service};
 use labrt::sync::{Condvar, Mutex};
 use labrt::thread::{self, Builder};
 use labrt::time::{Duration, Instant};
-use labrt::{channel, host, machine, world};
+use labrt::{channel, host, machine, trace, world};
 use protocol::{Failure, FailureKind, NodeCommand};
 use rand::RngExt;
 use serde_json::Value;
 
+use crate::crash::{Crash, Silence};
 use crate::lives::{Lives, shown};
 use crate::message::{self, Action, Direction, Event, EventKind, ProtocolError};
-use crate::program::Program;
+use crate::program::{NoAnswer, Program};
+use crate::short_timers::SHORT_MS;
 use crate::storage::Storage;
 
 /// The shortest time of a timer. One that fires at once, again and again, would stop the clock.
@@ -85,6 +87,7 @@ pub(super) struct Rpcs {
 pub(super) struct Bridge {
     setup: Setup,
     mode: Mode,
+    lives: Arc<Lives>,
     /// None once the process was killed.
     state: Mutex<Option<State>>,
     /// A timer was set or stopped, or the process killed.
@@ -94,11 +97,17 @@ pub(super) struct Bridge {
 /// Takes the `result` of a `reply`.
 type Waiter = Box<dyn FnOnce(Value) -> Result + Send>;
 
+struct Timer {
+    due: Instant,
+    /// The milliseconds that the server has asked for.
+    after_ms: f64,
+}
+
 struct State {
     program: Program,
     /// Takes the actions that are meant for the test: `emit`, `apply` and `restore`.
     report: Box<dyn Fn(Action) -> Result + Send>,
-    timers: BTreeMap<String, Instant>,
+    timers: BTreeMap<String, Timer>,
     /// Events that wait for their `reply`, by their ids.
     waiting: BTreeMap<u64, Waiter>,
     next_id: u64,
@@ -131,7 +140,8 @@ impl Launcher {
         }));
         let (servers, seed) = (setup.peers.len(), labrt::rand::rng().random());
         let init = EventKind::Init { me: setup.me, servers, seed, saved, lab: setup.init.clone() };
-        let bridge = Arc::new(Bridge { setup, mode: self.mode, state, changed: Condvar::new() });
+        let (mode, lives) = (self.mode, Arc::clone(&self.lives));
+        let bridge = Arc::new(Bridge { setup, mode, lives, state, changed: Condvar::new() });
         bridge.tell(init);
         if self.mode == Mode::Greeting {
             world::end(());
@@ -199,17 +209,25 @@ impl Bridge {
         }
     }
 
-    /// Tells the process of an event and does what it says.
-    fn handle(self: &Arc<Self>, state: &mut State, what: EventKind) {
+    /// Tells the process of an event and does what it says. Returns whether it sends a message.
+    fn handle(self: &Arc<Self>, state: &mut State, what: EventKind) -> bool {
         let is_init = matches!(what, EventKind::Init { .. });
         if let EventKind::Reply { id, .. } = &what {
             state.sent.remove(id);
         }
         let event = Event { now: machine::elapsed().as_secs_f64() * 1e3, what };
-        let mut actions = host::stand_still(|| state.program.tell(&event)).unwrap_or_else(|why| {
+        let answer = host::stand_still(|| state.program.tell(&event));
+        if let Err(NoAnswer::Silent(silence)) = answer {
+            self.crash(&mut state.program, silence);
+        }
+        if state.program.has_output() && trace::is_full() {
+            self.trace_printed(state.program.take_output().lines());
+        }
+        let mut actions = answer.unwrap_or_else(|why| {
             let any = r#"actions, each as JSON on a line of its own, the last one {"type":"done"}"#;
             self.fail(&state.program, None, ProtocolError::new(why.to_string(), any))
         });
+        let sends = actions.iter().any(|action| matches!(action, Action::Send { .. }));
         // A crash may follow the write, before any other action.
         self.setup.storage.save(&mut actions);
         for (line, action) in actions.into_iter().enumerate() {
@@ -217,6 +235,7 @@ impl Bridge {
                 self.fail(&state.program, Some(line), error);
             }
         }
+        sends
     }
 
     fn act(self: &Arc<Self>, state: &mut State, action: Action, is_init: bool) -> Result {
@@ -241,12 +260,13 @@ impl Bridge {
                 state.timers.remove(&name);
                 self.changed.notify_all();
             }
-            Action::Timer { name, after: Some(after) } => {
-                let Ok(after) = Duration::try_from_secs_f64(after / 1e3) else {
-                    let why = format!("it sets the timer `{name}` to {after} ms");
+            Action::Timer { name, after: Some(after_ms) } => {
+                let Ok(after) = Duration::try_from_secs_f64(after_ms / 1e3) else {
+                    let why = format!("it sets the timer `{name}` to {after_ms} ms");
                     return wrong(why, "`after` in milliseconds, 0 or more");
                 };
-                state.timers.insert(name, Instant::now() + after.clamp(SHORTEST, LONGEST));
+                let due = Instant::now() + after.clamp(SHORTEST, LONGEST);
+                state.timers.insert(name, Timer { due, after_ms });
                 self.changed.notify_all();
             }
             Action::Serve { method } if is_strict && !is_init => {
@@ -325,23 +345,52 @@ impl Bridge {
     fn keep_time(self: &Arc<Self>) {
         let mut guard = self.state.lock();
         while let Some(state) = &mut *guard {
-            let first = state.timers.iter().min_by_key(|(_, at)| **at);
-            let Some((name, at)) = first.map(|(name, at)| (name.clone(), *at)) else {
+            let first = state.timers.iter().min_by_key(|(_, timer)| timer.due);
+            let Some((name, &Timer { due, after_ms })) = first else {
                 guard = self.changed.wait(guard);
                 continue;
             };
-            let left = at.duration_since(Instant::now());
+            let (name, left) = (name.clone(), due.duration_since(Instant::now()));
             if left.is_zero() {
                 state.timers.remove(&name);
-                self.handle(state, EventKind::Timer { name });
+                let short = (after_ms < SHORT_MS).then(|| name.clone());
+                let sends = self.handle(state, EventKind::Timer { name });
+                if let Some(name) = short {
+                    self.lives.count_short_timer(&name, after_ms, sends);
+                }
             } else {
                 guard = self.changed.wait_timeout(guard, left).0;
             }
         }
     }
 
-    /// Ends the run, since the process has ended or broken the protocol. `line` is the index of the
-    /// wrong line in its latest answer, if that is known.
+    /// Adds lines that the process has printed to the trace, if the run has one.
+    fn trace_printed<'a>(&self, lines: impl IntoIterator<Item = &'a str>) {
+        let (now, label) = (machine::elapsed(), format!("{}/print", self.setup.name));
+        lines.into_iter().for_each(|line| node::prints::record(now, &label, line.as_bytes()));
+    }
+
+    /// Ends the run, since the process has ended or hangs.
+    fn crash(&self, program: &mut Program, silence: Silence) -> ! {
+        let text = program.take_output();
+        let printed: Vec<&str> = text.lines().collect();
+        let (failure, before_report) = host::stand_still(|| {
+            let crash = Crash {
+                name: &self.setup.name,
+                silence,
+                event: shown(&program.event),
+                printed: &printed,
+                is_confined: !program.command.seal.is_empty(),
+                sources: program.sources(),
+            };
+            crash.explain()
+        });
+        self.trace_printed(printed[..before_report].iter().copied());
+        world::end(failure)
+    }
+
+    /// Ends the run, since the process has broken the protocol. `line` is the index of the wrong
+    /// line in its latest answer, if that is known.
     fn fail(&self, program: &Program, line: Option<usize>, error: ProtocolError) -> ! {
         let ProtocolError { why, expected } = error;
         let line = line.and_then(|at| program.answer.split(|byte| *byte == b'\n').nth(at));

@@ -17,8 +17,9 @@ use protocol::{Cause, Failure, FailureKind, NodeCommand, cut, harmless};
 
 use super::habits;
 use super::message::Action;
-use super::program::Program;
+use super::program::{NoAnswer, Program};
 use super::sealed;
+use super::short_timers::{ShortTimer, ShortTimers};
 
 /// Bytes that are kept of what is said in a run.
 const MOST_BYTES: usize = 256 << 20;
@@ -37,6 +38,7 @@ struct Transcript {
     bytes: usize,
     /// How the first process was lost.
     cause: Option<Cause>,
+    short_timers: ShortTimers,
 }
 
 /// What was said to one process and by it.
@@ -86,6 +88,17 @@ impl Lives {
     /// How the first process was lost; after [`retell`](Self::retell), the first of the new ones.
     pub fn cause(&self) -> Option<Cause> {
         self.said().cause
+    }
+
+    /// Counts one expiry of a short timer. `sends` is whether the server then sent a message.
+    pub(super) fn count_short_timer(&self, name: &str, after_ms: f64, sends: bool) {
+        self.said().short_timers.count(name, after_ms, sends);
+    }
+
+    /// Returns a very short timer that has run out again and again, if there is one.
+    #[doc(hidden)]
+    pub fn short_timer(&self) -> Option<ShortTimer> {
+        self.said().short_timers.worst()
     }
 
     /// Ends all processes, and waits until they have ended.
@@ -181,7 +194,7 @@ impl Life {
         again: &Arc<Lives>,
         is_late: &impl Fn() -> bool,
     ) -> Option<Failure> {
-        let mut program = Program::start(command, again).ok()?;
+        let mut program = Program::start(command, again).ok()?.muted();
         for (number, exchange) in (1..).zip(&self.0) {
             if is_late() {
                 return None;
@@ -196,7 +209,7 @@ impl Life {
     }
 
     /// The failure of a server that answered the event of this number differently.
-    fn differs(&self, number: u64, first: &Exchange, second: io::Result<Vec<u8>>) -> Failure {
+    fn differs(&self, number: u64, first: &Exchange, second: Result<Vec<u8>, NoAnswer>) -> Failure {
         let init: Option<serde_json::Value> =
             self.0.first().and_then(|first| serde_json::from_slice(&first.event).ok());
         let me = init.map_or_else(String::new, |init| format!(" {}", init["me"]));

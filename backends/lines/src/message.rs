@@ -82,6 +82,14 @@ pub(super) enum Action {
     Done,
 }
 
+impl Action {
+    /// The `type` of each variant.
+    pub(super) const TYPES: [&str; 11] = [
+        "reply", "send", "timer", "save", "emit", "apply", "restore", "log", "todo", "serve",
+        "done",
+    ];
+}
+
 /// The values that a server has stored, by their keys.
 pub(super) type Saved = BTreeMap<String, Value>;
 

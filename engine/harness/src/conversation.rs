@@ -62,9 +62,52 @@ pub(crate) fn cause(lives: &Lives) -> Option<Cause> {
     })
 }
 
+/// Returns the failure and the notes of a run in the terms of its servers' authors, after the check
+/// of determinism. For a request without a command, nothing changes.
+pub(crate) fn review(
+    failure: Option<Failure>,
+    mut notes: Vec<String>,
+    request: &Request,
+    lives: &Lives,
+) -> (Option<Failure>, Vec<String>) {
+    use FailureKind::{BusyWait, ByteLimit, Check, Liveness, RpcLimit, TimeLimit};
+
+    let Some(command) = &request.command else { return (failure, notes) };
+    // The runtime's notes on the threads that talk to the servers tell a student nothing.
+    let was_busy = notes.extract_if(.., |note| note.contains(json_lines::SOURCES)).count() > 0;
+    let Some(timer) = lives.short_timer() else {
+        return (check_determinism(failure, request, lives), notes);
+    };
+    let is_cause = |failure: &Failure| match failure.kind {
+        BusyWait => true,
+        Check | Liveness | TimeLimit | RpcLimit | ByteLimit => timer.floods(),
+        _ => false,
+    };
+    match failure {
+        // Such a run has very many events, and telling them again would only double the wait.
+        Some(failure) if is_cause(&failure) => {
+            let result = (failure.kind != BusyWait).then(|| format!("then: {}", failure.message));
+            let failure = Failure {
+                kind: BusyWait,
+                message: timer.describe(),
+                location: timer.place(&command.folder),
+                details: result.into_iter().chain(failure.details).collect(),
+                ..failure
+            };
+            (Some(failure), notes)
+        }
+        failure => {
+            if was_busy || (failure.is_some() && timer.sends()) {
+                notes.insert(0, timer.describe());
+            }
+            (check_determinism(failure, request, lives), notes)
+        }
+    }
+}
+
 /// Replays each server's events to a new process, and adds any difference to `failure`. That is
 /// done after a failure, to say whether it can be repeated, and where `request` asks for it.
-pub(crate) fn check_determinism(
+fn check_determinism(
     failure: Option<Failure>,
     request: &Request,
     lives: &Lives,
@@ -123,13 +166,6 @@ impl Run<'_> {
         self.write(|path| lives.write_to(path))?;
         let mut record = Record::passed(self.request);
         let failure = match ended {
-            Some(failure) if failure.kind == FailureKind::Crash && mode == Mode::Greeting => {
-                // After a greeting, people see the log and not the details.
-                for line in habits::advice(&command.folder, false) {
-                    eprintln!("{line}");
-                }
-                Some(failure)
-            }
             Some(failure) if failure.kind == FailureKind::Crash => {
                 Some(with_advice(failure, self.request))
             }

@@ -63,6 +63,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     }
     let nodes = nodes(request, &work)?;
     log(request.vlevel);
+    node::prints::listen(request.trace.is_some(), Box::new(node::prints::write));
     let vlevel = request.vlevel;
     let program = request.node.as_ref().map(|node| node.path.clone()).unwrap_or_default();
     let (lives, has_command) = (nodes.clone(), request.command.is_some());
@@ -92,6 +93,9 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
             // What the judge's own threads wait for is what the nodes do not do.
             let (message, details) = explained(failure.message, &nodes.threads(), stats.time);
             Failure { message, details, ..failure }
+        }
+        None if is_verdict && has_command && outcome::is_standstill(failure.kind) => {
+            Failure { details: Vec::new(), ..failure }
         }
         _ => failure,
     });
@@ -128,15 +132,15 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     let failure = failure
         .or_else(|| limits.exceeded(record.virtual_s, record.rpcs, record.bytes))
         .or_else(|| busy::over(limits.busy, &busy));
+    let notes = busy.iter().map(busy::words).chain(stats.notes).collect();
     #[cfg(feature = "json-lines")]
-    let (failure, cause) = {
+    let (failure, notes, cause) = {
         let had_passed = failure.is_none();
-        let failure = crate::conversation::check_determinism(failure, request, &lives);
-        (failure, if had_passed { lives.cause() } else { cause })
+        let (failure, notes) = crate::conversation::review(failure, notes, request, &lives);
+        (failure, notes, if had_passed { lives.cause() } else { cause })
     };
     let record = Record { cause: cause.filter(|_| failure.is_some()), ..record };
-    let notes = busy.iter().map(busy::words).chain(stats.notes);
-    Ok(conclude(record, failure, tally, notes.collect()))
+    Ok(conclude(record, failure, tally, notes))
 }
 
 /// The policy that was asked for, without delays where the work does without them.

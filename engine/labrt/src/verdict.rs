@@ -4,7 +4,7 @@ use std::fmt;
 
 pub use protocol::trace::VerdictKind;
 
-use crate::os::Frames;
+use crate::os::{Frames, places};
 
 /// A problem that the runtime itself found, in words for the author of the code.
 ///
@@ -82,12 +82,13 @@ impl RuntimeFailure {
         self.location.clone().filter(|at| at.split(':').next() == file).or(Some(place))
     }
 
-    /// Says what the stack shows: the place, unless it is known, and the calls of the submission
-    /// that led there. It reads the program's debugging information, which can take seconds, and
-    /// more of the stack than a lab thread has.
+    /// Says what the stack shows: the place, unless one outside the toolkit is known, and the calls
+    /// of the submission that led there. It reads the program's debugging information, which can
+    /// take seconds, and more of the stack than a lab thread has.
     #[must_use]
     #[doc(hidden)]
     pub fn looked_up(mut self) -> Self {
+        self.location.take_if(|place| places::is_toolkits(place));
         let Some(frames) = self.frames.take().filter(|_| self.tells_calls) else { return self };
         self.location = self.location.or_else(|| frames.user_place());
         let calls = frames.own_calls();

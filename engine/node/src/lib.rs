@@ -14,6 +14,7 @@
 //! | [`output_reader`] | a node's reports and output, in the order in which they come |
 //! | `life` | one life, from its first event to its end: [`live`] |
 //! | [`answer`] | answers to requests |
+//! | `prints` | copies printed lines into the trace |
 //! | `mail` | events from the judge, and outputs for it |
 //! | `link` | the pipes, and the judge as host of the world |
 //! | `verdict` | faults that the runtime finds, as the protocol writes them |
@@ -32,6 +33,8 @@ pub mod log;
 mod mail;
 pub mod offer;
 pub mod output_reader;
+#[doc(hidden)]
+pub mod prints;
 pub mod private;
 pub mod program;
 pub mod spawner;

@@ -1,7 +1,8 @@
 //! One life, from its first event to its end.
 
 use std::sync::Arc;
-use std::thread;
+use std::time::Duration;
+use std::{fmt, thread};
 
 use labapi::host::{Host, Launch};
 use labapi::{Persister, Process};
@@ -9,11 +10,12 @@ use labrpc::ClientEnd;
 use labrt::guest::{self, Pause};
 use labrt::world::{self, Busy, Clock, Config, End, Outcome};
 use protocol::node::{Call, Event, MAKING, Object, Output, Start, Turn, VERSION};
+use protocol::trace::log::Level;
 
 use crate::link::{Link, Pipes};
 use crate::mail::{Mail, Peer};
 use crate::template::leave;
-use crate::{Make, answer, log, verdict};
+use crate::{Make, answer, log, prints, verdict};
 
 /// Lives until the judge ends the life, or the runtime finds something wrong with it.
 pub fn live(mut pipes: Pipes, submission: Make) -> ! {
@@ -82,20 +84,26 @@ fn tell_end(mail: &Mail, Outcome { end, stats }: Outcome<()>) {
     });
 }
 
-/// Sends the submission's log to standard error, and to the judge if that wants it.
+/// Sends the submission's log to standard error. If the judge wants it, that gets the log too, and
+/// all printed lines.
 fn listen(start: &Start, mail: &Arc<Mail>) {
-    let (mail, is_wanted) = (Arc::clone(mail), start.logs);
-    let listener = move |level: protocol::trace::log::Level, text: &str| {
+    let (logs, prints, is_wanted) = (Arc::clone(mail), Arc::clone(mail), start.logs);
+    let line = |at: Duration, thread, level: Level, text| Output::Log {
+        at: u64::try_from(at.as_nanos()).unwrap_or(u64::MAX),
+        thread,
+        severity: level.number(),
+        text,
+    };
+    let listener = move |level, text: &str| {
         if is_wanted {
-            mail.tell(Output::Log {
-                at: u64::try_from(labrt::world::elapsed().as_nanos()).unwrap_or(u64::MAX),
-                thread: labrt::thread::label(),
-                severity: level.number(),
-                text: text.to_owned(),
-            });
+            logs.tell(line(world::elapsed(), labrt::thread::label(), level, text.to_owned()));
         }
     };
     log::install(start.verbosity, Box::new(listener));
+    let sink = move |at, thread: &str, text: fmt::Arguments<'_>| {
+        prints.tell(line(at, thread.to_owned(), Level::Info, text.to_string()));
+    };
+    prints::listen(is_wanted, Box::new(sink));
 }
 
 /// Hosts what the judge wants. Returns when there is no such thing.

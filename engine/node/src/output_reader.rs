@@ -111,13 +111,19 @@ impl Printed {
     /// Passes on to our standard error what has been printed by now, and of one who does not stop a
     /// part: how many bytes, and whether more may come.
     pub fn pass_on(&self) -> (usize, bool) {
+        self.drain(|text| self.tell(text))
+    }
+
+    /// Like [`pass_on`](Self::pass_on), but gives the pieces to `take`.
+    #[doc(hidden)]
+    pub fn drain(&self, mut take: impl FnMut(&[u8])) -> (usize, bool) {
         let (mut text, mut passed) = ([0; 2 << 10], 0);
         while passed <= MOST_TOLD {
             match (&*self.pipe).read(&mut text) {
                 Ok(0) => return (passed, false),
                 Ok(read) => {
                     passed += read;
-                    self.tell(&text[..read]);
+                    take(&text[..read]);
                 }
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) => return (passed, error.kind() == ErrorKind::WouldBlock),
@@ -127,7 +133,8 @@ impl Printed {
     }
 
     /// Writes `text` to the log, unless there is too much already. Who reads the log may have gone.
-    fn tell(&self, text: &[u8]) {
+    #[doc(hidden)]
+    pub fn tell(&self, text: &[u8]) {
         let before = self.bytes.fetch_add(text.len(), Ordering::Relaxed);
         if before + text.len() <= MOST_TOLD {
             let shown = self.hidden.as_ref().zip(str::from_utf8(text).ok());

@@ -112,6 +112,12 @@ impl Spawner {
         let _ = self.control().order(order::END, life);
     }
 
+    /// Has a signal sent to a life. `signal` is [`order::INTERRUPT`] or [`order::QUIT`].
+    #[doc(hidden)]
+    pub fn signal(&self, life: Life, signal: u8) {
+        let _ = self.control().order(signal, life);
+    }
+
     /// How a life has ended that did so by itself: its wait status.
     pub fn how(&self, life: Life) -> io::Result<i32> {
         let mut control = self.control();

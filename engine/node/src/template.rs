@@ -39,6 +39,12 @@ pub mod order {
     /// Look whether that life gets on, which has said nothing for long although it is its turn. The
     /// answer is a byte: 0, or 1 if it is stuck and was asked to say where.
     pub const WATCH: u8 = b'w';
+    /// Send that life `SIGINT`, for which Python prints its stack.
+    #[doc(hidden)]
+    pub const INTERRUPT: u8 = b'i';
+    /// Send that life `SIGQUIT`, for which Go and Java print their stacks.
+    #[doc(hidden)]
+    pub const QUIT: u8 = b'q';
     /// Say how that life ended, once it has: its wait status in four bytes, little-endian.
     pub const HOW: u8 = b'h';
     /// The status of a life that could not begin: the machine gave no process for it.
@@ -79,6 +85,8 @@ pub fn serve(
                 }
             }
             (order::END, None) => lives.end(number),
+            (order::INTERRUPT, None) => lives.signal(number, Signal::INT),
+            (order::QUIT, None) => lives.signal(number, Signal::QUIT),
             (order::WATCH, None) => {
                 let is_stuck = u8::from(lives.watch(number));
                 if (&control).write_all(&[is_stuck]).is_err() {
@@ -151,6 +159,12 @@ impl Lives {
         if let Some(Some(life)) = self.0.get(number) {
             let _ = kill_process(life.process, Signal::KILL);
             self.wait(number);
+        }
+    }
+
+    fn signal(&self, number: usize, signal: Signal) {
+        if let Some(Some(life)) = self.0.get(number) {
+            let _ = kill_process(life.process, signal);
         }
     }
 

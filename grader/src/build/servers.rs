@@ -17,6 +17,7 @@ use go_labs::build::library;
 use protocol::{
     Catalogue, Clock, EXAMPLES, GREETING, NodeCommand, Request, SuiteInfo, SuiteKind, harmless,
 };
+use reports::github::Mistake;
 use runner::{Allowance, Ending, Program, RunResult, run_once};
 use tempfile::TempDir;
 use xxhash_rust::xxh3::xxh3_64;
@@ -379,8 +380,16 @@ pub(super) fn greet(harness: &Harness, servers: &Servers, interrupt: &Interrupt)
     let result = converse(&harness.program(), (GREETING, test), None, interrupt)?;
     let Some(failure) = result.failure() else { return Ok(()) };
     let text = harmless::line(&servers.command);
-    let message = format!("`{text}` is no server for the grader: {}", failure.message);
-    Err(Stop::does_not_build(message).with_details(printed(&result.log.last_lines(LAST_WORDS))))
+    let message = format!("`{text}` does not start: {}", failure.message);
+    let place = failure.location.as_deref().and_then(|place| place.rsplit_once(':'));
+    let mistake = place.map(|(file, line)| Mistake {
+        file: servers.folder.join(file),
+        line: line.parse().ok(),
+        what: failure.message.clone(),
+    });
+    let details = [&failure.details[..], &result.log.last_lines(LAST_WORDS)].concat();
+    let stop = Stop::does_not_build(message).with_details(printed(&details));
+    Err(stop.with_mistakes(mistake.into_iter().collect()))
 }
 
 /// Lines that a submission has printed.

@@ -74,7 +74,8 @@ pub(crate) fn check(args: &CheckArgs, base: &Base) -> Result<u8> {
 
 /// Says how `command` has broken the protocol.
 fn account(command: &str, failure: &Failure, result: &RunResult) -> String {
-    let first = format!("`{command}` breaks the protocol: {}\n", failure.message);
+    let verb = if failure.location.is_some() { "fails" } else { "breaks the protocol" };
+    let first = format!("`{command}` {verb}: {}\n", failure.message);
     let indented = |line: &String| format!("  {}\n", harmless::line(line));
     let printed = result.log.last_lines(LAST_WORDS);
     let heading = if printed.is_empty() { "" } else { "it has printed:\n" };

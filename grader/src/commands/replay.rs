@@ -78,8 +78,9 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
         Some(observer) if !observer.wants(&request) => views.without_trace(),
         _ => views,
     };
-    // The trace of a lab in Go has all that it prints.
-    let live_log = program.observer.is_none() || !views.tells_the_story();
+    // The log has all that is printed, but not what `--vlevel` adds or an old harness prints.
+    let prints_more = world.vlevel > 0 || matches!(source, Source::Harness(_));
+    let live_log = (prints_more && program.observer.is_none()) || !views.tells_the_story();
     let allowance = runner::Allowance { live_log, ..planned.allowance };
     let allowance = allowance.with(harness.isolation.unwrap_or(protocol::Isolation::Full));
     let result = run_once(&program, &request, &allowance, interrupt.cancel());

@@ -9,7 +9,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Error, Result, ensure};
-use protocol::{Clock, Request};
+use protocol::{Clock, FailureKind, Request};
 use reports::model::{ComparedRun, FailureGroup, Seed};
 use reports::remarks::Subject;
 use reports::{Report, Timeline};
@@ -42,8 +42,11 @@ pub(crate) fn keep(report: &mut Report, session: &Session, folder: &Path, cancel
         let mut miss = |why: Error| errors.push(format!("no timeline of {}: {why:#}", test.id));
         let mut kept = 0;
         // A run that hangs takes seconds each time, and ends with what its failure says already.
+        // So does one whose servers in another language have a timer that never rests.
+        let has_command = session.program_for(index, 0).command.is_some();
+        let is_slow = |kind| hangs(kind) || (has_command && kind == FailureKind::BusyWait);
         let is_worth_it =
-            |failure: &&mut FailureGroup| failure.trace_hash.is_some() && !hangs(failure.kind);
+            |failure: &&mut FailureGroup| failure.trace_hash.is_some() && !is_slow(failure.kind);
         let traced = test.failures.iter_mut().filter(is_worth_it);
         for failure in traced.take(OF_A_TEST.min(room)) {
             match repeater.failed(failure) {

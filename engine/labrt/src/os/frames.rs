@@ -6,7 +6,7 @@ use std::path::Path;
 
 use protocol::course::SUITES;
 
-use super::places::{is_judges, shown};
+use super::places::{is_judges, is_toolkits, shown};
 use super::symbols::{crate_of, look_up};
 
 /// The addresses of the calls on a stack, the innermost first.
@@ -72,9 +72,9 @@ impl Frames {
         frames
     }
 
-    /// The innermost place outside the runtime and the standard library, as `file:line:column`.
+    /// The innermost place outside the toolkit and the standard library, as `file:line:column`.
     pub(crate) fn user_place(&self) -> Option<String> {
-        self.others().flat_map(calls).next().map(|call| call.place)
+        self.others().flat_map(calls).map(|call| call.place).find(|place| !is_toolkits(place))
     }
 
     /// The submission's own calls at the inner end of the stack, the innermost first. A function

@@ -11,6 +11,7 @@ use std::ffi::{CStr, c_char, c_int, c_long, c_uint, c_void};
 use std::mem::{MaybeUninit, transmute};
 use std::panic::Location;
 use std::ptr;
+use std::slice;
 use std::sync::atomic::{AtomicPtr, AtomicU32, Ordering};
 use std::time::Duration;
 
@@ -18,6 +19,7 @@ use crate::context;
 use crate::disk::{self, Held};
 use crate::os::{self, Frames, threads};
 use crate::panics;
+use crate::printing;
 use crate::sim::Sim;
 use crate::thread;
 use crate::trace;
@@ -89,7 +91,7 @@ unsafe extern "C" fn getrandom(buffer: *mut c_void, length: usize, flags: c_uint
             &mut []
         } else {
             // SAFETY: the caller promises `length` writable bytes.
-            unsafe { std::slice::from_raw_parts_mut(buffer.cast::<u8>(), length) }
+            unsafe { slice::from_raw_parts_mut(buffer.cast::<u8>(), length) }
         };
         if sim.system_random(bytes).is_some() {
             return length.cast_signed();
@@ -266,7 +268,8 @@ extern "C" fn exit(status: c_int) -> ! {
     original!(c"exit": fn(c_int) -> !; status)
 }
 
-/// Writes to a file, which the process's [disk](crate::disk) may hold up in the middle.
+/// Writes to a file, which the process's [disk](crate::disk) may hold up in the middle. A write to
+/// standard output or error is also [reported](printing).
 ///
 /// # Safety
 /// As for `write(2)`.
@@ -278,7 +281,16 @@ unsafe extern "C" fn write(file: c_int, bytes: *const c_void, count: usize) -> i
         original!(c"write": fn(c_int, *const c_void, usize) -> isize; file, bytes, count)
     };
     let held = disk::get().and_then(|disk| disk.holds_up(inode(file)?, count));
-    let Some(Held { after, wait }) = held else { return write(0, count) };
+    let Some(Held { after, wait }) = held else {
+        let written = write(0, count);
+        if matches!(file, libc::STDOUT_FILENO | libc::STDERR_FILENO) && written > 0 {
+            // SAFETY: the system has just read so many bytes there.
+            printing::report(unsafe {
+                slice::from_raw_parts(bytes.cast(), written.cast_unsigned())
+            });
+        }
+        return written;
+    };
     let first = if after == 0 { 0 } else { write(0, after.min(count)) };
     let Ok(written) = usize::try_from(first) else { return first };
     wait();

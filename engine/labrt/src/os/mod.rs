@@ -59,12 +59,13 @@ pub fn exit_by(signal: i32) -> ! {
     exit_now(libc::EXIT_FAILURE)
 }
 
-/// Writes to standard error, in one call where the system takes it whole.
+/// Writes to standard error, in one call where the system takes it whole. It avoids `write`, so the
+/// text does not count as something that the submission has [printed](crate::printing).
 pub(crate) fn write_stderr(text: &str) {
-    let bytes = text.as_bytes();
+    let bytes = libc::iovec { iov_base: text.as_ptr().cast_mut().cast(), iov_len: text.len() };
     // SAFETY: the pointer and the length are those of a live slice. A failure is ignored: there is
     // nowhere left to report it.
-    unsafe { libc::write(libc::STDERR_FILENO, bytes.as_ptr().cast(), bytes.len()) };
+    unsafe { libc::writev(libc::STDERR_FILENO, &raw const bytes, 1) };
 }
 
 /// The value of a futex that a suspended lab thread waits at.

@@ -47,6 +47,15 @@ pub(super) fn is_judges(file: &Path) -> bool {
             || BESIDE.iter().any(|name| is_in(shown, name)))
 }
 
+/// Whether `place`, a `file:line:column`, is in the toolkit's own code, which a student can neither
+/// read nor change.
+pub(crate) fn is_toolkits(place: &str) -> bool {
+    let file = Path::new(place.split(':').next().unwrap_or_default());
+    let is_ours = (is_judges(file) && in_course(file).is_none()) || is_in(shown(file), "labrt");
+    // The toolkit's tests stand in for submissions.
+    is_ours && shown(file).iter().any(|part| part == "src")
+}
+
 /// The path of a course's file, from the name of its crate on.
 fn in_course(file: &Path) -> Option<&Path> {
     [SUITES, APIS].iter().find_map(|folder| file.strip_prefix(folder).ok())
@@ -84,5 +93,9 @@ mod tests {
         }
         assert!(!is_judges(Path::new(built)) && !is_judges(Path::new("src/suites.rs")));
         assert!(is_judges(Path::new("engine/labkit/src/lib.rs")));
+        assert!(
+            is_toolkits("labrpc/src/end.rs:7:9") && is_toolkits("engine/labrt/src/time.rs:1:1")
+        );
+        assert!(!is_toolkits("src/server.rs:7:9") && !is_toolkits(&format!("{built}:7:9")));
     }
 }

@@ -3,8 +3,8 @@
 use std::io::ErrorKind;
 use std::sync::Arc;
 
-use ::node::answer;
 use ::node::template::order;
+use ::node::{answer, prints};
 use labapi::Process;
 use labapi::host::Launch;
 use labrpc::ClientEnd;
@@ -66,6 +66,9 @@ impl Node {
             }
             Output::Log { at, thread, severity, text } => {
                 let at = Duration::from_nanos(at);
+                if let Some(line) = text.strip_prefix(prints::PREFIX) {
+                    return prints::record(at, &thread, line.as_bytes());
+                }
                 trace::relay(at, &thread, TraceEvent::Log, severity.into(), format_args!("{text}"));
             }
             Output::Note(note) => world::note(note),
