@@ -21,7 +21,7 @@ pub(super) struct Exception {
 /// A call in the student's code.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Frame {
-    /// `FILE:LINE`.
+    /// `FILE:LINE`, or `FILE` where the line is not known.
     pub(super) place: String,
     /// None outside any function.
     pub(super) function: Option<String>,

@@ -387,7 +387,7 @@ pub(super) fn greet(harness: &Harness, servers: &Servers, interrupt: &Interrupt)
         line: line.parse().ok(),
         what: failure.message.clone(),
     });
-    let details = [&failure.details[..], &result.log.last_lines(LAST_WORDS)].concat();
+    let details = [result.log.last_lines(LAST_WORDS), failure.details.clone()].concat();
     let stop = Stop::does_not_build(message).with_details(printed(&details));
     Err(stop.with_mistakes(mistake.into_iter().collect()))
 }

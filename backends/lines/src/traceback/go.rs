@@ -37,6 +37,9 @@ pub(super) fn read(lines: &[&str], sources: &Sources) -> Option<Traceback> {
         return None;
     }
     let frames = stacks.into_iter().find(is_at_fault).map(|(_, calls)| students(calls));
+    // A stack overflow has some lines before its heading.
+    let notes = lines[..start].iter().rev().take_while(|line| line.starts_with("runtime: "));
+    let start = start - notes.count();
     Some(Traceback { start, chain: vec![Exception { what, frames: frames.unwrap_or_default() }] })
 }
 
@@ -57,7 +60,11 @@ fn call(name: &str, place: &str, module: &str, sources: &Sources) -> Option<Call
     if Language::Go.is_library(file) {
         return Some(Call::Library);
     }
-    let place = format!("{}:{}", file.display(), rest.split(' ').next()?);
+    let place = match rest.split(' ').next()? {
+        // The compiler gives this line to instructions that have none, such as a loop's jump.
+        "1" => file.display().to_string(),
+        number => format!("{}:{number}", file.display()),
+    };
     let function = Some(function.replace("[...]", "").replace(['(', '*', ')'], ""));
     Some(Call::Student(Frame { place, function }))
 }

@@ -29,7 +29,8 @@ pub(super) fn read(lines: &[&str]) -> Option<Traceback> {
 /// Returns the last exception in `lines`, and the index of its first line.
 fn last(lines: &[&str]) -> Option<(usize, Exception)> {
     let innermost = lines.iter().rposition(|line| call(line).is_some())?;
-    let what = lines[innermost..].iter().find(|line| !line.starts_with(' '))?;
+    // The code of a call is indented, but the marks under it need not be.
+    let what = lines[innermost..].iter().find(|line| !line.starts_with([' ', '^', '~']))?;
     // A syntax error in the main file has no heading.
     let heading = lines[..innermost].iter().rposition(|line| !line.starts_with(' '));
     let start = heading.filter(|at| lines[*at].ends_with(HEADING)).unwrap_or(innermost);
