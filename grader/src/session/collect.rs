@@ -191,6 +191,12 @@ fn warning(result: &RunResult) -> Option<Failure> {
 /// The heading under which the judge of a lab in Go repeats its last output, after a crash.
 const AFTER_GOROUTINES: &str = "before the list of goroutines, it printed:";
 
+/// The first words of a traceback in Python, Java and Go, which a failure with a place has summed
+/// up, and the most lines that one has.
+const TRACEBACKS: [&str; 5] =
+    ["Traceback (most recent", "Exception in thread ", "panic: ", "fatal error: ", "SIGQUIT: "];
+const TRACEBACK_LINES: usize = 4000;
+
 /// The last lines that a failed run printed, for people who do not have its log. What the failure
 /// itself tells is not among them: all that the runtime says, and the rest of a panic's message.
 fn last_words(result: &RunResult) -> Vec<String> {
@@ -200,7 +206,12 @@ fn last_words(result: &RunResult) -> Vec<String> {
     }
     let told = result.failure().map(|failure| &failure.details[..]).unwrap_or_default();
     let is_told = |line: &String| line.starts_with(PREFIX) || told.contains(line);
-    let mut lines = result.log.last_lines(OUTPUT_LINES + told.len());
+    let mut lines = result.log.last_lines(OUTPUT_LINES + told.len() + TRACEBACK_LINES);
+    if result.failure().is_some_and(|it| it.kind == FailureKind::Crash && it.location.is_some()) {
+        let is_heading = |line: &String| TRACEBACKS.iter().any(|start| line.starts_with(start));
+        lines.truncate(lines.iter().rposition(is_heading).unwrap_or(lines.len()));
+    }
+    lines.drain(..lines.len().saturating_sub(OUTPUT_LINES + told.len()));
     if let Some(heading) = lines.iter().rposition(|line| line == AFTER_GOROUTINES) {
         lines.drain(..=heading);
     }
