@@ -38,6 +38,9 @@ pub(super) enum Place {
 /// Events of one row happen within so many nanoseconds.
 const TOGETHER_NS: u64 = 1_000_000;
 
+/// The most entries that are searched for one row. A loop can print very many at one moment.
+const MOST_SEARCHED: usize = 500;
+
 /// The rows of `entries`.
 pub(super) fn rows(entries: &[Entry<'_>]) -> Vec<Row> {
     let sayings: Vec<Label> = entries.iter().map(words::of).collect();
@@ -80,7 +83,7 @@ fn alike(entries: &[Entry<'_>], sayings: &[Label], taken: &[bool], i: usize) -> 
     let mut alike = Vec::new();
     let mut busy = vec![sayings[i].server];
     let near = (i + 1..entries.len()).take_while(|&other| entries[other].at_ns <= until_ns);
-    for other in near.filter(|&other| !taken[other]) {
+    for other in near.take(MOST_SEARCHED).filter(|&other| !taken[other]) {
         let saying = &sayings[other];
         let same = saying.text == sayings[i].text && !busy.contains(&saying.server);
         if same && saying.server.is_some() {
@@ -88,7 +91,9 @@ fn alike(entries: &[Entry<'_>], sayings: &[Label], taken: &[bool], i: usize) -> 
         } else if saying.server.is_none() || is_barrier(&entries[other]) {
             break;
         }
-        busy.push(saying.server);
+        if !busy.contains(&saying.server) {
+            busy.push(saying.server);
+        }
     }
     alike
 }
