@@ -195,7 +195,8 @@ const BETWEEN_NUMBERS: [&str; 6] = [", ", ",", ";", " and ", " ", "-"];
 
 /// `message` with each number replaced by `#`, and each list of numbers, too: what is left when
 /// indices, terms, servers and times differ from run to run.
-pub(crate) fn shape(message: &str) -> String {
+#[doc(hidden)]
+pub fn shape(message: &str) -> String {
     let mut shape = String::with_capacity(message.len());
     let mut rest = message.chars().peekable();
     while let Some(c) = rest.next() {

@@ -11,10 +11,16 @@ use std::iter::Peekable;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::slice::Iter;
 
+use protocol::mark::Mark;
+
 use crate::terminal::text::plain;
 
 /// The name of the command, where it is found by its name.
 pub const COMMAND: &str = "grader";
+
+/// The option with the mark of the failed run. It comes last in a line.
+#[doc(hidden)]
+pub const WAS: &str = "--was";
 
 /// Options whose values are paths of one machine.
 const PLACES: &[&str] =
@@ -56,6 +62,14 @@ pub fn elsewhere(line: &str) -> String {
     self::line(kept)
 }
 
+/// Adds to the mark of `line`, if it has one, that `failed` of `runs` runs failed in its way.
+pub(crate) fn add_rate(line: &mut String, failed: u64, runs: u64) {
+    let Some((start, mark)) = line.rsplit_once(' ') else { return };
+    if let Some(mark) = mark.parse::<Mark>().ok().filter(|_| start.ends_with(WAS)) {
+        *line = format!("{start} {}", mark.seen_in(failed, runs));
+    }
+}
+
 /// The command that shrinks the failure which `line` repeats. Only a test of drawn scenarios has
 /// one, and only on the simulated clock.
 pub(crate) fn shrinking(line: &str) -> Option<String> {
@@ -63,15 +77,18 @@ pub(crate) fn shrinking(line: &str) -> Option<String> {
     let ([command, _], options) = words.split_first_chunk()?;
     let options = options.as_chunks::<2>().0;
     let value = |name| options.iter().find(|[option, _]| option == name)?[1].to_str();
-    if !value("--test")?.ends_with("/drawn-scenarios") || value("--clock")? != "sim" {
+    if !value("--test")?.ends_with("/drawn-scenarios") || value("--clock") == Some("real") {
         return None;
     }
     // An exploration has one clock, and its own limits.
     let is_kept = |[option, _]: &&[OsString; 2]| {
-        option != "--clock" && !option.as_bytes().ends_with(b"-limit")
+        option != "--clock" && option != WAS && !option.as_bytes().ends_with(b"-limit")
     };
     let verb = OsString::from("explore");
-    Some(self::line([command, &verb].into_iter().chain(options.iter().filter(is_kept).flatten())))
+    // A replay is isolated by default, and an exploration is not.
+    let isolated = value("--isolation").is_none().then(|| ["--isolation".into(), "full".into()]);
+    let options = options.iter().filter(is_kept).chain(&isolated).flatten();
+    Some(self::line([command, &verb].into_iter().chain(options)))
 }
 
 fn quoted(word: &OsStr) -> String {

@@ -334,7 +334,10 @@ impl Tally {
         let Counts { runs, failed, errors, .. } = self.counts;
         let explored = runs + errors + u64::from(self.is_exploring);
         let planned = if self.explores { self.planned.max(explored) } else { self.planned };
-        let (failures, places) = self.failures.listed();
+        let (mut failures, places) = self.failures.listed();
+        for failure in failures.iter_mut().filter(|_| !self.explores) {
+            crate::replay::add_rate(&mut failure.replay, failure.runs, runs + errors);
+        }
         let warning = |(message, runs): (String, u64)| {
             let replay = self.violating.get(&shape(&message)).map(|(_, replay)| replay.clone());
             Warning { message, runs, replay }

@@ -1,7 +1,7 @@
 //! Ctrl-C, SIGTERM and SIGHUP: the first one ends the work cleanly, the second one at once.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 use runner::CancelToken;
@@ -17,6 +17,8 @@ use crate::terminal;
 pub struct Interrupt {
     /// The first signal's number; 0 before it.
     signal: Arc<AtomicI32>,
+    /// Whether Ctrl-C is meant for another program on our terminal.
+    is_deaf: Arc<AtomicBool>,
     /// Cancelled by the first signal, or by whoever has seen enough.
     cancel: CancelToken,
     /// Cancelled by the first signal alone.
@@ -33,7 +35,8 @@ impl Interrupt {
         let (sender, receiver) = bounded(0);
         let cancel = CancelToken::new().map_err(failed)?;
         let aftermath = CancelToken::new().map_err(failed)?;
-        let interrupt = Self { signal: Arc::default(), cancel, aftermath, receiver };
+        let (signal, is_deaf) = Default::default();
+        let interrupt = Self { signal, is_deaf, cancel, aftermath, receiver };
         let heard = interrupt.clone();
         let listener = std::thread::Builder::new();
         listener.spawn(move || heard.wait(signals, sender)).map_err(failed)?;
@@ -43,6 +46,9 @@ impl Interrupt {
     fn wait(self, mut signals: Signals, sender: Sender<()>) {
         let mut sender = Some(sender);
         for signal in signals.forever() {
+            if signal == SIGINT && self.is_deaf.load(Ordering::Acquire) {
+                continue;
+            }
             if sender.is_none() {
                 terminal::keys::give_back();
                 std::process::exit(i32::from(exit::interrupted(signal)));
@@ -53,6 +59,15 @@ impl Interrupt {
             self.cancel.cancel();
             self.aftermath.cancel();
         }
+    }
+
+    /// Ignores Ctrl-C while `work` lasts, which lets a debugger have the terminal.
+    #[doc(hidden)]
+    pub fn without_ctrl_c<T>(&self, work: impl FnOnce() -> T) -> T {
+        self.is_deaf.store(true, Ordering::Release);
+        let result = work();
+        self.is_deaf.store(false, Ordering::Release);
+        result
     }
 
     /// Stops every run that was given it; the first signal cancels it.

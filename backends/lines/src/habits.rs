@@ -45,6 +45,7 @@ const LIBRARIES: [Library; 3] = [
             (&["time.sleep(", "asyncio.sleep("], "`await self.sleep`"),
             (&["threading.Timer(", "import Timer"], "`self.set_timer`"),
             (&["Thread(", "asyncio.create_task("], "`self.go`"),
+            (&["pdb.set_trace("], "`breakpoint()` and `grader replay --debug`"),
         ],
         remedy: "an answer may depend on nothing but events: use `self.random` and `self.now`. \
                  The modules `random` and `time` work only with the latest lab_server.py",

@@ -86,7 +86,7 @@ impl Program {
         if self.to.write_all(&self.event).is_err() {
             return Err(self.ended());
         }
-        let mut left = TIMEOUT;
+        let mut left = if protocol::debugging::is_on() { Duration::MAX } else { TIMEOUT };
         let mut actions = Vec::new();
         loop {
             match self.action(&mut left)? {

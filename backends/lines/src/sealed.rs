@@ -17,6 +17,10 @@ use protocol::{NodeCommand, ROLE_MARKER};
 /// The role of that process. Its arguments are the servers' command.
 pub const ROLE: &str = "servers";
 
+/// Python skips a `breakpoint()` whose hook it cannot import, and logs the line and this name. That
+/// needs no library, so it also works in old starters. `--debug` installs a hook of its own.
+const SKIPPED: &str = "this breakpoint() is skipped; it stops under `grader replay --debug`";
+
 /// Starts it for servers of `of`.
 ///
 /// # Errors
@@ -32,6 +36,7 @@ pub(super) fn start(of: &NodeCommand) -> io::Result<Spawner> {
             // Else a set of strings has another order in each process.
             .env("PYTHONHASHSEED", "0")
             .env("PYTHONDONTWRITEBYTECODE", "1")
+            .env("PYTHONBREAKPOINT", SKIPPED)
             // A library may then wait for the first event as soon as it is loaded.
             .env("LAB_SERVER", "1"),
     )

@@ -71,6 +71,8 @@ pub(crate) fn check_determinism(
 ) -> Option<Failure> {
     let command = request.command.as_ref().filter(|_| request.clock == Clock::Sim);
     let command = command.filter(|it| failure.is_some() || it.check_determinism);
+    // Each breakpoint would be reached a second time.
+    let command = command.filter(|_| !protocol::debugging::is_on());
     let differs = command.and_then(|command| lives.retell(command, failure.is_none()));
     match (failure, differs) {
         (Some(mut failure), Some(differs)) => {

@@ -3,11 +3,13 @@
 use std::env::VarError;
 use std::str::FromStr;
 
+use protocol::mark::Mark;
 use protocol::{Clock, Isolation, Policy};
 use thiserror::Error;
 
 /// Names of the variables, for help and replay lines.
 pub(crate) const SEED: &str = "LAB_SEED";
+pub(crate) const WAS: &str = "LAB_WAS";
 pub(crate) const CLOCK: &str = "LAB_CLOCK";
 pub(crate) const POLICY: &str = "LAB_POLICY";
 pub(crate) const ISOLATION: &str = "LAB_ISOLATION";
@@ -20,6 +22,8 @@ pub(crate) const WARNINGS: &str = "LAB_WARNINGS";
 pub(crate) struct Settings {
     /// Seed of the first run of each test; a fresh one for each test when absent.
     pub(crate) seed: Option<u64>,
+    /// The mark of the failed run that a replay line repeats.
+    pub(crate) was: Option<Mark>,
     /// The clock.
     pub(crate) clock: Clock,
     /// The scheduling policy.
@@ -75,6 +79,7 @@ impl Settings {
     ) -> Result<Self, Invalid> {
         let settings = Self {
             seed: parse(&variable, SEED, "a number from 0 to 2^64 - 1")?,
+            was: parse(&variable, WAS, "the mark of a replay line, such as 3fa91c:1/50")?,
             clock: parse(&variable, CLOCK, "`sim` or `real`")?.unwrap_or(Clock::Sim),
             policy: parse(&variable, POLICY, "`fifo`, `random`, `random:N` or `pct:DEPTH:LENGTH`")?
                 .unwrap_or_default(),

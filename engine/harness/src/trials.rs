@@ -14,7 +14,7 @@
 //!
 //! No code of the submission runs in this process: it only starts runs and judges them.
 
-use std::fmt::Write;
+use std::fmt::{Display, Write};
 use std::io::{self, Write as _};
 use std::process::{Command, ExitCode};
 
@@ -65,6 +65,10 @@ pub(crate) fn main(harness: Harness) -> ExitCode {
     arguments.test_threads = arguments.test_threads.or(Some(Shares::of_machine().count()));
     // nextest starts this program for each test, with its exact name.
     let is_one = arguments.exact && !filters.is_empty() && !arguments.list;
+    // One seed of one test is a replay, also if an earlier release has printed its line.
+    let is_replay = is_one && settings.seed.is_some() && settings.count == 1;
+    let was = is_replay.then(|| settings.was.unwrap_or_default());
+    let settings = Settings { was, ..settings };
     let left_out = if is_one { Vec::new() } else { left_out() };
     let is_shown = |suite: &Suite| {
         let is_own = (suite.needs.is_some() || harness.tests_toolkit)
@@ -191,6 +195,9 @@ fn trial(
             // One write, since tests run side by side. A closed pipe does not fail the test.
             let _ = io::stdout().write_all(&result.log.to_bytes());
         }
+        if let Some(text) = comparison(&result, &name(suite, test), settings) {
+            eprintln!("note: {text}");
+        }
         let failed = |why: &str| {
             let run = Run { number, seed };
             let mut text = account(why, &result, &name(suite, test), run, settings);
@@ -245,6 +252,26 @@ fn run(suite: &Suite, test: &Test, seed: u64, settings: Settings) -> io::Result<
     )
 }
 
+/// Compares a replay of the test `name` with the run that its line names.
+fn comparison(result: &RunResult, name: &str, settings: Settings) -> Option<String> {
+    let compared = settings.was?.compare(result.mark(), settings.clock)?;
+    let more = compared.runs.map(|runs| {
+        format!("\n      {}", command(format_args!("{}={runs}", settings::COUNT), name, settings))
+    });
+    Some(compared.text + &more.unwrap_or_default())
+}
+
+/// The command that runs the test `name` with the `first` variables and in the world of `settings`.
+fn command(first: impl Display, name: &str, settings: Settings) -> String {
+    let Settings { clock, policy, isolation, .. } = settings;
+    format!(
+        "{first} {}={clock} {}={policy} {}={isolation} cargo test -- --exact '{name}'",
+        settings::CLOCK,
+        settings::POLICY,
+        settings::ISOLATION,
+    )
+}
+
 /// The warnings of a run, a line each; none where there were none.
 fn warnings(result: &RunResult) -> Option<String> {
     let warnings = &result.record.as_ref()?.warnings;
@@ -286,7 +313,7 @@ struct Run {
 /// `why` the run failed, and how to see it again.
 fn account(why: &str, result: &RunResult, name: &str, run: Run, settings: Settings) -> String {
     let Run { number, seed } = run;
-    let Settings { clock, policy, isolation, count, vlevel, .. } = settings;
+    let Settings { clock, count, vlevel, .. } = settings;
     let mut text = why.to_owned();
     let on = clock.name();
     let _ = write!(text, "\nrun {} of {count}, seed {seed}, {on} clock", number + 1);
@@ -298,15 +325,14 @@ fn account(why: &str, result: &RunResult, name: &str, run: Run, settings: Settin
         0 => result.log.last_lines(QUIET_LOG_LINES).join("\n"),
         _ => String::from_utf8_lossy(&result.log.to_bytes()).into_owned(),
     };
-    let _ = write!(
-        text,
-        "\nreplay: {}={seed} {}={clock} {}={policy} {}={isolation} cargo test -- --exact \
-         '{name}'\n        with its log: {}=3",
-        settings::SEED,
-        settings::CLOCK,
-        settings::POLICY,
-        settings::ISOLATION,
-        settings::VLEVEL
-    );
+    let mut first = format!("{}={seed}", settings::SEED);
+    let mark = result.mark().seen_in(1, number + 1);
+    if !mark.is_empty() {
+        // A replay has one run, which says nothing of how rare the failure is.
+        let mark = if settings.was.is_some() { result.mark() } else { mark };
+        let _ = write!(first, " {}={mark}", settings::WAS);
+    }
+    let line = command(first, name, settings);
+    let _ = write!(text, "\nreplay: {line}\n        with its log: {}=3", settings::VLEVEL);
     text
 }

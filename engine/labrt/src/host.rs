@@ -35,6 +35,9 @@ use crate::os::clocks;
 use crate::sim::task::Waiter;
 use crate::time::{Duration, nanos};
 
+#[doc(hidden)]
+pub use crate::os::debugger::show_to_debugger;
+
 /// Starts a process for guests by `start`, and leaves this thread [without the machine's
 /// clocks](crate::guest::forgo_clocks), as guests are: the processor changes from one process to
 /// another faster where neither has them.

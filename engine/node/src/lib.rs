@@ -17,6 +17,7 @@
 //! | `mail` | events from the judge, and outputs for it |
 //! | `link` | the pipes, and the judge as host of the world |
 //! | `verdict` | faults that the runtime finds, as the protocol writes them |
+//! | `debugger` | waits for gdb |
 //! | [`log`] | where `tracing` events go |
 
 #![allow(
@@ -26,6 +27,8 @@
 )]
 
 pub mod answer;
+#[doc(hidden)]
+pub mod debugger;
 mod life;
 mod link;
 pub mod log;

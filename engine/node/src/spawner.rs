@@ -65,7 +65,7 @@ impl Spawner {
         let seal: Seal = serde_json::from_str(&program.seal)?;
         let mut start = || Self::of(&mut template);
         let template = if seal.calls { host::start_guests(start) } else { start() };
-        Ok(Self { watches: true, ..template? })
+        Ok(Self { watches: !protocol::debugging::is_on(), ..template? })
     }
 
     /// Starts `process`, which waits for orders.

@@ -23,7 +23,7 @@ use rustix::fs::{Mode, OFlags, open};
 use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
 use rustix::stdio::{dup2_stderr, dup2_stdin, dup2_stdout};
 
-use crate::private;
+use crate::{debugger, private};
 
 /// The exit status of a life that has not come as far as the submission's code, as in a shell.
 pub(crate) const NOT_STARTED: i32 = 126;
@@ -148,7 +148,7 @@ struct Life {
 
 impl Lives {
     fn end(&mut self, number: usize) {
-        if let Some(Some(life)) = self.0.get(number) {
+        if let Some(Some(life)) = self.0.get(number).filter(|_| !debugger::is_attached()) {
             let _ = kill_process(life.process, Signal::KILL);
             self.wait(number);
         }
@@ -188,5 +188,9 @@ fn receive(control: &UnixStream) -> Option<Order> {
 
 /// Ends a life at once: its judge has gone, or it has said its last.
 pub(crate) fn leave() -> ! {
+    while debugger::is_attached() {
+        // SAFETY: `pause` only waits for a signal.
+        unsafe { libc::pause() };
+    }
     exit_now(0)
 }

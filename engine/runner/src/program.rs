@@ -144,6 +144,7 @@ impl Program {
             Some(job) => (job.command(program, rules), None),
             None => {
                 let mut command = Command::new(program);
+                command.env_remove(protocol::debugging::MARKER);
                 command.envs(rules.environment.iter().map(|(name, value)| (name, value)));
                 (command, None)
             }

@@ -52,6 +52,8 @@ pub(crate) struct RustBuilder<'a> {
     pub(crate) interrupt: &'a Interrupt,
     /// Whether to show what is being done.
     pub(crate) shows: bool,
+    /// Whether to compile for a debugger: with variables, and without optimization.
+    pub(crate) for_debugger: bool,
 }
 
 /// The parts that a program is made of.
@@ -85,6 +87,11 @@ const LOCKS: &str = "locks.json";
 /// The compiler's text of the submission's code (LLVM IR).
 const CODE: &str = "code.ll";
 
+/// Replaces the usual flags for a debugger. `debug_assert!` stays off, as in the run that failed.
+/// gdb reads a whole unit for each breakpoint and each server, so units are small.
+const FOR_DEBUGGER: [&str; 4] =
+    ["opt-level=0", "debuginfo=full", "debug-assertions=off", "codegen-units=256"];
+
 /// Version of the key: after a change here, every program is made anew.
 const KEY_VERSION: u8 = 6;
 
@@ -92,7 +99,8 @@ impl<'a> RustBuilder<'a> {
     /// One that shows nothing, since several submissions are built at a time.
     pub(crate) fn quiet(artifacts: &'a Artifacts<'a>, base: &'a Base) -> Self {
         let Artifacts { toolkit, settings, interrupt, .. } = *artifacts;
-        Self { toolkit, artifacts, sandbox: &base.sandbox, settings, interrupt, shows: false }
+        let (sandbox, for_debugger) = (&base.sandbox, base.for_debugger);
+        Self { toolkit, artifacts, sandbox, settings, interrupt, shows: false, for_debugger }
     }
 }
 
@@ -224,6 +232,9 @@ impl RustBuilder<'_> {
             hash.update(bytes);
         };
         add(&[KEY_VERSION, u8::from(self.settings.allow_unsafe)]);
+        if self.for_debugger {
+            add(FOR_DEBUGGER.concat().as_bytes());
+        }
         // What a compiler that is not confined has read, a confined one might not have.
         add(self.sandbox.mode().to_string().as_bytes());
         add(parts.prebuilt.compiler.sysroot.as_os_str().as_encoded_bytes());
@@ -278,7 +289,8 @@ impl Stage<'_> {
         let (library, locks) = match (&self.parts.sources, &self.parts.library) {
             (Some(sources), _) => {
                 activity.at("compiling");
-                let search = LockSearch::of(sources);
+                // A debugged run gets the locks of the usual program.
+                let search = LockSearch::of(sources).filter(|_| !self.builder.for_debugger);
                 self.compile(sources, search.is_some())?;
                 let library = library_file(self.here, &sources.manifest.crate_name);
                 (library, search.map(|search| self.locks(&search)).transpose()?.unwrap_or_default())
@@ -333,6 +345,9 @@ impl Stage<'_> {
         arguments.extend(option("--emit", "link"));
         arguments.extend(option("--out-dir", self.here));
         arguments.extend(as_if_in(self.here, self.folder));
+        if self.builder.for_debugger {
+            arguments.extend(FOR_DEBUGGER.into_iter().flat_map(|flag| option("-C", flag)));
+        }
         if is_searched {
             // Of one unit there is one text.
             arguments.extend(option("-C", "codegen-units=1"));

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use go_labs::date::StartDate;
+use protocol::mark::Mark;
 use scenario::Scenario;
 
 use super::values::{Count, Seed};
@@ -30,6 +31,14 @@ pub(crate) struct ReplayArgs {
     /// Seed of the run: decimal, or hexadecimal with 0x
     #[arg(long, value_name = "SEED", requires = "named", allow_hyphen_values = true)]
     pub(crate) seed: Option<Seed>,
+    /// The mark of the run that failed, as its replay line has it. The replay then says whether it
+    /// is the same run
+    #[arg(long, value_name = "MARK", requires = "seed")]
+    pub(crate) was: Option<Mark>,
+    /// Make the run under gdb (Rust) or let breakpoint() stop it (Python), without limits on wall
+    /// time. It needs a terminal, and runs the submission outside the sandbox
+    #[arg(long)]
+    pub(crate) debug: bool,
     /// For a lab in Go: the day on which the simulated clock begins [default: the report's, or that
     /// of new runs]
     #[arg(long, value_name = "YYYY-MM-DD")]

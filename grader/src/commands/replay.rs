@@ -1,20 +1,24 @@
 //! `grader replay`.
 
 mod account;
+mod debug;
 mod log;
 mod recorded;
 mod switches;
 mod views;
 mod window;
 
+use protocol::mark::Mark;
 use protocol::{Clock, FailureKind, Request, SuiteInfo, SuiteKind, TestInfo};
-use runner::{Ending, RunResult, run_once};
+use runner::{Allowance, Ending, RunResult, run_once};
+use scenario::Scenario;
 
 use crate::build::{self, Harness};
 use crate::cli::ReplayArgs;
 use crate::cli::values::Seed;
 use crate::exit::{self, NO_TESTS, Result, SETUP, Stop};
 use crate::intake;
+use crate::lab::Labs;
 use crate::plan::Base;
 use crate::plan::isolation;
 use crate::plan::select::{Selection, names_unbuilt_lab};
@@ -25,7 +29,8 @@ use crate::session::{PlannedTest, about};
 use crate::settings::Settings;
 use crate::signals::Interrupt;
 use crate::suggest::hint;
-use crate::terminal;
+use crate::terminal::{self, Screen};
+use debug::Debugger;
 use recorded::Recorded;
 use views::Views;
 
@@ -34,39 +39,25 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     let (args, recorded) = with_recorded(args, &base)?;
     args.scenario.iter().try_for_each(crate::lab::check_roles)?;
     base.date = args.date.unwrap_or_default();
-    let base = &base;
     let views = Views::open(&args)?;
     // What a replay depends on stands in its command line, so of the settings file only what is
     // said of building counts.
     let world = World::new(&args.world, &Settings::default());
     views.check_clock(world.clock)?;
-    let source = intake::source(&args.submission, base)?;
+    let source = intake::source(&args.submission, &base)?;
     if args.date.is_some() && !source.has_date() {
         return Err(Stop::usage("--date is only for labs in Go"));
     }
+    let debugger = args.debug.then(|| Debugger::of(&source, &base)).transpose()?;
 
     let interrupt = Interrupt::listen()?;
-    let wanted = |all: &protocol::Catalogue| -> Vec<String> {
-        let found = find(all, args.test.as_deref().unwrap_or_default());
-        found.into_iter().map(|(suite, _)| suite.id.clone()).collect()
-    };
-    isolation::check(world.isolation, &source)?;
-    let needs = build::Needs { suites: &wanted, isolation: world.isolation };
-    let test = args.test.as_deref().unwrap_or_default();
-    if args.scenario.is_none() {
-        build::check_names(&source, base, &interrupt, |all| find(all, test).map(drop))?;
-    }
-    let has_test = |all: &protocol::Catalogue| {
-        args.scenario.is_some() || !wanted(all).is_empty() || !names_unbuilt_lab(test, all)
-    };
-    let harness =
-        build::harness_with(&source, needs, &Selection::of(test), base, &interrupt, has_test)?
-            .checking_determinism();
+    let harness = built(&source, &args, &world, &base, &interrupt)?;
     warn_of_missing_protections(&harness, world.clock);
     fix_addresses();
 
     let planned = planned(&harness, &args, &world)?;
     views.check_clock(planned.clock)?;
+    debugger.iter().try_for_each(|_| Debugger::check(&planned))?;
     let title = format!("{}, seed {}", planned.id, args.seed.unwrap_or(Seed(0)));
     let screen = views.screen();
     screen.print(&heading(&title, planned.clock, recorded.as_ref()))?;
@@ -80,30 +71,90 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     };
     // The trace of a lab in Go has all that it prints.
     let live_log = program.observer.is_none() || !views.tells_the_story();
-    let allowance = runner::Allowance { live_log, ..planned.allowance };
+    let allowance = Allowance { live_log, ..planned.allowance };
     let allowance = allowance.with(harness.isolation.unwrap_or(protocol::Isolation::Full));
-    let result = run_once(&program, &request, &allowance, interrupt.cancel());
+    let first = Allowance { live_log: live_log && debugger.is_none(), ..allowance };
+    let mut result = run_once(&program, &request, &first, interrupt.cancel());
     if result.ending == Ending::Cancelled {
         return Err(interrupt.stop());
+    }
+    let mut changed_by_debugger = None;
+    if let Some(debugger) = &debugger {
+        // The ordinary run shows whether this is still the run that failed, before a person spends
+        // time on it, and afterwards whether the debugger has changed it.
+        screen.print(&screen.wrapped(&account::preview(&result, args.was)))?;
+        base.for_debugger = true;
+        let rebuilt = source.package().map(|_| built(&source, &args, &world, &base, &interrupt));
+        let run = debug::Run { program: &program, request: &request, allowance: &allowance };
+        let debugged = debugger.run(run, rebuilt.transpose()?.as_ref(), &interrupt)?;
+        changed_by_debugger = account::changed_by_debugger(&result, &debugged);
+        result = debugged;
     }
     let views = if program.observer.is_some() { views.unless_empty(&result)? } else { views };
 
     let is_told = views.tells_the_story();
-    let origin = Origin::new(&source, &harness, base);
-    let command = [&switches[..], &[line(&origin, &planned, &args, &world)]].concat().join(" ");
-    views.show(&title, &result, &command)?;
+    let origin = Origin::new(&source, &harness, &base);
+    let line = line(&origin, &planned, &args, &world, result.mark());
+    views.show(&title, &result, &[&switches[..], &[line.to_string()]].concat().join(" "))?;
     screen.print(&account::account(&result, is_told, screen))?;
     suggest_the_real_clock(&result);
-    let Some(Recorded { report, failure }) = recorded else { return Ok(code(&result)) };
+    if let Some(warning) = changed_by_debugger {
+        terminal::warn(&warning);
+        return Ok(if recorded.is_some() { exit::NOT_REPRODUCED } else { code(&result) });
+    }
+    let compare = || screen.print(&comparison(args.was.unwrap_or_default(), &line, screen));
+    let Some(Recorded { report, failure }) = &recorded else {
+        return compare().map(|()| code(&result));
+    };
     let switches = (!switches.is_empty()).then(|| switches.join(" "));
     let switched = switches.map(|switches| format!("the report's run did not have {switches}"));
     let changed = switched.as_deref().unwrap_or(changed(&source));
-    let (verdict, code) = account::compare(&report, &failure, &result, planned.clock, changed);
+    let (verdict, code) = account::compare(report, failure, &result, planned.clock, changed);
     screen.print(&format!("{verdict}\n"))?;
+    if result.passed() {
+        compare()?;
+    }
     if let Some(switched) = switched.filter(|_| code == exit::NOT_REPRODUCED) {
         terminal::warn(&format!("{switched}, and that may be why"));
     }
     Ok(code)
+}
+
+/// Builds the submission for the run that `args` names.
+fn built(
+    source: &Source,
+    args: &ReplayArgs,
+    world: &World,
+    base: &Base,
+    interrupt: &Interrupt,
+) -> Result<Harness> {
+    let test = args.test.as_deref().unwrap_or_default();
+    let wanted = |all: &protocol::Catalogue| -> Vec<String> {
+        find(all, test).into_iter().map(|(suite, _)| suite.id.clone()).collect()
+    };
+    isolation::check(world.isolation, source)?;
+    let needs = build::Needs { suites: &wanted, isolation: world.isolation };
+    if args.scenario.is_none() {
+        build::check_names(source, base, interrupt, |all| find(all, test).map(drop))?;
+    }
+    let has_test = |all: &protocol::Catalogue| {
+        args.scenario.is_some() || !wanted(all).is_empty() || !names_unbuilt_lab(test, all)
+    };
+    build::harness_with(source, needs, &Selection::of(test), base, interrupt, has_test)
+        .map(Harness::checking_determinism)
+}
+
+/// Says what the run of `line` shows of the one that `was` marks, and how to be sure of a pass.
+fn comparison(was: Mark, line: &ReplayLine<'_>, screen: Screen) -> String {
+    let Some(compared) = was.compare(line.mark, line.clock) else { return String::new() };
+    let lab = match line.what {
+        ReplayTarget::Scenario(Scenario { contract: Some(kind), .. }) => {
+            Labs::explorable().find(|lab| lab.contracts.contains(kind)).map(|lab| lab.name)
+        }
+        _ => None,
+    };
+    let search = compared.runs.map(|runs| format!("  {}\n", line.search(runs, lab)));
+    screen.wrapped(&compared.text) + &search.unwrap_or_default()
 }
 
 /// Without a seed, the run is a failure in a report: returns its flags, and what the report says.
@@ -137,7 +188,13 @@ fn changed(source: &Source) -> &'static str {
 }
 
 /// The command that repeats this run.
-fn line(origin: &Origin, planned: &PlannedTest, args: &ReplayArgs, world: &World) -> String {
+fn line<'a>(
+    origin: &'a Origin,
+    planned: &'a PlannedTest,
+    args: &'a ReplayArgs,
+    world: &World,
+    mark: Mark,
+) -> ReplayLine<'a> {
     let what =
         args.scenario.as_ref().map_or(ReplayTarget::Test(&planned.id), ReplayTarget::Scenario);
     ReplayLine {
@@ -148,8 +205,8 @@ fn line(origin: &Origin, planned: &PlannedTest, args: &ReplayArgs, world: &World
         policy: world.policy,
         isolation: origin.explored.map(|isolation| planned.hosting(isolation, true)),
         limits: planned.overrides,
+        mark,
     }
-    .to_string()
 }
 
 /// Gives the run the addresses that every run has, where the machine allows that.

@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use jiff::Timestamp;
+use protocol::mark::Mark;
 use protocol::{Clock, Limits, Record, Request};
 use reports::exploration::{
     Conclusion, Exploration, FailedRun, Part, SCHEMA, Undetermined, Violation,
 };
+use reports::groups::shape;
 use reports::model::Warning;
 use reports::units::rounded;
 use reports::{Sandbox, Seed, SubmissionInfo};
@@ -41,6 +43,10 @@ pub(crate) fn account(search: &Search, about: About<'_>, mut findings: Findings)
     let (violations, lab) = (findings.violations(), search.lab);
     let suites = &lab.starter.suites;
     let suite = suites.iter().find(|suite| *suite == lab.name).or(suites.first());
+    let warning = |(message, runs): (String, u64)| {
+        let example = findings.examples.get(&shape(&message));
+        Warning { message, runs, replay: example.map(|drawn| line(origin, drawn, Mark::default())) }
+    };
     let found = Exploration {
         schema: SCHEMA.to_owned(),
         tool: about::tool(),
@@ -59,7 +65,7 @@ pub(crate) fn account(search: &Search, about: About<'_>, mut findings: Findings)
         mixes: findings.mixes.len() as u64,
         properties: findings.properties.listed(findings.runs - findings.undetermined),
         violations: violations.into_iter().map(|found| violation(origin, found)).collect(),
-        warnings: findings.warnings.listed().into_iter().map(Warning::from).collect(),
+        warnings: findings.warnings.listed().into_iter().map(warning).collect(),
         undetermined: Undetermined {
             runs: findings.undetermined,
             messages: findings.unjudged.iter().map(|ended| ended.failure.to_string()).collect(),
@@ -122,14 +128,20 @@ fn case(origin: &Origin, ended: &Ended) -> FailedRun {
 }
 
 pub(crate) fn replay(origin: &Origin, ended: &Ended) -> String {
+    let hash = ended.record.as_ref().map(|record| &*record.trace_hash);
+    line(origin, &ended.drawn, Mark::of(hash, Some(&ended.failure)))
+}
+
+fn line(origin: &Origin, drawn: &DrawnRun, mark: Mark) -> String {
     ReplayLine {
         origin,
-        what: ReplayTarget::Scenario(&ended.drawn.scenario),
-        seed: ended.drawn.seed,
+        what: ReplayTarget::Scenario(&drawn.scenario),
+        seed: drawn.seed,
         clock: Clock::Sim,
-        policy: ended.drawn.policy,
+        policy: drawn.policy,
         isolation: origin.explored,
         limits: Limits::default(),
+        mark,
     }
     .to_string()
 }

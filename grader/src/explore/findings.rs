@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use protocol::{Failure, FailureKind, Record};
-use reports::distinct::Distinct;
-use reports::groups::Key;
+use protocol::{Failure, FailureKind, Record, cut};
+use reports::distinct::{DISTINCT_CAP, Distinct};
+use reports::groups::{Key, shape};
 use reports::properties::Properties;
 use runner::RunResult;
 use xxhash_rust::xxh3::xxh3_64;
@@ -29,6 +29,9 @@ pub(crate) struct Findings {
     pub(crate) properties: Properties,
     /// Warnings, each distinct one once.
     pub(crate) warnings: Distinct,
+    /// A run for each warning, by the warning's shape. It is the one with the least seed, which
+    /// does not depend on shards.
+    pub(crate) examples: BTreeMap<String, DrawnRun>,
     /// The earliest run that gave a warning, with the first that it gave.
     pub(crate) warned: Option<(u64, String)>,
     /// The distinct violations, by the way in which a run fails: the earliest run, and how many
@@ -100,6 +103,7 @@ impl Findings {
             self.virtual_s += record.virtual_s;
             self.commits += record.commits;
             self.warnings.add(run, record.warnings.iter().map(String::as_str));
+            record.warnings.iter().for_each(|warning| self.keep_example(warning, &drawn));
             let warned = record.warnings.first().map(|warning| (run, warning.clone()));
             self.warned = self.warned.take().into_iter().chain(warned).min();
         }
@@ -116,6 +120,13 @@ impl Findings {
                 self.not_implemented = Some(failure.message);
             }
             Some(failure) => self.blame(run, Ended { drawn, failure, record: result.record }),
+        }
+    }
+
+    fn keep_example(&mut self, warning: &str, drawn: &DrawnRun) {
+        let (shape, has_room) = (shape(&cut(warning)), self.examples.len() < DISTINCT_CAP);
+        if self.examples.get(&shape).map_or(has_room, |known| drawn.seed < known.seed) {
+            self.examples.insert(shape, drawn.clone());
         }
     }
 

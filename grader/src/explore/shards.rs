@@ -8,7 +8,7 @@ use protocol::harmless;
 use reports::Shard;
 use reports::distinct::Distinct;
 use reports::exploration::{Exploration, Violation};
-use reports::groups::Key;
+use reports::groups::{Key, shape};
 use reports::model::Warning;
 use reports::origins::Origins;
 use reports::properties::Properties;
@@ -113,6 +113,13 @@ pub(crate) fn join(mut parts: Vec<Exploration>) -> Exploration {
     }
     let mut violations: Vec<Violation> = violations.into_values().collect();
     violations.sort_by_key(|violation| violation.run);
+    let warning = |(message, runs): (String, u64)| {
+        let all = parts.iter().flat_map(|found| &found.warnings);
+        let alike = all.filter(|warning| shape(&warning.message) == shape(&message));
+        let lines = alike.filter_map(|warning| warning.replay.clone());
+        Warning { replay: lines.min_by_key(|line| seed_of(line)), message, runs }
+    };
+    let warnings = warnings.listed().into_iter().map(warning).collect();
     let mut joined = parts.remove(0);
     for found in parts {
         let started = joined.started.min(found.started);
@@ -131,10 +138,15 @@ pub(crate) fn join(mut parts: Vec<Exploration>) -> Exploration {
     }
     joined.mixes = mixes.len() as u64;
     joined.properties = properties.listed(joined.runs.saturating_sub(joined.undetermined.runs));
-    joined.warnings = warnings.listed().into_iter().map(Warning::from).collect();
+    joined.warnings = warnings;
     joined.violations = violations;
     joined.outcome = joined.conclusion();
     joined
+}
+
+/// The seed of a replay line.
+fn seed_of(line: &str) -> Option<u64> {
+    line.rsplit_once(" --seed ")?.1.split(' ').next()?.parse().ok()
 }
 
 /// Adds a violation to those that fail in the same way, which are told by the earliest run.

@@ -54,6 +54,8 @@ pub(crate) struct Base {
     pub(crate) detail: Detail,
     /// The day on which the simulated clock of a lab in Go begins.
     pub(crate) date: StartDate,
+    /// Whether a package in Rust is built for a debugger.
+    pub(crate) for_debugger: bool,
     /// The current folder when the command began.
     folder: PathBuf,
     /// The toolkit, if it was named.
@@ -92,6 +94,7 @@ impl Base {
             progress,
             detail,
             date,
+            for_debugger: false,
             folder,
             named_toolkit,
             toolkit: OnceLock::new(),

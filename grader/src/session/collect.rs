@@ -1,7 +1,7 @@
 //! Takes in the runs for the report, and keeps the logs that it will name.
 
 use protocol::trace::stderr::PREFIX;
-use protocol::{Clock, Failure, FailureKind};
+use protocol::{Failure, FailureKind};
 use reports::groups::OUTPUT_LINES;
 use reports::part::Line;
 use reports::{Aggregate, Noted, RunOutcome, SourceCheck, TestVerdict};
@@ -99,7 +99,7 @@ impl<'a> Collector<'a> {
             output: if failed { last_words(result) } else { Vec::new() },
             log: log.then(|| self.logs.file(&test.id, seed)),
             replay: if failed || violates {
-                self.replay(session, job, result.clock)
+                self.replay(session, job, result)
             } else {
                 String::new()
             },
@@ -135,16 +135,17 @@ impl<'a> Collector<'a> {
         }
     }
 
-    fn replay(&self, session: &Session, job: Job, clock: Clock) -> String {
+    fn replay(&self, session: &Session, job: Job, result: &RunResult) -> String {
         let test = &session.tests[job.test];
         ReplayLine {
             origin: &self.origin,
             what: ReplayTarget::Test(&test.id),
             seed: session.seed_of(job),
-            clock,
+            clock: result.clock,
             policy: session.policy,
             isolation: session.isolation_of(job.test, session.seed_of(job)),
             limits: test.overrides,
+            mark: result.mark(),
         }
         .to_string()
     }

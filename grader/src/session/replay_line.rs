@@ -2,7 +2,8 @@
 //!
 //! It is made once, here. Reports carry it, and every format shows it whole or without the paths of
 //! this machine ([`reports::replay`]). It holds all that a run depends on, whatever set it: what
-//! stood in a settings file, too, so that a replay needs no settings but those of the build.
+//! stood in a settings file, too, so that a replay needs no settings but those of the build. Flags
+//! at their defaults are left out, except a date, whose default moves on.
 
 use std::ffi::OsString;
 use std::fmt;
@@ -10,6 +11,7 @@ use std::path::{Path, PathBuf};
 
 use confine::Mode;
 use go_labs::date::StartDate;
+use protocol::mark::Mark;
 use protocol::{Clock, Isolation, Limits, Policy};
 use reports::replay;
 use scenario::Scenario;
@@ -92,6 +94,8 @@ pub(crate) struct ReplayLine<'a> {
     pub(crate) isolation: Option<Isolation>,
     /// Limits that replace the test's own.
     pub(crate) limits: Limits,
+    /// The mark of the run, by which a replay knows whether it is the same.
+    pub(crate) mark: Mark,
 }
 
 /// The test or the scenario that a run executes.
@@ -104,6 +108,24 @@ pub(crate) enum ReplayTarget<'a> {
 }
 
 impl ReplayLine<'_> {
+    /// The command that looks for this run's failure with fresh seeds: in `runs` runs of its test,
+    /// or in an exploration of `lab`.
+    pub(crate) fn search(&self, runs: u64, lab: Option<&str>) -> String {
+        let mut words;
+        match self.what {
+            ReplayTarget::Test(id) => {
+                words = self.origin.words("run");
+                words.extend(["--test", id, "--count", &runs.to_string()].map(OsString::from));
+                words.extend(self.world());
+            }
+            ReplayTarget::Scenario(_) => {
+                words = self.origin.words("explore");
+                words.splice(2..2, lab.map(OsString::from));
+            }
+        }
+        replay::line(words)
+    }
+
     fn words(&self) -> Vec<OsString> {
         let mut words = self.origin.words("replay");
         let mut option = |name: &str, value: String| words.extend([name.into(), value.into()]);
@@ -112,12 +134,27 @@ impl ReplayLine<'_> {
             ReplayTarget::Scenario(scenario) => option("--scenario", scenario.to_string()),
         }
         option("--seed", self.seed.to_string());
-        option("--clock", self.clock.to_string());
         if let Some(date) = self.origin.date.filter(|_| self.clock == Clock::Sim) {
             option("--date", date.to_string());
         }
-        if let Some(isolation) = self.isolation {
+        let is_said =
+            |isolation: &Isolation| *isolation != Isolation::Full || is_set("GRADER_ISOLATION");
+        if let Some(isolation) = self.isolation.filter(is_said) {
             option("--isolation", isolation.to_string());
+        }
+        words.extend(self.world());
+        if !self.mark.is_empty() {
+            words.extend([replay::WAS.into(), self.mark.to_string().into()]);
+        }
+        words
+    }
+
+    /// The options that all runs of the test have in common.
+    fn world(&self) -> Vec<OsString> {
+        let mut words = Vec::new();
+        let mut option = |name: &str, value: String| words.extend([name.into(), value.into()]);
+        if self.clock != Clock::Sim || is_set("GRADER_CLOCK") {
+            option("--clock", self.clock.to_string());
         }
         if self.policy != Policy::default() && self.clock == Clock::Sim {
             option("--policy", self.policy.to_string());
@@ -145,6 +182,11 @@ impl fmt::Display for ReplayLine<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&replay::line(self.words()))
     }
+}
+
+/// Whether `variable` is set here. It would then take the place of a flag that is left out.
+fn is_set(variable: &str) -> bool {
+    std::env::var_os(variable).is_some()
 }
 
 /// This command, as it can be typed again in any folder: by its path, or by its name where the
@@ -184,6 +226,7 @@ mod tests {
             policy: Policy::default(),
             isolation: None,
             limits: Limits::default(),
+            mark: "3fa91c".parse().expect("a mark"),
         }
     }
 
@@ -213,7 +256,8 @@ mod tests {
         assert_eq!(args.submission.submission, Some(odd));
         assert_eq!(args.test.as_deref(), Some("part2/x"));
         assert_eq!(args.seed, Some(Seed(u64::MAX)));
-        assert_eq!((args.world.clock, args.world.policy), (Some(Clock::Sim), Some(policy)));
+        assert_eq!((args.world.clock, args.world.policy), (None, Some(policy)));
+        assert_eq!(args.was, Some(line.mark));
         assert_eq!(args.world.time_limit, Some(Seconds(0.1)));
         assert_eq!((args.world.rpc_limit, args.world.byte_limit), (Some(7), Some(8)));
         assert_eq!(args.world.busy_limit, Some(0));

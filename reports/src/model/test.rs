@@ -282,7 +282,7 @@ pub struct Warning {
     /// Runs that gave it.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub runs: u64,
-    /// The command that repeats the earliest of them, where that violated a property and passed.
+    /// The command that repeats one of them: in an exploration, or where it violated a property.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replay: Option<String>,
 }

@@ -112,8 +112,9 @@ fn warnings(page: &mut Page, warnings: &[Warning]) {
     }
     page.blank();
     page.styled(TextStyle::Doubtful, "Warnings:");
-    for Warning { message, runs, .. } in warnings {
+    for Warning { message, runs, replay } in warnings {
         page.wrapped(2, &format!("{message} (in {})", plural(*runs, "run")));
+        page.verbatim(2, "replay", TextStyle::Command, replay.as_deref());
     }
 }
 

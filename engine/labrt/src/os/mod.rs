@@ -10,6 +10,7 @@
 //! | [`overflow`] | says so when a lab thread's stack overflows |
 //! | [`frames`] | where a call came from |
 //! | [`symbols`] | what the program's own debugging information says of an address |
+//! | `debugger` | shows a debugger which lab thread runs |
 //! | `places` | how a source file is shown |
 //! | `signals` | handlers of signals |
 //! | `threads` | lists the OS threads of this process, and interrupts them to see where they are |
@@ -18,6 +19,7 @@
 #![allow(unsafe_code, reason = "system calls, signal handlers and interposed symbols")]
 
 pub(crate) mod clocks;
+pub(crate) mod debugger;
 mod frames;
 pub(crate) mod guest;
 #[cfg(target_os = "linux")]

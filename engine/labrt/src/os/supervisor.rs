@@ -83,6 +83,7 @@ impl<T> World<T> {
         let mut processor = processor_time(self.thread).unwrap_or_default();
         let mut worked = processor;
         let mut asleep = 0;
+        let is_debugged = protocol::debugging::is_on();
         loop {
             match self.result.recv_timeout(LOOK_EVERY) {
                 Ok(result) => return Ok(result),
@@ -99,7 +100,7 @@ impl<T> World<T> {
                 return Err(foreign_call(frames));
             }
             let Some(now) = processor_time(self.thread) else { continue };
-            if progress.steps() != steps || progress.stands_still() {
+            if progress.steps() != steps || progress.stands_still() || is_debugged {
                 steps = progress.steps();
                 processor = now;
                 asleep = 0;

@@ -203,7 +203,9 @@ impl Sim {
             let core = &mut *self.core.borrow_mut();
             let task = core.tasks.get_mut(core.slot);
             task.is_crashed = false;
-            std::mem::replace(&mut task.server, server)
+            let before = std::mem::replace(&mut task.server, server);
+            core.show_to_debugger();
+            before
         };
         self.wait_while_paused();
         before

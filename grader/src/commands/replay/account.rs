@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use protocol::mark::Mark;
 use protocol::{Clock, Failure, Observation, Record};
 use reports::model::FailureGroup;
 use runner::RunResult;
@@ -52,6 +53,35 @@ pub(super) fn account(result: &RunResult, is_told: bool, screen: Screen) -> Stri
         }
     }
     text
+}
+
+/// Tells how the run ends without a debugger, and whether it is still the run that `was` marks.
+pub(super) fn preview(result: &RunResult, was: Option<Mark>) -> String {
+    let when = result.record.as_ref().map(|record| format!(" at {:.6} s", record.virtual_s));
+    let when = when.unwrap_or_default();
+    let end = result.failure().map_or_else(
+        || format!("This run passes{when}."),
+        |failure| format!("This run fails{when}: {}", headline(failure)),
+    );
+    let place = result.failure().and_then(|failure| failure.location.as_ref());
+    let place = place.map(|place| format!("\n  at {place}")).unwrap_or_default();
+    let is_other = was.is_some_and(|was| was.is_same_run(result.mark()) == Some(false));
+    let other = if is_other { "\nIt is another run than the one that failed before." } else { "" };
+    format!("{end}{place}{other}")
+}
+
+/// Returns a warning if the `debugged` run was another one than the `ordinary` one.
+pub(super) fn changed_by_debugger(ordinary: &RunResult, debugged: &RunResult) -> Option<String> {
+    let hash = |run: &RunResult| {
+        run.record.as_ref().map(|record| record.trace_hash.clone()).filter(|hash| !hash.is_empty())
+    };
+    let (usual, now) = hash(ordinary).zip(hash(debugged))?;
+    (usual != now).then(|| {
+        format!(
+            "without --debug the trace hash is {usual}, so this was another run: a variable was \
+             set in the debugger, or the code depends on addresses or on its optimization"
+        )
+    })
 }
 
 /// Lists the properties that were watched all the time: in a line those that held, and in one for

@@ -3,6 +3,8 @@
 use std::ffi::OsStr;
 use std::path::Path;
 
+use protocol::Failure;
+use protocol::mark::Mark;
 use regex_lite::Regex;
 use reports::model::{FailureGroup, TestReport};
 use reports::units::plural;
@@ -32,7 +34,7 @@ pub(super) fn find(args: &ReplayArgs, base: &Base) -> Result<(ReplayArgs, Record
         Some(file) => (history::find(&file.to_string_lossy(), base)?, file.display().to_string()),
         None => latest_with_failures(base)?,
     };
-    let failure = choose(&report, args, &name)?.clone();
+    let (test, failure) = choose(&report, args, &name)?;
     let words = replay::words(&failure.replay).unwrap_or_default();
     let Ok(Command::Replay(mut recorded)) = cli::parse(words).map(|cli| cli.command) else {
         let line = &failure.replay;
@@ -53,10 +55,21 @@ pub(super) fn find(args: &ReplayArgs, base: &Base) -> Result<(ReplayArgs, Record
     recorded.submission.go.race = race;
     recorded.date = args.date.or(recorded.date);
     recorded.world = on_top(&args.world, recorded.world);
+    // Only a person can ask for that, not a report.
+    recorded.debug = args.debug;
+    recorded.was = Some(mark(test, failure));
     recorded.trace.clone_from(&args.trace);
     recorded.log.clone_from(&args.log);
     recorded.html.clone_from(&args.html);
-    Ok((recorded, Recorded { report: name, failure }))
+    Ok((recorded, Recorded { report: name, failure: failure.clone() }))
+}
+
+/// The mark of a failure of `test`. The lines of earlier releases have none.
+fn mark(test: &TestReport, group: &FailureGroup) -> Mark {
+    let property = group.property.clone();
+    let failure = Failure { property, ..Failure::new(group.kind, &group.message) };
+    Mark::of(group.trace_hash.as_deref(), Some(&failure))
+        .seen_in(group.runs, test.runs + test.errors)
 }
 
 /// The report of the latest session in which a run failed, and its name.
@@ -99,7 +112,11 @@ fn foreign_program(report: &str, harness: &Path) -> Stop {
 }
 
 /// The failure of the report that is meant.
-fn choose<'a>(report: &'a Report, args: &ReplayArgs, name: &str) -> Result<&'a FailureGroup> {
+fn choose<'a>(
+    report: &'a Report,
+    args: &ReplayArgs,
+    name: &str,
+) -> Result<(&'a TestReport, &'a FailureGroup)> {
     let regex = args.test.as_deref().map(Regex::new).transpose().map_err(|_| {
         let pattern = args.test.as_deref().unwrap_or_default();
         Stop::usage(format!("--test {pattern:?} is not a regular expression"))
@@ -107,10 +124,8 @@ fn choose<'a>(report: &'a Report, args: &ReplayArgs, name: &str) -> Result<&'a F
     let meant = |id: &str, course_name: &str| {
         regex.as_ref().is_none_or(|regex| regex.is_match(id) || regex.is_match(course_name))
     };
-    let failures: Vec<&FailureGroup> = failures(report)
-        .filter(|(test, _)| meant(&test.id, &test.course_name))
-        .map(|(_, failure)| failure)
-        .collect();
+    let failures: Vec<_> =
+        failures(report).filter(|(test, _)| meant(&test.id, &test.course_name)).collect();
     let of_which =
         regex.as_ref().map_or_else(String::new, |regex| format!(" of tests matching `{regex}`"));
     if failures.is_empty() {
