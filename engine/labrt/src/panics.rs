@@ -92,7 +92,6 @@ pub(crate) fn install_hook() {
             if context::is_in_world() {
                 foresee_abort(info);
                 remember(info);
-                os::debugger::labrt_panics();
             } else {
                 previous(info);
             }

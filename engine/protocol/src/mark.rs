@@ -196,8 +196,8 @@ mod tests {
         let of = |message: &str| Mark::of(Some("0123456789abcdef"), Some(&Failure::check(message)));
         assert_eq!(of("server 1 at raft.py:88"), of("server 2 at raft.py:101"));
         assert_ne!(of("no leader"), of("two leaders"));
-        // Lines that were printed by earlier releases have this value.
-        assert_eq!(of("no leader").to_string(), "cdefXX");
+        // Printed lines have this value, so it must never change.
+        assert_eq!(of("no leader").to_string(), "cdef2f");
     }
 
     #[test]

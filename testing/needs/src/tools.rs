@@ -23,7 +23,14 @@ pub(crate) struct Tool {
 const ANY: &str = "true";
 const ROOT: &str = "test $(id -u) = 0";
 
-pub(crate) const ALL: [Tool; 6] = [
+pub(crate) const ALL: [Tool; 7] = [
+    Tool {
+        name: "gdb",
+        variable: "LAB_GDB",
+        described: "gdb with its Python: `apt-get install gdb`",
+        machine: ANY,
+        installed: "gdb -nx -batch -ex 'python pass'",
+    },
     Tool {
         name: "go",
         variable: "LAB_GO",

@@ -9,7 +9,7 @@ const LABEL_BYTES: usize = 96;
 
 static IS_ATTACHED: AtomicBool = AtomicBool::new(false);
 
-// SAFETY: no other symbol has one of these three names.
+// SAFETY: no other symbol has one of these two names.
 /// The label of the running thread, ended by a zero.
 #[unsafe(no_mangle)]
 static LABRT_THREAD: [AtomicU8; LABEL_BYTES] = [const { AtomicU8::new(0) }; LABEL_BYTES];
@@ -17,14 +17,6 @@ static LABRT_THREAD: [AtomicU8; LABEL_BYTES] = [const { AtomicU8::new(0) }; LABE
 /// The address of the world's time: 64 bits, in nanoseconds.
 #[unsafe(no_mangle)]
 static LABRT_CLOCK: AtomicUsize = AtomicUsize::new(0);
-
-/// Called at each panic of a lab thread, so that the debugger can stop there.
-#[unsafe(no_mangle)]
-#[inline(never)]
-pub(crate) extern "C" fn labrt_panics() {
-    // Without a body of its own it would be merged with another function.
-    std::hint::black_box(&LABRT_CLOCK);
-}
 
 /// From now on, this process and its forks show the running thread to a debugger.
 pub fn show_to_debugger() {

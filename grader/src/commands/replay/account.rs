@@ -72,16 +72,19 @@ pub(super) fn preview(result: &RunResult, was: Option<Mark>) -> String {
 
 /// Returns a warning if the `debugged` run was another one than the `ordinary` one.
 pub(super) fn changed_by_debugger(ordinary: &RunResult, debugged: &RunResult) -> Option<String> {
-    let hash = |run: &RunResult| {
-        run.record.as_ref().map(|record| record.trace_hash.clone()).filter(|hash| !hash.is_empty())
-    };
-    let (usual, now) = hash(ordinary).zip(hash(debugged))?;
-    (usual != now).then(|| {
-        format!(
+    let hash = |run: &RunResult| run.record.as_ref().map(|record| record.trace_hash.clone());
+    let kind = |run: &RunResult| run.failure().map(|failure| failure.kind);
+    match hash(ordinary).filter(|hash| !hash.is_empty()) {
+        Some(usual) if hash(debugged).as_ref() != Some(&usual) => Some(format!(
             "without --debug the trace hash is {usual}, so this was another run: a variable was \
-             set in the debugger, or the code depends on addresses or on its optimization"
-        )
-    })
+             set in the debugger, or the code depends on addresses, the machine or optimization"
+        )),
+        _ if kind(ordinary) == kind(debugged) => None,
+        _ => Some(format!(
+            "--debug has no limits on wall time and no check of determinism; without it, the run {}",
+            ordinary.failure().map_or("passes".into(), |it| format!("fails: {}", headline(it)))
+        )),
+    }
 }
 
 /// Lists the properties that were watched all the time: in a line those that held, and in one for
