@@ -326,10 +326,9 @@ fn account(why: &str, result: &RunResult, name: &str, run: Run, settings: Settin
         _ => String::from_utf8_lossy(&result.log.to_bytes()).into_owned(),
     };
     let mut first = format!("{}={seed}", settings::SEED);
-    let mark = result.mark().seen_in(1, number + 1);
+    // A replay has one run, which says nothing of how rare the failure is.
+    let mark = result.mark().seen_in(u64::from(settings.was.is_none()), number + 1);
     if !mark.is_empty() {
-        // A replay has one run, which says nothing of how rare the failure is.
-        let mark = if settings.was.is_some() { result.mark() } else { mark };
         let _ = write!(first, " {}={mark}", settings::WAS);
     }
     let line = command(first, name, settings);

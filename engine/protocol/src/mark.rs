@@ -88,6 +88,10 @@ impl Mark {
                 "Runs on the real clock all differ, so one pass does not show that the bug is gone."
             }
             (Some(true), _) => "This is the run that failed, and it passes now.",
+            (None, _) => {
+                "This may be another run than the one that failed, so its pass does not show that \
+                 the bug is gone."
+            }
             // Its only run has failed, so the test may well have failed always.
             _ if self.rate == Some((1, 1)) => {
                 "This is another run than the one that failed. If the test failed only now and \

@@ -257,7 +257,7 @@ mod tests {
         assert_eq!(args.test.as_deref(), Some("part2/x"));
         assert_eq!(args.seed, Some(Seed(u64::MAX)));
         assert_eq!((args.world.clock, args.world.policy), (None, Some(policy)));
-        assert_eq!(args.was, Some(line.mark));
+        assert_eq!(args.was, "3fa91c".parse().ok());
         assert_eq!(args.world.time_limit, Some(Seconds(0.1)));
         assert_eq!((args.world.rpc_limit, args.world.byte_limit), (Some(7), Some(8)));
         assert_eq!(args.world.busy_limit, Some(0));

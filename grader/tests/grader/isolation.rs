@@ -81,7 +81,7 @@ fn a_replay_line_says_how_its_run_was_made() {
         let test = &read_json(&dir.path("report.json"))["suites"][0]["tests"][0];
         let way = if test["runs"] == 1 { "full" } else { "none" };
         let line = test["failures"][0]["replay"].as_str().expect("a line");
-        assert!(line.contains(&format!("--isolation {way}")), "{test:#}");
+        assert_eq!(line.contains("--isolation none"), way == "none", "{test:#}");
         inside(&dir, "replay ../report.json").assert().success();
         seen.push(way);
     }

@@ -10,6 +10,7 @@ mod ci;
 mod class;
 mod classroom50;
 mod cluster;
+mod debugger;
 mod explore;
 mod go;
 mod gradescope;

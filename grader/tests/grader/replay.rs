@@ -1,5 +1,7 @@
 //! Any failure of a report can be had again, or it is said that it cannot.
 
+use std::fs;
+
 use snapbox::str;
 
 use crate::{TestDir, read};
@@ -98,7 +100,7 @@ error: report.json was made with the executable [..]/fake-harness, and a report 
 fn what_a_look_at_the_sources_found_is_not_replayed() {
     let dir = TestDir::new();
     dir.report("run --test broken/fails --seed 1", 100);
-    let text = std::fs::read_to_string(dir.path("report.json")).expect("a report");
+    let text = fs::read_to_string(dir.path("report.json")).expect("a report");
     assert!(text.contains("\"reads\": false"));
     dir.write("report.json", &text.replace("\"reads\": false", "\"reads\": true"));
     dir.grader("replay report.json").assert().code(4).stderr_eq(str![[r#"
@@ -111,7 +113,7 @@ error: report.json has no failures
 fn a_failure_that_does_not_come_again_is_not_reproduced() {
     let dir = TestDir::new();
     dir.report("run --test broken/fails --seed 1", 100);
-    let text = std::fs::read_to_string(dir.path("report.json")).expect("a report");
+    let text = fs::read_to_string(dir.path("report.json")).expect("a report");
     dir.write("report.json", &text.replace("two leaders", "three leaders"));
     dir.grader("replay report.json")
         .assert()
@@ -171,6 +173,37 @@ trace hash 0000000000000007
 }
 
 #[test]
+fn a_line_says_whether_its_run_is_still_the_one_that_failed() {
+    let dir = TestDir::new();
+    let report = dir.report("run --test broken/flaky --count 20 --seed 1", 120);
+    let test = &report["suites"][0]["tests"][0];
+    let line = test["failures"][0]["replay"].as_str().expect("a line");
+    let (_, mark) = line.split_once(" --was ").expect("a mark");
+    assert!(mark.starts_with("0007") && mark.ends_with(&format!(":{}/20", test["failed"])));
+    let seed = test["failures"][0]["seeds"][0].as_str().expect("a seed");
+    // Without a history, as for a line that comes from CI.
+    fs::remove_dir_all(dir.path("history")).expect("removed");
+    let ends = |test: &str, was: &str, code: i32| {
+        let said = dir.grader(&format!("replay --test {test} --seed {seed} --was {was}")).assert();
+        let said = String::from_utf8_lossy(&said.code(code).get_output().stdout).into_owned();
+        said.split_once("0000000000000007\n").expect("a hash").1.trim_end().replace('\n', " ")
+    };
+    let way = &mark[4..6];
+    assert!(ends("broken/flaky", mark, 100).starts_with("This is the run that failed"));
+    assert!(ends("broken/flaky", &format!("0008{way}"), 100).contains("same way, but in another"));
+    assert!(ends("broken/fails", mark, 100).contains("in another way"));
+    snapbox::assert_data_eq!(
+        ends("steady/first", &format!("0008{way}:1/37"), 0),
+        "This is another run than the one that failed: [..] Before, 1 of 37 runs failed in this \
+         way. To be sure: [..]grader run [..] --test steady/first --count 200 --sandbox off"
+    );
+    let always = ends("steady/first", &format!("0008{way}:50/50"), 0);
+    assert_eq!(always, "All 50 runs failed before, so this pass is a good sign.");
+    assert!(ends("steady/first", way, 0).starts_with("This may be another run"));
+    dir.grader("replay --test steady/first --seed 1 --was 3fa").assert().code(2);
+}
+
+#[test]
 fn what_is_no_report_is_refused_in_one_line() {
     let dir = TestDir::new();
     dir.write("cut.json", "{\"schema\": \"lab-rep");
@@ -197,7 +230,7 @@ error: newer.json is a report of schema lab-report/99, and this version reads up
 "#]]);
 
     dir.report("run --test broken/fails --seed 1", 100);
-    let text = std::fs::read_to_string(dir.path("report.json")).expect("a report");
+    let text = fs::read_to_string(dir.path("report.json")).expect("a report");
     dir.write("tampered.json", &text.replace(" replay ", " frobnicate "));
     dir.grader("replay tampered.json")
         .assert()

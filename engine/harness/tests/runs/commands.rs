@@ -126,11 +126,18 @@ fn cargo_test_fails() {
     for line in [
         "check failed: expected a leader, saw none (at step: 1. Look)\n",
         "run 1 of 1, seed 3, simulated clock: ",
-        "replay: LAB_SEED=3 LAB_CLOCK=sim LAB_POLICY=random:40 LAB_ISOLATION=full cargo test \
-         -- --exact 'tiny/fails::TestTiny'\n",
+        "replay: LAB_SEED=3 LAB_WAS=",
+        " LAB_CLOCK=sim LAB_POLICY=random:40 LAB_ISOLATION=full cargo test -- --exact \
+         'tiny/fails::TestTiny'\n",
     ] {
         assert!(out.contains(line), "{line} is not in {out}");
     }
+    let mark = &out.split_once("LAB_WAS=").unwrap().1[..6];
+    let replay = |test, was| text(&harness(&["--exact", test], &[("LAB_SEED", "3"), was])).1;
+    let same = replay("tiny/fails", ("LAB_WAS", mark));
+    assert!(same.contains("note: This is the run that failed, with the same"), "{same}");
+    let other = replay("tiny/passes", ("LAB_WAS", "000000:1/37"));
+    assert!(other.contains("another run") && other.contains("LAB_COUNT=200 "), "{other}");
 }
 
 fn cargo_test_is_not_fooled() {

@@ -80,6 +80,8 @@ impl Debugger {
         if !io::stdin().is_terminal() || !io::stdout().is_terminal() {
             return Err(Stop::usage("--debug needs a terminal; type it without a pipe or `>`"));
         }
+        let path = source.path().display();
+        terminal::warn(&format!("--debug runs the code in {path} outside the sandbox, as you"));
         let Some(package) = source.package() else { return Ok(Self::Pdb) };
         let mut trial = Command::new("gdb");
         trial.args(["-nx", "-batch", "-ex", "python pass"]).stdin(Stdio::null());
@@ -121,7 +123,6 @@ impl Debugger {
         let folder = tempfile::Builder::new().prefix("debugger-").tempdir().map_err(failed)?;
         let folder = folder.path();
         let mut program = unconfined(program, rebuilt, folder);
-        terminal::warn("--debug runs this code outside the sandbox, with all your rights");
         if let Self::Pdb = self {
             let hooks = include_str!("debug/sitecustomize.py");
             fs::write(folder.join("sitecustomize.py"), hooks).map_err(failed)?;

@@ -40,11 +40,18 @@ pub(super) fn find(args: &ReplayArgs, base: &Base) -> Result<(ReplayArgs, Record
         let line = &failure.replay;
         return Err(unusable(format!("{name} has an unexpected replay line: {line}")));
     };
+    let is_unconfined_file = args.debug && args.report.as_deref().is_some_and(Path::is_file);
     let race = args.submission.go.race.or(recorded.submission.go.race);
     if args.submission.is_given() {
         recorded.submission.clone_from(&args.submission);
     } else if let Some(harness) = &recorded.submission.harness {
         return Err(foreign_program(&name, harness));
+    } else if let Some(node) = recorded.submission.node.as_ref().filter(|_| is_unconfined_file) {
+        return Err(Stop::usage(format!(
+            "{name} names a command, which --debug would run outside the sandbox; if you trust \
+             it, add {}",
+            replay::line(["--node", node])
+        )));
     } else if let Some(there) = recorded.submission.submission.take_if(|path| !path.exists()) {
         let there = there.display();
         terminal::warn(&format!(

@@ -53,7 +53,7 @@ mr  the script mrmain/test-mr.sh (lab/mr; budget [..] s)
     let hash = || {
         let replayed = grader(&dir, "replay -S lab/mr --test mr/crash --seed 1").assert().success();
         let said = String::from_utf8_lossy(&replayed.get_output().stdout).into_owned();
-        said.split_once("trace hash ").expect("a hash").1.to_owned()
+        said.split_once("trace hash ").expect("a hash").1[..16].to_owned()
     };
     assert_eq!(hash(), hash());
 }
