@@ -159,7 +159,7 @@ explore/any-scenario: fail
      │ 2 leads
      │ Shrunk from [..] events to 0, from [..] servers to 3, from [..] s to 0 s, in [..] attempts:
      │ 0.500 s  submit
-     replay  [..]grader replay --harness [..]fake-harness --scenario 'servers 3; until 0s' --seed [..] --clock sim --policy random:0 --sandbox off
+     replay  [..]grader replay --harness [..]fake-harness --scenario 'servers 3; until 0s' --seed [..] --policy random:0 --sandbox off --was 000737
 
 not confined: the submission had all rights of the user who started this
 3 tests: 2 pass, 1 fail; seed 7

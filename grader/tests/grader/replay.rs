@@ -137,6 +137,8 @@ passed
 1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall, 0.001 s CPU, 100 steps
 trace hash 0000000000000007
 it passes now; report.json says: check failed: two leaders in term 3
+This is the run that failed, and it passes now. To be sure:
+  [..]grader run --harness [..]fake-harness --test steady/first --count 20 --sandbox off
 
 "#]]);
     dir.write("report.json", &text.replace("0000000000000007", "0000000000000008"));
@@ -165,6 +167,8 @@ steady/first, seed 15, simulated clock
 passed
 1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall, 0.001 s CPU, 100 steps
 trace hash 0000000000000007
+A pass of one seed proves little. To be sure:
+  [..]grader run --harness [..]fake-harness --test steady/first --count 200 --sandbox off
 
 "#]]);
     dir.grader("replay --test TestFails --seed 1 --clock real").assert().code(100);
@@ -236,7 +240,7 @@ error: newer.json is a report of schema lab-report/99, and this version reads up
         .assert()
         .code(96)
         .stderr_eq(str![[r#"
-error: tampered.json has an unexpected replay line: [..]grader frobnicate --harness [..]fake-harness --test broken/fails --seed 16340232935066927666 --clock sim --sandbox off
+error: tampered.json has an unexpected replay line: [..]grader frobnicate --harness [..]fake-harness --test broken/fails --seed 16340232935066927666 --sandbox off --was 000743:1/1
 
 "#]]);
 }

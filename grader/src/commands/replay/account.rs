@@ -81,7 +81,7 @@ pub(super) fn changed_by_debugger(ordinary: &RunResult, debugged: &RunResult) ->
         )),
         _ if kind(ordinary) == kind(debugged) => None,
         _ => Some(format!(
-            "--debug has no limits on wall time and no check of determinism; without it, the run {}",
+            "--debug checks neither wall time nor determinism; without it, the run {}",
             ordinary.failure().map_or("passes".into(), |it| format!("fails: {}", headline(it)))
         )),
     }
