@@ -12,6 +12,8 @@ use testkit::exit::{PASSED, TESTS_FAILED};
 use crate::{TestDir, program, read, read_json};
 
 const TOOLKIT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+/// Longest time for a command on a terminal, which may have to compile.
+const PATIENCE: &str = "5m";
 const RUN: &str =
     "run -S lab --test part2/consensus-no-failure --seed 1 --isolation full --json report.json";
 
@@ -49,8 +51,9 @@ impl Terminal {
     /// Starts `grader WORDS`. After it, the shell shows its exit code and the terminal's modes.
     fn start(dir: &TestDir, words: &str) -> Self {
         let line = format!("trap : INT; {} {words}; echo code $?.; stty -a", program().display());
-        let mut script = with_toolkit(dir, Path::new("script"));
-        script.args(["-qec", &line, "/dev/null"]).env("TERM", "dumb");
+        let mut script = with_toolkit(dir, Path::new("timeout"));
+        // A test that waits in vain then fails with what the screen shows.
+        script.args([PATIENCE, "script", "-qec", &line, "/dev/null"]).env("TERM", "dumb");
         Self(script.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("`script`"))
     }
 
@@ -103,6 +106,8 @@ fn gdb_stops_in_any_server_of_an_isolated_run() {
     let panic = gdb.until("continue\n", " s) ");
     assert!(panic.contains("Stopped at a panic") && panic.contains(mistake), "{panic}");
     assert!(gdb.until("info locals\n", " s) ").contains("prev = 2"));
+    // The other follower gets the same request before the judge hears of the panic.
+    assert!(gdb.until("continue\n", " s) ").contains("Stopped at a panic"));
     assert!(gdb.ends(&dir, "continue\n", PASSED).contains(SAME));
 
     let mut gdb = Terminal::start(&dir, "replay report.json --debug");
