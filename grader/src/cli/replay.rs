@@ -35,8 +35,8 @@ pub(crate) struct ReplayArgs {
     /// is the same run
     #[arg(long, value_name = "MARK", requires = "seed")]
     pub(crate) was: Option<Mark>,
-    /// Make the run under gdb (Rust) or let breakpoint() stop it (Python), without limits on wall
-    /// time. It needs a terminal, and runs the submission outside the sandbox
+    /// Make the run under gdb (Rust) or pdb (Python), without limits on wall time.
+    /// It needs a terminal, and runs the submission outside the sandbox
     #[arg(long)]
     pub(crate) debug: bool,
     /// For a lab in Go: the day on which the simulated clock begins [default: the report's, or that

@@ -57,7 +57,7 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
 
     let planned = planned(&harness, &args, &world)?;
     views.check_clock(planned.clock)?;
-    debugger.iter().try_for_each(|_| Debugger::check(&planned))?;
+    debugger.iter().try_for_each(|_| Debugger::check(&planned, &source))?;
     let title = format!("{}, seed {}", planned.id, args.seed.unwrap_or(Seed(0)));
     let screen = views.screen();
     screen.print(&heading(&title, planned.clock, recorded.as_ref()))?;

@@ -80,8 +80,6 @@ impl Debugger {
         if !io::stdin().is_terminal() || !io::stdout().is_terminal() {
             return Err(Stop::usage("--debug needs a terminal; type it without a pipe or `>`"));
         }
-        let path = source.path().display();
-        terminal::warn(&format!("--debug runs the code in {path} outside the sandbox, as you"));
         let Some(package) = source.package() else { return Ok(Self::Pdb) };
         let mut trial = Command::new("gdb");
         trial.args(["-nx", "-batch", "-ex", "python pass"]).stdin(Stdio::null());
@@ -97,9 +95,11 @@ impl Debugger {
         Ok(Self::Gdb { program, crate_name })
     }
 
-    /// Refuses a test whose time would go on during a stop.
-    pub(super) fn check(test: &PlannedTest) -> Result<()> {
+    /// Refuses a test whose time would go on during a stop. Else warns that `source` is trusted.
+    pub(super) fn check(test: &PlannedTest, source: &Source) -> Result<()> {
         if test.clock == Clock::Sim && !test.allowance.processes {
+            let path = source.path().display();
+            terminal::warn(&format!("--debug runs the code in {path} outside the sandbox, as you"));
             return Ok(());
         }
         Err(Stop::usage(
