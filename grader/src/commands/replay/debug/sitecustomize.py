@@ -5,7 +5,7 @@ a particular version of lab_server.py.
 """
 
 import os
-import pdb
+import pdb  # noqa: T100
 import signal
 import sys
 from types import FrameType, TracebackType
