@@ -29,8 +29,8 @@ pub(crate) struct Findings {
     pub(crate) properties: Properties,
     /// Warnings, each distinct one once.
     pub(crate) warnings: Distinct,
-    /// A run for each warning, by the warning's shape. It is the one with the least seed, which
-    /// does not depend on shards.
+    /// A run for each warning, by the warning's shape. It is the one with the fewest events, and
+    /// then the least seed, so its line is short and does not depend on shards.
     pub(crate) examples: BTreeMap<String, DrawnRun>,
     /// The earliest run that gave a warning, with the first that it gave.
     pub(crate) warned: Option<(u64, String)>,
@@ -125,7 +125,8 @@ impl Findings {
 
     fn keep_example(&mut self, warning: &str, drawn: &DrawnRun) {
         let (shape, has_room) = (shape(&cut(warning)), self.examples.len() < DISTINCT_CAP);
-        if self.examples.get(&shape).map_or(has_room, |known| drawn.seed < known.seed) {
+        let rank = |run: &DrawnRun| (run.scenario.events.len(), run.seed);
+        if self.examples.get(&shape).map_or(has_room, |known| rank(drawn) < rank(known)) {
             self.examples.insert(shape, drawn.clone());
         }
     }

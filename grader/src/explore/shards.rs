@@ -117,7 +117,7 @@ pub(crate) fn join(mut parts: Vec<Exploration>) -> Exploration {
         let all = parts.iter().flat_map(|found| &found.warnings);
         let alike = all.filter(|warning| shape(&warning.message) == shape(&message));
         let lines = alike.filter_map(|warning| warning.replay.clone());
-        Warning { replay: lines.min_by_key(|line| seed_of(line)), message, runs }
+        Warning { replay: lines.min_by_key(|line| rank(line)), message, runs }
     };
     let warnings = warnings.listed().into_iter().map(warning).collect();
     let mut joined = parts.remove(0);
@@ -144,9 +144,12 @@ pub(crate) fn join(mut parts: Vec<Exploration>) -> Exploration {
     joined
 }
 
-/// The seed of a replay line.
-fn seed_of(line: &str) -> Option<u64> {
-    line.rsplit_once(" --seed ")?.1.split(' ').next()?.parse().ok()
+/// The number of events in the scenario of a replay line, and its seed.
+fn rank(line: &str) -> Option<(usize, u64)> {
+    let words = reports::replay::words(line)?;
+    let value = |name: &str| words.iter().skip_while(|word| *word != name).nth(1)?.to_str();
+    let scenario: scenario::Scenario = value("--scenario")?.parse().ok()?;
+    Some((scenario.events.len(), value("--seed")?.parse().ok()?))
 }
 
 /// Adds a violation to those that fail in the same way, which are told by the earliest run.
