@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use protocol::Failure;
+use protocol::{Failure, FailureKind};
 use reports::Trace;
 use reports::trace::ReadError;
 use reports::trace::model::End;
@@ -47,8 +47,17 @@ impl TraceFile {
     pub(crate) fn read(&self, result: &RunResult) -> Result<Trace, ReadError> {
         let mut trace = Trace::read(self.path())?;
         trace.end = Some(end(&trace, result));
+        if result.failure().is_some_and(may_have_waited) {
+            trace.stalled_ns = trace.last_progress_ns();
+        }
         Ok(trace)
     }
+}
+
+/// Whether a test may fail in this way because it has waited in vain.
+fn may_have_waited(failure: &Failure) -> bool {
+    use FailureKind::{Check, Deadlock, Liveness, TimeLimit};
+    matches!(failure.kind, Check | Deadlock | Liveness | TimeLimit)
 }
 
 /// How the run ended. One that left no record ended where its trace does.

@@ -249,6 +249,9 @@ func crashOf(lines []string) *failure {
 	why := nameCrash(lines[0])
 	if all := goroutines(lines); len(all) > 0 {
 		why.Location, why.Details = all[0].frames[0].place, calls(all[0])
+		if why.Kind != "deadlock" && why.Kind != "exit" {
+			why.Message += ", in " + all[0].frames[0].function
+		}
 	}
 	return why
 }

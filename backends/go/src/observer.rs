@@ -2,9 +2,10 @@
 
 use std::fs::File;
 use std::io::{self, BufRead, BufWriter, Write};
+use std::time::Duration;
 
 use protocol::{Clock, Failure, FailureKind, Request, Verdict, cut, harmless};
-use recording::Findings;
+use recording::{Findings, Stalls};
 use runner::{Amendment, Ending, Observer, RunResult};
 
 use crate::settings::Violations;
@@ -48,8 +49,14 @@ impl Observer for Recorder {
             RaftInLab::Hooked if review.has_only_strangers => Findings::unobserved(NO_PEERS),
             _ => review.findings,
         };
-        let (violations, warnings) = (self.violations, review.warnings);
-        Ok(Box::new(move |result| violations.amend(result, findings, &warnings)))
+        let (violations, warnings, stalls) = (self.violations, review.warnings, review.stalls);
+        Ok(Box::new(move |result| {
+            // Such runs are recorded only for a replay, which must fail in the same words.
+            if violations != Violations::Ignore {
+                diagnose(result, stalls);
+            }
+            violations.amend(result, findings, &warnings);
+        }))
     }
 
     fn unrecorded(&self, request: &Request) -> Option<Amendment> {
@@ -108,6 +115,21 @@ impl Violations {
             (record.verdict, record.failure) = (Verdict::Fail, Some(failure.clone()));
         }
         result.ending = Ending::Failed(failure);
+    }
+}
+
+/// Adds why the Rafts made no progress to the failure of a test that gave up or was late. It is a
+/// detail, since the kind and the message decide which failures are the same.
+fn diagnose(result: &mut RunResult, stalls: Stalls) {
+    let (Ending::Failed(failure), Some(record)) = (&mut result.ending, &mut result.record) else {
+        return;
+    };
+    if matches!(failure.kind, FailureKind::Check | FailureKind::TimeLimit)
+        && let Ok(end) = Duration::try_from_secs_f64(record.virtual_s)
+        && let Some(diagnosis) = stalls.diagnose(end)
+    {
+        failure.details.insert(0, cut(&harmless::line(&diagnosis)));
+        record.failure = Some(failure.clone());
     }
 }
 

@@ -19,8 +19,11 @@ use crate::budget::{Budget, Charge, SPENT};
 use crate::claim::Claim;
 use crate::dialect::Dialect;
 use crate::groups::Raft;
+use crate::names::OwnNames;
+use crate::reach::{Reach, TEARDOWN_NS};
 use crate::record::{Hook, Kind, Record};
 use crate::senders::Senders;
+use crate::stalls::Ended;
 use crate::values::{Applied, Command, request_hash};
 
 /// The longest log that is checked, which bounds the checkers' memory.
@@ -29,8 +32,6 @@ const MOST_ENTRIES: u64 = 500_000;
 const CALL_BYTES: usize = 2 << 10;
 /// The charge for an entry that was applied.
 const APPLIED_BYTES: usize = 64;
-/// Testers stop their servers one by one. A group that goes on for longer has not been stopped.
-const TEARDOWN_NS: u64 = 100_000_000;
 
 /// Why the checks of a group end.
 enum End {
@@ -65,6 +66,8 @@ pub(crate) struct Group {
     checkers: Checkers,
     applied: AppliedLog<Command>,
     servers: Vec<Server>,
+    reach: Reach,
+    names: OwnNames,
     /// The requests under way, by their receivers and hashes.
     sent: HashMap<(ServerId, u64), Sent>,
     /// The senders of calls that are over. A network may deliver their requests late, or again.
@@ -150,6 +153,8 @@ impl Group {
             checkers,
             applied: AppliedLog::new(servers),
             servers: vec![Server::default(); servers],
+            reach: Reach::new(servers),
+            names: OwnNames::default(),
             sent: HashMap::new(),
             past: Senders::default(),
             pending: HashMap::new(),
@@ -187,13 +192,29 @@ impl Group {
         }
         self.checkers.set_time(Duration::from_nanos(ns));
         self.checkers.starts(life);
+        self.reach.starts(server, ns);
         self.applied.skip_to(server, 0);
         life
     }
 
     pub(crate) fn crashes(&mut self, life: Incarnation, ns: u64) {
         self.checkers.set_time(Duration::from_nanos(ns));
+        if self.checkers.lives(life) {
+            self.reach.crashes(life.server, ns);
+        }
         self.checkers.crashes(life);
+    }
+
+    /// Notes that nothing may be seen of what `life` applies.
+    pub(crate) fn may_apply_unseen(&mut self, life: Incarnation) {
+        self.checkers.has_applied_up_to(life, None);
+    }
+
+    /// The parts that a diagnosis needs; none if the checkers have not seen enough for one.
+    pub(crate) fn end(self) -> Option<Ended> {
+        let is_seen = self.why_lost().is_none() && !self.hides_applies;
+        let Self { name, checkers, reach, names, .. } = self;
+        is_seen.then_some(Ended { name, checkers, reach, names })
     }
 
     /// A Raft with an empty storage begins a new group as `server`. It may be a restart all the
@@ -254,6 +275,7 @@ impl Group {
         size_of::<Self>()
             + self.checkers.bytes()
             + self.past.bytes()
+            + self.reach.bytes()
             + APPLIED_BYTES * applied
             + CALL_BYTES * calls
     }
@@ -263,10 +285,15 @@ impl Group {
         self.checkers.take_warnings()
     }
 
-    pub(crate) fn watched(&self) -> Vec<Watched> {
+    /// Why the checkers lost sight of it, unless that was only while the test stopped it.
+    fn why_lost(&self) -> Option<&'static str> {
         let counts =
             |(_, ns): &(_, u64)| *ns == 0 || self.alive_ns > ns.saturating_add(TEARDOWN_NS);
-        let lost = self.lost.filter(counts).map(|(why, _)| why.to_owned());
+        self.lost.filter(counts).map(|(why, _)| why)
+    }
+
+    pub(crate) fn watched(&self) -> Vec<Watched> {
+        let lost = self.why_lost().map(str::to_owned);
         let mut all = self.checkers.watched();
         for watched in &mut all {
             let of_applies =
@@ -275,7 +302,8 @@ impl Group {
             // A Raft may have further channels, for other things.
             let unread = (self.has_unread_applies && of_applies && watched.checks == 0)
                 .then(|| UNREAD_APPLIES.to_owned());
-            watched.hidden = watched.hidden.take().or(lost.clone()).or(shared).or(unread);
+            let hidden = watched.hidden.take().map(|why| self.names.put_in(&why));
+            watched.hidden = hidden.or(lost.clone()).or(shared).or(unread);
         }
         all
     }
@@ -308,9 +336,11 @@ impl Group {
             Some(equal) => Rc::clone(&equal.message),
             None => Rc::new(self.read(method, json, from.server)),
         };
+        self.names.note(&message.method, method);
         let (said, claim) = (&mut self.servers[from.server].said, Claim::of(&message.request()));
         if self.checkers.lives(from) {
             said.extend(claim);
+            self.reach.leaves(from.server, to, record.ns);
         } else if !self.sent.contains_key(&(to, hash)) && !claim.is_some_and(|it| said.covers(it)) {
             // If this reaches anybody, its sender has not been stopped after all.
             return Ok(());
@@ -347,6 +377,9 @@ impl Group {
             (None, None) => return Ok(()),
         };
         for from in senders {
+            if self.checkers.lives(at) {
+                self.reach.arrives(from, at.server, record.ns);
+            }
             self.checkers.unread_comes(from, at.server, &message.method, &message.unread);
         }
         if message.method.as_ref() == INSTALL_SNAPSHOT {
@@ -454,6 +487,8 @@ impl Group {
         self.has_unread_applies |= applied == Applied::Unreadable;
         let Applied::Command(index, command) = applied else {
             server.may_skip = true;
+            let index = if let Applied::Snapshot(index) = applied { index } else { None };
+            self.checkers.has_applied_up_to(life, index);
             return Ok(());
         };
         if index > MOST_ENTRIES {

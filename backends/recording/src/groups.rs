@@ -3,7 +3,7 @@
 //! Rafts are of one group if they serve the same service, with the same group id and as many peers.
 //! A test may make several such clusters in turn, and the storage tells a new one from a restart.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
 
 use protocol::cluster::Incarnation;
@@ -16,7 +16,7 @@ use crate::group::Group;
 use crate::participants::{NodeId, Participants, parameters};
 use crate::record::{Class, Hook, Kind, MANY, Object, Record};
 use crate::values::{Pointer, read, stops};
-use crate::{Findings, Review};
+use crate::{Findings, Review, Stalls};
 
 /// More peers are no lab's.
 const MOST_PEERS: usize = 64;
@@ -124,6 +124,10 @@ impl Groups {
             self.all.len() - 1
         });
         let life = self.all[group].starts(server, has_state, record.ns);
+        let is_channel = |name: &str| ["ch", "appl"].iter().any(|part| name.contains(part));
+        if !parameters(record).any(|(name, _)| is_channel(&name.to_lowercase())) {
+            self.all[group].may_apply_unseen(life);
+        }
         let charge = self.budget.charge(4 * size_of::<Raft>() + peers.len() * size_of::<Object>());
         let peers = peers.iter().map(|end| record.at(end.map_or(0, |it| it.at))).collect();
         self.rafts.insert(record.number, Raft { group, life, node, peers, _charge: charge });
@@ -146,9 +150,7 @@ impl Groups {
             let cut = self.is_cut.then(|| SPENT.to_owned());
             all.not_observed = all.not_observed.take().or(seen.hidden).or(broken).or(cut);
         }
-        for unchecked in
-            watched.iter_mut().filter(|all| all.checks == 0 && self.violation.is_some())
-        {
+        for unchecked in watched.iter_mut().filter(|_| self.violation.is_some()) {
             unchecked.not_observed.get_or_insert_with(|| raft_trace::AFTER_A_VIOLATION.into());
         }
         let violated =
@@ -168,7 +170,12 @@ impl Groups {
         let first = departures.find(|all| !all.is_empty()).filter(|_| self.violation.is_none());
         let warnings = first.unwrap_or_default();
         let has_only_strangers = self.has_voters && self.all.is_empty();
+        let is_seen = is_whole && !self.is_cut && self.violation.is_none();
+        let latest: HashSet<usize> = self.latest.into_values().filter(|_| is_seen).collect();
+        let groups = self.all.into_iter().enumerate().filter(|(place, _)| latest.contains(place));
+        let groups = groups.filter_map(|(_, group)| group.end()).collect();
         Review {
+            stalls: Stalls { groups, are_several: latest.len() > 1 },
             findings: Findings { violation: self.violation, watched },
             warnings,
             has_only_strangers,

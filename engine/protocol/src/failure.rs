@@ -130,7 +130,15 @@ impl FailureKind {
     /// Returns the kind in words, followed by `property` unless that is `None`: `safety violated
     /// (election safety)`.
     pub fn title(self, property: Option<&str>) -> String {
-        property.map_or_else(|| self.to_string(), |property| format!("{self} ({property})"))
+        use FailureKind::{Crash, Disk, EndlessLoop, Killed, Memory, NoRecord, Safety};
+        match (self, property) {
+            (_, None) => self.to_string(),
+            // A course's own test goes on after a violation, and may then be ended from outside.
+            (Crash | Disk | EndlessLoop | Killed | Memory | NoRecord, Some(property)) => {
+                format!("{Safety} ({property}), then {self}")
+            }
+            (_, Some(property)) => format!("{self} ({property})"),
+        }
     }
 }
 
@@ -223,6 +231,8 @@ mod tests {
         let mut failure = Failure::new(FailureKind::Safety, "two leaders in term 3");
         failure.property = Some("election safety".into());
         assert_eq!(failure.to_string(), "safety violated (election safety): two leaders in term 3");
+        failure.kind = FailureKind::Memory;
+        assert_eq!(failure.title(), "safety violated (election safety), then memory");
         let failure = Failure::new(FailureKind::Liveness, "no leader within 5 s");
         assert_eq!(failure.to_string(), "no progress: no leader within 5 s");
     }

@@ -48,6 +48,11 @@ class View {
       return;
     }
     const [ENOUGH, LONGEST] = [line.raw.is_sequence ? 16 : 30, 2e6];
+    const { stalled_us: stalled, is_sequence: isSequence } = line.raw;
+    if (stalled !== undefined && !isSequence) {
+      this.toStall(stalled, ENOUGH, LONGEST);
+      return;
+    }
     // A course's own test goes on after a violation.
     const violation = line.steps.find((step) => line.words(step).startsWith("safety violated"));
     const end = violation === undefined ? line.end : line.at[violation];
@@ -60,6 +65,17 @@ class View {
     const width = Math.max(1000, end - from);
     this.set(end - width, end + width * 0.06);
     this.point(end);
+  }
+
+  // The moment at which progress stopped, and `enough` events after it or the `longest` time.
+  toStall(moment, enough, longest) {
+    const { line } = this;
+    let [i, seen] = [0, 0];
+    for (; i < line.count && seen < enough; i += 1) seen += line.at[i] < moment ? 0 : line.seen[i];
+    const reach = seen < enough ? longest : line.at[i - 1] - moment;
+    const width = Math.min(longest, Math.max(longest / 4, reach));
+    this.set(moment - width * 0.25, moment + width);
+    this.point(moment);
   }
 
   pan(us) {

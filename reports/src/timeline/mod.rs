@@ -55,6 +55,9 @@ pub struct Timeline {
     /// Why the run failed, what is most important first; none when it passed or when that is not
     /// known.
     pub failure: Option<Vec<String>>,
+    /// When progress stopped; none unless the run failed for lack of it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stalled_us: Option<u64>,
     /// The roles of the servers (§5.1), as far as traffic shows them; sorted by server and time.
     pub roles: Vec<RoleSpan>,
     /// When servers were crashed or disconnected; sorted by server and time.
@@ -206,6 +209,7 @@ impl Timeline {
             is_sequence: trace.has_objects(),
             is_cut: trace.is_cut,
             failure: failure.map(|lines| lines.iter().map(|line| words(line)).collect()),
+            stalled_us: trace.stalled_ns.map(micros).filter(|at_us| *at_us >= start_us),
             roles: spans.roles,
             absences: spans.absences,
             network: spans.network,

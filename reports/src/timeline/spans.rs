@@ -78,6 +78,13 @@ impl Spans {
                 (EventKind::Role(role), Some(server)) => {
                     roles.set(server, at_us, Some((named(*role), names.get(&server).copied())));
                 }
+                (EventKind::Answer(answer), Some(server)) => {
+                    if let Some(&OpenSpan { state: ((_, known), name), .. }) = roles.open.get(&server)
+                        && let Some(role) = answer.later_role(known)
+                    {
+                        roles.set(server, at_us, Some((named(role), name)));
+                    }
+                }
                 (EventKind::NamedRoles(name), Some(server)) => {
                     names.insert(server, name);
                     let state = roles.open.get(&server).map(|it| (it.state.0, Some(name.as_str())));

@@ -46,6 +46,9 @@ pub fn write(
     let rows = rows::rows(&digest::entries(trace, selection));
     let mut page = Page::new(trace, selection, options, out);
     page.legend(trace)?;
+    if selection.from_ns > 0 {
+        page.catch_up(trace.events.partition_point(|event| event.at_ns < selection.from_ns));
+    }
     page.heading()?;
     for row in &rows {
         page.row(row)?;
@@ -257,6 +260,11 @@ impl<'a> Page<'a> {
                     (*server, None)
                 }
                 (EventKind::Role(role), Some(server)) => (server, Some(*role)),
+                (EventKind::Answer(answer), Some(server)) => {
+                    let known = self.now(server).role.map_or(0, Role::term);
+                    let Some(role) = answer.later_role(known) else { continue };
+                    (server, Some(role))
+                }
                 (EventKind::NamedRoles(roles), Some(server)) => {
                     self.named_roles.insert(server, roles);
                     continue;

@@ -15,6 +15,7 @@
 //! | `read` | from lines to events |
 //! | `cluster` | who runs and who can reach whom |
 //! | `roles` | who leads, as far as traffic shows |
+//! | `progress` | when a run stopped making progress |
 //! | `pings` | messages of any lab that only repeat themselves |
 //! | [`select`] | which events are shown |
 //! | `digest` | events that belong together, as one |
@@ -27,6 +28,7 @@ pub mod columns;
 mod digest;
 pub mod model;
 mod pings;
+mod progress;
 mod read;
 mod roles;
 mod rows;

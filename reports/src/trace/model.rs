@@ -32,6 +32,8 @@ pub struct Trace {
     pub is_cut: bool,
     /// How the run ended; none while that is not known.
     pub end: Option<End>,
+    /// When progress stopped, in virtual nanoseconds; none unless the run failed for lack of it.
+    pub stalled_ns: Option<u64>,
 }
 
 impl Trace {
@@ -289,6 +291,16 @@ pub struct Answer {
     pub arrival: Arrival,
     /// Whether it only accepts a heartbeat, or answers a ping as before.
     pub is_idle: bool,
+}
+
+impl Answer {
+    /// The role of the server that gives this answer, if it shows a later term than `known`.
+    pub(crate) fn later_role(&self, known: Term) -> Option<Role> {
+        let (Reply::Vote { term, .. } | Reply::Append { term, .. }) = self.reply else {
+            return None;
+        };
+        (term > known).then_some(Role::Follower { term, leader: None })
+    }
 }
 
 /// Arrival of an answer: whether it arrives, and when.

@@ -447,17 +447,16 @@ fn says_nothing_new(message: &Message, before: &Message) -> bool {
     }
 }
 
-/// Some leave the term out of a success, where nobody reads it.
-fn with_term(reply: Reply, asked: Option<&Message>) -> Reply {
-    match (reply, asked) {
-        (Reply::Append { term: 0, success: true, next }, Some(&Message::Append { term, .. })) => {
-            Reply::Append { term, success: true, next }
-        }
-        (Reply::Vote { term: 0, granted: true }, Some(&Message::Vote { term, .. })) => {
-            Reply::Vote { term, granted: true }
-        }
-        (reply, _) => reply,
+/// Some leave the term out of a success, where nobody reads it, or fill it in before they enter the
+/// term of the request.
+fn with_term(mut reply: Reply, asked: Option<&Message>) -> Reply {
+    if let Reply::Append { term, success: true, .. } | Reply::Vote { term, granted: true } =
+        &mut reply
+        && let Some(Message::Append { term: asked, .. } | Message::Vote { term: asked, .. }) = asked
+    {
+        *term = (*term).max(*asked);
     }
+    reply
 }
 
 /// Whether a follower accepts a heartbeat, as it should.

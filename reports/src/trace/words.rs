@@ -193,6 +193,9 @@ fn answer(answer: &Answer) -> (TextStyle, String) {
         (Reply::Vote { term, .. }, Some(Message::Vote { term: asked, .. })) if term > asked => {
             (TextStyle::Dim, format!("no vote for {from}: t{asked} is over, now t{term}"))
         }
+        (Reply::Vote { term, .. }, Some(Message::Vote { term: asked, .. })) if term == asked => {
+            (TextStyle::Dim, format!("no vote for {from} in t{term}"))
+        }
         (Reply::Vote { .. }, _) => (TextStyle::Dim, format!("no vote for {from}")),
         (Reply::Append { success: true, .. }, Some(Message::Append { entries: 0, .. })) => {
             (TextStyle::Plain, format!("heartbeat from {from} ok"))

@@ -4,7 +4,7 @@ use reports::trace::{Selection, Trace, columns};
 use reports::units::count;
 use reports::{Writer, terminal::Options};
 
-use super::window::{self, Window};
+use super::window::{Opening, Window};
 use crate::cli::LogArgs;
 use crate::exit::{self, Result, Stop};
 use crate::session::logs::page_files;
@@ -16,6 +16,8 @@ const ROUNDING_NS: u64 = 500;
 
 /// A log on the screen with more lines than this opens on the failure.
 const MOST_LINES: usize = 400;
+/// The limit for a Raft that is stuck, which only repeats itself.
+const MOST_LINES_OF_A_STALL: usize = 120;
 
 /// A log that was asked for.
 pub(super) struct Log<'a> {
@@ -69,28 +71,29 @@ impl<'a> Log<'a> {
         }
         let lines = text.lines().count();
         let has_times = self.args.from.is_some() || self.args.to.is_some();
-        let may_cut = lines > MOST_LINES && !has_times && !self.args.all;
-        let Some((window, part)) = may_cut.then(|| self.opening(trace, options)).flatten() else {
+        let may_cut = lines > most_lines(trace) && !has_times && !self.args.all;
+        let Opening { windows, place } = Opening::of(trace);
+        let opening = may_cut.then(|| self.opening(trace, &windows, options)).flatten();
+        let Some((window, part)) = opening else {
             return Screen::Stdout.print(&text);
         };
         let (from, to) = (seconds(window.from_ns), seconds(window.to_ns));
         let note = format!(
-            "this is the log from {from:.3} s to {to:.3} s, around the failure; `--from 0` shows \
+            "this is the log from {from:.3} s to {to:.3} s, {place}; `--from 0` shows \
              all {} lines",
             count(lines as u64)
         );
         Screen::Stdout.print(&(part + &Screen::Stdout.wrapped(&note)))
     }
 
-    /// The widest window around the failure that is short enough, or else the narrowest, and its
-    /// text.
-    fn opening(&self, trace: &Trace, options: Options) -> Option<(Window, String)> {
+    /// The widest of `windows` that is short enough, or else the narrowest, and its text.
+    fn opening(&self, trace: &Trace, windows: &[Window], options: Options) -> Option<(Window, String)> {
         let mut opening = None;
-        for window in window::around_failure(trace) {
+        for &window in windows {
             let Window { from_ns, to_ns } = window;
             let selection = Selection { from_ns, to_ns: Some(to_ns), ..self.selection() };
             let (_, text) = opening.insert((window, render(trace, &selection, options)));
-            if text.lines().count() <= MOST_LINES {
+            if text.lines().count() <= most_lines(trace) {
                 break;
             }
         }
@@ -119,6 +122,11 @@ impl<'a> Log<'a> {
             all: *all,
         }
     }
+}
+
+fn most_lines(trace: &Trace) -> usize {
+    let is_stuck = trace.stalled_ns.is_some() && trace.operations.is_empty();
+    if is_stuck { MOST_LINES_OF_A_STALL } else { MOST_LINES }
 }
 
 fn render(trace: &Trace, selection: &Selection, options: Options) -> String {

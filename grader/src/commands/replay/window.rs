@@ -1,4 +1,5 @@
-//! The part of a long run that its log opens on: the clients' operations around the failure.
+//! The part of a long run that its log opens on: the clients' operations around the failure, the
+//! moment at which progress stopped, or a violation that the test went on after.
 
 use reports::Trace;
 use reports::trace::model::{EventKind, Operation};
@@ -13,11 +14,47 @@ pub(super) struct Window {
 /// How many operations before the failure a window has, as far as there is room.
 const OPERATIONS: [usize; 5] = [32, 16, 8, 4, 2];
 
+/// Lengths of the windows at one moment, in milliseconds.
+const LENGTHS_MS: [u64; 7] = [4000, 2000, 1000, 500, 250, 100, 20];
+
+/// The places at which a log can open.
+pub(super) struct Opening {
+    /// The widest first; none for a run that passed, or whose log ends with what matters.
+    pub(super) windows: Vec<Window>,
+    /// Where they are, in words.
+    pub(super) place: &'static str,
+}
+
+impl Opening {
+    pub(super) fn of(trace: &Trace) -> Self {
+        let lengths = LENGTHS_MS.into_iter().map(|ms| ms * 1_000_000);
+        let (windows, place) = (around_operations(trace), "around the failure");
+        let end_ns = trace.end.as_ref().filter(|end| end.failure.is_some()).map(|end| end.at_ns);
+        match (end_ns.filter(|_| windows.is_empty()), violation_ns(trace), trace.stalled_ns) {
+            (Some(_), Some(to_ns), _) => {
+                let before = |ns: u64| Window { from_ns: to_ns.saturating_sub(ns), to_ns };
+                Self { windows: lengths.map(before).collect(), place: "up to the violation" }
+            }
+            (Some(end_ns), None, Some(at_ns)) => {
+                let around = |ns: u64| Window {
+                    from_ns: at_ns.saturating_sub(ns / 8),
+                    to_ns: end_ns.min(at_ns + ns),
+                };
+                Self { windows: lengths.map(around).collect(), place: "where progress stopped" }
+            }
+            _ => Self { windows, place },
+        }
+    }
+}
+
 /// Windows around the failure, the widest first. A run that passed or has no clients has none.
-pub(super) fn around_failure(trace: &Trace) -> Vec<Window> {
+fn around_operations(trace: &Trace) -> Vec<Window> {
     let Some(end) = trace.end.as_ref().filter(|end| end.failure.is_some()) else {
         return Vec::new();
     };
+    if trace.operations.is_empty() {
+        return Vec::new();
+    }
     let last_ns = |operation: &Operation| operation.to_ns.unwrap_or(operation.from_ns);
     let blamed = || trace.operations.iter().filter(|operation| operation.is_blamed);
     // A history is checked long after its answers contradict each other.

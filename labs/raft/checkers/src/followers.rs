@@ -3,7 +3,7 @@
 //! Only the success of a request with entries is a claim to hold a log. A refusal may have any
 //! reason, and many Rafts answer a heartbeat without a look at their log.
 
-use crate::{AppendEntriesReply, ServerId, Term};
+use crate::{AppendEntriesReply, LogIndex, ServerId, Term};
 use raft_trace::Property::{
     AcknowledgedEntriesStay, LeadersAreFollowed, LogMatching, StaleTermsAreRefused,
 };
@@ -12,7 +12,7 @@ use super::Checkers;
 use super::chain::Chain;
 use super::held::Held;
 use super::history::EventKind;
-use super::server::{Handling, SentToFollower};
+use super::server::{Handling, SentToFollower, TimerRestart};
 use super::terms::Terms;
 use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, Position};
@@ -70,7 +70,12 @@ impl Checkers {
         }
         self.replies_in(server, handling.terms.shown, reply.term)?;
         if let Some(leader) = self.leaders.get_mut(&append.term) {
-            leader.told[server].answered(reply.success);
+            let seen = &mut self.servers[server];
+            let applied = seen.applied.map_or(LogIndex::MAX, |(index, _)| index);
+            leader.told[server].answered(append, reply.success, applied);
+            if seen.terms.shown <= append.term {
+                seen.timer_restart = Some((TimerRestart::Append, self.history.now));
+            }
         }
         if reply.success {
             return self.accepts(server, handling, append, reply);

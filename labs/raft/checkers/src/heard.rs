@@ -16,7 +16,15 @@ use protocol::cluster::name_servers;
 impl Checkers {
     /// A vote comes to the candidate that asked for it.
     pub(crate) fn vote_comes(&mut self, to: Incarnation, voter: ServerId, term: Term) {
-        self.servers[to.server].votes_heard.entry(term).or_default().insert(voter);
+        let majority = self.majority();
+        let seen = &mut self.servers[to.server];
+        let voters = seen.votes_heard.entry(term).or_default();
+        voters.insert(voter);
+        if voters.len() + 1 >= majority
+            && let Some(stood) = self.candidates.get_mut(&(term, to.server))
+        {
+            stood.majority_came_in.get_or_insert(seen.terms.shown);
+        }
     }
 
     /// The leader of `term` hears that `follower` holds its log up to `index`.

@@ -181,6 +181,10 @@ impl Checkers {
             return Err(violation.of_rule(CourseRule::Numbering));
         }
         self.history.add(server, EventKind::Accepts { term, index });
+        if let Some(leader) = self.leaders.get_mut(&term) {
+            leader.accepted.push((index, self.history.now));
+            leader.declined = None;
+        }
         self.coverage.count(LeaderAppendOnly);
         self.servers[server].delivered.add(place);
         self.appends(server, place, command)?;

@@ -28,6 +28,8 @@ impl Checkers {
         seen.handling.clear();
         seen.ballots.clear();
         seen.inside = None;
+        (seen.unanswered, seen.timer_restart) = (None, None);
+        seen.applied = Some((0, self.history.now));
         self.history.add(life.server, EventKind::Starts { life: life.number });
     }
 
@@ -98,6 +100,15 @@ impl Checkers {
 
     /// A handler is about to run. Returns the ticket for [`handled`](Self::handled).
     pub fn begins(&mut self, at: Incarnation, request: &Request<'_>) -> u64 {
+        let method = match request {
+            Request::Vote(_) => Some("RequestVote"),
+            Request::Append(_) => Some("AppendEntries"),
+            Request::Install(_) => Some("InstallSnapshot"),
+            Request::PreVote | Request::Other(_) => None,
+        };
+        if let Some(method) = method.filter(|_| self.lives(at)) {
+            self.servers[at.server].unanswered.get_or_insert((method, self.history.now));
+        }
         match request {
             // Its sender is blamed for it, unless that life has ended.
             _ if range::request(at.server, request).is_err() => 0,
@@ -133,6 +144,9 @@ impl Checkers {
         request: &Request<'_>,
         reply: &Reply,
     ) -> SafetyResult {
+        if self.lives(at) {
+            self.servers[at.server].unanswered = None;
+        }
         match (request, reply) {
             _ if !self.lives(at) || range::request(at.server, request).is_err() => Ok(()),
             (Request::Vote(args), _) => {
@@ -208,6 +222,10 @@ impl Checkers {
             return Ok(());
         }
         self.says_term(life.server, asked, term)?;
+        let now = self.history.now;
+        if let Some(leader) = self.as_latest_leader(life.server) {
+            leader.denies_since = if leads { None } else { leader.denies_since.or(Some(now)) };
+        }
         if leads { self.says_it_leads(life.server, term) } else { Ok(()) }
     }
 
@@ -221,6 +239,10 @@ impl Checkers {
     pub fn submission_begins(&mut self, server: ServerId, command: u64) {
         self.submitted.insert(command);
         self.servers[server].starting += 1;
+        let now = self.history.now;
+        if let Some(leader) = self.as_latest_leader(server) {
+            leader.declined.get_or_insert((0, now)).0 += 1;
+        }
     }
 
     /// The call that gave `server` a command has returned.
@@ -251,7 +273,16 @@ impl Checkers {
         index: LogIndex,
         command: Command<'_>,
     ) -> SafetyResult {
+        self.has_applied_up_to(life, Some(index));
         if self.lives(life) { self.applies(life.server, index, command) } else { Ok(()) }
+    }
+
+    /// Notes how far the state machine of `life` is, without any check; `None` if that is not
+    /// known. A server that is not known to be behind is not named in a [`Stall`](crate::Stall).
+    pub fn has_applied_up_to(&mut self, life: Incarnation, index: Option<LogIndex>) {
+        if self.lives(life) {
+            self.servers[life.server].applied = index.map(|index| (index, self.history.now));
+        }
     }
 
     /// `server` has applied `index`, and must not have.
@@ -261,6 +292,7 @@ impl Checkers {
 
     /// A state machine skips to a snapshot at `index`.
     pub fn restored(&mut self, life: Incarnation, index: LogIndex) -> SafetyResult {
+        self.has_applied_up_to(life, Some(index));
         if self.lives(life) { self.restores(life.server, index) } else { Ok(()) }
     }
 }

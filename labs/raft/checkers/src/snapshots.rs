@@ -62,7 +62,10 @@ impl Checkers {
             return Ok(());
         };
         if let Some(leader) = self.leaders.get_mut(&install.term).filter(|_| install.is_whole) {
-            leader.told[server].answered(reply.success);
+            let (prev, entries) = (install.last, Vec::new());
+            let Install { term, leader: sender, .. } = install;
+            let append = Append { term, leader: sender, prev, entries, commit: 0 };
+            leader.told[server].answered(&append, reply.success, LogIndex::MAX);
             if reply.success {
                 self.acknowledged(server, install.term, install.last);
             }

@@ -9,7 +9,7 @@ use raft_trace::Property::{
 
 use super::Checkers;
 use super::history::EventKind;
-use super::server::{Candidate, Vote};
+use super::server::{Candidate, TimerRestart, Vote};
 use super::terms::Terms;
 use super::violation::{SafetyResult, Violation};
 use crate::traffic::Position;
@@ -33,8 +33,12 @@ impl Checkers {
         }
         // A server that had not saved its term may stand in it again, with another log.
         if self.candidates.get(&(term, server)).is_none_or(|stood| stood.life != from.number) {
+            let (life, at) = (from.number, self.history.now);
             let unheard = self.time_since_it_heard(server);
-            self.candidates.insert((term, server), Candidate::new(from.number, last, unheard));
+            let restart = self.servers[server].timer_restart.take();
+            let waited = restart.map(|(event, then)| (event, at.saturating_sub(then)));
+            let stood = Candidate { life, last, at, unheard, waited, ..Candidate::default() };
+            self.candidates.insert((term, server), stood);
             self.servers[server].brought.since_it_stood = false;
             self.history.add(server, EventKind::Asks { term, last });
             self.votes(from, term, server)?;
@@ -83,13 +87,10 @@ impl Checkers {
         self.replies_in(voter, before.shown, reply.term)?;
         let last = Position { index: args.last_log_index, term: args.last_log_term };
         if !reply.vote_granted {
-            match reply.term {
-                now if now == term => self.refuses_vote(voter, term, candidate, last),
-                now if (1..term).contains(&now) => self.stays_behind(term, candidate),
-                _ => {}
-            }
+            self.refuses_vote(voter, args, reply.term);
             return Ok(());
         }
+        self.servers[voter].timer_restart = Some((TimerRestart::Vote, self.history.now));
         self.servers[voter].terms.bind(term);
         if self.misnames_candidates {
             return Ok(());

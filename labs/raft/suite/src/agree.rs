@@ -64,7 +64,7 @@ impl Cluster {
     /// need not keep the entry.
     pub fn wait(&self, index: LogIndex, n: usize, term: Option<Term>) -> Result<Option<Command>> {
         let began = Instant::now();
-        let election = self.lab().observers.safety.latest_election();
+        let since = labrt::world::elapsed();
         let mut pause = WAIT_FIRST;
         for _ in 0..WAIT_LOOKS.count() {
             if self.committed(index).servers.len() >= n {
@@ -87,15 +87,15 @@ impl Cluster {
             servers(n),
             began.elapsed().as_secs_f64(),
             seen.describe(&self.connected()),
-            self.what_keeps(index, &seen, election),
+            self.what_keeps(index, &seen, since),
         )))
     }
 
-    /// "; server 2, which leads term 3, has sent server 0 nothing for 4.1 s": what keeps others
-    /// from applying `index`, too, as far as that can be known. It was waited for since the latest
-    /// election was that of `since`.
-    fn what_keeps(&self, index: LogIndex, seen: &Committed, since: Term) -> String {
-        also(self.lab().observers.safety.what_keeps(index, &self.connected(), &seen.servers, since))
+    /// The end of a failure: what keeps others from applying `index`, too, as far as that is known.
+    /// It was waited for `since` that time of the run.
+    fn what_keeps(&self, index: LogIndex, seen: &Committed, since: Duration) -> String {
+        let (safety, connected) = (&self.lab().observers.safety, self.connected());
+        also(safety.note(|checkers| checkers.why_unapplied(index, &connected, &seen.servers, since)))
     }
 
     /// Gets `n` servers to apply `command` and returns its index. A command that was accepted and
@@ -133,7 +133,7 @@ impl Cluster {
         within: Duration,
     ) -> Result<LogIndex> {
         let began = Instant::now();
-        let election = self.lab().observers.safety.latest_election();
+        let since = labrt::world::elapsed();
         let mut attempts = Attempts::default();
         let mut asked = 0;
         while began.elapsed() < within {
@@ -163,7 +163,7 @@ impl Cluster {
             Some(cause) => format!("{cause}; so {servers} do not agree within {waited:.1} s"),
             None => format!(
                 "expected {servers} to agree on command {command}; after {waited:.1} s {}",
-                attempts.describe(self, election),
+                attempts.describe(self, since),
             ),
         }))
     }
@@ -265,17 +265,17 @@ impl Committed {
 }
 
 impl Attempts {
-    /// `election` is the term of the latest before the first attempt.
-    fn describe(&self, cluster: &Cluster, election: Term) -> String {
+    /// `since` is the time of the run at which the first attempt began.
+    fn describe(&self, cluster: &Cluster, since: Duration) -> String {
         let connected = cluster.connected();
         let Some(Attempt { server, started: Started { index, term }, seen }) = &self.last else {
             // Nobody is asked once more: whoever hangs would keep the verdict back.
             let winner = cluster.lab().observers.safety.latest_winner();
-            let why = match winner.filter(|(server, _)| connected.contains(server)) {
-                Some((server, term)) if term <= election => {
+            let why = match (cluster.why_nobody_leads(since), winner) {
+                (why, Some((server, term))) if why.is_empty() && connected.contains(&server) => {
                     format!(", not even server {server}, elected in term {term}")
                 }
-                _ => cluster.why_nobody_leads(election),
+                (why, _) => why,
             };
             return format!("none of {} has accepted it{why}", name_servers(&connected));
         };
@@ -283,7 +283,7 @@ impl Attempts {
             1 => format!("server {server} has accepted it"),
             n => format!("it was accepted {n} times, last by server {server}"),
         };
-        let why = cluster.what_keeps(*index, seen, election);
+        let why = cluster.what_keeps(*index, seen, since);
         let seen = seen.describe(&connected);
         format!("{accepted} at index {index} in term {term}, and {seen}{why}")
     }

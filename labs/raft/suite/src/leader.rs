@@ -27,7 +27,7 @@ impl Cluster {
     /// Two leaders in a term are a failure, as is none after all tries.
     pub fn one_leader(&self) -> Result<ServerId> {
         let began = Instant::now();
-        let election = self.lab().observers.safety.latest_election();
+        let since = labrt::world::elapsed();
         let mut views = Vec::new();
         let tries = LEADER_LOOKS.count();
         for _ in 0..tries {
@@ -48,7 +48,7 @@ impl Cluster {
              {}){}",
             began.elapsed().as_secs_f64(),
             terms(&views),
-            self.why_nobody_leads(election),
+            self.why_nobody_leads(since),
         )))
     }
 
@@ -72,10 +72,11 @@ impl Cluster {
         None
     }
 
-    /// "; nobody has stood for election": what became of the elections after that of `term`, as far
-    /// as that explains why there is no leader.
-    pub(super) fn why_nobody_leads(&self, term: Term) -> String {
-        also(self.lab().observers.safety.elections_after(term))
+    /// The end of a failure: why the connected servers have had no leader `since` that time of the
+    /// run, as far as that is known.
+    pub(super) fn why_nobody_leads(&self, since: Duration) -> String {
+        let (safety, connected) = (&self.lab().observers.safety, self.connected());
+        also(safety.note(|checkers| checkers.why_nobody_leads(&connected, since)))
     }
 
     /// "; server 1 stood for election 0.62 s after …": how the leader of now came to lead.
@@ -163,7 +164,7 @@ impl Cluster {
     }
 }
 
-/// The end of a failure whose reason is known: "; nobody has stood for election".
+/// The end of a failure whose reason is known: "; 3 elections had no winner".
 pub(super) fn also(why: Option<String>) -> String {
     why.map_or_else(String::new, |why| format!("; {why}"))
 }

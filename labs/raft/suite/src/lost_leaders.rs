@@ -12,7 +12,7 @@
 use labkit::{Failure, FailureKind, Result};
 use labrt::thread;
 use labrt::time::Duration;
-use raft_api::{ServerId, Term};
+use raft_api::ServerId;
 
 use super::Cluster;
 
@@ -51,8 +51,9 @@ pub fn lost_leaders(cluster: &Cluster) -> Result {
         cluster.step(2);
         let (term, has_stayed) = cluster.state(leader).unwrap_or((0, true));
         cluster.crash(leader);
+        let lost_at = labrt::world::elapsed();
         let successor = cluster.successor(term, LATE, LOOK);
-        let seen = successor.is_none().then(|| what_was_seen(cluster, leader, term, has_stayed));
+        let seen = successor.is_none().then(|| what_was_seen(cluster, leader, lost_at, has_stayed));
 
         cluster.step(3);
         cluster.restart(leader)?;
@@ -72,10 +73,10 @@ pub fn lost_leaders(cluster: &Cluster) -> Result {
     Ok(())
 }
 
-/// What happened in place of a successor to `leader`, which has crashed in `term`.
-fn what_was_seen(cluster: &Cluster, leader: ServerId, term: Term, has_stayed: bool) -> String {
+/// What happened in place of a successor to `leader`, which has crashed at the time `lost_at`.
+fn what_was_seen(cluster: &Cluster, leader: ServerId, lost_at: Duration, has_stayed: bool) -> String {
     if has_stayed {
-        return format!("nobody was seen to lead in time{}", cluster.why_nobody_leads(term));
+        return format!("nobody was seen to lead in time{}", cluster.why_nobody_leads(lost_at));
     }
     // Whoever has unseated it leads on, so its crash has called for no election.
     format!(
@@ -87,12 +88,8 @@ fn what_was_seen(cluster: &Cluster, leader: ServerId, term: Term, has_stayed: bo
 
 fn too_late(cluster: &Cluster, lost: u32, late: u32, seen: &str) -> Failure {
     let why = cluster.lab().observers.safety.refused_leader().unwrap_or_else(|| {
-        format!(
-            "The last time, {seen}. Messages take {} to {} ms here; check when a server restarts \
-             its election timer (Figure 2), and how it draws the timeout (§5.2)",
-            LATENCY_LEAST.as_millis(),
-            LATENCY.as_millis(),
-        )
+        let (least, most) = (LATENCY_LEAST.as_millis(), LATENCY.as_millis());
+        format!("Messages take {least} to {most} ms here. The last time, {seen}")
     });
     let message = format!(
         "expected a new leader within {} s after one was lost, and that it stays; in {late} of \

@@ -22,13 +22,13 @@ const NO_TIMEOUT: Duration = Duration::from_millis(100);
 impl Cluster {
     /// Waits for a connected server that leads a term after `term`.
     pub(super) fn leader_after(&self, term: Term) -> Result<ServerId> {
-        let election = self.lab().observers.safety.latest_election();
+        let since = labrt::world::elapsed();
         self.successor(term, ELECTED, NO_TIMEOUT).ok_or_else(|| {
             self.ctx().overdue(format!(
                 "expected {} to elect a leader after term {term} within {} s{}",
                 name_servers(&self.connected()),
                 ELECTED.as_secs(),
-                self.why_nobody_leads(election),
+                self.why_nobody_leads(since),
             ))
         })
     }

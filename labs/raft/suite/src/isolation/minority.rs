@@ -66,7 +66,7 @@ pub fn minority(cluster: &Cluster) -> Result {
 /// servers have applied them.
 fn three_agree(cluster: &Cluster, two: &[ServerId], term: Term) -> Result {
     let began = labrt::time::Instant::now();
-    let election = cluster.lab().observers.safety.latest_election();
+    let since = labrt::world::elapsed();
     while began.elapsed() < 10 * election_time() {
         let leader = cluster.one_leader()?;
         let leads = cluster.state(leader).is_some_and(|(now, leads)| leads && now > term);
@@ -85,7 +85,7 @@ fn three_agree(cluster: &Cluster, two: &[ServerId], term: Term) -> Result {
         "expected three of five servers, which reach each other, to agree on three commands within \
          {} s{}",
         (10 * election_time()).as_secs_f64(),
-        cluster.why_nobody_leads(election)
+        cluster.why_nobody_leads(since)
     )))
 }
 

@@ -116,19 +116,9 @@ impl Safety {
         self.lock().stood_in(server, terms)
     }
 
-    /// The latest term in which anybody has asked for votes; 0 before the first.
-    pub(super) fn latest_election(&self) -> Term {
-        self.lock().latest_election()
-    }
-
     /// The server that was elected last, as far as that server may lead still.
     pub(super) fn latest_winner(&self) -> Option<(ServerId, Term)> {
         self.lock().latest_winner()
-    }
-
-    /// The outcome of the elections after that of `term`, where nobody has won one.
-    pub(super) fn elections_after(&self, term: Term) -> Option<String> {
-        self.lock().elections_after(term)
     }
 
     /// How `server`, which leads now, came to stand for election.
@@ -144,18 +134,6 @@ impl Safety {
     /// How long the leader of `term` has sent nothing, if that is long.
     pub(super) fn silence_of_leader(&self, term: Term) -> Option<String> {
         self.lock().silence_of_leader(term)
-    }
-
-    /// The reason why those of `connected` that are not among `applied` do not apply `index`. When
-    /// the wait for it began, the latest election was that of `since`.
-    pub(super) fn what_keeps(
-        &self,
-        index: LogIndex,
-        connected: &[ServerId],
-        applied: &[ServerId],
-        since: Term,
-    ) -> Option<String> {
-        self.lock().what_keeps(index, connected, applied, since)
     }
 
     /// The outcome of the elections after the last that somebody has won.
