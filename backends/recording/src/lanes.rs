@@ -69,6 +69,9 @@ impl Lanes {
                 takes_part[node] |= requests.contains(hash);
             }
         }
+        for wrapper in &story.wrappers {
+            takes_part[*wrapper] = false;
+        }
         let mut all = Vec::<(String, Vec<(Option<&String>, Vec<NodeId>)>)>::new();
         for (id, node) in who.nodes.iter().enumerate() {
             if !node.is_server || !takes_part[id] || self.of_nodes.contains_key(&Some(id)) {

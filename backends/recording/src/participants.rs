@@ -147,7 +147,9 @@ impl Participants {
         // A proxy in front of a Raft is no further server.
         let mut given = parameters(record).filter_map(|(_, value)| read::<Pointer>(value));
         let wrapped = given.find_map(|it| self.of(record.at(it.at)).filter(|it| it.raft.is_some()));
-        if let Some(Participant { node, .. }) = wrapped.filter(|_| me.is_none()) {
+        let has_peers = parameters(record).any(|(_, value)| value.starts_with(b"["));
+        let is_proxy = me.is_none() || record.class == Class::Raft && !has_peers;
+        if let Some(Participant { node, .. }) = wrapped.filter(|_| is_proxy) {
             let raft = (record.class == Class::Raft).then_some(record.number);
             self.objects.insert(record.object, Participant { node, raft });
             return;

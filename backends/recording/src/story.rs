@@ -1,7 +1,8 @@
 //! The events of a trace, as they come. They wait for the end of the run, when it is known who has
 //! taken part and what became of each call.
 
-use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+use std::collections::{HashMap, HashSet, VecDeque};
 use std::rc::Rc;
 
 use protocol::Failure;
@@ -76,7 +77,14 @@ pub(crate) struct Call {
 #[derive(Debug)]
 enum Pending {
     Call(usize),
-    Handler(usize),
+    Handler {
+        /// The event at which it began, or its wrapper did.
+        begun: usize,
+        /// The hash of its arguments.
+        content: u64,
+        /// Whether a wrapper has called it.
+        is_inner: bool,
+    },
     Start(Command),
     GetState,
     Operation(usize),
@@ -93,7 +101,11 @@ pub(crate) struct Story {
     pub(crate) ends: HashMap<Object, String>,
     pub(crate) targets: HashMap<String, String>,
     pub(crate) is_cut: bool,
+    /// The nodes that pass requests on to a Raft, and so are no servers themselves.
+    pub(crate) wrappers: HashSet<NodeId>,
     pending: HashMap<u64, Pending>,
+    /// The events at which the running handlers began, by object and hash of the arguments.
+    handling: HashMap<(Object, u64), VecDeque<usize>>,
     /// The nodes of the storages that Rafts were made with.
     storages: HashMap<Object, NodeId>,
     /// What each node has printed of a line that has not ended.
@@ -153,9 +165,7 @@ impl Story {
                 (caller, What::Sends(self.calls.len() - 1))
             }
             Kind::Begin(Hook::Handler) => {
-                let (method, arguments) = record.request();
-                self.pending.insert(record.number, Pending::Handler(self.events.len()));
-                (object, What::Handles(request_hash(method, arguments)))
+                (object, self.handles(record, object)?)
             }
             Kind::Begin(Hook::Method) => (object, self.is_called(record)?),
             Kind::Begin(Hook::Network) => (None, self.arranges(record)?),
@@ -163,11 +173,29 @@ impl Story {
                 (Some(who.of(record.caller)?.node), What::Saves(saved(record)))
             }
             Kind::Receive => (Some(caller?), received(record, raft_of(record.caller).is_some())),
-            Kind::End(hook) => {
-                (if hook == Hook::Call { caller } else { object }, self.ends(record)?)
-            }
+            Kind::End(hook) => match self.ends(record)? {
+                What::Answers(begun, reply) => (self.events[begun].node, What::Answers(begun, reply)),
+                what => (if hook == Hook::Call { caller } else { object }, what),
+            },
             Kind::Print | Kind::Attempt => return None,
         })
+    }
+
+    /// A handler of `node` begins. If a wrapper has passed its own request on to a Raft, that is one
+    /// event, and the Raft's.
+    fn handles(&mut self, record: &Record<'_>, node: Option<NodeId>) -> Option<What> {
+        let (method, arguments) = record.request();
+        let content = request_hash("", arguments);
+        let is_of_raft = record.class == Class::Raft;
+        let outer = self.handling.get_mut(&(record.caller, content)).filter(|_| is_of_raft);
+        let outer = outer.and_then(VecDeque::pop_front);
+        let begun = outer.unwrap_or(self.events.len());
+        self.handling.entry((record.object, content)).or_default().push_back(begun);
+        self.pending.insert(record.number, Pending::Handler { begun, content, is_inner: outer.is_some() });
+        let Some(outer) = outer else { return Some(What::Handles(request_hash(method, arguments))) };
+        let wrapper = std::mem::replace(&mut self.events[outer].node, node);
+        self.wrappers.extend(wrapper.filter(|_| wrapper != node));
+        None
     }
 
     fn is_called(&mut self, record: &Record<'_>) -> Option<What> {
@@ -218,7 +246,15 @@ impl Story {
                     Some((self.events.len(), record.reply().map(Box::from)));
                 What::Returns(call)
             }
-            Pending::Handler(begun) => What::Answers(begun, record.field(0).into()),
+            Pending::Handler { begun, content, is_inner } => {
+                if let Entry::Occupied(mut all) = self.handling.entry((record.object, content)) {
+                    all.get_mut().retain(|other| *other != begun);
+                    if all.get().is_empty() {
+                        all.remove();
+                    }
+                }
+                (!is_inner).then(|| What::Answers(begun, record.field(0).into()))?
+            }
             Pending::Start(command) => {
                 let place = self.dialect.accepted(record)?;
                 What::Accepts { index: place.index, term: place.term, command }

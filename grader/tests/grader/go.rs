@@ -25,6 +25,7 @@ mod places;
 mod race;
 mod second_opinion;
 mod seeds;
+mod stalls;
 mod traces;
 mod unchecked;
 mod verdicts;
@@ -122,7 +123,7 @@ const FAULTS: [Fault; 6] = [
         changes: &[["rf.role = leader", "rf.role = leader; rf.next[len(rf.peers)] = 0"]],
         code: TESTS_FAILED,
         kind: "panic",
-        message: "runtime error: index out of range [3] with length 0",
+        message: "runtime error: index out of range [3] with length 0, in raft.(*Raft).lead",
         location: "election.go:49",
     },
     Fault {

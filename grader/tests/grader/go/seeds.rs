@@ -104,7 +104,8 @@ fn two_goroutines_that_write_at_once_are_caught() {
     <-done; <-done";
     add_test(&dir, "Writers", "", writers);
     let failure = failure(&reported(&dir, "go --seed 1", TESTS_FAILED));
-    assert_eq!(failure["message"], "concurrent map writes", "{failure:#}");
+    let message = failure["message"].as_str().expect("a message");
+    assert!(message.starts_with("concurrent map writes, in "), "{failure:#}");
 }
 
 /// Without a turn between two locks, this would never fail.

@@ -45,6 +45,23 @@ impl Elections<'_> {
     }
 }
 
+impl Candidate {
+    /// How soon after its vote for another server it stood, if that was too soon for any timeout.
+    pub(crate) fn just_after_its_vote(&self) -> Option<Duration> {
+        let (event, waited) = self.waited?;
+        (event == TimerRestart::Vote && waited < HASTY).then_some(waited)
+    }
+}
+
+/// Describes `server`, which `waited` only so long between its vote and its own candidacy.
+pub(crate) fn stood_after_vote(server: ServerId, waited: Duration) -> String {
+    format!(
+        "server {server} stood for election {} ms after it had voted for another. Look at whether \
+         the RequestVote handler restarts the election timer when it grants a vote (Figure 2)",
+        waited.as_millis()
+    )
+}
+
 impl Checkers {
     /// The latest term in which anybody has asked for votes; 0 before the first.
     pub fn latest_election(&self) -> Term {
@@ -175,16 +192,10 @@ impl Checkers {
                  term already. Look at the election timer: its timeout, and when it restarts"
             ));
         }
-        if let Some((often, (server, waited))) = all.often(4, |_, server, stood| {
-            let (event, waited) = stood.waited?;
-            (event == TimerRestart::Vote && waited < HASTY).then_some((server, waited))
-        }) {
-            return Some(format!(
-                "in {often} a server stood just after it had voted for another, last server \
-                 {server} after {} ms. Look at whether the RequestVote handler restarts the \
-                 election timer when it grants a vote (Figure 2)",
-                waited.as_millis()
-            ));
+        let hasty = all.often(4, |_, server, stood| Some((server, stood.just_after_its_vote()?)));
+        if let Some((often, (server, waited))) = hasty {
+            let last = stood_after_vote(server, waited);
+            return Some(format!("in {often} a voter did not wait; in the last, {last}"));
         }
         let never_stood = |voter: &ServerId| {
             all.0.iter().flat_map(|election| &election.stood).all(|(server, _)| server != voter)

@@ -74,6 +74,7 @@ impl Checkers {
             let applied = seen.applied.map_or(LogIndex::MAX, |(index, _)| index);
             leader.told[server].answered(append, reply.success, applied);
             if seen.terms.shown <= append.term {
+                leader.told[server].followed_at = self.history.now;
                 seen.timer_restart = Some((TimerRestart::Append, self.history.now));
             }
         }

@@ -47,10 +47,7 @@ impl Checkers {
             return Some(stall);
         }
         let Some((term, leader)) = self.leader_among(connected) else {
-            let led = self.leaders.values().filter(|leader| connected.contains(&leader.server));
-            let since = led.map(Leader::last_sent).fold(since, Duration::max);
-            let cause = self.why_elections_fail(Scope { since, ..scope })?;
-            return (self.age(since) >= LEADERLESS).then_some(Stall { since, cause });
+            return self.leaderless(scope);
         };
         if let Some(stall) = self.shirks(term, leader) {
             return (self.age(stall.since) >= UNAPPLIED).then_some(stall);
@@ -63,12 +60,29 @@ impl Checkers {
         let (since, index) = connected.iter().filter_map(waits).min()?;
         let lacks = |server: &ServerId| self.is_behind(*server, index);
         let waiting: Vec<ServerId> = connected.iter().copied().filter(lacks).collect();
-        let cause = self.missing_step(term, leader, index, &waiting)?;
+        let cause = self.stuck_after_snapshot(&waiting);
+        let cause = cause.or_else(|| self.missing_step(term, leader, index, &waiting))?;
         (self.age(since) >= UNAPPLIED).then_some(Stall { since, cause })
     }
 
+    /// Diagnoses the time since the servers of `scope` last had a leader, if that is long.
+    fn leaderless(&self, scope: Scope<'_>) -> Option<Stall> {
+        let led_until = |leader: &Leader| {
+            let followed = scope.servers.iter().map(|server| leader.told[*server].followed_at);
+            let own = scope.servers.contains(&leader.server).then(|| leader.last_sent());
+            followed.chain(own).max()
+        };
+        let since = self.leaders.values().filter_map(led_until).fold(scope.since, Duration::max);
+        let why = self.why_elections_fail(Scope { since, ..scope })?;
+        let cause = match self.leaders.last_key_value() {
+            Some((term, leader)) => format!("server {} led term {term}; then {why}", leader.server),
+            None => why,
+        };
+        (self.age(since) >= LEADERLESS).then_some(Stall { since, cause })
+    }
+
     /// Whether `server` is known not to have applied `index`.
-    pub(crate) fn is_behind(&self, server: ServerId, index: LogIndex) -> bool {
+    fn is_behind(&self, server: ServerId, index: LogIndex) -> bool {
         self.servers[server].applied.is_some_and(|(applied, _)| applied < index)
     }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::elections::stood_after_vote;
 use crate::server::{Candidate, Leader, TimerRestart};
 use crate::stall::{Scope, Stall};
 use crate::{Checkers, ServerId, Term};
@@ -135,14 +136,16 @@ impl Checkers {
         if let Some(why) = self.refused_leader(term.saturating_sub(1)) {
             return Some(why);
         }
-        let (leader, unheard) = self.candidates.get(&(term, server))?.unheard?;
-        (winner == server).then(|| {
-            format!(
-                "server {server} stood for election {:.2} s after the last message from server \
-                 {leader}, the leader then",
-                unheard.as_secs_f64()
-            )
-        })
+        let stood = self.candidates.get(&(term, server)).filter(|_| winner == server)?;
+        if let Some(waited) = stood.just_after_its_vote() {
+            return Some(stood_after_vote(server, waited));
+        }
+        let (leader, unheard) = stood.unheard?;
+        Some(format!(
+            "server {server} stood for election {:.2} s after the last message from server \
+             {leader}, the leader then",
+            unheard.as_secs_f64()
+        ))
     }
 
     /// How long ago the latest leader has last sent `server` anything, and who that was.

@@ -34,6 +34,7 @@ pub enum Prelude {
 /// server in the leader's term. A try during which the term changes does not count.
 pub fn concurrent_starts(cluster: &Cluster, prelude: Prelude) -> Result {
     let tries = TRIES.count() as u32;
+    let since = labrt::world::elapsed();
     for number in 1..=tries {
         if number > 1 {
             thread::sleep(PAUSE);
@@ -50,8 +51,9 @@ pub fn concurrent_starts(cluster: &Cluster, prelude: Prelude) -> Result {
     }
     Err(cluster.ctx().failure(format!(
         "expected the term to stay the same while five commands are committed; it changed in each \
-         of {tries} tries, {} s apart, although nothing failed",
-        PAUSE.as_secs()
+         of {tries} tries, {} s apart, although nothing failed{}",
+        PAUSE.as_secs(),
+        cluster.why_nobody_leads(since)
     )))
 }
 

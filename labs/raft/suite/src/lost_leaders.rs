@@ -81,8 +81,9 @@ fn what_was_seen(cluster: &Cluster, leader: ServerId, lost_at: Duration, has_sta
     // Whoever has unseated it leads on, so its crash has called for no election.
     format!(
         "server {leader} was elected, but no longer led {} s later, although no server and no \
-         message had been lost since",
-        SETTLED.as_secs_f64()
+         message had been lost since{}",
+        SETTLED.as_secs_f64(),
+        cluster.why_leader_changed()
     )
 }
 

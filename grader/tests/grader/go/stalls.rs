@@ -1,0 +1,88 @@
+//! The diagnosis of a test that fails for lack of progress, and where its log and picture open.
+
+use std::fmt::Write;
+
+use needs::needs;
+use reports::Timeline;
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::{TESTS_FAILED, change, dir, grader, reported};
+use crate::{fixture, read};
+
+#[derive(Deserialize)]
+struct Stalls {
+    stall: Vec<Stall>,
+}
+
+/// A mistake of `fixtures/go-stalls.toml`.
+#[derive(Deserialize)]
+struct Stall {
+    name: String,
+    test: String,
+    file: String,
+    old: String,
+    new: String,
+    words: String,
+}
+
+/// Two tests that a correct Raft fails, through no fault of its own.
+const TESTS: &str = r#"package raft
+import ("testing"; "time")
+var bug string
+func Test_no_majority(t *testing.T) {
+    cfg := makeConfig(t, 5, "")
+    defer cfg.end()
+    leader := cfg.checkOneLeader()
+    for i := 1; i <= 3; i++ { cfg.disconnect((leader + i) % 5) }
+    cfg.agree(1, 2)
+}
+func Test_another_reason(t *testing.T) {
+    cfg := makeConfig(t, 3, "")
+    defer cfg.end()
+    cfg.disconnect(cfg.checkOneLeader())
+    cfg.agree(1, 2)
+    time.Sleep(5 * time.Second)
+    cfg.offer(2)
+    t.Fatal("too many RPCs")
+}
+"#;
+
+#[needs(go)]
+#[test]
+fn each_missing_step_is_named_and_nothing_else_is() {
+    let dir = dir();
+    let Stalls { stall: stalls } = toml::from_str(&read(&fixture("go-stalls.toml"))).expect("TOML");
+    let mut tests = TESTS.to_owned();
+    for Stall { name, test, file, old, new, .. } in &stalls {
+        change(&dir, file, &[[old, &new.replace("FAULTY", &format!("(bug == {name:?})"))]]);
+        writeln!(tests, "func Test_{name}(t *testing.T) {{ bug = {name:?}; Test{test}(t) }}")
+            .expect("a text");
+    }
+    dir.write("lab/raft/stalls_test.go", &tests);
+    let report = reported(&dir, "--suite go --count 1 --seed 1", TESTS_FAILED);
+    let failure = |name: &str| -> &Value {
+        let mut tests = report["suites"][0]["tests"].as_array().expect("tests").iter();
+        &tests.find(|test| test["id"] == format!("go/{name}")).expect(name)["failures"][0]
+    };
+    for Stall { name, words, .. } in &stalls {
+        let diagnosis = failure(name)["details"][0].as_str().unwrap_or_default();
+        assert!(diagnosis.starts_with("no progress since "), "{name}: {:#}", failure(name));
+        assert!(diagnosis.contains(words), "{name}: {diagnosis}");
+        assert_eq!(failure(name)["kind"], "check", "{name}");
+    }
+    for name in ["no_majority", "another_reason"] {
+        assert_eq!(failure(name)["kind"], "check", "{name}");
+        assert!(!failure(name)["details"].to_string().contains("no progress"), "{name}");
+    }
+
+    let file = dir.path(failure("keeps_its_vote")["timeline"].as_str().expect("a timeline"));
+    let timeline = Timeline::read(&file).expect("a timeline");
+    assert!(timeline.stalled_us.is_some_and(|at_us| at_us + 4_000_000 < timeline.end_us));
+    let seed = &failure("refuses_everything")["seeds"][0];
+    let replay = format!("replay --test go/refuses_everything --seed {}", seed);
+    let ended = grader(&dir, &(replay.replace('"', "") + " --log")).assert().code(TESTS_FAILED);
+    let log = String::from_utf8_lossy(&ended.get_output().stdout).into_owned();
+    assert!(log.lines().count() < 150 && log.contains("accepts 1 (t1)"), "{log}");
+    assert!(log.contains("where progress stopped") && log.contains("--from 0"), "{log}");
+}
