@@ -2,6 +2,7 @@
 //! nothing is graded in vain.
 
 mod assignment;
+mod go_places;
 mod lateness;
 
 use std::cell::Cell;
@@ -165,7 +166,8 @@ impl Outputs {
         }
         if self.github {
             let root = in_repository(report.submission.path.as_deref());
-            written = written.and(self.screen().command(&annotations(report, &root)));
+            let lines = annotations(&go_places::from_submission(report), &root);
+            written = written.and(self.screen().command(&lines));
             summarize(&reports::github::summary(report));
         }
         written

@@ -64,6 +64,18 @@ func TestWhoExitsIsQuotedFromTheLastMessageOn(t *testing.T) {
 	}
 }
 
+func TestAPanicIsFoundAfterAPrintWithoutALineEnd(t *testing.T) {
+	tested.Folders = map[string]string{"lab/raft": ""}
+	read := newOutput(io.Discard)
+	text := "term 3panic: boom\n\ngoroutine 7 [running]:\nlab/raft.f()\n\tlab/raft/raft.go:8\n"
+	if _, err := read.Write([]byte(text)); err != nil {
+		t.Fatal(err)
+	}
+	if why := crashOf(read.crash); why.Message != "boom, in raft.f" || why.Location != "raft.go:8" {
+		t.Errorf("%+v", why)
+	}
+}
+
 func TestWhoWaitsForALockIsNamedFirst(t *testing.T) {
 	all := []goroutine{
 		{state: "chan receive", frames: []frame{{"raft.apply", "raft.go:1"}}},

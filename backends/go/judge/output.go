@@ -183,6 +183,9 @@ func (o *output) read(line string) {
 	_, _ = o.log.WriteString(line + "\n")
 	line = withoutLabFolder(line)
 	o.readFatal(line)
+	if o.crash == nil && header.MatchString(line) {
+		o.findCrash()
+	}
 	switch {
 	case strings.HasPrefix(strings.TrimSpace(line), "--- FAIL: "):
 		o.complaints, o.before = []string{}, slices.Clone(o.last)
@@ -223,6 +226,21 @@ func (o *output) read(line string) {
 	}
 	if _, numbers, ok := strings.Cut(line, "... Passed --"); ok {
 		o.figures = readFigures(numbers)
+	}
+}
+
+// crashWithin finds the runtime's words after a print that has not ended its line.
+var crashWithin = regexp.MustCompile(`(?:panic|fatal error): .*`)
+
+// findCrash looks among the last lines for the beginning of a crash whose goroutines follow.
+func (o *output) findCrash() {
+	for i, line := range slices.Backward(o.last) {
+		if found := crashWithin.FindString(line); found != "" {
+			o.crash = append([]string{found}, o.last[i+1:]...)
+			o.crashes++
+			o.last = o.last[:i]
+			return
+		}
 	}
 }
 

@@ -20,7 +20,8 @@ impl OwnNames {
 
     /// Returns `text` with the Raft's names in place of the contract's.
     pub(crate) fn put_in(&self, text: &str) -> String {
-        let known = METHODS.iter().zip(&self.0).filter_map(|(method, own)| Some((method, own.as_ref()?)));
+        let known =
+            METHODS.iter().zip(&self.0).filter_map(|(method, own)| Some((method, own.as_ref()?)));
         known.fold(text.to_owned(), |text, (method, own)| {
             let pieces = text.split(method).map(|piece| piece.replace(bare(method), bare(own)));
             pieces.collect::<Vec<_>>().join(own)

@@ -39,7 +39,8 @@ impl Stalls {
                 return None;
             }
             checkers.set_time(stopped);
-            let stall = checkers.stall(&connected.servers, Duration::from_nanos(connected.since_ns))?;
+            let stall =
+                checkers.stall(&connected.servers, Duration::from_nanos(connected.since_ns))?;
             let group = if self.are_several { format!(" in {name}") } else { String::new() };
             let (since, cause) = (stall.since.as_secs_f64(), names.put_in(&stall.cause));
             Some(format!("no progress{group} since {since:.2} s: {cause}"))

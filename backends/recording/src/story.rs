@@ -17,6 +17,8 @@ use crate::values::{Applied, Command, Pointer, bare, read, request_hash, shown, 
 const ROOM: usize = 256 << 20;
 /// Bytes that an event takes besides its record.
 const EVENT_BYTES: usize = 200;
+/// The pieces of a printed line come within so many nanoseconds.
+const SAME_LINE_NS: u64 = 1_000_000;
 
 #[derive(Debug)]
 pub(crate) struct Event {
@@ -108,8 +110,8 @@ pub(crate) struct Story {
     handling: HashMap<(Object, u64), VecDeque<usize>>,
     /// The nodes of the storages that Rafts were made with.
     storages: HashMap<Object, NodeId>,
-    /// What each node has printed of a line that has not ended.
-    lines: HashMap<Option<NodeId>, Vec<u8>>,
+    /// The event of each node's printed line that has not ended.
+    lines: HashMap<Option<NodeId>, usize>,
     bytes: usize,
 }
 
@@ -164,9 +166,7 @@ impl Story {
                 });
                 (caller, What::Sends(self.calls.len() - 1))
             }
-            Kind::Begin(Hook::Handler) => {
-                (object, self.handles(record, object)?)
-            }
+            Kind::Begin(Hook::Handler) => (object, self.handles(record, object)?),
             Kind::Begin(Hook::Method) => (object, self.is_called(record)?),
             Kind::Begin(Hook::Network) => (None, self.arranges(record)?),
             Kind::Begin(Hook::Save) => {
@@ -174,7 +174,9 @@ impl Story {
             }
             Kind::Receive => (Some(caller?), received(record, raft_of(record.caller).is_some())),
             Kind::End(hook) => match self.ends(record)? {
-                What::Answers(begun, reply) => (self.events[begun].node, What::Answers(begun, reply)),
+                What::Answers(begun, reply) => {
+                    (self.events[begun].node, What::Answers(begun, reply))
+                }
                 what => (if hook == Hook::Call { caller } else { object }, what),
             },
             Kind::Print | Kind::Attempt => return None,
@@ -191,8 +193,11 @@ impl Story {
         let outer = outer.and_then(VecDeque::pop_front);
         let begun = outer.unwrap_or(self.events.len());
         self.handling.entry((record.object, content)).or_default().push_back(begun);
-        self.pending.insert(record.number, Pending::Handler { begun, content, is_inner: outer.is_some() });
-        let Some(outer) = outer else { return Some(What::Handles(request_hash(method, arguments))) };
+        self.pending
+            .insert(record.number, Pending::Handler { begun, content, is_inner: outer.is_some() });
+        let Some(outer) = outer else {
+            return Some(What::Handles(request_hash(method, arguments)));
+        };
         let wrapper = std::mem::replace(&mut self.events[outer].node, node);
         self.wrappers.extend(wrapper.filter(|_| wrapper != node));
         None
@@ -271,18 +276,21 @@ impl Story {
         })
     }
 
+    /// Takes in what `node` prints. A line stands where it begins, even if it never ends.
     fn prints(&mut self, record: &Record<'_>, node: Option<NodeId>) {
-        let begun = self.lines.entry(node).or_default();
         for piece in record.field(0).split_inclusive(|byte| *byte == b'\n') {
-            begun.extend_from_slice(piece);
-            if piece.ends_with(b"\n") {
-                let line = String::from_utf8_lossy(begun).trim_end().to_owned();
-                begun.clear();
-                // A line that begins with a zero is for the judge.
-                if !line.is_empty() && !line.starts_with('\0') {
-                    self.bytes += EVENT_BYTES;
-                    self.events.push(Event { ns: record.ns, node, what: What::Prints(line) });
-                }
+            let is_recent =
+                |place: &usize| record.ns.saturating_sub(self.events[*place].ns) <= SAME_LINE_NS;
+            let place = self.lines.remove(&node).filter(is_recent).unwrap_or_else(|| {
+                self.bytes += EVENT_BYTES;
+                self.events.push(Event { ns: record.ns, node, what: What::Prints(String::new()) });
+                self.events.len() - 1
+            });
+            if let What::Prints(line) = &mut self.events[place].what {
+                line.push_str(&String::from_utf8_lossy(piece));
+            }
+            if !piece.ends_with(b"\n") {
+                self.lines.insert(node, place);
             }
         }
     }

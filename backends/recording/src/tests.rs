@@ -101,6 +101,30 @@ fn groups_have_checkers_and_lanes_of_their_own() {
 }
 
 #[test]
+fn a_wrapper_has_no_lane_and_its_raft_answers_once() {
+    let mut tape = Tape::default();
+    tape.cluster(100, 1);
+    let (door, raft) = (900, 120);
+    let args = json!({"Term": 1, "LastLogIndex": 0, "LastLogTerm": 0});
+    let reply = [json!({"Term": 1, "VoteGranted": true})];
+    let call = tape.begin(b'C', (100, 104), "Call", &[json!("Door.RequestVote"), args.clone()]);
+    let outer = tape.begin(b'H', (0, door), "RequestVote", std::slice::from_ref(&args));
+    let inner = tape.begin(b'H', (door, raft), "RequestVote", &[args]);
+    tape.end(b'h', (door, raft), inner, &reply);
+    tape.end(b'h', (0, door), outer, &reply);
+    tape.end(b'c', (100, 104), call, &[reply[0].clone(), json!(true)]);
+    let mut trace = Vec::new();
+    read(&mut &*tape.bytes, Some(&mut trace)).expect("a vector takes all");
+    let objects = |event: protocol::trace::TraceEvent| -> Vec<u32> {
+        let lines = serde_json::Deserializer::from_slice(&trace).into_iter().flatten();
+        let of_event = |line: &protocol::trace::Line<String>| line.code == event.kind().code;
+        lines.filter(of_event).map(|line| line.object).collect()
+    };
+    assert_eq!(objects(protocol::trace::TraceEvent::Start), [0, 1, 2]);
+    assert_eq!(objects(protocol::trace::TraceEvent::Answer), [2]);
+}
+
+#[test]
 fn a_restart_is_told_from_a_new_cluster_by_its_storage() {
     for is_restart in [true, false] {
         let mut tape = Tape::default();

@@ -134,6 +134,9 @@ impl<'a> Writer<'a> {
             }
             What::Sets(method, is_on) => self.line(mode(method)?.event(), 0, (*is_on).into(), ""),
             What::Prints(text) => {
+                // What follows a zero is for the judge.
+                let text =
+                    text.split('\0').next().map(str::trim_end).filter(|text| !text.is_empty())?;
                 // A server that was stopped prints on in its lane.
                 let lane =
                     event.node.and_then(|node| self.lane(Some(node)).or(self.lanes.of(Some(node))));

@@ -79,7 +79,8 @@ impl Spans {
                     roles.set(server, at_us, Some((named(*role), names.get(&server).copied())));
                 }
                 (EventKind::Answer(answer), Some(server)) => {
-                    if let Some(&OpenSpan { state: ((_, known), name), .. }) = roles.open.get(&server)
+                    if let Some(&OpenSpan { state: ((_, known), name), .. }) =
+                        roles.open.get(&server)
                         && let Some(role) = answer.later_role(known)
                     {
                         roles.set(server, at_us, Some((named(role), name)));

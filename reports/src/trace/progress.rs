@@ -21,7 +21,9 @@ impl Trace {
         }
         let (mut cluster, mut applied_ns) = (Cluster::default(), vec![0; self.servers]);
         let mut driven_ns = 0;
-        let events = || self.events.iter().take_while(|event| event.at_ns < end_ns.saturating_sub(TEARDOWN_NS));
+        let events = || {
+            self.events.iter().take_while(|event| event.at_ns < end_ns.saturating_sub(TEARDOWN_NS))
+        };
         for event in events() {
             match (&event.what, event.server) {
                 (EventKind::Driven(Driven::Stop(_)), _) => {}

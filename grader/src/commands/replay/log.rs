@@ -87,7 +87,12 @@ impl<'a> Log<'a> {
     }
 
     /// The widest of `windows` that is short enough, or else the narrowest, and its text.
-    fn opening(&self, trace: &Trace, windows: &[Window], options: Options) -> Option<(Window, String)> {
+    fn opening(
+        &self,
+        trace: &Trace,
+        windows: &[Window],
+        options: Options,
+    ) -> Option<(Window, String)> {
         let mut opening = None;
         for &window in windows {
             let Window { from_ns, to_ns } = window;

@@ -122,3 +122,22 @@ fn what_was_not_read_is_said_in_one_line_and_costs_no_points() {
     has(&told, &["not checked in 1 test", "entries without a `term` and a `command`"]);
     assert!(!told.contains("contract") && !read(&dir.path("report.json")).contains("avoidable"));
 }
+
+#[needs(go)]
+#[test]
+fn a_panic_after_half_a_line_is_named_and_annotated_from_the_submissions_folder() {
+    let dir = dir();
+    let panics = "fmt.Print(\"half a line\"); rf.next[len(rf.peers)] = 0";
+    let import = ["package raft", "package raft; import \"fmt\""];
+    change(&dir, "election.go", &[["rf.role = leader", panics], import]);
+    fs::create_dir(dir.path("top")).expect("a new folder");
+    for part in ["go.mod", "network", "raft", "ws"] {
+        fs::rename(dir.path("lab").join(part), dir.path("top").join(part)).expect("moved");
+    }
+    let words = "run -S top --test raft-4a/initial-election --count 1 --github --json report.json";
+    let ended = grader(&dir, words).assert().code(TESTS_FAILED);
+    let told = String::from_utf8_lossy(&ended.get_output().stdout).into_owned();
+    has(&told, &["file=raft/election.go,line=49", "with length 0, in raft.(*Raft).lead"]);
+    let ended = grader(&dir, "replay report.json --log").assert().success();
+    has(&String::from_utf8_lossy(&ended.get_output().stdout), &["[I] half a line"]);
+}

@@ -39,8 +39,11 @@ impl Elections<'_> {
         let mut found: Vec<T> = self.0.iter().filter_map(of_election).collect();
         let (count, all) = (found.len(), self.0.len());
         let last = found.pop().filter(|_| share * count > all)?;
-        let words =
-            if all == 1 { "the only election".into() } else { format!("{count} of {all} elections") };
+        let words = if all == 1 {
+            "the only election".into()
+        } else {
+            format!("{count} of {all} elections")
+        };
         Some((words, last))
     }
 }
@@ -184,9 +187,9 @@ impl Checkers {
         if all.0.len() < 2 {
             return None;
         }
-        if let Some((often, ())) = all.often(2, |election, _, stood| {
-            (stood.majority_came_in? > election.term).then_some(())
-        }) {
+        if let Some((often, ())) = all
+            .often(2, |election, _, stood| (stood.majority_came_in? > election.term).then_some(()))
+        {
             return Some(format!(
                 "in {often} the votes of a majority came back when the candidate was in a later \
                  term already. Look at the election timer: its timeout, and when it restarts"
@@ -228,7 +231,12 @@ impl Checkers {
 
     /// `voter` refuses `ballot`, with a reply of the term `answered`. Some leave that 0, and some
     /// fill it in before they enter the candidate's.
-    pub(crate) fn refuses_vote(&mut self, voter: ServerId, ballot: &RequestVoteArgs, answered: Term) {
+    pub(crate) fn refuses_vote(
+        &mut self,
+        voter: ServerId,
+        ballot: &RequestVoteArgs,
+        answered: Term,
+    ) {
         let (term, seen) = (ballot.term, &self.servers[voter]);
         let Some(stood) = self.candidates.get_mut(&(term, ballot.candidate_id)) else { return };
         if seen.terms.shown > term || seen.votes.contains_key(&term) {

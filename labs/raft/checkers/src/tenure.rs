@@ -59,7 +59,8 @@ impl Checkers {
             (since, what)
         };
         let server = leader.server;
-        let cause = format!("server {server} sends heartbeats as leader of term {term}, but {what}");
+        let cause =
+            format!("server {server} sends heartbeats as leader of term {term}, but {what}");
         Some(Stall { since, cause })
     }
 

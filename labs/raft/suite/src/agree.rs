@@ -95,7 +95,9 @@ impl Cluster {
     /// It was waited for `since` that time of the run.
     fn what_keeps(&self, index: LogIndex, seen: &Committed, since: Duration) -> String {
         let (safety, connected) = (&self.lab().observers.safety, self.connected());
-        also(safety.note(|checkers| checkers.why_unapplied(index, &connected, &seen.servers, since)))
+        also(
+            safety.note(|checkers| checkers.why_unapplied(index, &connected, &seen.servers, since)),
+        )
     }
 
     /// Gets `n` servers to apply `command` and returns its index. A command that was accepted and

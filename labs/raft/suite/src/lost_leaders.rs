@@ -74,7 +74,12 @@ pub fn lost_leaders(cluster: &Cluster) -> Result {
 }
 
 /// What happened in place of a successor to `leader`, which has crashed at the time `lost_at`.
-fn what_was_seen(cluster: &Cluster, leader: ServerId, lost_at: Duration, has_stayed: bool) -> String {
+fn what_was_seen(
+    cluster: &Cluster,
+    leader: ServerId,
+    lost_at: Duration,
+    has_stayed: bool,
+) -> String {
     if has_stayed {
         return format!("nobody was seen to lead in time{}", cluster.why_nobody_leads(lost_at));
     }

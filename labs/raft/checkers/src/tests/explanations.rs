@@ -31,88 +31,141 @@ fn a_leader_that_leads_on_after_it_heard_of_a_later_term_is_named() {
     assert_eq!(cluster.0.ignores_a_later_term().as_deref(), Some(told));
 }
 
+const ALL: [ServerId; 3] = [0, 1, 2];
+
+#[track_caller]
+fn says(told: Option<String>, words: &str) {
+    let told = told.unwrap_or_default();
+    assert!(told.contains(words), "{words:?} is not in {told:?}");
+}
+
+impl Cluster {
+    fn wait(&mut self, ms: u64) {
+        self.0.set_time(self.0.history.now + Duration::from_millis(ms));
+    }
+
+    /// `voter` refuses `candidate`, whose log is empty, with a reply of the term `answered`.
+    fn refuses(&mut self, voter: ServerId, candidate: ServerId, term: Term, answered: Term) {
+        let reply = RequestVoteReply { term: answered, vote_granted: false };
+        let args = ballot(candidate, term, NOTHING);
+        self.0.ballot(self.life(voter), Terms::default(), &args, &reply).unwrap();
+    }
+}
+
 #[test]
 fn elections_that_nobody_wins_are_told() {
     let mut cluster = Cluster::new();
     let told = |cluster: &Cluster, term| cluster.0.elections_after(term);
-    assert_eq!(told(&cluster, 0).as_deref(), Some("nobody has stood for election"));
+    says(told(&cluster, 0), "none of servers 0, 1 and 2 has asked for votes");
     cluster.asks(0, 1, NOTHING).unwrap();
-    assert_eq!(told(&cluster, 0).as_deref(), Some("an election had no winner"));
+    says(told(&cluster, 0), "an election had no winner");
     cluster.asks(1, 1, NOTHING).unwrap();
     for term in [2, 3] {
         (0..3).for_each(|candidate| cluster.asks(candidate, term, NOTHING).unwrap());
     }
-    let split = "in 3 of 3 elections several servers stood, and split the votes";
-    assert_eq!(told(&cluster, 0).as_deref(), Some(split));
+    says(told(&cluster, 0), "in 3 of 3 elections several servers stood, and split the votes");
+    cluster.wait(3000);
+    says(told(&cluster, 0), "nobody has stood for 3.0 s");
     assert_eq!(cluster.0.latest_election(), 3);
     assert_eq!(cluster.0.latest_winner(), None);
     cluster.elect(0, 1, 4, NOTHING).unwrap();
     assert_eq!((told(&cluster, 0), cluster.0.latest_winner()), (None, Some((0, 4))));
-    assert_eq!(told(&cluster, 4).as_deref(), Some("nobody has stood for election"));
     cluster.restart(0);
     assert_eq!(cluster.0.latest_winner(), None);
+}
+
+#[test]
+fn the_terms_of_a_server_that_is_cut_off_hide_no_election() {
+    let mut cluster = Cluster::new();
+    cluster.asks(2, 50, NOTHING).unwrap();
+    cluster.wait(10);
+    cluster.asks(0, 1, NOTHING).unwrap();
+    cluster.refuses(1, 0, 1, 1);
+    let told = cluster.0.why_nobody_leads(&[0, 1], Duration::from_millis(5));
+    says(told, "in the only election a server that had not voted in that term refused");
 }
 
 #[test]
 fn what_keeps_a_candidate_from_winning_is_told() {
     let mut cluster = Cluster::new();
     cluster.asks(0, 1, NOTHING).unwrap();
-    cluster.0.refuses_vote(1, 1, 0, NOTHING);
-    let refused = "in the only election a server that had not voted refused a candidate whose log \
-                   was as up to date as its own";
-    assert_eq!(cluster.0.elections_after(0).as_deref(), Some(refused));
+    cluster.refuses(1, 0, 1, 0);
+    says(cluster.0.elections_after(0), "(last: 1 refused 0 in term 1)");
     // It had voted for itself.
     cluster.asks(1, 1, NOTHING).unwrap();
-    let told = cluster.0.elections_after(0);
-    assert_eq!(told.as_deref(), Some("an election had no winner"));
+    says(cluster.0.elections_after(0), "an election had no winner");
 
     let mut cluster = Cluster::new();
     cluster.0.asks_for_votes(cluster.life(0), &ballot(0, 1, NOTHING)).unwrap();
     cluster.0.asks(0, 1, 1);
-    let unasked = "in the only election not every server was asked for its vote";
-    assert_eq!(cluster.0.elections_after(0).as_deref(), Some(unasked));
-
-    let reply = RequestVoteReply { term: 1, vote_granted: false };
-    cluster.asks(0, 2, NOTHING).unwrap();
-    cluster.asks(0, 3, NOTHING).unwrap();
-    for term in [2, 3] {
-        cluster
-            .0
-            .ballot(cluster.life(1), Terms::default(), &ballot(0, term, NOTHING), &reply)
-            .unwrap();
+    says(cluster.0.elections_after(0), "(last: 0 did not ask 2)");
+    for term in [3, 4] {
+        cluster.asks(0, term, NOTHING).unwrap();
+        cluster.refuses(1, 0, term, 1);
     }
-    let left_alone = "in 2 of 3 elections a server that was asked for its vote did not enter the \
-                      candidate's term (§5.1)";
-    assert_eq!(cluster.0.elections_after(0).as_deref(), Some(left_alone));
+    says(cluster.0.elections_after(0), "in 2 of 3 elections a server refused its vote with an ear");
     let alone = Checkers::new(1, true, false).elections_after(0);
-    assert_eq!(alone.as_deref(), Some("one server is a majority by itself"));
+    says(alone, "one server is a majority by itself");
+}
+
+#[test]
+fn a_timer_that_keeps_candidates_from_winning_is_told() {
+    let (mut late, mut hasty) = (Cluster::new(), Cluster::new());
+    for term in 1..=4 {
+        late.asks(0, term, NOTHING).unwrap();
+        late.0.vote_comes(late.life(0), 1, term - 1);
+        let [candidate, voter] = [term as usize % 2, (term as usize + 1) % 2];
+        hasty.asks(candidate, term, NOTHING).unwrap();
+        hasty.votes(voter, candidate, term, NOTHING).unwrap();
+        hasty.wait(15);
+    }
+    says(late.0.elections_after(0), "came back when the candidate was in a later term");
+    says(hasty.0.elections_after(0), "server 0 stood for election 15 ms after it had voted");
+
+    let mut cluster = replicated();
+    cluster.0.servers[2].delivered = crate::server::Delivered::default();
+    cluster.0.servers[2].held = Held::default();
+    for term in [2, 3] {
+        cluster.asks(2, term, NOTHING).unwrap();
+        cluster.refuses(1, 2, term, term);
+    }
+    says(cluster.0.elections_after(1), "server 1 refused a candidate whose log may be older");
+}
+
+#[test]
+fn a_leader_whose_timer_fires_is_told() {
+    let mut cluster = Cluster::new();
+    for term in 1..=4 {
+        cluster.elect(0, 1, term, NOTHING).unwrap();
+        cluster.wait(400);
+    }
+    let stall = cluster.0.stall(&ALL, Duration::ZERO).expect("a stall");
+    assert_eq!(stall.since, Duration::from_millis(400));
+    says(Some(stall.cause), "3 leaders were deposed, and 3 began the next election themselves");
+    assert_eq!(cluster.0.stall(&[0], Duration::ZERO), None, "one server is no majority");
+    cluster.wait(2000);
+    assert_eq!(cluster.0.stall(&ALL, Duration::ZERO), None, "the last one has stayed");
 }
 
 #[test]
 fn what_keeps_a_command_from_being_applied_is_told() {
-    const ALL: [ServerId; 3] = [0, 1, 2];
     let told = |cluster: &Cluster, index, applied: &[ServerId]| {
-        cluster.0.what_keeps(index, &ALL, applied, 0).unwrap_or_default()
+        cluster.0.what_keeps(index, &ALL, applied, 0)
     };
     let mut cluster = Cluster::new();
-    assert_eq!(told(&cluster, 1, &[]), "nobody has stood for election");
+    says(told(&cluster, 1, &[]), "has asked for votes");
     cluster.elect(0, 1, 1, NOTHING).unwrap();
-    let started = Position { index: 1, term: 1 };
-    cluster.0.leader_accepts(0, started, int_hash(1)).unwrap();
-    assert_eq!(told(&cluster, 1, &[]), "", "it has only just been elected");
+    cluster.0.leader_accepts(0, at(1, 1), int_hash(1)).unwrap();
+    assert_eq!(told(&cluster, 1, &[]), None, "it has only just been elected");
+    cluster.wait(100);
     cluster.answer(1, &append(1, 0, NOTHING, &[], 0), true).unwrap();
-    let unsent = "server 0, which leads term 1, has not sent it to server 1: its messages go up to \
-                  index 0";
-    assert_eq!(told(&cluster, 1, &[]), unsent);
+    says(told(&cluster, 1, &[]), "does not send index 1 to server 1");
 
     let mut cluster = replicated();
-    let uncommitted = "a majority has acknowledged it to server 0, which leads term 1 and does not \
-                       commit it";
-    assert_eq!(told(&cluster, 2, &[]), uncommitted);
+    says(told(&cluster, 2, &[]), "index 2 is on a majority: servers 1 and 2 acknowledged it");
     cluster.answer(1, &append(1, 0, at(2, 1), &[], 2), true).unwrap();
-    let idle = "server 1 holds it, knows that it is committed, and does not apply it";
-    assert_eq!(told(&cluster, 2, &[0]), idle);
-    assert_eq!(told(&cluster, 2, &[0, 1]), "", "server 2 has not heard of it yet");
+    says(told(&cluster, 2, &[0]), "server 1 has the entry and has not applied it");
+    assert_eq!(told(&cluster, 2, &[0, 1]), None, "server 2 has not heard of it yet");
 
     let counts_replicas = {
         let mut cluster = replicated();
@@ -123,7 +176,7 @@ fn what_keeps_a_command_from_being_applied_is_told() {
         }
         told(&cluster, 2, &[0, 2])
     };
-    assert_eq!(counts_replicas, "", "server 1 waits for a command of its own term");
+    assert_eq!(counts_replicas, None, "server 1 waits for a command of its own term");
 
     let of_earlier_term = {
         let mut cluster = replicated();
@@ -133,17 +186,16 @@ fn what_keeps_a_command_from_being_applied_is_told() {
         });
         told(&cluster, 3, &[])
     };
-    assert_eq!(of_earlier_term, "", "the latest leader need not have it");
+    assert_eq!(of_earlier_term, None, "the latest leader need not have it");
 
     let refused = append(1, 0, at(3, 1), &[1], 2);
     (0..5).for_each(|_| cluster.answer(2, &refused, false).unwrap());
-    assert!(told(&cluster, 4, &[0, 1]).contains("server 2, which has refused its last 5 messages"));
-    assert!(told(&cluster, 4, &[0, 1]).ends_with("where their logs diverge"));
+    says(told(&cluster, 4, &[0, 1]), "5 times in a row by server 2, and still sends what follows");
     assert_eq!(cluster.0.stuck_after_snapshot(&[2]), None);
 
     cluster.0.leaders.get_mut(&1).unwrap().told[2].snapshot = Some((at(3, 1), Duration::ZERO));
-    assert!(told(&cluster, 4, &[0, 1]).ends_with("its last 5 messages"));
+    assert!(told(&cluster, 4, &[0, 1]).is_some_and(|why| why.ends_with("in a row by server 2")));
     cluster.0.set_time(Duration::from_mins(1));
-    let why = cluster.0.stuck_after_snapshot(&[2]).unwrap();
-    assert!(why.contains("got no answer, and has not been sent again for 60.0 s"), "{why}");
+    let why = cluster.0.stuck_after_snapshot(&[2]);
+    says(why, "got no answer, and has not been sent again for 60.0 s");
 }
