@@ -69,7 +69,9 @@ impl Lanes {
                 takes_part[node] |= requests.contains(hash);
             }
         }
-        for wrapper in &story.wrappers {
+        // After a restart, a wrapper may still count as a part of the life that it was made for.
+        let senders: HashSet<NodeId> = story.calls.iter().filter_map(|call| call.node).collect();
+        for wrapper in story.wrappers.difference(&senders) {
             takes_part[*wrapper] = false;
         }
         let mut all = Vec::<(String, Vec<(Option<&String>, Vec<NodeId>)>)>::new();

@@ -30,7 +30,7 @@ pub(crate) struct Ended {
 
 impl Stalls {
     /// Says since when and why a group made no progress, in a run that ended at the time `end`.
-    /// Returns `None` if no group was stuck with a majority connected, or if the cause was not seen.
+    /// Returns `None` if no group was stuck with a majority connected, or if no cause was seen.
     pub fn diagnose(self, end: Duration) -> Option<String> {
         self.groups.into_iter().find_map(|Ended { name, mut checkers, reach, names }| {
             let connected = reach.connected(end.as_nanos().try_into().ok()?)?;

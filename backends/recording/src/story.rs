@@ -183,8 +183,8 @@ impl Story {
         })
     }
 
-    /// A handler of `node` begins. If a wrapper has passed its own request on to a Raft, that is one
-    /// event, and the Raft's.
+    /// A handler of `node` begins. If a wrapper has passed its own request on to a Raft, that is
+    /// one event, and the Raft's.
     fn handles(&mut self, record: &Record<'_>, node: Option<NodeId>) -> Option<What> {
         let (method, arguments) = record.request();
         let content = request_hash("", arguments);

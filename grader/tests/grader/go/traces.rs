@@ -137,7 +137,8 @@ fn a_panic_after_half_a_line_is_named_and_annotated_from_the_submissions_folder(
     let words = "run -S top --test raft-4a/initial-election --count 1 --github --json report.json";
     let ended = grader(&dir, words).assert().code(TESTS_FAILED);
     let told = String::from_utf8_lossy(&ended.get_output().stdout).into_owned();
-    has(&told, &["file=raft/election.go,line=49", "with length 0, in raft.(*Raft).lead"]);
+    let annotation = told.lines().find(|line| line.starts_with("::error")).expect(&told);
+    has(annotation, &["raft/election.go:49", "with length 0, in raft.(*Raft).lead"]);
     let ended = grader(&dir, "replay report.json --log").assert().success();
     has(&String::from_utf8_lossy(&ended.get_output().stdout), &["[I] half a line"]);
 }

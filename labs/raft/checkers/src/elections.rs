@@ -26,8 +26,8 @@ struct Election<'a> {
 struct Elections<'a>(Vec<Election<'a>>);
 
 impl Elections<'_> {
-    /// Looks for something in each candidacy. If more than one in `share` elections show it, returns
-    /// "3 of 4 elections" and the last find.
+    /// Looks for something in each candidacy. If more than one in `share` elections show it,
+    /// returns "3 of 4 elections" and the last find.
     fn often<T>(
         &self,
         share: usize,
