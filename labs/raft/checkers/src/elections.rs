@@ -77,7 +77,7 @@ impl Checkers {
         let scope = Scope { servers: connected, after: 0, since };
         let stall = self.leaders_change(scope).or_else(|| {
             let (term, leader) = self.leader_among(connected)?;
-            self.shirks(term, leader)
+            leader.shirks(term)
         });
         stall.map(|stall| stall.cause).or_else(|| self.why_elections_fail(scope))
     }

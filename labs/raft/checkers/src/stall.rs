@@ -49,7 +49,7 @@ impl Checkers {
         let Some((term, leader)) = self.leader_among(connected) else {
             return self.leaderless(scope);
         };
-        if let Some(stall) = self.shirks(term, leader) {
+        if let Some(stall) = leader.shirks(term) {
             return (self.age(stall.since) >= UNAPPLIED).then_some(stall);
         }
         let waits = |server: &ServerId| {

@@ -23,6 +23,30 @@ struct Challenge<'a> {
     stood: &'a Candidate,
 }
 
+impl Leader {
+    /// Describes the leader of `term` if it goes on sending, but denies that it leads or takes no
+    /// commands.
+    pub(crate) fn shirks(&self, term: Term) -> Option<Stall> {
+        let sends_on = |since: &Duration| self.last_sent() > *since + SILENCE;
+        let (since, what) = if let Some(since) = self.denies_since.filter(sends_on) {
+            (since, "says that it does not lead. Look at the function that tells its state".into())
+        } else {
+            let (count, since) = self.declined.filter(|(count, since)| {
+                *count as usize >= OFTEN && sends_on(since) && self.log.at <= *since
+            })?;
+            let what = format!(
+                "has given no index to the last {count} commands. Look at the function that \
+                 starts a command"
+            );
+            (since, what)
+        };
+        let server = self.server;
+        let cause =
+            format!("server {server} sends heartbeats as leader of term {term}, but {what}");
+        Some(Stall { since, cause })
+    }
+}
+
 impl Checkers {
     /// The server that was elected last, if it has neither crashed nor shown a later term since.
     pub fn latest_winner(&self) -> Option<(ServerId, Term)> {
@@ -41,27 +65,6 @@ impl Checkers {
 
     pub(crate) fn as_latest_leader(&mut self, server: ServerId) -> Option<&mut Leader> {
         self.leaders.values_mut().next_back().filter(|leader| leader.server == server)
-    }
-
-    /// Describes a `leader` that goes on sending, but denies that it leads or takes no commands.
-    pub(crate) fn shirks(&self, term: Term, leader: &Leader) -> Option<Stall> {
-        let sends_on = |since: &Duration| leader.last_sent() > *since + SILENCE;
-        let (since, what) = if let Some(since) = leader.denies_since.filter(sends_on) {
-            (since, "says that it does not lead. Look at the function that tells its state".into())
-        } else {
-            let (count, since) = leader.declined.filter(|(count, since)| {
-                *count as usize >= OFTEN && sends_on(since) && leader.log.at <= *since
-            })?;
-            let what = format!(
-                "has given no index to the last {count} commands. Look at the function that \
-                 starts a command"
-            );
-            (since, what)
-        };
-        let server = leader.server;
-        let cause =
-            format!("server {server} sends heartbeats as leader of term {term}, but {what}");
-        Some(Stall { since, cause })
     }
 
     /// Says why leaders do not last, if several were deposed within `scope`, mostly in one way.
