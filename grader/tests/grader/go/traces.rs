@@ -139,6 +139,6 @@ fn a_panic_after_half_a_line_is_named_and_annotated_from_the_submissions_folder(
     let told = String::from_utf8_lossy(&ended.get_output().stdout).into_owned();
     let annotation = told.lines().find(|line| line.starts_with("::error")).expect(&told);
     has(annotation, &["raft/election.go:49", "with length 0, in raft.(*Raft).lead"]);
-    let ended = grader(&dir, "replay report.json --log").assert().success();
+    let ended = grader(&dir, "replay report.json -S top --log").assert().success();
     has(&String::from_utf8_lossy(&ended.get_output().stdout), &["[I] half a line"]);
 }
