@@ -69,6 +69,11 @@ impl Lanes {
                 takes_part[node] |= requests.contains(hash);
             }
         }
+        // After a restart, a wrapper may still count as a part of the life that it was made for.
+        let senders: HashSet<NodeId> = story.calls.iter().filter_map(|call| call.node).collect();
+        for wrapper in story.wrappers.difference(&senders) {
+            takes_part[*wrapper] = false;
+        }
         let mut all = Vec::<(String, Vec<(Option<&String>, Vec<NodeId>)>)>::new();
         for (id, node) in who.nodes.iter().enumerate() {
             if !node.is_server || !takes_part[id] || self.of_nodes.contains_key(&Some(id)) {
