@@ -50,9 +50,14 @@ impl Key {
     }
 
     /// The key by which failures of different tests are shown as one cause. Tests check at lines
-    /// of their own, while a crash has one line and many messages.
+    /// of their own, while a crash has one line and many messages. Diagnoses are alike if they
+    /// point to the same code.
     pub fn across_tests(failure: &Failure) -> Self {
         let key = Self::of(failure);
+        let mut texts = std::iter::once(&failure.message).chain(failure.details.first());
+        if let Some((_, code)) = texts.find_map(|text| text.rsplit_once(". Look at ")) {
+            return Self { kind: FailureKind::Liveness, location: None, shape: shape(code), ..key };
+        }
         match failure.kind {
             FailureKind::Check => Self { location: None, ..key },
             FailureKind::Liveness => Self { shape: shape(&cut(&failure.message)), ..key },

@@ -359,10 +359,10 @@ impl FailureGroup {
         self.kind.title(self.property.as_deref())
     }
 
-    /// The failure as its run reported it, without the details.
-    pub(crate) fn as_failure(&self) -> Failure {
-        let (property, location) = (self.property.clone(), self.location.clone());
-        Failure { property, location, ..Failure::new(self.kind, &self.message) }
+    /// The failure as its run reported it.
+    pub fn as_failure(&self) -> Failure {
+        let Self { kind, message, property, step, location, details, .. } = self.clone();
+        Failure { kind, message, property, step, location, details }
     }
 }
 

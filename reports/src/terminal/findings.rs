@@ -175,8 +175,11 @@ fn details(page: &mut Page, indent: usize, failure: &FailureGroup, most: usize) 
         FailureKind::Style => PLACES_SHOWN,
         _ => DETAILS_SHOWN,
     };
+    // The first detail may be a diagnosis, whose end names the code to look at.
+    let first = failure.details.first().map_or(0, |first| wrapped(first).count());
+    let shown = shown.min(most.max(first));
     // A line that counts one hidden line saves nothing.
-    let shown = if lines.len() == shown.min(most) + 1 { lines.len() } else { shown.min(most) };
+    let shown = if lines.len() == shown + 1 { lines.len() } else { shown };
     let hidden = lines.len().saturating_sub(shown);
     if hidden > 0 && failure.kind == FailureKind::Safety {
         // A history's lines begin with their times. What a course's tester has said stays above.

@@ -3,7 +3,6 @@
 use std::ffi::OsStr;
 use std::path::Path;
 
-use protocol::Failure;
 use protocol::mark::Mark;
 use regex_lite::Regex;
 use reports::model::{FailureGroup, TestReport};
@@ -73,9 +72,7 @@ pub(super) fn find(args: &ReplayArgs, base: &Base) -> Result<(ReplayArgs, Record
 
 /// The mark of a failure of `test`. The lines of earlier releases have none.
 fn mark(test: &TestReport, group: &FailureGroup) -> Mark {
-    let property = group.property.clone();
-    let failure = Failure { property, ..Failure::new(group.kind, &group.message) };
-    Mark::of(group.trace_hash.as_deref(), Some(&failure))
+    Mark::of(group.trace_hash.as_deref(), Some(&group.as_failure()))
         .seen_in(group.runs, test.runs + test.errors)
 }
 
@@ -87,7 +84,7 @@ fn latest_with_failures(base: &Base) -> Result<(Report, String)> {
     // A session that cannot be read any more is no reason to look no further.
     let found = entries.iter().filter(failed).find_map(|entry| {
         let report = store.report(entry).ok()?;
-        let has_any = failures(&report).next().is_some();
+        let has_any = report.replayable().next().is_some();
         has_any.then(|| (report, format!("session {} of {}", entry.id, entry.submission)))
     });
     found.ok_or_else(|| {
@@ -97,14 +94,6 @@ fn latest_with_failures(base: &Base) -> Result<(Report, String)> {
         );
         Stop::new(NO_TESTS, message)
     })
-}
-
-/// The failures of runs, with their tests. A look at the sources is no run, and finds the same
-/// whenever it is done.
-fn failures(report: &Report) -> impl Iterator<Item = (&TestReport, &FailureGroup)> {
-    let run = report.suites.iter().filter(|suite| suite.has_runs()).flat_map(|suite| &suite.tests);
-    run.filter(|test| !test.is_unbuilt())
-        .flat_map(|test| test.failures.iter().map(move |failure| (test, failure)))
 }
 
 /// The end of a replay whose report names a program to be started: the report may be somebody
@@ -132,7 +121,7 @@ fn choose<'a>(
         regex.as_ref().is_none_or(|regex| regex.is_match(id) || regex.is_match(course_name))
     };
     let failures: Vec<_> =
-        failures(report).filter(|(test, _)| meant(&test.id, &test.course_name)).collect();
+        report.replayable().filter(|(test, _)| meant(&test.id, &test.course_name)).collect();
     let of_which =
         regex.as_ref().map_or_else(String::new, |regex| format!(" of tests matching `{regex}`"));
     if failures.is_empty() {
