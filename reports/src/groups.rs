@@ -28,6 +28,9 @@ pub const OUTPUT_LINES: usize = 10;
 /// Most characters of such a line.
 const OUTPUT_CHARS: usize = 200;
 
+/// Text between the facts of a diagnosis and the code that it points to.
+pub(crate) const LOOK_AT: &str = ". Look at ";
+
 /// Features that two failures share when they are the same.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Key {
@@ -55,7 +58,7 @@ impl Key {
     pub fn across_tests(failure: &Failure) -> Self {
         let key = Self::of(failure);
         let mut texts = std::iter::once(&failure.message).chain(failure.details.first());
-        if let Some((_, code)) = texts.find_map(|text| text.rsplit_once(". Look at ")) {
+        if let Some((_, code)) = texts.find_map(|text| text.rsplit_once(LOOK_AT)) {
             return Self { kind: FailureKind::Liveness, location: None, shape: shape(code), ..key };
         }
         match failure.kind {

@@ -9,7 +9,7 @@ use super::findings::{self, LABEL};
 use super::text::{TextStyle, plain, shortened, wrap};
 use super::unwritten::is_unwritten;
 use super::{Page, summary::Layout};
-use crate::groups::Key;
+use crate::groups::{Key, LOOK_AT};
 use crate::model::{FailureGroup, Report, TestReport};
 use crate::replay;
 use crate::units::{count, plural};
@@ -131,10 +131,13 @@ impl Cause<'_> {
     }
 }
 
-/// The failure's kind and message, in `most` lines.
+/// The failure's kind and message, in `most` lines. The end of a diagnosis gets a label of its own.
 fn headline(page: &mut Page, failure: &FailureGroup, most: usize) {
     let width = page.width - INDENT;
-    let mut lines = wrap(&failure.as_failure().headline(), width);
+    let whole = failure.as_failure().headline();
+    let parts = whole.rsplit_once(LOOK_AT).filter(|_| wrap(&whole, width).len() < most);
+    let (facts, code) = parts.map_or((&*whole, None), |(facts, code)| (facts, Some(code)));
+    let mut lines = wrap(facts, width);
     if lines.len() > most {
         let rest = lines.split_off(most - 1).join(" ");
         lines.push(shortened(&rest, width));
@@ -142,6 +145,9 @@ fn headline(page: &mut Page, failure: &FailureGroup, most: usize) {
     for line in lines {
         let line = page.painter.paint(TextStyle::Bold, &line);
         page.line(&format!("{:INDENT$}{line}", ""));
+    }
+    if let Some(code) = code {
+        page.labelled(INDENT, LABEL, ("look at", TextStyle::Dim), code);
     }
 }
 

@@ -178,6 +178,12 @@ fn details(page: &mut Page, indent: usize, failure: &FailureGroup, most: usize) 
     // The first detail may be a diagnosis, whose end names the code to look at.
     let first = failure.details.first().map_or(0, |first| wrapped(first).count());
     let shown = shown.min(most.max(first));
+    // Later details are left out whole.
+    let is_whole = |line: &usize| lines.get(*line).is_none_or(|line| !line.starts_with(HANG));
+    let shown = match failure.kind {
+        FailureKind::Safety => shown,
+        _ => (first.max(1)..=shown).rev().find(is_whole).unwrap_or(shown),
+    };
     // A line that counts one hidden line saves nothing.
     let shown = if lines.len() == shown + 1 { lines.len() } else { shown };
     let hidden = lines.len().saturating_sub(shown);
