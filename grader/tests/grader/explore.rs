@@ -143,23 +143,21 @@ fn a_session_explores_after_its_tests() {
         .stdout_eq(str![[r#"
 fake: 3 tests, 1 run each, 1 at a time, simulated clock, seed 7
 
-  test                  runs  passed  failed  verdict  failure rate
-  explore/any-scenario     1       0       1  fail     over 5 %
+  test                  runs  passed  failed  verdict
+  explore/any-scenario     1       0       1  fail
 
 passed: steady (2 tests)
-so few runs say little: --count 50 finds what fails now and then
 
 explore/any-scenario: fail
-  failed in its only run (failure rate over 5 % with 95 % confidence)
-  Stays correct and makes progress, whatever happens to servers and messages
-
-  1. safety violated (election safety)
-     servers 1 and 2 lead term 3
-     │ 1 leads
-     │ 2 leads
-     │ Shrunk from [..] events to 0, from [..] servers to 3, from [..] s to 0 s, in [..] attempts:
-     │ 0.500 s  submit
-     replay  [..]grader replay --harness [..]fake-harness --scenario 'servers 3; until 0s' --seed [..] --policy random:0 --sandbox off --was 000737
+  safety violated (election safety): servers 1 and 2 lead term 3
+  look at how votes are granted and counted, and when a leader reads its term
+  │ 1 leads
+  │ 2 leads
+  │ Shrunk from [..] events to 0, from [..] servers to 3, from [..] s to 0 s, in [..] attempts:
+  │ 0.500 s  submit
+  replay  [..]grader replay --harness [..]fake-harness --scenario 'servers 3; until 0s' --seed [..] --policy random:0 --sandbox off --was 000737
+  log     the replay line with --log
+  picture the replay line with --html run.html
 
 not confined: the submission had all rights of the user who started this
 3 tests: 2 pass, 1 fail; seed 7

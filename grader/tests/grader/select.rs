@@ -112,7 +112,7 @@ fn in_short_at_length_and_hardly_at_all() {
     let short = shown("run steady --seed 1");
     assert!(short.contains("\npassed: steady (2 tests)\n"), "{short}");
     let all = shown("run steady --seed 1 -v");
-    assert!(all.contains("Failure rates come with their 95 % interval"), "{all}");
+    assert!(all.contains("Costs are those of one run"), "{all}");
     assert_eq!(shown("run steady --seed 1 --quiet"), "2 tests: 2 pass; seed 1\n");
 }
 

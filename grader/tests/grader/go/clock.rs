@@ -86,7 +86,8 @@ fn the_first_thing_that_went_wrong_is_the_headline() {
     let expected = [
         &*format!("go/spins: fails_test.go:23: {busy}"),
         &*format!("go/child-spins: fails_test.go:23: {busy}"),
-        "go/child-panics: fails_test.go:15: a program that the test started crashed: no log",
+        "go/child-panics: fails_test.go:15: a program that the test started crashed: no log, \
+         in fails.main",
         "go/is-slow-beside-spinner: fails_test.go:42: still running after 1 s on the simulated \
          clock",
         "go/gives-up-in-goroutine: history is not linearizable",

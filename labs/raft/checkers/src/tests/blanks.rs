@@ -34,7 +34,7 @@ fn hidden_blank_entries_are_accepted() {
 fn an_entry_may_wrap_its_command() {
     let mut cluster = after_a_blank(["[1]", "[2]"].map(text_hash));
     cluster.applies(1, 1).unwrap();
-    violates(cluster.applies(1, 4), CommitRule, "server 1 applies index 4");
+    violates(cluster.applies(1, 4), CommitRule, "server 1, a follower, applies index 4 before");
 }
 
 #[test]
