@@ -68,13 +68,8 @@ fn end(trace: &Trace, result: &RunResult) -> End {
         let Failure { step, location, details, .. } = failure;
         let step = step.iter().map(|step| format!("step: {step}"));
         let location = location.iter().map(|location| format!("at: {location}"));
-        let first = headline(failure);
+        let first = failure.headline();
         [first].into_iter().chain(step).chain(location).chain(details.iter().cloned()).collect()
     });
     End { at_ns: record_ns.unwrap_or(0).max(last_ns), failure }
-}
-
-/// A failure in one line.
-pub(crate) fn headline(failure: &Failure) -> String {
-    format!("{}: {}", failure.title(), failure.message)
 }

@@ -15,9 +15,6 @@ const FAILURES_TOLD: usize = 3;
 /// Most lines of a failure's details that are told.
 const DETAILS_TOLD: usize = 12;
 
-/// Heading of the last lines that a failed run printed.
-pub(crate) const LAST_OUTPUT: &str = "its last output:";
-
 /// All that is told of a test, in plain lines of `chars` characters at most.
 pub(crate) fn of_test(suite: &SuiteReport, test: &TestReport, chars: usize) -> String {
     let mut lines = vec![test.description.clone(), outcome(suite, test)];
@@ -120,7 +117,7 @@ fn describe(lines: &mut Vec<String>, suite: &SuiteReport, failure: &FailureGroup
 
 /// The last lines that a failed run printed, under a heading; nothing where it printed nothing.
 pub(crate) fn printed(failure: &FailureGroup) -> impl Iterator<Item = String> {
-    let heading = (!failure.output.is_empty()).then(|| LAST_OUTPUT.to_owned());
+    let heading = (!failure.output.is_empty()).then(|| "its last output:".to_owned());
     heading.into_iter().chain(failure.output.iter().map(|line| format!("> {line}")))
 }
 

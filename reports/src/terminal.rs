@@ -57,7 +57,7 @@ pub fn render(report: &Report, options: Options) -> String {
     }
     unwritten::section(&mut page, report);
     findings::failures(&mut page, report);
-    findings::warnings(&mut page, report, usize::MAX);
+    findings::warnings(&mut page, report);
     page.blank();
     for remark in report.labelled_remarks() {
         page.wrapped(0, &remark);

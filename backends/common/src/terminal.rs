@@ -158,17 +158,17 @@ impl Screen {
     /// `report` as text that fits. In a window its failures take one screen, and a person can ask
     /// for more; a file or the log of a CI service has them all.
     pub fn render(self, report: &Report, detail: Detail) -> String {
-        self.render_in(report, detail, Layout::default(), "")
+        self.render_in(report, detail, Layout::default(), 0)
     }
 
-    /// As [`render`](Self::render), for a report that is followed by the text `below`. A session
-    /// that stops at its first failure takes one standard screen even where there is no window.
+    /// As [`render`](Self::render), for a report that shares the screen with `other_rows`. A
+    /// session that stops at its first failure takes one standard screen even without a window.
     pub fn render_in(
         self,
         report: &Report,
         detail: Detail,
         mut layout: Layout<'_>,
-        below: &str,
+        other_rows: usize,
     ) -> String {
         if detail == Detail::All {
             return reports::terminal::render(report, self.options());
@@ -178,7 +178,7 @@ impl Screen {
             (options.width, rows) = (STANDARD_COLUMNS, Some(STANDARD_ROWS));
         }
         // The shell's prompt takes a row, too.
-        layout.rows = rows.map(|rows| rows.saturating_sub(below.lines().count() + 1));
+        layout.rows = rows.map(|rows| rows.saturating_sub(other_rows + 1));
         layout.is_quiet = detail == Detail::Failures;
         summary::fitted(report, options, &layout)
     }

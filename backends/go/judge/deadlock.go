@@ -4,6 +4,7 @@ package graderharness
 
 import (
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -100,9 +101,20 @@ func blameHolder(all []goroutine, waiter goroutine) (place, line string) {
 		return holder.frames[0].place, fmt.Sprintf(
 			"%v waits for the lock that it took itself at %s", holder, lock.takenAt)
 	default:
-		return holder.frames[0].place, fmt.Sprintf(
+		return placeNear(holder, lock.takenAt), fmt.Sprintf(
 			"%v holds the lock that it took at %s", holder, lock.takenAt)
 	}
+}
+
+// placeNear returns where holder waits in the package of the place takenAt. Its innermost frame
+// may be the course's, such as the network's Call.
+func placeNear(holder goroutine, takenAt string) string {
+	for _, frame := range holder.frames {
+		if path.Dir(frame.place) == path.Dir(takenAt) {
+			return frame.place
+		}
+	}
+	return holder.frames[0].place
 }
 
 func withID(all []goroutine, id string) (goroutine, bool) {

@@ -57,6 +57,8 @@ const FORGOTTEN: &str = "all servers restart with an empty storage, and so look 
                          cluster; save the Raft's state";
 const UNANSWERED: &str = "a Raft gets a reply that no living peer was seen to give";
 const UNREAD_APPLIES: &str = "what the Rafts apply has no fields like `Command` and `CommandIndex`";
+const UNSEEN_SNAPSHOT: &str = "a server skips entries after a leader's snapshot, and has not sent \
+                               that snapshot on its apply channel";
 const TOO_LONG: &str = "the log has more than 500 000 entries";
 
 pub(crate) struct Group {
@@ -79,6 +81,8 @@ pub(crate) struct Group {
     alive_ns: u64,
     hides_applies: bool,
     has_unread_applies: bool,
+    /// Whether a state machine skipped entries for a snapshot that it was not seen to get.
+    has_unseen_snapshot: bool,
     has_calls: bool,
     budget: Budget,
     /// The memory of its tables. Each message has a charge of its own.
@@ -93,6 +97,8 @@ struct Server {
     is_copied: bool,
     /// Whether a snapshot or a restart may have let its state machine skip entries.
     may_skip: bool,
+    /// Whether a leader has sent it a snapshot, which it may hand over in a way that is not seen.
+    was_sent_a_snapshot: bool,
     /// The most that its requests have claimed while it lived.
     said: Claim,
 }
@@ -162,6 +168,7 @@ impl Group {
             alive_ns: 0,
             hides_applies: false,
             has_unread_applies: false,
+            has_unseen_snapshot: false,
             has_calls: false,
         }
     }
@@ -186,6 +193,7 @@ impl Group {
         let known = &mut self.servers[server];
         // Testers let a Raft save how far it has applied, and go on from there.
         (known.lives, known.may_skip) = (known.lives + 1, known.lives > 0);
+        known.was_sent_a_snapshot = false;
         let life = Incarnation { server, number: known.lives };
         if has_state && life.number == 1 {
             self.lost.get_or_insert(("a Raft starts with a state that the test has made", 0));
@@ -302,8 +310,10 @@ impl Group {
             // A Raft may have further channels, for other things.
             let unread = (self.has_unread_applies && of_applies && watched.checks == 0)
                 .then(|| UNREAD_APPLIES.to_owned());
+            let unseen = (self.has_unseen_snapshot && watched.property == Property::NoGaps)
+                .then(|| UNSEEN_SNAPSHOT.to_owned());
             let hidden = watched.hidden.take().map(|why| self.names.put_in(&why));
-            watched.hidden = hidden.or(lost.clone()).or(shared).or(unread);
+            watched.hidden = hidden.or(lost.clone()).or(shared).or(unread).or(unseen);
         }
         all
     }
@@ -383,7 +393,7 @@ impl Group {
             self.checkers.unread_comes(from, at.server, &message.method, &message.unread);
         }
         if message.method.as_ref() == INSTALL_SNAPSHOT {
-            self.servers[at.server].may_skip = true;
+            self.servers[at.server].was_sent_a_snapshot = true;
         }
         let ticket = self.checkers.begins(at, &message.request());
         self.pending.insert(record.number, Pending::Handler { hash, message, ticket });
@@ -497,7 +507,11 @@ impl Group {
         let next = self.applied.progress()[life.server] + 1;
         // The course's tester says whether blank entries may be left out.
         let skips_blanks = index > next && (next..index).all(|at| self.checkers.is_blank_at(at));
-        if skips_blanks || index != next && std::mem::take(&mut server.may_skip) {
+        if skips_blanks {
+            self.applied.skip_to(life.server, index.saturating_sub(1));
+        } else if index != next && (server.may_skip || server.was_sent_a_snapshot) {
+            self.has_unseen_snapshot |= !server.may_skip;
+            (server.may_skip, server.was_sent_a_snapshot) = (false, false);
             self.applied.skip_to(life.server, index.saturating_sub(1));
         }
         if let Err(violation) = self.applied.record(life.server, index, &command) {

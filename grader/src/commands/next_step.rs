@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use protocol::{FailureKind, SuiteInfo, SuiteKind};
-use raft_trace::Property;
 use reports::model::{FailureGroup, Report, SuiteReport, Totals};
 
 use crate::lab::{RAFT, RAFT_INTERNALS};
@@ -11,19 +10,12 @@ use crate::lab::{RAFT, RAFT_INTERNALS};
 /// Runs of each test that show most mistakes that show only now and then.
 const ENOUGH: u64 = 50;
 
-/// The courses' suites that test nothing but elections.
-const ELECTIONS: [&str; 2] = ["part1", "4a"];
-
-/// What the names of those tests have in common that test the rules of votes alone.
-const VOTES: &str = "request-vote";
-
 /// One line with the next step after `report`, whose tests had `count` runs each; `suites` are all
 /// that could have been run.
 pub(super) fn after(report: &Report, count: u64, suites: &[SuiteInfo]) -> String {
-    let is_unwritten = |failure: &&FailureGroup| failure.kind == FailureKind::NotImplemented;
+    let is_unwritten = |failure: &FailureGroup| failure.kind == FailureKind::NotImplemented;
     let failures = || report.tests().flat_map(|test| &test.failures);
-    let real: Vec<&FailureGroup> = failures().filter(|one| !is_unwritten(one)).collect();
-    if real.is_empty() && report.totals.failed_runs > 0 {
+    if failures().all(is_unwritten) && report.totals.failed_runs > 0 {
         // They stand in the order in which a lab is written.
         let place = failures().find_map(|failure| failure.location.as_ref());
         return place.map_or_else(String::new, |place| {
@@ -31,11 +23,7 @@ pub(super) fn after(report: &Report, count: u64, suites: &[SuiteInfo]) -> String
         });
     }
     let ran = report.suites.iter().map(|suite| (&*suite.id, misbehaves(suite))).collect();
-    let rule =
-        real.iter().find_map(|failure| rule_tests(Property::named(failure.property.as_ref()?)?));
-    let elects_wrongly = |suite: &SuiteReport| ELECTIONS.contains(&&*suite.id) && misbehaves(suite);
-    let rule = rule.or_else(|| report.suites.iter().any(elects_wrongly).then_some(VOTES));
-    let next = words(&report.totals, count, suites, &ran, rule);
+    let next = words(&report.totals, count, suites, &ran);
     next.map_or_else(String::new, |words| format!("next: {words}\n"))
 }
 
@@ -46,41 +34,19 @@ fn misbehaves(suite: &SuiteReport) -> bool {
     failures.any(|failure| matches!(failure.kind, Check | Liveness | Safety))
 }
 
-/// What the names of those tests have in common that test the rules behind `property` alone.
-fn rule_tests(property: Property) -> Option<&'static str> {
-    use Property::{
-        AcknowledgedEntriesStay, CommitRule, ElectionRestriction, ElectionSafety, LeaderAppendOnly,
-        LeaderCompleteness, LeadersAreFollowed, LogMatching, MatchIndex, NoGaps,
-        NothingButMessages, OneVoteATerm, StaleTermsAreRefused, StateMachineSafety,
-        TermsNeverGoBack,
-    };
-    match property {
-        OneVoteATerm | ElectionSafety | ElectionRestriction | LeaderCompleteness => Some(VOTES),
-        LogMatching | AcknowledgedEntriesStay | NoGaps | StateMachineSafety => {
-            Some("append-entries")
-        }
-        CommitRule => Some("commit"),
-        MatchIndex => Some("send-append-entries"),
-        StaleTermsAreRefused | TermsNeverGoBack => Some("old-term"),
-        LeaderAppendOnly | LeadersAreFollowed | NothingButMessages => None,
-    }
-}
-
-/// The same, where `ran` has the suites that were run, and whether any [misbehaves], and `rule` is
-/// a part of the names of tests that may show the mistake.
+/// The next step in words. `ran` has the suites that were run, and whether each [misbehaves].
 fn words(
     totals: &Totals,
     count: u64,
     suites: &[SuiteInfo],
     ran: &BTreeMap<&str, bool>,
-    rule: Option<&str>,
 ) -> Option<String> {
     let can_explore = || suites.iter().any(|it| it.kind == SuiteKind::Explores && it.implemented);
     let words = if totals.failed_runs > 0 {
         if let Some(id) = rules(suites, ran) {
-            let (name, which) =
-                rule.map_or((id, "each rule of Raft"), |name| (name, "the rules behind it"));
-            return Some(format!("`grader run {name}` tests {which} on one server"));
+            return Some(format!(
+                "`grader run {id}` may name the function; it tests each one alone"
+            ));
         }
         "after a change, `grader run --rerun-failed` repeats the tests that failed"
     } else if totals.pass == 0 || totals.not_implemented + totals.undetermined > 0 {
@@ -135,7 +101,7 @@ mod tests {
         ];
         let next = |totals: Totals, count, ran: &[(&str, bool)]| {
             let ran = ran.iter().copied().collect();
-            words(&totals, count, &suites, &ran, None).unwrap_or_default()
+            words(&totals, count, &suites, &ran).unwrap_or_default()
         };
         let passed = Totals { tests: 2, pass: 2, ..Totals::default() };
         let failed = Totals { failed_runs: 1, ..passed };
@@ -144,10 +110,7 @@ mod tests {
         assert!(next(failed, 50, &[("explore", true)]).contains("p2unit"));
         assert!(next(passed, 1, &[("part1", false)]).contains("--count 50"));
         assert!(next(passed, 50, &[("part1", false)]).contains("grader explore"));
-        assert_eq!(words(&passed, 50, &suites[..2], &BTreeMap::new(), None), None);
-        let ran = [("part1", true)].into();
-        let rule = words(&failed, 50, &suites, &ran, rule_tests(Property::OneVoteATerm));
-        assert!(rule.is_some_and(|words| words.contains("`grader run request-vote` tests")));
+        assert_eq!(words(&passed, 50, &suites[..2], &BTreeMap::new()), None);
         assert_eq!(next(Totals { not_implemented: 1, ..passed }, 1, &[]), "");
     }
 }

@@ -34,6 +34,9 @@ use crate::session::{Session, probe, timelines};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity, Detail, Screen};
 
+/// Rows of the [`heading`] in a narrow window, and of the gap below it.
+const HEADING_ROWS: usize = 3;
+
 /// Builds, runs, reports. If no test can be run, the reason goes to the outputs.
 pub(crate) fn run(mut args: RunArgs, base: &Base) -> Result<u8> {
     let start = runner::stall::now();
@@ -306,7 +309,9 @@ impl Call<'_> {
             && base.has_usual_history()
             && layout.folder.is_some_and(is_found_from);
         let gap = if base.detail == Detail::Failures { "" } else { "\n" };
-        screen.print(&format!("{gap}{}", screen.render_in(report, base.detail, layout, next)))
+        let above = if layout.fail_fast && !gap.is_empty() { HEADING_ROWS } else { 0 };
+        let text = screen.render_in(report, base.detail, layout, above + next.lines().count());
+        screen.print(&format!("{gap}{text}"))
     }
 
     /// The exit code of a session that nobody has stopped.

@@ -29,7 +29,7 @@ impl State {
 }
 
 /// The state last saved in `persister`. If nothing was saved, it is the default, with which a new
-/// server begins. (`postcard::from_bytes` reads what `to_stdvec` wrote.)
+/// server begins. `persister.load` gives the bytes, and `postcard::from_bytes` reads them.
 pub(super) fn restore(persister: &Persister) -> Saved {
     // Write this in part 3. Until then every start is a first start.
     Saved::default()

@@ -48,6 +48,7 @@ impl Brevity {
             described: 5,
             listed: MOST,
             message: MOST,
+            output: 5,
             warnings: 5,
             notes: MOST,
             ..Self::unlimited(1)
@@ -58,18 +59,20 @@ impl Brevity {
     /// Lowers by one the first limit in the table that is above its floor there.
     fn shorter(mut self) -> Option<Self> {
         type Limit = fn(&mut Brevity) -> &mut usize;
-        const FLOORS: [(Limit, usize); 13] = [
+        const FLOORS: [(Limit, usize); 15] = [
             (|brevity| &mut brevity.described, 1),
-            (|brevity| &mut brevity.warnings, 1),
-            (|brevity| &mut brevity.output, 3),
+            (|brevity| &mut brevity.message, 9),
+            (|brevity| &mut brevity.warnings, 3),
             (|brevity| &mut brevity.listed, 3),
             (|brevity| &mut brevity.details, 5),
-            (|brevity| &mut brevity.output, 0),
-            (|brevity| &mut brevity.warnings, 0),
+            (|brevity| &mut brevity.output, 2),
             (|brevity| &mut brevity.listed, 1),
+            (|brevity| &mut brevity.output, 0),
             (|brevity| &mut brevity.details, 3),
+            (|brevity| &mut brevity.warnings, 1),
             (|brevity| &mut brevity.notes, 0),
             (|brevity| &mut brevity.listed, 0),
+            (|brevity| &mut brevity.warnings, 0),
             (|brevity| &mut brevity.details, 0),
             (|brevity| &mut brevity.message, 1),
         ];

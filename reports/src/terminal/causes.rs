@@ -6,7 +6,7 @@ use protocol::Clock;
 
 use super::brevity::Brevity;
 use super::findings::{self, LABEL};
-use super::text::{TextStyle, plain, shortened, wrap};
+use super::text::{TextStyle, plain, shortened, wrap, wrap_at_most};
 use super::unwritten::is_unwritten;
 use super::{Page, summary::Layout};
 use crate::groups::{Key, LOOK_AT};
@@ -134,15 +134,15 @@ impl Cause<'_> {
 /// The failure's kind and message, in `most` lines. The end of a diagnosis gets a label of its own.
 fn headline(page: &mut Page, failure: &FailureGroup, most: usize) {
     let width = page.width - INDENT;
-    let whole = failure.as_failure().headline();
+    let mut whole = failure.as_failure().headline();
+    if most < usize::MAX {
+        // A tester may quote a command of thousands of characters.
+        let words = whole.split(' ').map(|word| shortened(word, width));
+        whole = words.collect::<Vec<_>>().join(" ");
+    }
     let parts = whole.rsplit_once(LOOK_AT).filter(|_| wrap(&whole, width).len() < most);
     let (facts, code) = parts.map_or((&*whole, None), |(facts, code)| (facts, Some(code)));
-    let mut lines = wrap(facts, width);
-    if lines.len() > most {
-        let rest = lines.split_off(most - 1).join(" ");
-        lines.push(shortened(&rest, width));
-    }
-    for line in lines {
+    for line in wrap_at_most(facts, width, most) {
         let line = page.painter.paint(TextStyle::Bold, &line);
         page.line(&format!("{:INDENT$}{line}", ""));
     }

@@ -1,14 +1,15 @@
 //! The failures: each distinct one once, with all that a student needs to go after it.
 
+use std::collections::BTreeSet;
+
 use protocol::FailureKind;
 use raft_trace::Property;
 
 use super::Page;
 use super::brevity::Brevity;
 use super::tables::style;
-use super::text::{TextStyle, plain, wrap};
+use super::text::{TextStyle, plain, wrap, wrap_at_most};
 use super::unwritten::is_unwritten;
-use crate::account;
 use crate::groups::{OUTPUT_LINES, shape};
 use crate::model::{FailureGroup, Report, TestReport, Warning};
 use crate::score::Score;
@@ -152,10 +153,18 @@ pub(super) fn circumstances(
     // Each piece of a line is marked as what the submission said, and not we.
     let width = page.width.saturating_sub(indent + 2);
     let most = if brevity.output < OUTPUT_LINES { brevity.output } else { usize::MAX };
-    let pieces: Vec<String> = failure.output.iter().flat_map(|line| wrap(line, width)).collect();
+    let mut output: Vec<&String> = failure.output.iter().collect();
+    if most < usize::MAX {
+        // Servers often print the same.
+        let mut seen = BTreeSet::new();
+        output.reverse();
+        output.retain(|line| seen.insert(*line));
+        output.reverse();
+    }
+    let pieces: Vec<String> = output.into_iter().flat_map(|line| wrap(line, width)).collect();
     let pieces = &pieces[pieces.len().saturating_sub(most)..];
     if !pieces.is_empty() {
-        page.wrapped(indent, account::LAST_OUTPUT);
+        page.wrapped(indent, "the last output of the whole run:");
     }
     for piece in pieces {
         page.line(&format!("{:indent$}> {piece}", ""));
@@ -178,19 +187,23 @@ fn details(page: &mut Page, indent: usize, failure: &FailureGroup, most: usize) 
     // The first detail may be a diagnosis, whose end names the code to look at.
     let first = failure.details.first().map_or(0, |first| wrapped(first).count());
     let shown = shown.min(most.max(first));
-    // Later details are left out whole.
+    // A history's lines begin with their times. What a course's tester has said stays above.
+    let is_said = |line: &&String| line.starts_with(char::is_alphabetic);
+    // Other details are left out whole.
     let is_whole = |line: &usize| lines.get(*line).is_none_or(|line| !line.starts_with(HANG));
     let shown = match failure.kind {
-        FailureKind::Safety => shown,
+        FailureKind::Safety if first > 0 && is_said(&&failure.details[0]) => shown,
+        FailureKind::Safety => {
+            let starts_whole = |shown: &usize| is_whole(&lines.len().saturating_sub(*shown));
+            (1..=shown).rev().find(starts_whole).unwrap_or(shown)
+        }
         _ => (first.max(1)..=shown).rev().find(is_whole).unwrap_or(shown),
     };
     // A line that counts one hidden line saves nothing.
     let shown = if lines.len() == shown + 1 { lines.len() } else { shown };
     let hidden = lines.len().saturating_sub(shown);
     if hidden > 0 && failure.kind == FailureKind::Safety {
-        // A history's lines begin with their times. What a course's tester has said stays above.
-        let is_said = |line: &&String| line.starts_with(char::is_alphabetic);
-        let said = failure.details.first().filter(is_said).map_or(0, |it| wrapped(it).count());
+        let said = failure.details.first().filter(is_said).map_or(0, |_| first);
         let (said, left_out) = (said.min(shown), plural(hidden as u64, "earlier line"));
         lines.splice(said..said + hidden, [format!("… {left_out}")]);
     } else if hidden > 0 {
@@ -219,9 +232,9 @@ impl Page {
     }
 }
 
-/// The first `most` warnings, each once, with the tests in which it was given. Those of tests that
-/// failed come first.
-pub(super) fn warnings(page: &mut Page, report: &Report, most: usize) {
+/// The distinct warnings, each with its number of runs and its tests. Those of tests that failed
+/// come first, since they may name the cause.
+fn distinct_warnings(report: &Report) -> Vec<(&Warning, u64, Vec<&TestReport>)> {
     let mut all: Vec<(&Warning, u64, Vec<&TestReport>)> = Vec::new();
     for test in report.tests() {
         for warning @ Warning { message, runs, replay } in &test.warnings {
@@ -240,11 +253,27 @@ pub(super) fn warnings(page: &mut Page, report: &Report, most: usize) {
         }
     }
     all.sort_by_key(|(.., tests)| tests.iter().all(|test| test.failed == 0));
-    let hidden = all.split_off(most.min(all.len())).len() as u64;
-    if all.is_empty() {
-        if hidden > 0 {
-            page.line(&format!("and {}", plural(hidden, "warning")));
+    all
+}
+
+/// The first `most` warnings, in two lines each at most, and the number of the others.
+pub(super) fn brief_warnings(page: &mut Page, report: &Report, most: usize) {
+    let all = distinct_warnings(report);
+    for (warning, ..) in all.iter().take(most) {
+        for line in wrap_at_most(&format!("warning: {}", warning.message), page.width, 2) {
+            page.line(&line);
         }
+    }
+    if all.len() > most {
+        let what = if most > 0 { "more warning" } else { "warning" };
+        page.line(&format!("and {}", plural((all.len() - most) as u64, what)));
+    }
+}
+
+/// The warnings, each once, with the tests in which it was given.
+pub(super) fn warnings(page: &mut Page, report: &Report) {
+    let all = distinct_warnings(report);
+    if all.is_empty() {
         return;
     }
     page.blank();
@@ -253,9 +282,6 @@ pub(super) fn warnings(page: &mut Page, report: &Report, most: usize) {
         let runs = plural(runs, "run");
         page.wrapped(2, &format!("{message} (in {runs} of {})", names_of(&tests)));
         page.verbatim(2, "replay", TextStyle::Command, replay.as_deref());
-    }
-    if hidden > 0 {
-        page.wrapped(2, &format!("and {hidden} more"));
     }
 }
 

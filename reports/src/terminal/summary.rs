@@ -120,7 +120,10 @@ impl<'a> Summary<'a> {
             page.blank();
             return page.line(&verdicts(page.painter(), report));
         }
-        findings::warnings(page, report, brevity.warnings);
+        match layout.rows.filter(|_| self.has_failures) {
+            Some(_) => findings::brief_warnings(page, report, brevity.warnings),
+            None => findings::warnings(page, report),
+        }
         page.blank();
         let mut notes = self.notes();
         let hidden = notes.split_off(brevity.notes.min(notes.len())).len() as u64;

@@ -60,6 +60,16 @@ pub(crate) fn shortened(line: &str, width: usize) -> String {
     format!("{}…", line[..fitting(line, width - 1)].trim_end())
 }
 
+/// `text` [wrapped](wrap) into `most` lines, of which the last is cut if there would be more.
+pub(crate) fn wrap_at_most(text: &str, width: usize, most: usize) -> Vec<String> {
+    let mut lines = wrap(text, width);
+    if lines.len() > most {
+        let rest = lines.split_off(most.saturating_sub(1)).join(" ");
+        lines.push(shortened(&rest, width));
+    }
+    lines
+}
+
 /// The rows that `text` takes in a window `width` columns wide, which breaks longer lines.
 pub(crate) fn rows(text: &str, width: usize) -> usize {
     text.lines().map(|line| line.width().div_ceil(width).max(1)).sum()

@@ -9,17 +9,20 @@ use runner::RunResult;
 
 use crate::exit;
 use crate::terminal::Screen;
-use crate::trace::headline;
 
 /// Describes what the run did, for `screen`. Where it failed and what led there are left out if
 /// that `is_told` already.
 pub(super) fn account(result: &RunResult, is_told: bool, screen: Screen) -> String {
     let mut text = String::new();
+    // A window would break a long line inside a word; a file keeps it whole for searching.
+    let fitted =
+        |line: String| if screen.is_terminal() { screen.wrapped(&line) } else { line + "\n" };
+    text +=
+        &fitted(result.failure().map_or_else(
+            || "passed".to_owned(),
+            |failure| format!("failed: {}", failure.headline()),
+        ));
     // Writing to a string cannot fail.
-    let _ = match result.failure() {
-        None => writeln!(text, "passed"),
-        Some(failure) => writeln!(text, "failed: {}", headline(failure)),
-    };
     if let Some(Failure { step, location, details, .. }) = result.failure().filter(|_| !is_told) {
         for (what, value) in [("step", step), ("at", location)] {
             if let Some(value) = value {
@@ -35,7 +38,7 @@ pub(super) fn account(result: &RunResult, is_told: bool, screen: Screen) -> Stri
             let _ = writeln!(text, "  {line}");
         }
         for warning in &record.warnings {
-            let _ = writeln!(text, "warning: {warning}");
+            text += &fitted(format!("warning: {warning}"));
         }
         text += &screen.wrapped(&format!(
             "{} on the {} clock; {:.3} s wall, {:.3} s CPU, {} steps",
@@ -61,7 +64,7 @@ pub(super) fn preview(result: &RunResult, was: Option<Mark>) -> String {
     let when = when.unwrap_or_default();
     let end = result.failure().map_or_else(
         || format!("This run passes{when}."),
-        |failure| format!("This run fails{when}: {}", headline(failure)),
+        |failure| format!("This run fails{when}: {}", failure.headline()),
     );
     let place = result.failure().and_then(|failure| failure.location.as_ref());
     let place = place.map(|place| format!("\n  at {place}")).unwrap_or_default();
@@ -82,7 +85,7 @@ pub(super) fn changed_by_debugger(ordinary: &RunResult, debugged: &RunResult) ->
         _ if kind(ordinary) == kind(debugged) => None,
         _ => Some(format!(
             "--debug checks neither wall time nor determinism; without it, the run {}",
-            ordinary.failure().map_or("passes".into(), |it| format!("fails: {}", headline(it)))
+            ordinary.failure().map_or("passes".into(), |it| format!("fails: {}", it.headline()))
         )),
     }
 }

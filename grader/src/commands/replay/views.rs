@@ -12,7 +12,7 @@ use crate::cli::ReplayArgs;
 use crate::exit::{self, Result, SETUP, Stop};
 use crate::files::absolute;
 use crate::terminal::{self, Screen};
-use crate::trace::{TraceFile, headline};
+use crate::trace::TraceFile;
 
 /// The outputs that are wanted.
 pub(super) struct Views<'a> {
@@ -112,12 +112,13 @@ impl<'a> Views<'a> {
         if let Some(log) = log {
             log.show(&trace)?;
         }
-        match page {
-            Some(writer) => {
-                exit::unless_closed(writer.write(page_of(title, result, replay, &trace).as_bytes()))
-            }
-            None => Ok(()),
+        let Some(writer) = page else { return Ok(()) };
+        exit::unless_closed(writer.write(page_of(title, result, replay, &trace).as_bytes()))?;
+        if crate::terminal::is_watched() && !writer.is_stdout() {
+            let file = writer.path().display();
+            crate::terminal::tell(&format!("the picture is in {file}; open it in a browser\n"));
         }
+        Ok(())
     }
 }
 
@@ -125,7 +126,7 @@ impl<'a> Views<'a> {
 fn page_of(title: &str, result: &RunResult, replay: &str, trace: &Trace) -> String {
     let warnings = result.record.as_ref().map_or(&[][..], |record| &record.warnings);
     let pass = if warnings.is_empty() { "passed" } else { "passed, with warnings" };
-    let outcome = result.failure().map_or_else(|| pass.to_owned(), headline);
+    let outcome = result.failure().map_or_else(|| pass.to_owned(), protocol::Failure::headline);
     // The outcome is the first line of it.
     let story = trace.end.iter().flat_map(|end| end.failure.iter().flatten());
     let warnings = warnings.iter().map(|warning| format!("warning: {warning}"));

@@ -19,7 +19,7 @@ const LENGTHS_MS: [u64; 7] = [4000, 2000, 1000, 500, 250, 100, 20];
 
 /// The places at which a log can open.
 pub(super) struct Opening {
-    /// The widest first; none for a run that passed, or whose log ends with what matters.
+    /// The widest first; none for a faultless run, or one whose log ends with what matters.
     pub(super) windows: Vec<Window>,
     /// Where they are, in words.
     pub(super) place: &'static str,
@@ -31,7 +31,7 @@ impl Opening {
         let (windows, place) = (around_operations(trace), "around the failure");
         let end_ns = trace.end.as_ref().filter(|end| end.failure.is_some()).map(|end| end.at_ns);
         match (end_ns.filter(|_| windows.is_empty()), violation_ns(trace), trace.stalled_ns) {
-            (Some(_), Some(to_ns), _) => {
+            (_, Some(to_ns), _) if windows.is_empty() => {
                 let before = |ns: u64| Window { from_ns: to_ns.saturating_sub(ns), to_ns };
                 Self { windows: lengths.map(before).collect(), place: "up to the violation" }
             }

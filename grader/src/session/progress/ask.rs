@@ -53,6 +53,9 @@ impl Drop for StatusListener {
     }
 }
 
+/// The byte of Ctrl-D.
+const END_OF_INPUT: u8 = 4;
+
 /// Waits for questions until `closed` is.
 fn listen(keys: Option<Keys>, mut signalled: UnixStream, closed: UnixStream, answer: impl Fn()) {
     let stdin = io::stdin();
@@ -78,6 +81,8 @@ fn listen(keys: Option<Keys>, mut signalled: UnixStream, closed: UnixStream, ans
         }
         if let Some(&key) = came.get(2).filter(|came| !came.is_empty()) {
             match rustix::io::read(stdin.as_fd(), &mut bytes) {
+                // Programs that lend a terminal, such as `script`, send the end of their input.
+                Ok(1) if matches!(bytes[0], 0 | END_OF_INPUT) => continue,
                 Ok(1..) => {}
                 // Ctrl-C has taken it back.
                 Ok(_) if !key.intersects(PollFlags::HUP | PollFlags::ERR) => continue,

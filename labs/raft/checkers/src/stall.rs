@@ -54,15 +54,21 @@ impl Checkers {
         }
         let waits = |server: &ServerId| {
             let (applied, applied_at) = self.servers[*server].applied?;
-            let (index, at) = leader.accepted.iter().find(|(index, _)| *index > applied)?;
-            Some((since.max(applied_at).max(*at), *index))
+            let next = |leader: &Leader| {
+                leader.accepted.iter().copied().find(|(index, _)| *index > applied)
+            };
+            let (index, at) = next(leader)?;
+            // Testers give the command to one leader after the other.
+            let first_at = self.leaders.values().filter_map(next).map(|(_, at)| at).min()?;
+            let [waited, began] = [at, first_at].map(|at| since.max(applied_at).max(at));
+            Some((waited, index, began))
         };
-        let (since, index) = connected.iter().filter_map(waits).min()?;
+        let (waited, index, since) = connected.iter().filter_map(waits).min()?;
         let lacks = |server: &ServerId| self.is_behind(*server, index);
         let waiting: Vec<ServerId> = connected.iter().copied().filter(lacks).collect();
         let cause = self.stuck_after_snapshot(&waiting);
         let cause = cause.or_else(|| self.missing_step(term, leader, index, &waiting))?;
-        (self.age(since) >= UNAPPLIED).then_some(Stall { since, cause })
+        (self.age(waited) >= UNAPPLIED).then_some(Stall { since, cause })
     }
 
     /// Diagnoses the time since the servers of `scope` last had a leader, if that is long.

@@ -161,8 +161,9 @@ impl Checkers {
             )
         } else if refusals >= TRIES && refused == install.last.index {
             format!(
-                "is answered but not installed: server {to} refuses what follows that entry; a \
-                 log that conflicts with it must be discarded (Figure 13, rule 7)"
+                "is answered but not installed: server {to} refuses what follows that entry. \
+                 Look at how the InstallSnapshot handler resets its log, which must match that \
+                 entry or be discarded (Figure 13, rule 7)"
             )
         } else if attempts >= TRIES {
             format!("is sent {attempts} times, and the leader never goes on after it (§7)")

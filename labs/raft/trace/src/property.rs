@@ -98,16 +98,18 @@ impl Property {
     /// The parts of a Raft that keep this property, as a place to start looking for the mistake.
     pub const fn kept_by(self) -> &'static str {
         match self {
-            Self::ElectionSafety => "how a candidate counts votes, and how RequestVote grants them",
+            Self::ElectionSafety => {
+                "how votes are granted and counted, and when a leader reads its term"
+            }
             Self::OneVoteATerm => "where the vote is granted (RequestVote), cleared and saved",
             Self::ElectionRestriction => "how the RequestVote handler compares logs",
             Self::LeaderCompleteness => {
-                "how the RequestVote handler compares logs, and that logs are saved"
+                "how the RequestVote handler compares logs; how the log is saved"
             }
             Self::LeaderAppendOnly => "where a leader adds a command to its log",
             Self::LogMatching => "how the AppendEntries handler checks and stores entries",
             Self::AcknowledgedEntriesStay => {
-                "when the AppendEntries handler removes entries, and that it saves"
+                "when AppendEntries removes entries; how the log is saved and restored"
             }
             Self::StateMachineSafety => {
                 "how the AppendEntries handler stores and commits, and the applier"
