@@ -72,7 +72,9 @@ func goroutines(lines []string) []goroutine {
 			file, ok := ofSubmission(found[1])
 			if ok && !strings.HasPrefix(function, creator) {
 				last := &all[len(all)-1]
-				last.frames = append(last.frames, frame{short(function), file + ":" + found[2]})
+				// The staged copy of a program has its main function under another name.
+				name := strings.Replace(short(function), ".graderOwnMain", ".main", 1)
+				last.frames = append(last.frames, frame{name, file + ":" + found[2]})
 			}
 		} else {
 			function = strings.TrimSpace(line)

@@ -86,3 +86,18 @@ fn each_missing_step_is_named_and_nothing_else_is() {
     assert!(log.lines().count() < 150 && log.contains("accepts 1 (t1)"), "{log}");
     assert!(log.contains("where progress stopped") && log.contains("--from 0"), "{log}");
 }
+
+#[needs(go)]
+#[test]
+fn a_snapshot_that_is_never_handed_over_is_named() {
+    let dir = dir();
+    let skips =
+        ["rf.commit, rf.installed = rf.base, true", "rf.commit, rf.applied = rf.base, rf.base"];
+    change(&dir, "snapshot.go", &[skips]);
+    let report = reported(&dir, "--test 4d/snapshot-install --count 1 --seed 1", TESTS_FAILED);
+    let suites = report["suites"].as_array().expect("suites").iter();
+    let properties = suites.filter_map(|suite| suite["tests"][0]["properties"].as_array());
+    let gaps = properties.flatten().find(|of| of["property"] == "no gaps").expect("watched");
+    assert_eq!(gaps["standing"], "not-observed", "{gaps:#}");
+    assert!(gaps.to_string().contains("on its apply channel"), "{gaps:#}");
+}
