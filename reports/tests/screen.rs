@@ -33,7 +33,7 @@ fn the_first_failure_ends_with_its_commands() {
 }
 
 #[test]
-fn later_causes_get_a_line_each() {
+fn later_causes_are_shorter() {
     assert_snapshot!(screen(&flaky(), false));
 }
 

@@ -94,6 +94,12 @@ fn a_snapshot_that_is_never_handed_over_is_named() {
     let skips =
         ["rf.commit, rf.installed = rf.base, true", "rf.commit, rf.applied = rf.base, rf.base"];
     change(&dir, "snapshot.go", &[skips]);
+    // After a restart, a server may skip entries without a snapshot from its leader.
+    let away = [
+        ["crash(away)\n\t\tfor i := 0; i < 30", "disconnect(away)\n\t\tfor i := 0; i < 30"],
+        ["(false)\n\t\t\t\tcfg.restart(away)", "(false)\n\t\t\t\tcfg.connect(away)"],
+    ];
+    change(&dir, "test_test.go", &away);
     let report = reported(&dir, "--test 4d/snapshot-install --count 1 --seed 1", TESTS_FAILED);
     let suites = report["suites"].as_array().expect("suites").iter();
     let properties = suites.filter_map(|suite| suite["tests"][0]["properties"].as_array());
