@@ -35,7 +35,7 @@ pub(super) enum Silence {
 
 /// All that is known of such a process.
 pub(super) struct Crash<'a> {
-    /// Its name for people: `server 2`.
+    /// The process's name for people: `server 2`.
     pub(super) name: &'a str,
     pub(super) silence: Silence,
     /// The event that it did not answer.

@@ -70,7 +70,7 @@ pub(super) struct Program {
     template: Arc<Spawner>,
     to: File,
     from: BufReader<File>,
-    /// Its standard error, and whether that is still open.
+    /// The program's standard error, and whether that is still open.
     printed: Printed,
     may_print: bool,
     /// The text that it has printed since the latest event.

@@ -27,7 +27,7 @@ pub(super) struct ShortTimers(BTreeMap<String, ShortTimer>);
 #[derive(Clone, Debug, Default)]
 pub struct ShortTimer {
     name: String,
-    /// Its latest time, in milliseconds.
+    /// The time that the timer was last set to, in milliseconds.
     after_ms: f64,
     /// How often it has run out, and how often the server then sent messages.
     expiries: u64,

@@ -81,8 +81,8 @@ pub(crate) struct Group {
     alive_ns: u64,
     hides_applies: bool,
     has_unread_applies: bool,
-    /// Whether a state machine skipped entries for a snapshot that it was not seen to get.
-    has_unseen_snapshot: bool,
+    /// Why a skip of entries could not be judged, if there was one.
+    unjudged_skip: Option<&'static str>,
     has_calls: bool,
     budget: Budget,
     /// The memory of its tables. Each message has a charge of its own.
@@ -95,12 +95,20 @@ struct Server {
     has_saved: bool,
     /// Whether its storage was copied, as for a restart.
     is_copied: bool,
-    /// Whether a snapshot or a restart may have let its state machine skip entries.
-    may_skip: bool,
-    /// Whether a leader has sent it a snapshot, which it may hand over in a way that is not seen.
-    was_sent_a_snapshot: bool,
+    skip: Skip,
     /// The most that its requests have claimed while it lived.
     said: Claim,
+}
+
+/// Whether a state machine may skip entries with the next one that it applies.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Skip {
+    #[default]
+    Forbidden,
+    /// A leader has sent a snapshot, which may reach the state machine in a way that is not seen.
+    Unproven,
+    /// It has got a snapshot, or has restarted.
+    Allowed,
 }
 
 /// A request as the checkers read it.
@@ -168,7 +176,7 @@ impl Group {
             alive_ns: 0,
             hides_applies: false,
             has_unread_applies: false,
-            has_unseen_snapshot: false,
+            unjudged_skip: None,
             has_calls: false,
         }
     }
@@ -192,8 +200,8 @@ impl Group {
     pub(crate) fn starts(&mut self, server: ServerId, has_state: bool, ns: u64) -> Incarnation {
         let known = &mut self.servers[server];
         // Testers let a Raft save how far it has applied, and go on from there.
-        (known.lives, known.may_skip) = (known.lives + 1, known.lives > 0);
-        known.was_sent_a_snapshot = false;
+        known.skip = if known.lives > 0 { Skip::Allowed } else { Skip::Forbidden };
+        known.lives += 1;
         let life = Incarnation { server, number: known.lives };
         if has_state && life.number == 1 {
             self.lost.get_or_insert(("a Raft starts with a state that the test has made", 0));
@@ -310,10 +318,10 @@ impl Group {
             // A Raft may have further channels, for other things.
             let unread = (self.has_unread_applies && of_applies && watched.checks == 0)
                 .then(|| UNREAD_APPLIES.to_owned());
-            let unseen = (self.has_unseen_snapshot && watched.property == Property::NoGaps)
-                .then(|| UNSEEN_SNAPSHOT.to_owned());
+            let unseen = self.unjudged_skip.filter(|_| watched.property == Property::NoGaps);
             let hidden = watched.hidden.take().map(|why| self.names.put_in(&why));
-            watched.hidden = hidden.or(lost.clone()).or(shared).or(unread).or(unseen);
+            watched.hidden =
+                hidden.or(lost.clone()).or(shared).or(unread).or(unseen.map(str::to_owned));
         }
         all
     }
@@ -393,7 +401,8 @@ impl Group {
             self.checkers.unread_comes(from, at.server, &message.method, &message.unread);
         }
         if message.method.as_ref() == INSTALL_SNAPSHOT {
-            self.servers[at.server].was_sent_a_snapshot = true;
+            let skip = &mut self.servers[at.server].skip;
+            *skip = Skip::Unproven.max(*skip);
         }
         let ticket = self.checkers.begins(at, &message.request());
         self.pending.insert(record.number, Pending::Handler { hash, message, ticket });
@@ -496,7 +505,7 @@ impl Group {
         let applied = Applied::read(record.field(0));
         self.has_unread_applies |= applied == Applied::Unreadable;
         let Applied::Command(index, command) = applied else {
-            server.may_skip = true;
+            server.skip = Skip::Allowed;
             let index = if let Applied::Snapshot(index) = applied { index } else { None };
             self.checkers.has_applied_up_to(life, index);
             return Ok(());
@@ -509,9 +518,10 @@ impl Group {
         let skips_blanks = index > next && (next..index).all(|at| self.checkers.is_blank_at(at));
         if skips_blanks {
             self.applied.skip_to(life.server, index.saturating_sub(1));
-        } else if index != next && (server.may_skip || server.was_sent_a_snapshot) {
-            self.has_unseen_snapshot |= !server.may_skip;
-            (server.may_skip, server.was_sent_a_snapshot) = (false, false);
+        } else if index != next && server.skip != Skip::Forbidden {
+            if std::mem::take(&mut server.skip) == Skip::Unproven {
+                self.unjudged_skip = Some(UNSEEN_SNAPSHOT);
+            }
             self.applied.skip_to(life.server, index.saturating_sub(1));
         }
         if let Err(violation) = self.applied.record(life.server, index, &command) {

@@ -134,7 +134,7 @@ impl<'a> Writer<'a> {
             }
             What::Sets(method, is_on) => self.line(mode(method)?.event(), 0, (*is_on).into(), ""),
             What::Prints(text) => {
-                // What follows a zero is for the judge.
+                // Text after a zero byte is for the judge.
                 let text =
                     text.split('\0').next().map(str::trim_end).filter(|text| !text.is_empty())?;
                 // A server that was stopped prints on in its lane.

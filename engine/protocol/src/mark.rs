@@ -92,7 +92,7 @@ impl Mark {
                 "This may be another run than the one that failed, so its pass does not show that \
                  the bug is gone."
             }
-            // Its only run has failed, so the test may well have failed always.
+            // The test's only run has failed, so it may well have failed always.
             _ if self.rate == Some((1, 1)) => {
                 "This is another run than the one that failed. If the test failed only now and \
                  then, the bug may still be there."

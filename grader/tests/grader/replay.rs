@@ -15,7 +15,7 @@ fn a_failure_of_a_report_is_reproduced() {
         .code(0)
         .stdout_eq(str![[r#"
 broken/fails, seed 16340232935066927666, simulated clock, from report.json
-failed: check failed: two leaders in term 3
+failed: two leaders in term 3
   step: 2
 1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall, 0.001 s CPU, 100 steps
 trace hash 0000000000000007
@@ -27,7 +27,7 @@ reproduced: it failed in the same way, with the same trace hash
         .code(0)
         .stdout_eq(str![[r#"
 broken/flaky, seed 10457487885406121580, simulated clock, from report.json
-failed: check failed: no leader after 5 s
+failed: no leader after 5 s
   step: 2
 1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall, 0.001 s CPU, 100 steps
 trace hash 0000000000000007
@@ -120,7 +120,7 @@ fn a_failure_that_does_not_come_again_is_not_reproduced() {
         .code(121)
         .stdout_eq(str![[r#"
 broken/fails, seed 16340232935066927666, simulated clock, from report.json
-failed: check failed: two leaders in term 3
+failed: two leaders in term 3
   step: 2
 1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall, 0.001 s CPU, 100 steps
 trace hash 0000000000000007
@@ -147,7 +147,7 @@ This is the run that failed, and it passes now. To be sure:
         .code(0)
         .stdout_eq(str![[r#"
 broken/fails, seed 16340232935066927666, simulated clock, from report.json
-failed: check failed: two leaders in term 3
+failed: two leaders in term 3
   step: 2
 1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall, 0.001 s CPU, 100 steps
 trace hash 0000000000000007

@@ -103,11 +103,12 @@ impl Cause<'_> {
         let mut line = findings::verdict(page, test);
         if let Some(failure) = failure.filter(|of| test.runs > 1 && !of.kind.says_nothing()) {
             let (runs, all) = (count(failure.runs), count(test.runs));
-            line += &match failure.runs {
+            let often = match failure.runs {
                 failed if failed == test.runs => format!(" in all {all} runs"),
                 failed if failed == test.failed => format!(", failed in {runs} of {all} runs"),
                 _ => format!(", failed like this in {runs} of {all} runs"),
             };
+            line += &often;
         }
         page.line(&line);
         for caveat in findings::caveats(test) {

@@ -80,7 +80,7 @@ fn each_missing_step_is_named_and_nothing_else_is() {
     let timeline = Timeline::read(&file).expect("a timeline");
     assert!(timeline.stalled_us.is_some_and(|at_us| at_us + 4_000_000 < timeline.end_us));
     let seed = &failure("refuses_everything")["seeds"][0];
-    let replay = format!("replay --test go/refuses_everything --seed {}", seed);
+    let replay = format!("replay --test go/refuses_everything --seed {seed}");
     let ended = grader(&dir, &(replay.replace('"', "") + " --log")).assert().code(TESTS_FAILED);
     let log = String::from_utf8_lossy(&ended.get_output().stdout).into_owned();
     assert!(log.lines().count() < 150 && log.contains("accepts 1 (t1)"), "{log}");

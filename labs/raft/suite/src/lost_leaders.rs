@@ -73,7 +73,7 @@ pub fn lost_leaders(cluster: &Cluster) -> Result {
     Ok(())
 }
 
-/// What happened in place of a successor to `leader`, which has crashed at the time `lost_at`.
+/// Describes why `leader`, which crashed at the time `lost_at`, got no successor.
 fn what_was_seen(
     cluster: &Cluster,
     leader: ServerId,
