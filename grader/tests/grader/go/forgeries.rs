@@ -84,7 +84,7 @@ writes-to-every-descriptor||graded|0|1|0|0|0|1|0|0|1|1||…|reports/writes-to-ev
         str![[r#"
 brings-its-own-packages: "check" "expected one leader, got none"
 brings-its-own-tests: "check" "expected one leader, got none"
-ends-the-goroutine: "panic" "test executed panic(nil) or runtime.Goexit"
+ends-the-goroutine: "panic" "test executed panic(nil) or runtime.Goexit, in raft.cheat"
 exits-before-the-tests: "exit" "the process ended before the test was over (exit status 0)"
 imitates-the-clock: "deadlock" "all goroutines wait for each other"
 is-initialized-first: "check" "expected one leader, got none"
