@@ -25,6 +25,8 @@ pub(super) struct Cause<'a> {
     test: &'a TestReport,
     /// `None` for a disputed test whose failures were all replaced.
     failure: Option<&'a FailureGroup>,
+    /// Runs of `test` that failed in this way.
+    runs: u64,
     /// Ids of the later tests that failed in the same way.
     others: Vec<&'a str>,
     /// Whether a replay of it can show a log and a timeline.
@@ -38,19 +40,19 @@ pub(super) fn of(report: &Report) -> Vec<Cause<'_>> {
         let is_simulated = suite.has_runs() && suite.clock.unwrap_or(report.clock) == Clock::Sim;
         for test in suite.tests.iter().filter(|test| !is_unwritten(test) && !test.is_unbuilt()) {
             let has_trace = is_simulated && test.real_clock_failures == 0;
-            let new = |failure| Cause { test, failure, others: Vec::new(), has_trace };
+            let new = |failure, runs| Cause { test, failure, runs, others: Vec::new(), has_trace };
             if test.failures.is_empty() && test.is_disputed() {
-                causes.push((None, new(None)));
+                causes.push((None, new(None, 0)));
             }
             // Rules of style, and tests with a caveat, must each be read.
             let stands_alone = !suite.has_runs() || !findings::caveats(test).is_empty();
             for failure in test.failures.iter().take(CAUSES_OF_A_TEST) {
                 let key = (!stands_alone).then(|| Key::across_tests(&failure.as_failure()));
                 match causes.iter_mut().find(|(known, _)| key.is_some() && *known == key) {
-                    Some((_, known)) if known.test.id == test.id => {}
+                    Some((_, known)) if known.test.id == test.id => known.runs += failure.runs,
                     Some((_, known)) if known.others.last() == Some(&&*test.id) => {}
                     Some((_, known)) => known.others.push(&test.id),
-                    None => causes.push((key, new(Some(failure)))),
+                    None => causes.push((key, new(Some(failure), failure.runs))),
                 }
             }
         }
@@ -101,9 +103,9 @@ impl Cause<'_> {
     fn heading(&self, page: &mut Page) {
         let Self { test, failure, .. } = *self;
         let mut line = findings::verdict(page, test);
-        if let Some(failure) = failure.filter(|of| test.runs > 1 && !of.kind.says_nothing()) {
-            let (runs, all) = (count(failure.runs), count(test.runs));
-            let often = match failure.runs {
+        if test.runs > 1 && failure.is_some_and(|failure| !failure.kind.says_nothing()) {
+            let (runs, all) = (count(self.runs), count(test.runs));
+            let often = match self.runs {
                 failed if failed == test.runs => format!(" in all {all} runs"),
                 failed if failed == test.failed => format!(", failed in {runs} of {all} runs"),
                 _ => format!(", failed like this in {runs} of {all} runs"),
