@@ -274,7 +274,7 @@ impl Call<'_> {
             part.is_none() && plan.is_kept && report.totals.runs > 0 && keep(report, base);
         let shown = self.show(report, is_kept, &next);
         if let (Some(part), Some(path)) = (part, &plan.part) {
-            // Whoever merges the parts sees that one without an end is not whole.
+            // A part without an end tells `grader merge` that its runs are incomplete.
             if is_over {
                 part.end(report)?;
             }
