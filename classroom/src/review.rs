@@ -1,7 +1,7 @@
 //! Doubt becomes a question: code that would have to guess asks [`Answers`] instead. It
 //! gets the instructor's choice, or goes on with its best guess, and the row waits for an answer.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard};
 
@@ -23,7 +23,8 @@ const SCHEMA: &str = "lab-class-answers/1";
 
 /// A question whose id follows from `facts`. They must not depend on the machine or the folder.
 pub fn question(topic: Topic, facts: &[&str], text: &str) -> Question {
-    Question { id: id_of(facts), topic, text: harmless::line(&cut(text)), answers: Vec::new() }
+    let (id, text) = (id_of(facts), harmless::line(&cut(text)));
+    Question { id, topic, text, answers: Vec::new(), files: Vec::new(), is_tentative: false }
 }
 
 fn id_of(facts: &[&str]) -> String {
@@ -32,7 +33,7 @@ fn id_of(facts: &[&str]) -> String {
 
 /// The answer `choice`, which has the effect `meaning`.
 pub fn answer(choice: &str, meaning: &str) -> Answer {
-    Answer { choice: names::plain(choice), meaning: harmless::line(meaning), line: String::new() }
+    Answer { choice: names::plain(choice), meaning: harmless::line(meaning), ..Answer::default() }
 }
 
 /// A question that can only be accepted, or else be removed by mending its cause.
@@ -70,8 +71,8 @@ pub struct Answers {
 /// What the questions of one call have made of the answers.
 #[derive(Debug, Default)]
 struct Asked {
-    /// The id that version 1.0 gave a question, by today's id.
-    former: BTreeMap<String, String>,
+    /// The ids that earlier versions gave a question, by today's id.
+    former: BTreeMap<String, BTreeSet<String>>,
     /// Each typed id whose question was asked, with that question if the choice does not fit it.
     typed: BTreeMap<String, Option<Question>>,
     /// The records to be stored, by today's id.
@@ -104,9 +105,17 @@ impl Answers {
     /// Adds `facts` to those on which `question` rests. An answer that version 1.0 stored without
     /// them rests on them from now on.
     pub(crate) fn resting_on(&self, question: Question, facts: &[&str]) -> Question {
-        let id = id_of(&[&[&*question.id], facts].concat());
-        self.asked().former.insert(id.clone(), question.id.clone());
-        Question { id, ..question }
+        let former = question.id.clone();
+        let question = Question { id: id_of(&[&[&*former], facts].concat()), ..question };
+        self.add_former_id(&question, &former);
+        question
+    }
+
+    /// Lets an answer to the `former` id of `question`, which an earlier version gave it, count.
+    pub fn add_former_id(&self, question: &Question, former: &str) {
+        if former != question.id {
+            self.asked().former.entry(question.id.clone()).or_default().insert(former.to_owned());
+        }
     }
 
     /// The answer to `question`, which is one of its own choices.
@@ -124,7 +133,7 @@ impl Answers {
         accepted_facts: &[&str],
     ) -> Option<String> {
         let mut asked = self.asked();
-        let former = asked.former.get(&question.id).cloned();
+        let former = asked.former.get(&question.id).cloned().unwrap_or_default();
         let ids = || [&question.id].into_iter().chain(&former);
         let rests_on = |choice: &str| {
             (choice == ACCEPT && !accepted_facts.is_empty()).then(|| id_of(accepted_facts))
@@ -194,7 +203,7 @@ impl Answers {
             return Err(Error::input(format!("--answer: {why}")));
         }
         let before = self.stored.clone();
-        for former in asked.former.values() {
+        for former in asked.former.values().flatten() {
             self.stored.remove(former);
         }
         self.stored.extend(asked.records);

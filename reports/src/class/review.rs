@@ -16,6 +16,12 @@ pub struct Question {
     pub text: String,
     /// The likely answers.
     pub answers: Vec<Answer>,
+    /// The files and folders that it is about, besides those of its rows and its answers.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub files: Vec<String>,
+    /// Whether it falls away if the runs that are still to come show that no answer matters.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_tentative: bool,
 }
 
 /// The kind of doubt that a [`Question`] is about.
@@ -48,7 +54,7 @@ pub enum Topic {
 }
 
 /// One way to settle a [`Question`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Answer {
     /// The word behind the `=` of `--answer`.
@@ -59,6 +65,12 @@ pub struct Answer {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[cfg_attr(test, schemars(!default, !skip_serializing_if))]
     pub line: String,
+    /// The folder of the work that it lets count, where that work was graded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub path: Option<String>,
+    /// The report on that work, relative to the folder of the class's reports.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub report: Option<String>,
 }
 
 impl Row {
