@@ -127,6 +127,16 @@ impl Rules {
         exception.or_else(|| self.listed.get(id)?.0.as_ref()).map(Zoned::timestamp)
     }
 
+    /// The rules for late work, with the due time of the submission `id`.
+    pub(crate) fn late_for(&self, id: &str) -> Option<Late> {
+        let mut late = self.late.clone()?;
+        let exception = self.exceptions.get(id).cloned().unwrap_or_default();
+        if let Some(due) = self.evidence(id, &HandedIn::default(), &exception).due {
+            late.due.clone_from(due);
+        }
+        Some(late)
+    }
+
     /// Whether an exception says when the submission `id` was handed in.
     pub(crate) fn has_own_time(&self, id: &str) -> bool {
         self.exceptions.get(id).is_some_and(|exception| exception.submitted.is_some())

@@ -8,6 +8,7 @@ use reports::class::{HandedIn, Question, Row, Status, TestCounts};
 use reports::score::Score;
 use xxhash_rust::xxh3::xxh3_64;
 
+use crate::alternatives::Alternatives;
 use crate::files::folder_name;
 use crate::intake::content;
 use crate::intake::finder::{Found, Gradable, NoPackage};
@@ -62,6 +63,8 @@ pub struct Entry<S> {
     pub later: Vec<Self>,
     /// The doubts about it that the instructor has not settled yet.
     pub questions: Vec<Question>,
+    /// The work that other answers to them would let count.
+    pub alternatives: Alternatives,
     /// Whether the work for which it was graded before is now only somebody else's.
     pub is_reassigned: bool,
 }
@@ -95,6 +98,7 @@ impl<S: Gradable> Entry<S> {
             repository: None,
             later: Vec::new(),
             questions: Vec::new(),
+            alternatives: Alternatives::default(),
             is_reassigned: false,
         }
     }

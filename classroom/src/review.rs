@@ -1,6 +1,8 @@
 //! Doubt becomes a question: code that would have to guess asks [`Answers`] instead. It
 //! gets the instructor's choice, or goes on with its best guess, and the row waits for an answer.
 
+pub(crate) mod decisions;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard};
@@ -27,7 +29,7 @@ pub fn question(topic: Topic, facts: &[&str], text: &str) -> Question {
     Question { id, topic, text, answers: Vec::new(), files: Vec::new(), is_tentative: false }
 }
 
-fn id_of(facts: &[&str]) -> String {
+pub(crate) fn id_of(facts: &[&str]) -> String {
     format!("{:08x}", xxh3_64(facts.join("\0").as_bytes()) >> 32)
 }
 
@@ -55,6 +57,8 @@ struct Record {
     /// A hash of the facts on which this choice rests, besides those of its question.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     rests_on: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    decision: Option<decisions::Decision>,
 }
 
 /// The answers that were given in this call and in earlier ones.
@@ -153,7 +157,7 @@ impl Answers {
             None => stored?.choice.clone(),
         };
         let (rests_on, text) = (rests_on(&choice), question.text.clone());
-        let record = Record { question: text, choice: choice.clone(), rests_on };
+        let record = Record { question: text, choice: choice.clone(), rests_on, decision: None };
         asked.records.insert(question.id.clone(), record);
         Some(choice)
     }
@@ -166,7 +170,7 @@ impl Answers {
     /// Answers `question` with [`ACCEPT`] on the instructor's behalf.
     pub fn accept(&self, question: &Question) {
         let (text, choice) = (question.text.clone(), ACCEPT.to_owned());
-        let record = Record { question: text, choice, rests_on: None };
+        let record = Record { question: text, choice, rests_on: None, decision: None };
         self.asked().records.insert(question.id.clone(), record);
     }
 

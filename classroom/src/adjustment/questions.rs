@@ -36,12 +36,6 @@ impl Rules {
         let are_timed = handed_in().filter(has_time).count() * 2 > handed_in().count();
         let due = self.late.as_ref().map(|late| late.due.timestamp().to_string());
         for entry in entries.iter_mut() {
-            // The choice among attempts did not know of an extension that saves the latest.
-            if self.extension(&entry.id).is_some()
-                && self.adjustment(&entry.id, &entry.handed_in).off < 1.0
-            {
-                entry.questions.retain(|question| question.topic != Topic::Time);
-            }
             let doubts = match entry.package {
                 Ok(_) => self.about_work(entry, are_timed),
                 Err(_) => self.about_absence(entry),

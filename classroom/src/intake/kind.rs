@@ -94,6 +94,21 @@ impl Kind {
 }
 
 impl Language {
+    /// Whether the source `text` may be part of a solution: it is in a lab's package, uses one of
+    /// our libraries or its own crate, or has the words of the protocol for other languages.
+    pub(super) fn may_solve(&self, text: &str) -> bool {
+        let marks: &[&str] = match self {
+            Self::Rust => &["contracts", "labrt", "labrpc", "crate::", "super::"],
+            Self::Go(package) if package == "main" => &["/lab\""],
+            Self::Python => &["lab_server"],
+            Self::Java => &["import lab."],
+            Self::JavaScript => &[],
+            Self::Go(_) | Self::Changes => return true,
+        };
+        marks.iter().any(|mark| text.contains(mark))
+            || ["init", "reply", "done"].iter().all(|word| text.contains(word))
+    }
+
     /// The language whose declarations `text` has.
     fn of(text: &str) -> Option<Self> {
         let lines = || text.lines().map(str::trim);

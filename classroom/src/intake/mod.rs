@@ -16,6 +16,7 @@
 //! | `content` | a hash of its files |
 //! | `search` | all candidates for it |
 //! | `untested` | all else that could be work |
+//! | `versions` | other versions of tested files, and the package with them |
 //! | `kind` | what a file is, by its content |
 //! | `choice` | the questions that they raise |
 //! | [`finder`] | the caller's part: what a submission is |
@@ -44,6 +45,7 @@ pub mod repository;
 mod search;
 mod untested;
 pub mod upload;
+mod versions;
 pub mod workspace;
 
 pub use file_names::without_copy_number;

@@ -202,7 +202,7 @@ impl Repository {
     }
 
     /// Returns what `read` makes of git's output, and whether git succeeded.
-    fn git<T>(
+    pub(crate) fn git<T>(
         &self,
         args: &[&str],
         read: impl FnOnce(&mut dyn Read) -> T,

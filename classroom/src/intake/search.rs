@@ -46,7 +46,7 @@ pub(super) struct Place {
     /// Archives that lie around it.
     nesting: usize,
     /// The time of its newest file, where it came out of an archive.
-    modified: i64,
+    pub(super) modified: i64,
 }
 
 /// A place, and what is in it.
@@ -127,9 +127,7 @@ impl<'a, F: Finder> Search<'a, F> {
                 None => self.rest.push(Candidate { place, finds }),
             }
         }
-        work.sort_by_key(|Candidate { place: it, .. }| {
-            (it.is_loose, Reverse(it.rank), it.nesting, Reverse((it.modified, it.name.clone())))
-        });
+        work.sort_by_key(|Candidate { place, .. }| (place.order(), Reverse(place.name.clone())));
         for candidate in work {
             if !self.work.iter().any(|known| is_copy(&candidate, known, self.finder)) {
                 self.work.push(candidate);
@@ -266,6 +264,17 @@ impl<'a, F: Finder> Search<'a, F> {
 }
 
 impl Place {
+    /// A key that is less for a place which seems more likely to have the latest work.
+    pub(super) fn order(&self) -> impl Ord + use<> {
+        (
+            Reverse(self.attempt),
+            self.is_loose,
+            Reverse(self.rank),
+            self.nesting,
+            Reverse(self.modified),
+        )
+    }
+
     /// The place in `folder` that has the content of `part`.
     fn of(part: &Part, folder: &Path) -> Self {
         Self {

@@ -1,9 +1,10 @@
 //! Finds all in an upload that could be work and is not tested.
 //!
 //! Beside a student's work, that is a source file in the same language, also in an archive, unless
-//! it is a copy of a tested file or was given to the student. Without any submission, it is all but
-//! documents.
+//! it is a copy of a tested file, was given to the student, or can be no part of a solution. Without
+//! any submission, it is all but documents.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -11,6 +12,7 @@ use super::finder::Finder;
 use super::folders::files_below;
 use super::kind::{Kind, Language};
 use super::search::{Candidate, Search, content_hash};
+use super::versions::Text;
 use crate::{Result, names};
 
 /// A file that could be work.
@@ -20,6 +22,11 @@ pub(super) struct Untested {
     pub(super) name: String,
     pub(super) hash: u64,
     pub(super) is_source: bool,
+    pub(super) path: PathBuf,
+    /// The tested file of which it is another version.
+    pub(super) stands_for: Option<PathBuf>,
+    /// Whether it has nothing in common with a solution, like a script that plots a log.
+    pub(super) is_unrelated: bool,
 }
 
 /// A file or a folder to look through, and its name in messages.
@@ -37,6 +44,11 @@ struct Tested {
 }
 
 impl Tested {
+    fn texts(&self) -> Vec<Text> {
+        let sources = self.files.iter().filter(|file| matches!(Kind::of(file), Kind::Source(_)));
+        sources.filter_map(|file| Text::read(file)).collect()
+    }
+
     /// Whether a file in `language` could stand in for one of them. A script that plots a log could
     /// not, and neither could the other packages that come with a lab in Go.
     fn is_akin(&self, language: &Language) -> bool {
@@ -97,14 +109,35 @@ pub(super) fn below<F: Finder>(
                 roots.push(Root { path, name });
                 continue;
             }
-            let is_source = matches!(kind, Kind::Source(_));
-            all.push(Untested { name, hash: content_hash(&file), is_source });
+            let (hash, is_source) = (content_hash(&file), matches!(kind, Kind::Source(_)));
+            let (stands_for, is_unrelated) = (None, false);
+            all.push((
+                Untested { name, hash, is_source, path: file, stands_for, is_unrelated },
+                kind,
+            ));
         }
     }
     if !all.is_empty() {
         let copies: BTreeSet<u64> = tested.files.iter().map(|file| content_hash(file)).collect();
-        all.retain(|file| !copies.contains(&file.hash));
+        all.retain(|(file, _)| !copies.contains(&file.hash));
     }
+    let texts = LazyCell::new(|| tested.texts());
+    let relate = |(mut file, kind): (Untested, Kind)| {
+        if let Kind::Source(language) = kind
+            && language != Language::Changes
+            && !texts.is_empty()
+            && let Some(own) = Text::read(&file.path)
+        {
+            let is_of_lab = language.may_solve(&own.text);
+            let other =
+                own.resembles(&texts).or_else(|| own.namesake(&texts).filter(|_| is_of_lab));
+            let is_twin = texts.iter().any(|it| it.path.file_name() == file.path.file_name());
+            file.stands_for = other.map(|it| it.path.clone());
+            file.is_unrelated = other.is_none() && !is_of_lab && !is_twin;
+        }
+        file
+    };
+    let mut all: Vec<Untested> = all.into_iter().map(relate).collect();
     all.sort_by_key(|file| (!file.is_source, file.name.clone()));
     Ok(all)
 }

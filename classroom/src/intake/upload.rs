@@ -13,7 +13,9 @@ use super::folders::files_below;
 use super::kind::Kind;
 use super::search::{Candidate, Place, Search};
 use super::untested::{self, Root};
+use super::versions;
 use super::workspace::Workspace;
+use crate::alternatives::{Alternatives, Asker};
 use crate::lateness::Late;
 use crate::review::Answers;
 use crate::{Result, names};
@@ -91,7 +93,10 @@ pub struct Opened<S> {
     /// The folders of the submissions beside them that the instructor has ruled out.
     pub(crate) ruled_out: Vec<PathBuf>,
     pub(crate) attempt: Attempt,
+    /// Whether a later attempt was too late to count.
+    pub(crate) has_skipped: bool,
     pub(crate) questions: Vec<Question>,
+    pub(crate) alternatives: Alternatives,
 }
 
 impl Part {
@@ -168,13 +173,22 @@ impl<F: Finder> Opener<'_, F> {
         root: &Path,
         workspace: &Workspace,
     ) -> Result<Opened<F::Package>> {
-        let name = names::of_path(&upload.name);
-        let mut choice =
-            Choice { finder: self.finder, answers: self.answers, name, questions: Vec::new() };
+        self.open_with(Asker { answers: self.answers, supposed: None }, upload, root, workspace)
+    }
+
+    /// Like [`open`](Self::open), with the answers of `asker`.
+    pub(crate) fn open_with(
+        &self,
+        asker: Asker<'_>,
+        upload: &Upload,
+        root: &Path,
+        workspace: &Workspace,
+    ) -> Result<Opened<F::Package>> {
+        let mut choice = Choice::new(self.finder, asker, names::of_path(&upload.name));
         let mut search = Search::new(self.finder, workspace);
         search.failures.extend(upload.refusal.clone());
         let attempts = upload.attempts();
-        let latest = attempts.keys().next_back().copied().unwrap_or_default();
+        let last = attempts.keys().next_back().copied().unwrap_or_default();
         let is_accepted = |it: &Attempt| {
             self.late.zip(it.time).is_none_or(|(late, time)| late.at(time).off < 1.0)
         };
@@ -187,20 +201,37 @@ impl<F: Finder> Opener<'_, F> {
             }
         }
         let mut notes = std::mem::take(&mut search.notes);
+        let has_skipped = !is_accepted(&last)
+            && search.work.iter().any(|it| is_accepted(&it.place.attempt))
+            && !choice.was_answered(&search.work);
+        let latest = attempts.keys().copied().rfind(|it| has_skipped && is_accepted(it));
+        let latest = latest.unwrap_or(last);
+        if has_skipped {
+            search.work.retain(|it| it.place.attempt <= latest);
+            search.places.retain(|it| it.attempt <= latest);
+        }
         // Without work, a starter as it is counts, or else the innermost complaint.
-        let best = choice.among_work(&search.work, latest, &mut notes).or_else(|| {
+        let mut best = choice.among_work(&search.work, latest, &mut notes).or_else(|| {
             search.rest.iter().rfind(|rest| rest.finds.has_any()).or(search.rest.last()).cloned()
         });
-        if let Some(best) = &best {
+        if let Some(best) = &mut best {
             let roots = not_superseded(best, &search, &attempts);
             let untested = untested::below(roots, best, &mut search)?;
             if !untested.is_empty() || search.failures.is_empty() {
-                choice.ask_about_untested(&untested, best, upload, !notes.is_empty());
+                let chosen = choice.ask_about_untested(&untested, best, upload, !notes.is_empty());
+                if let Some(version) = chosen {
+                    best.finds.found =
+                        vec![versions::package(best, &version, self.finder, workspace)?];
+                    best.finds.notes.push(format!("{} is tested", versions::words(&version)));
+                }
             }
         }
-        choice.ask_about_failures(&search.failures, upload);
+        choice.ask_about_failures(&search.failures, upload, best.as_ref());
         let attempt = best.as_ref().map_or(latest, |it| it.place.attempt);
-        if attempts.len() > 1 && attempt == latest {
+        if has_skipped {
+            let note = "the latest that is not too late for any points counts";
+            notes.insert(0, format!("of {} attempts, {note}", attempts.len()));
+        } else if attempts.len() > 1 && attempt == latest {
             notes.insert(0, format!("of {} attempts, the latest counts", attempts.len()));
         }
         let (folder, mut found) = match best {
@@ -215,8 +246,18 @@ impl<F: Finder> Opener<'_, F> {
                 (path.clone(), vec![Found { path, package }])
             }
         };
-        let ruled_out = choice.among_packages(&folder, &mut found, self.has_one_row);
-        Ok(Opened { folder, found, notes, ruled_out, attempt, questions: choice.questions })
+        let ruled_out = choice.among_packages(&folder, &mut found, attempt, self.has_one_row);
+        let Choice { questions, alternatives, .. } = choice;
+        Ok(Opened {
+            folder,
+            found,
+            notes,
+            ruled_out,
+            attempt,
+            has_skipped,
+            questions,
+            alternatives,
+        })
     }
 }
 

@@ -4,14 +4,16 @@ mod by_paths;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use reports::class::{HandedIn, List as StoredList, Platform, Question, Topic};
 
+use crate::alternatives::{Alternative, Alternatives, Asker, Origin, Standing};
 use crate::entry::{Entry, Graded, tell_apart};
 use crate::intake::download::{Download, Hints};
 use crate::intake::finder::{Finder, Found, Gradable, NoPackage};
 use crate::intake::pattern::NamePattern;
-use crate::intake::upload::{Opened, Opener, Upload};
+use crate::intake::upload::{Attempt, Opened, Opener, Upload};
 use crate::intake::workspace::Workspace;
 use crate::intake::{archive, content, repository};
 use crate::lateness::Late;
@@ -87,9 +89,57 @@ impl<F: Finder> Intake<F> {
     /// Opens `upload`, whose links may lead anywhere in the folder around it. One with a `root` of
     /// its own was named by a path, and has one row.
     fn open(&self, upload: &Upload, root: Option<&Path>) -> Result<Opened<F::Package>> {
+        let (upload, root, late) = (upload.clone(), root.map(Path::to_owned), self.late.clone());
+        let origin = Origin { upload, root, late, has_skipped: false, notes: Vec::new() };
+        self.open_with(origin, Asker { answers: &self.answers, supposed: None })
+    }
+
+    fn open_with(&self, origin: Origin, asker: Asker<'_>) -> Result<Opened<F::Package>> {
+        let Origin { upload, root, late, .. } = &origin;
         let around = upload.parts.first().and_then(|part| part.path.parent());
-        let workspace = self.workspace.part(&names::of_path(&upload.name));
-        self.opener(root.is_some()).open(upload, root.or(around).unwrap_or(&self.path), &workspace)
+        let own = if *late == self.late { "" } else { " by its own time" };
+        let name = asker.folder(&(names::of_path(&upload.name) + own));
+        let opener = Opener { late: late.as_ref(), ..self.opener(root.is_some()) };
+        let root = root.as_deref().or(around).unwrap_or(&self.path);
+        let mut opened = opener.open_with(asker, upload, root, &self.workspace.part(&name))?;
+        let (has_skipped, notes) = (opened.has_skipped, opened.notes.clone());
+        opened.alternatives.origin = Some(Arc::new(Origin { has_skipped, notes, ..origin }));
+        Ok(opened)
+    }
+
+    /// `entry` with the submission that its upload has by the rules of `origin` and the answers of
+    /// `asker`, before commits are chosen.
+    pub(crate) fn read_again(
+        &self,
+        entry: &Entry<F::Package>,
+        origin: &Origin,
+        asker: Asker<'_>,
+    ) -> Result<Entry<F::Package>> {
+        let opened = self.open_with(origin.clone(), asker)?;
+        let notes = opened.notes.clone();
+        let mut all = entries(&origin.upload, opened, &self.path, &self.finder);
+        let inside = entry.id.strip_prefix(&entry.student);
+        let same = all.iter().position(|it| it.id.strip_prefix(&it.student) == inside);
+        let mut read = all.swap_remove(same.unwrap_or(0));
+        let others = entry.handed_in.notes.iter().filter(|note| !origin.notes.contains(note));
+        let notes = notes.into_iter().chain(others.cloned()).collect();
+        let (user, email) = (entry.handed_in.user.clone(), entry.handed_in.email.clone());
+        let whose = entry.questions.iter().filter(|question| question.topic == Topic::Student);
+        read.questions.extend(whose.cloned());
+        let Entry { path, package, digest, repository, questions, alternatives, .. } = read;
+        let handed_in = HandedIn { user, email, notes, ..read.handed_in };
+        let (later, same) = (Vec::new(), entry.clone());
+        Ok(Entry {
+            path,
+            package,
+            digest,
+            handed_in,
+            repository,
+            later,
+            questions,
+            alternatives,
+            ..same
+        })
     }
 
     /// Refuses a folder that cannot hold a class.
@@ -278,18 +328,22 @@ fn entries<S: Gradable>(
     class: &Path,
     finder: &impl Finder<Package = S>,
 ) -> Vec<Entry<S>> {
-    let Opened { folder, found, notes, ruled_out, attempt, questions } = opened;
+    let Opened { folder, found, notes, ruled_out, attempt, questions, alternatives, .. } = opened;
     let student = names::of_path(&upload.name);
     let in_class = |path: &Path| path.strip_prefix(class).ok().map(names::of_path);
-    let time = attempt.time.or(upload.handed_in.time);
-    let is_late = attempt.is_late.or(upload.handed_in.is_late);
+    let timed = |attempt: Attempt| Attempt {
+        time: attempt.time.or(upload.handed_in.time),
+        is_late: attempt.is_late.or(upload.handed_in.is_late),
+        ..attempt
+    };
+    let Attempt { time, is_late, .. } = timed(attempt);
     let handed_in = &HandedIn { time, is_late, ..upload.handed_in.clone() };
     let notes: Vec<String> = handed_in.notes.iter().cloned().chain(notes).collect();
     // Whoever renames the only package has handed in again, and is no other student.
     let is_alone = found.len() + ruled_out.len() == 1;
     let parts = upload.parts.iter().map(|part| &part.path);
     let top = parts.clone().find(|part| **part == folder).filter(|_| handed_in.platform.is_none());
-    let entry = |one: Found<S>| {
+    let entry = |(at, one): (usize, Found<S>)| {
         let id = id_within(upload, &folder, &one.path).or_else(|| in_class(&one.path));
         let id = id.filter(|_| !is_alone).unwrap_or(student.clone());
         let by_path = in_class(&one.path).filter(|_| !is_alone || !notes.is_empty());
@@ -303,8 +357,17 @@ fn entries<S: Gradable>(
         // Before a pattern described them, each file was a student.
         let by_file = names.clone().filter(|_| handed_in.platform == Some(Platform::Other));
         let by_file = by_file.rev().map(|name| names::plain(archive::stem(name).unwrap_or(name)));
+        let (rows, others): (Vec<_>, Vec<_>) =
+            alternatives.all.iter().partition(|it| it.standing == Standing::OwnRow);
+        let all = others.into_iter().chain(rows.get(at).copied());
+        let all: Vec<_> =
+            all.map(|it| Alternative { attempt: timed(it.attempt), ..it.clone() }).collect();
+        let is_needed =
+            |it: &Arc<Origin>| it.has_skipped || repository.is_some() || !all.is_empty();
+        let origin = alternatives.origin.clone().filter(is_needed);
         Entry {
             id,
+            alternatives: Alternatives { all, untested: alternatives.untested.clone(), origin },
             questions: questions.clone(),
             former: by_folder.into_iter().chain(by_path).chain(by_file).collect(),
             aliases: names.map(matching::key).collect(),
@@ -313,7 +376,7 @@ fn entries<S: Gradable>(
             ..Entry::new(student.clone(), one.digest(finder), one)
         }
     };
-    found.into_iter().map(entry).collect()
+    found.into_iter().enumerate().map(entry).collect()
 }
 
 /// `entry` as the row of `student`.

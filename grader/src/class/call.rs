@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use classroom::adjustment::Rules;
+use classroom::alternatives::apply_own_times;
 use classroom::commits;
 use classroom::entry::mark_reassigned;
 use jiff::Timestamp;
@@ -31,7 +32,7 @@ use super::progress::{self, UnderWay};
 use super::review::Review;
 use super::state::{self, GradingState};
 use super::writer::ReportWriter;
-use super::{Entry, Roster, overview, plausibility, rescore, summary, upgrade};
+use super::{Entry, Roster, alternatives, overview, plausibility, rescore, summary, upgrade};
 use crate::cli::values::Seed;
 use crate::exit::{self, CLASS_UNFINISHED, PASSED, Result, Stop, WRITE_FAILED};
 use crate::plan::select::labs_of;
@@ -66,11 +67,11 @@ impl Call<'_> {
         for others in &others {
             others.keep_gone(&roster, &plan, folders, &mut journal)?;
         }
-        let rules = settle(&mut plan, &mut roster.entries, &journal)?;
+        let rules = &settle(&mut plan, &mut roster.entries, &journal)?;
         let (plan, entries) = (&plan, &roster.entries);
         rules.check(entries, &*journal, of)?.iter().for_each(|warning| terminal::warn(warning));
         let (marking, html, time_zone) = (&plan.marking, plan.html, plan.time_zone());
-        let review = &Review::new(plan, entries, &rules, &journal);
+        let review = &Review::new(plan, entries, rules, &journal);
         let writer = ReportWriter { marking, html, folders, of, rules, review, time_zone, places };
         let rescored = update_earlier_grades(plan, entries, &writer, &mut journal, others)?;
 
@@ -88,18 +89,32 @@ impl Call<'_> {
 
         let open = ungraded(plan, entries, &journal);
         let waiting = upgrade::gradable(&journal, choice.among(&open));
-        if waiting.iter().any(|entry| entry.package.is_ok()) {
+        if waiting.iter().any(|entry| entry.package.is_ok())
+            || !alternatives::untried(&chosen, review, &journal).is_empty()
+        {
             examiner.prove(plan, catalogue)?;
         }
         let numbers = Numbers { entries: entries.len(), open: open.len(), waiting: waiting.len() };
         Screen::Stdout.print(&heading(plan, &numbers, rescored))?;
         let under_way = UnderWay::default();
         let grader = SubmissionGrader { plan, examiner, interrupt, writer, under_way };
-        let trouble = grade_all(&grader, &waiting, self, &mut journal);
+        let workers = &WorkerPool {
+            interrupt,
+            shares: &Shares::new(plan.tests.jobs.shares()),
+            time: plan.submission_time,
+            at_once: workers::at_once(),
+            deadline: plan.deadline.map(|time| self.start + time),
+        };
+        let mut trouble = grade_all(&grader, &waiting, (workers, self.progress), &mut journal);
         merge::share_with_partners(entries, &grader.writer, &mut journal)?;
+        let untried = alternatives::untried(&chosen, review, &journal);
+        if !untried.is_empty() && interrupt.signal().is_none() {
+            let pool = (workers, self.progress);
+            trouble = trouble.or(alternatives::grade_all(untried, &grader, pool, &mut journal)?);
+        }
 
         // The new results may raise a question about the whole class, or remove one.
-        let review = &Review::new(plan, entries, &grader.writer.rules, &journal);
+        let review = &Review::new(plan, entries, rules, &journal);
         rescore::graded(&ReportWriter { review, ..grader.writer }, entries, &mut journal)?;
         let mut summary = summary::of(plan, &roster, &journal, review);
         let is_export_held = write_summary(plan, &mut summary, folders)?;
@@ -130,6 +145,7 @@ fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Resul
     }
     let rules = plan.rules(entries, grades, &BTreeSet::new())?;
     let answers = &plan.intake.answers;
+    apply_own_times(entries, &plan.intake, &rules)?;
     plan.facts().ask(entries, &rules, answers);
     commits::choose(
         entries,
@@ -169,7 +185,8 @@ pub(crate) fn show_questions(plan: &mut ClassPlan, roster: &mut Roster) -> Resul
     let class = summary::with_rows(plan, roster, roster.entries.iter().map(row).collect());
     let options = Options { width: Screen::Stdout.width(), color: true };
     let text = class::questions_to_text(&class, options);
-    Screen::Stdout.print(&text).map(|()| !text.is_empty())
+    let is_open = class.questions().iter().any(|(question, _)| !question.is_remote());
+    Screen::Stdout.print(&text).map(|()| is_open)
 }
 
 /// Brings what was graded before up to date with the settings and with what `others` have graded.
@@ -188,7 +205,7 @@ fn update_earlier_grades(
         }
     }
     let outdated = state::outdated(entries, journal);
-    let (rules, time_zone) = (plan.rules(entries, journal, &outdated)?, plan.time_zone());
+    let (rules, time_zone) = (&plan.rules(entries, journal, &outdated)?, plan.time_zone());
     let of_earlier = ReportWriter { rules, time_zone, ..*writer };
     let rescored = rescore::all(writer, &of_earlier, &outdated, entries, journal)?;
     for others in others {
@@ -271,25 +288,19 @@ fn ungraded<'a>(plan: &ClassPlan, entries: &'a [Entry], journal: &Journal) -> Ve
     entries.iter().filter(is_open).collect()
 }
 
-/// Grades `waiting`, in `call`. Returns the exit code of the first problem, if there was one.
+/// Grades `waiting`. Returns the exit code of the first problem, if there was one.
 fn grade_all(
     grader: &SubmissionGrader<'_>,
     waiting: &[&Entry],
-    call: &Call<'_>,
+    (workers, mode): (&WorkerPool<'_>, ProgressMode),
     journal: &mut Journal,
 ) -> Option<u8> {
-    let shares = &Shares::new(grader.plan.tests.jobs.shares());
-    let deadline = grader.plan.deadline.map(|time| call.start + time);
-    let mode = call.progress;
     let mut works = BTreeSet::new();
     // One of a group is graded for all.
     let leaders = waiting.iter().filter(|entry| entry.work().is_none_or(|work| works.insert(work)));
     let mut jobs: Vec<Job<'_>> = leaders.map(|entry| Job { entry, best: None }).collect();
     let shown =
         terminal::Progress::new(mode, Some(jobs.len() as u64), &terminal::counter("graded"));
-    let interrupt = call.interrupt;
-    let time = grader.plan.submission_time;
-    let workers = WorkerPool { interrupt, shares, time, at_once: workers::at_once(), deadline };
     let grade = |job: &Job<'_>, turn: Turn<'_>| grader.grade(job, turn);
     let mut trouble = None;
     while !jobs.is_empty() {
@@ -311,11 +322,11 @@ fn grade_all(
                 }
                 match (*outcome).and_then(|done| journal.add(done.clone()).map(|()| done)) {
                     Ok(done) => {
-                        let row =
-                            grader.writer.review.hold(done.row.clone(), &job.entry.id, Some(&done));
-                        shown.done(&progress::line(&row));
+                        let mut open = grader.writer.review.open(&job.entry.id, Some(&done));
+                        open.retain(|question| !question.is_tentative);
+                        shown.done(&progress::line(&done.row.with_questions(open)));
                     }
-                    Err(_) if interrupt.signal().is_some() => {}
+                    Err(_) if grader.interrupt.signal().is_some() => {}
                     Err(stop) => {
                         shown.line(&format!("not graded: {}: {}", job.entry.id, stop.message));
                         let code =

@@ -1,5 +1,6 @@
 //! One submission, from its folder to its row.
 
+use std::path::PathBuf;
 use std::time::Instant;
 
 use anstream::adapter::strip_str;
@@ -101,6 +102,7 @@ impl SubmissionGrader<'_> {
             counts: Vec::new(),
             cause: None,
             questions: Vec::new(),
+            tried: Vec::new(),
             is_exception: false,
             is_verified: true,
             time_zone: None,
@@ -108,13 +110,7 @@ impl SubmissionGrader<'_> {
             row: entry.blank(self.writer.of),
         };
         self.writer.folders.clear(&entry.id)?;
-        let found = match &entry.package {
-            Ok(source) => match self.test(entry, source, turn) {
-                Ok(report) => Ok(report),
-                Err(stop) => Err(Failed::of(stop)?),
-            },
-            Err(why) => Err(Failed::new(Status::NoSubmission, why.to_string())),
-        };
+        let found = self.run(entry, self.writer.folders.logs(&entry.id), turn)?;
         let details = match &found {
             Ok(report) => {
                 done.cause = self.cause(report);
@@ -143,15 +139,36 @@ impl SubmissionGrader<'_> {
     }
 
     /// The question about `entry`, which has no report, if the machine may be the cause.
-    fn doubt_about_build(&self, entry: &Entry) -> Option<Question> {
+    pub(super) fn doubt_about_build(&self, entry: &Entry) -> Option<Question> {
         let text = self.examiner.doubt(entry.package.as_ref().ok()?)?;
         let facts = [&*entry.student, &entry.digest, "does not start"];
         Some(doubt(Topic::Undetermined, &facts, &text, "let the score stand"))
     }
 
+    /// The report on `entry`, or the fault of its own for which there is none.
+    pub(super) fn run(
+        &self,
+        entry: &Entry,
+        logs: PathBuf,
+        turn: Turn<'_>,
+    ) -> Result<Result<Report, Failed>> {
+        Ok(match &entry.package {
+            Ok(source) => match self.test(entry, source, logs, turn) {
+                Ok(report) => Ok(report),
+                Err(stop) => Err(Failed::of(stop)?),
+            },
+            Err(why) => Err(Failed::new(Status::NoSubmission, why.to_string())),
+        })
+    }
+
     /// Builds the submission and runs its tests.
-    fn test(&self, entry: &Entry, source: &Source, turn: Turn<'_>) -> Result<Report> {
-        let logs = self.writer.folders.logs(&entry.id);
+    fn test(
+        &self,
+        entry: &Entry,
+        source: &Source,
+        logs: PathBuf,
+        turn: Turn<'_>,
+    ) -> Result<Report> {
         let (order, pictures) = (Order::TestByTest, self.plan.html);
         let mut tracker = self.under_way.track(&entry.id);
         let reporter = Some(&mut tracker as &mut dyn Reporter);
@@ -196,10 +213,10 @@ impl SubmissionGrader<'_> {
 }
 
 /// Why there is no report on a submission.
-struct Failed {
-    status: Status,
-    why: String,
-    details: String,
+pub(super) struct Failed {
+    pub(super) status: Status,
+    pub(super) why: String,
+    pub(super) details: String,
     on_files: Box<[String]>,
 }
 

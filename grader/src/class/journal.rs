@@ -17,6 +17,7 @@ use reports::counts::SuiteCounts;
 use reports::terms::{COMPILER, difference, of_the_grader};
 use serde::{Deserialize, Serialize};
 
+use super::alternatives::Tried;
 use super::grades::Grades;
 use super::upgrade;
 use crate::exit::{Result, SETUP, Stop, WRITE_FAILED};
@@ -64,6 +65,9 @@ pub(crate) struct Done {
     /// The doubts that its runs raised, whether they are answered or not.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) questions: Vec<Question>,
+    /// The results of the work that other answers would let count.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) tried: Vec<Tried>,
     /// Whether the course made an exception for it.
     #[serde(default)]
     pub(crate) is_exception: bool,
@@ -400,6 +404,7 @@ mod tests {
             counts: Vec::new(),
             cause: None,
             questions: Vec::new(),
+            tried: Vec::new(),
             is_exception: false,
             is_verified: true,
             time_zone: None,

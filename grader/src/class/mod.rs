@@ -24,6 +24,8 @@
 //! | [`writer`] | its points, and its reports |
 //! | [`progress`] | the line that is shown for each when it is done |
 //! | [`review`] | the questions that hold a row back |
+//! | [`alternatives`] | grades for the work that other answers would let count |
+//! | [`weighing`] | whether a question matters, by those grades |
 //! | [`plausibility`] | those about the class as a whole |
 //! | [`summary`] | the summary of the class so far |
 //! | [`export`] | its grades for a platform |
@@ -35,6 +37,7 @@
 //! | [`upgrade`] | a class that another version of the grader began |
 //! | [`folders`] | where the reports on each submission go |
 
+pub(crate) mod alternatives;
 pub(crate) mod call;
 pub(crate) mod choice;
 pub(crate) mod examiner;
@@ -55,6 +58,7 @@ pub(crate) mod review;
 pub(crate) mod state;
 pub(crate) mod summary;
 pub(crate) mod upgrade;
+mod weighing;
 pub(crate) mod writer;
 
 #[cfg(test)]

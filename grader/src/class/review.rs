@@ -5,14 +5,17 @@ use std::ffi::OsString;
 use std::os::unix::ffi::OsStrExt;
 
 use classroom::adjustment::Rules;
+use classroom::alternatives::{Alternative, Standing};
 use classroom::review::{Answers, answer, doubt};
 use reports::class::{Question, Row, Topic};
+use reports::score::Scheme;
 use reports::units::plural;
 use reports::{Report, replay};
 
 use super::grades::Grades;
 use super::journal::Done;
 use super::plan::ClassPlan;
+use super::weighing::Weighing;
 use super::{Entry, plausibility};
 
 /// The flags of a call that the next one must not repeat. Each has one value.
@@ -28,19 +31,26 @@ const SIMULATED: &str = "simulated";
 pub(crate) struct Review<'a> {
     /// The questions about each submission's upload, by its id.
     asked: BTreeMap<String, Vec<Question>>,
+    /// The submissions that have alternatives, by their ids.
+    entries: BTreeMap<&'a str, &'a Entry>,
+    /// The answer and the row of each package, by the question among packages that have a row each;
+    /// none while one of them is not graded.
+    rows: BTreeMap<&'a str, Option<Vec<(String, Row)>>>,
     /// The submissions whose points were set by hand, so that little else can be in doubt.
     decided: BTreeSet<String>,
     /// The submissions in which there is nothing to test.
     empty: BTreeSet<String>,
     answers: &'a Answers,
+    rules: &'a Rules,
+    scheme: &'a Scheme,
 }
 
 impl<'a> Review<'a> {
     /// The open questions about `entries`, as far as `grades` has their results.
     pub(crate) fn new(
         plan: &'a ClassPlan,
-        entries: &[Entry],
-        rules: &Rules,
+        entries: &'a [Entry],
+        rules: &'a Rules,
         grades: &Grades,
     ) -> Self {
         let answers = &plan.intake.answers;
@@ -57,7 +67,11 @@ impl<'a> Review<'a> {
             entries.iter().filter(is_meant).map(|entry| entry.id.clone()).collect()
         };
         let decided = ids(&|entry| rules.is_decided(&entry.id));
-        Self { asked, decided, empty: ids(&|entry| entry.package.is_err()), answers }
+        let empty = ids(&|entry| entry.package.is_err());
+        let rows = rows_of_packages(entries, grades);
+        let entries = entries.iter().filter(|entry| !entry.alternatives.all().is_empty());
+        let entries = entries.map(|entry| (entry.id.as_str(), entry)).collect();
+        Self { asked, entries, rows, decided, empty, answers, rules, scheme: &plan.marking.scheme }
     }
 
     /// The open questions about the submission `id`, whose runs gave `done` if it is graded. A
@@ -68,14 +82,50 @@ impl<'a> Review<'a> {
         let row = done.map(|done| &done.row);
         let earned = |row: &Row| row.earned.unwrap_or(row.score.points);
         let loses = |row: &Row| earned(row).min(row.score.points) < row.score.of;
-        let matters = |question: &&Question| match question.topic {
-            Topic::Student | Topic::Exception => true,
-            _ if self.decided.contains(id) => false,
-            Topic::Untested => row.map_or(self.empty.contains(id), loses),
-            Topic::Late => row.is_none_or(|row| earned(row) > 0.0),
-            _ => true,
+        let entry = self.entries.get(id);
+        let weighing = entry.and_then(|entry| self.weighing(entry, done));
+        let if_it_matters = |question: &Question| {
+            let all = entry.into_iter().flat_map(|entry| entry.alternatives.all());
+            let alternatives: Vec<_> = all.filter(|it| it.question == question.id).collect();
+            let matters = match (question.topic, &weighing) {
+                (Topic::Student | Topic::Exception, _) => true,
+                _ if self.decided.contains(id) => false,
+                (_, Some(weighing)) if !alternatives.is_empty() => {
+                    let rows = self.rows.get(&*question.id).and_then(Option::as_deref);
+                    return weighing.weigh(question, &alternatives, rows);
+                }
+                _ if !alternatives.is_empty() => {
+                    return Some(Question {
+                        is_tentative: !self.empty.contains(id),
+                        ..question.clone()
+                    });
+                }
+                (Topic::Untested, _) => row.map_or(self.empty.contains(id), loses),
+                (Topic::Late, _) => row.is_none_or(|row| earned(row) > 0.0),
+                _ => true,
+            };
+            matters.then(|| question.clone())
         };
-        self.asked.get(id).into_iter().flatten().chain(of_runs).filter(matters).cloned().collect()
+        self.asked.get(id).into_iter().flatten().chain(of_runs).filter_map(if_it_matters).collect()
+    }
+
+    /// The alternatives of `entry` that have to be graded, now that its own runs gave `done`.
+    pub(crate) fn untried<'b>(
+        &self,
+        entry: &'b Entry,
+        done: Option<&Done>,
+    ) -> Vec<&'b Alternative> {
+        let weighing = self.weighing(entry, done).filter(|_| !self.decided.contains(&entry.id));
+        let is_wanted = |alternative: &&Alternative| {
+            entry.questions.iter().any(|question| question.id == alternative.question)
+                && weighing.as_ref().is_some_and(|it| it.is_untried(alternative))
+        };
+        entry.alternatives.all().iter().filter(is_wanted).collect()
+    }
+
+    fn weighing<'b>(&'b self, entry: &Entry, done: Option<&'b Done>) -> Option<Weighing<'b>> {
+        let done = done.filter(|done| done.digest == entry.digest)?;
+        Some(Weighing { done, rules: self.rules, scheme: self.scheme })
     }
 
     /// Whether the submission is run again in each call, since its tests gave no verdict.
@@ -92,6 +142,27 @@ impl<'a> Review<'a> {
     pub(crate) fn hold(&self, row: Row, id: &str, done: Option<&Done>) -> Row {
         held(row, self.open(id, done))
     }
+}
+
+/// See [`Review::rows`].
+fn rows_of_packages<'a>(
+    entries: &'a [Entry],
+    grades: &Grades,
+) -> BTreeMap<&'a str, Option<Vec<(String, Row)>>> {
+    let mut all = BTreeMap::new();
+    for entry in entries {
+        for own in entry.alternatives.all().iter().filter(|it| it.standing == Standing::OwnRow) {
+            let rows =
+                all.entry(own.question.as_str()).or_insert(Some(Vec::<(String, Row)>::new()));
+            match (grades.get(&entry.id).filter(|done| done.digest == entry.digest), &mut *rows) {
+                // Partners have the same packages.
+                (Some(_), Some(rows)) if rows.iter().any(|it| it.0 == own.choice) => {}
+                (Some(done), Some(rows)) => rows.push((own.choice.clone(), done.row.clone())),
+                _ => *rows = None,
+            }
+        }
+    }
+    all
 }
 
 /// `row` under review if there are `questions`, each with the commands that answer it.

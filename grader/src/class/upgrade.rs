@@ -58,6 +58,7 @@ pub(super) fn read_line(line: &[u8]) -> serde_json::Result<Done> {
         counts,
         cause,
         questions: Vec::new(),
+        tried: Vec::new(),
         is_exception,
         is_verified,
         time_zone,

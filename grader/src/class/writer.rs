@@ -34,7 +34,7 @@ pub(crate) struct ReportWriter<'a> {
     /// Points that there are for a whole submission.
     pub(crate) of: f64,
     /// The rules for late work, and exceptions.
-    pub(crate) rules: Rules,
+    pub(crate) rules: &'a Rules,
     /// The questions that make a grade provisional.
     pub(crate) review: &'a Review<'a>,
     /// The name of the class's time zone, where anything is due.
@@ -200,6 +200,30 @@ impl ReportWriter<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Writes the instructor's report `name` on `entry`, which would count with the answer
+    /// `choice`, and returns the name of the file. It has no points, since those may change.
+    pub(crate) fn write_other(
+        &self,
+        entry: &Entry,
+        (name, choice, status): (&str, &str, Status),
+        found: Result<&Report, String>,
+    ) -> Result<String> {
+        let (id, points) = (entry.id.clone(), format!("with the answer {choice}"));
+        let heading = Heading { id, name: entry.name.clone(), points, status, reasons: Vec::new() };
+        let options = Options { width: WIDTH, color: false };
+        let (ending, content) = match (found, self.has_pages(&entry.id)) {
+            (Ok(report), true) => {
+                ("html", student::graded(&heading, report, &Timelines::read(report)))
+            }
+            (Ok(report), false) => {
+                ("txt", text(&heading) + &reports::terminal::render(report, options))
+            }
+            (Err(details), _) => ("txt", text(&heading) + &details),
+        };
+        let file = format!("{name}.{ending}");
+        self.folders.write(&entry.id, &file, &content).map(|()| file)
     }
 
     /// Pages that are there stay true, whoever calls.

@@ -73,6 +73,13 @@ pub struct Answer {
     pub report: Option<String>,
 }
 
+impl Question {
+    /// Whether it is only about untested files, which matter to few rows once those are graded.
+    pub fn is_remote(&self) -> bool {
+        self.is_tentative && self.topic == Topic::Untested
+    }
+}
+
 impl Row {
     /// Puts the row under review if there are `questions`. Its score is provisional then.
     #[must_use]

@@ -5,7 +5,7 @@ use std::fmt::Write;
 
 use unicode_width::UnicodeWidthStr;
 
-use super::{Class, Row, Status};
+use super::{Class, Question, Row, Status};
 use crate::table::{Align, Cell, Table};
 use crate::terminal::Options;
 use crate::terminal::text::{Painter, TextStyle, plain, wrap};
@@ -16,6 +16,9 @@ const REASON_LINES: usize = 2;
 
 /// A name that is wider has a line of its own, and does not widen the table for everybody.
 const NAME_WIDTH: usize = 40;
+
+/// The end of the heading above questions.
+const FOR_YOU: &str = "for you; paste one line below each:";
 
 /// The summary as text, ending in a newline.
 pub fn render(class: &Class, options: Options) -> String {
@@ -44,7 +47,7 @@ pub fn render(class: &Class, options: Options) -> String {
             }
         }
     }
-    let mut text = questions(class, options);
+    let mut text = listed(class.questions(), FOR_YOU, options);
     for line in table.lines(painter) {
         // Writing to a string cannot fail.
         let _ = writeln!(text, "  {line}");
@@ -56,20 +59,35 @@ pub fn render(class: &Class, options: Options) -> String {
     text
 }
 
-/// The open questions, each with the lines that answer it, and an empty line behind it. Those lines
-/// are never wrapped, so that they can be pasted.
+/// The questions of a class that is not graded yet, with those that may fall away set apart.
 pub fn questions(class: &Class, options: Options) -> String {
-    let (painter, all) = (Painter { color: options.color }, class.questions());
+    let all = class.questions().into_iter();
+    let (remote, all): (Vec<_>, Vec<_>) = all.partition(|it| it.0.is_remote());
+    let (tentative, certain) = all.into_iter().partition(|it| it.0.is_tentative);
+    let mut text = listed(certain, FOR_YOU, options);
+    text += &listed(tentative, "may fall away when the work is graded, and can wait:", options);
+    if !remote.is_empty() {
+        let note = format!(
+            "These have files that are not tested, which raise a question only if they can give \
+             more points: {}",
+            names(remote.into_iter().flat_map(|(_, rows)| rows).collect())
+        );
+        let _ = writeln!(text, "{}\n", wrap(&plain(&note), options.width.max(40)).join("\n"));
+    }
+    text
+}
+
+/// The questions, each with the lines that answer it, and an empty line behind it. Those lines are
+/// never wrapped, so that they can be pasted.
+fn listed(all: Vec<(&Question, Vec<&Row>)>, heading: &str, options: Options) -> String {
     if all.is_empty() {
         return String::new();
     }
-    let heading =
-        format!("{} for you; paste one line below each:", plural(all.len() as u64, "question"));
+    let painter = Painter { color: options.color };
+    let heading = format!("{} {heading}", plural(all.len() as u64, "question"));
     let mut text = format!("{}\n\n", painter.paint(TextStyle::Doubtful, &heading));
     for (question, rows) in all {
-        let whose: Vec<String> =
-            rows.into_iter().map(|row| whose(&row.id, row.name.as_deref())).collect();
-        let asked = plain(&format!("{}: {}", whose.join(", "), question.text));
+        let asked = plain(&format!("{}: {}", names(rows), question.text));
         for line in wrap(&asked, options.width.max(40) - 2) {
             let _ = writeln!(text, "  {line}");
         }
@@ -80,6 +98,11 @@ pub fn questions(class: &Class, options: Options) -> String {
         text.push('\n');
     }
     text
+}
+
+fn names(mut rows: Vec<&Row>) -> String {
+    rows.dedup_by_key(|row| &row.id);
+    rows.iter().map(|row| whose(&row.id, row.name.as_deref())).collect::<Vec<_>>().join(", ")
 }
 
 fn whose(id: &str, name: Option<&str>) -> String {

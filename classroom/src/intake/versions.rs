@@ -1,0 +1,135 @@
+//! Other versions of tested files, such as `raft_old.py`, and the package with them in place.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::archive::Failure;
+use super::extract::{Extraction, MAX_DEPTH, Usage};
+use super::finder::{Finder, Found, Gradable};
+use super::folders::files_below;
+use super::search::Candidate;
+use super::untested::Untested;
+use super::workspace::Workspace;
+use crate::Result;
+use crate::files::{self, Links, SETTINGS_CAP};
+
+/// The text of a source file.
+pub(super) struct Text {
+    pub(super) path: PathBuf,
+    pub(super) text: String,
+    /// The hashes of its different lines, sorted; not of those that any source may have.
+    lines: Vec<u64>,
+}
+
+impl Text {
+    pub(super) fn read(path: &Path) -> Option<Self> {
+        let text = files::text(path, SETTINGS_CAP, Links::Refused).ok()?;
+        let lines = text.lines().map(str::trim_ascii).filter(|line| line.len() > 3);
+        let mut lines: Vec<u64> = lines.map(|line| xxh3_64(line.as_bytes())).collect();
+        lines.sort_unstable();
+        lines.dedup();
+        Some(Self { path: path.to_owned(), text, lines })
+    }
+
+    /// The one of `tested` that shares the most lines with this, if that is half of the shorter
+    /// and a fifth of the longer one.
+    pub(super) fn resembles<'a>(&self, tested: &'a [Self]) -> Option<&'a Self> {
+        let shared = |other: &'a Self| {
+            let (own, others) = (self.lines.len(), other.lines.len());
+            let shared = self.lines.iter().filter(|it| other.lines.binary_search(it).is_ok());
+            let shared = shared.count();
+            let is_close = shared * 2 >= own.min(others) && shared * 5 >= own.max(others).max(1);
+            is_close.then_some((shared, other))
+        };
+        tested.iter().filter_map(shared).max_by_key(|(shared, _)| *shared).map(|(_, other)| other)
+    }
+
+    /// The one of `tested` after which this is named, as `raft_final.py` is after `raft.py`.
+    pub(super) fn namesake<'a>(&self, tested: &'a [Self]) -> Option<&'a Self> {
+        let name = name(&self.path).to_lowercase();
+        let named = tested.iter().filter(|it| name.contains(&stem(&it.path).to_lowercase()));
+        named.max_by_key(|it| stem(&it.path).len())
+    }
+}
+
+fn name(path: &Path) -> String {
+    path.file_name().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+fn stem(path: &Path) -> String {
+    path.file_stem().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+/// Files that were put aside together, each with the tested file that it is a version of.
+pub(super) type Version<'a> = Vec<(&'a Untested, &'a Path)>;
+
+/// Sorts the files of `untested` that stand for a tested one by the way in which they were put
+/// aside: into one folder, or with one addition to their names.
+pub(super) fn among<'a>(untested: &[&'a Untested]) -> Vec<Version<'a>> {
+    let mut all = BTreeMap::<(PathBuf, String), Version<'a>>::new();
+    for file in untested {
+        let Some(tested) = file.stands_for.as_deref() else { continue };
+        let mut folders = file.path.ancestors().zip(tested.ancestors()).skip(1);
+        let folder =
+            folders.find(|(own, other)| own == other || own.file_name() != other.file_name());
+        let folder = folder.map(|(own, _)| own.to_owned()).unwrap_or_default();
+        let addition = name(&file.path).replacen(&stem(tested), "", 1);
+        let mut key = (folder, addition);
+        if all.get(&key).is_some_and(|others| others.iter().any(|(_, it)| *it == tested)) {
+            key.1.clone_from(&file.name);
+        }
+        all.entry(key).or_default().push((file, tested));
+    }
+    let mut all: Vec<_> = all.into_values().collect();
+    all.sort_by_key(|version| &version[0].0.name);
+    all
+}
+
+/// "`raft_old.py` in place of `raft.py`".
+pub(super) fn words(version: &Version<'_>) -> String {
+    let quoted = |text: &str| format!("`{text}`");
+    let own: Vec<String> = version.iter().map(|(file, _)| quoted(&file.name)).collect();
+    let tested: Vec<String> = version.iter().map(|(_, it)| quoted(&name(it))).collect();
+    protocol::harmless::line(&format!("{} in place of {}", own.join(", "), tested.join(", ")))
+}
+
+/// The only package of `best`, copied to `workspace`, with the files of `version` in place.
+pub(super) fn package<F: Finder>(
+    best: &Candidate<F::Package>,
+    version: &Version<'_>,
+    finder: &F,
+    workspace: &Workspace,
+) -> Result<Found<F::Package>> {
+    let real = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    let found = &best.finds.found[0];
+    let (package, place) = (real(&found.path), real(&best.place.folder));
+    // A package may need the files around it, as a lab in Go needs its module.
+    let root = if package.starts_with(&place) { &place } else { &package };
+    let hashes = version.iter().map(|(file, _)| file.hash.to_string());
+    let stamp: String = hashes.chain([found.digest(finder), words(version)]).collect();
+    let (copy, _) = workspace.part("version").fill(&stamp, |to| {
+        Extraction::new(Usage::default(), false).run(to, |done| {
+            let is_aside = |file: &PathBuf| version.iter().any(|(it, _)| it.path == *file);
+            for file in files_below(root).iter().filter(|it| !is_aside(it) && !it.is_symlink()) {
+                let other = version.iter().find(|(_, tested)| tested == file);
+                let from = other.map_or(file, |(other, _)| &other.path);
+                let to = to.join(file.strip_prefix(root).unwrap_or(file));
+                let Some(about) = from.metadata().ok().filter(fs::Metadata::is_file) else {
+                    continue;
+                };
+                done.usage.add_file(about.len())?;
+                fs::create_dir_all(to.parent().unwrap_or(&to)).map_err(Failure::Disk)?;
+                fs::copy(from, to).map_err(Failure::Disk)?;
+            }
+            Ok(())
+        })
+    })?;
+    let path = copy.join(package.strip_prefix(root).unwrap_or(&package));
+    let is_same = |one: &Found<F::Package>| one.package.as_ref().is_ok_and(|it| it.path() == path);
+    let all = finder.all(&copy, &copy, MAX_DEPTH).found;
+    let found = all.iter().find(|one| one.path == path || is_same(one)).cloned();
+    Ok(found.unwrap_or_else(|| Found::nothing(&path, &format!("not with {}", words(version)))))
+}
