@@ -30,6 +30,9 @@ pub struct Alternative {
     pub choice: String,
     /// When the answer matters.
     pub standing: Standing,
+    /// Whether files were put in place of others and may lack some that they came with. Then it
+    /// proves nothing if the work does not build.
+    pub may_be_incomplete: bool,
     /// When the work was handed in; of several commits, the earliest.
     pub(crate) attempt: Attempt,
 }
@@ -93,7 +96,7 @@ pub(crate) struct Asker<'a> {
 impl Alternative {
     pub(crate) fn new(question: &Question, choice: &str, standing: Standing) -> Self {
         let (question, choice) = (question.id.clone(), choice.to_owned());
-        Self { question, choice, standing, attempt: Attempt::default() }
+        Self { question, choice, standing, may_be_incomplete: false, attempt: Attempt::default() }
     }
 
     pub(crate) fn at(self, time: Timestamp) -> Self {

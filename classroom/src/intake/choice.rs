@@ -238,7 +238,9 @@ impl<'a, F: Finder> Choice<'a, F> {
         let mut alternatives = Vec::new();
         for (version, label) in versions.iter().zip(&labels) {
             asked.answers.push(answer(label, &format!("test {}", versions::words(version))));
-            alternatives.push(Alternative::new(&asked, label, Standing::Rival));
+            let may_be_incomplete = versions::may_be_incomplete(version, all);
+            let alternative = Alternative::new(&asked, label, Standing::Rival);
+            alternatives.push(Alternative { may_be_incomplete, ..alternative });
         }
         asked.answers.push(answer(ACCEPT, "let the score stand"));
         if versions.is_empty() || versions.iter().map(Vec::len).sum::<usize>() < untested.len() {

@@ -84,6 +84,7 @@ pub(super) fn below<F: Finder>(
         })
     };
     let mut all = Vec::new();
+    let mut archives = BTreeSet::new();
     while let Some(root) = roots.pop() {
         let (top, files) = listing(&root.path, has_package);
         for file in files.into_iter().filter(|file| !tested.files.contains(file)) {
@@ -101,11 +102,15 @@ pub(super) fn below<F: Finder>(
             }
             let name = match file.strip_prefix(&top) {
                 Ok(_) if file == top => root.name.clone(),
+                Ok(inside) if archives.contains(&root.path) => {
+                    format!("{}/{}", root.name, names::of_path(inside))
+                }
                 inside => names::of_path(inside.unwrap_or(&file)),
             };
             if kind == Kind::Archive
                 && let Some(path) = search.unpack_aside(&file)?
             {
+                archives.insert(path.clone());
                 roots.push(Root { path, name });
                 continue;
             }

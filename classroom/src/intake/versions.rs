@@ -88,12 +88,31 @@ pub(super) fn among<'a>(untested: &[&'a Untested]) -> Vec<Version<'a>> {
     all
 }
 
-/// "`raft_old.py` in place of `raft.py`".
+/// Whether `version` may need others of `all` untested files that its package does not get, or its
+/// own names, as a class in Java does.
+pub(super) fn may_be_incomplete(version: &Version<'_>, all: &[Untested]) -> bool {
+    let others = all.iter().filter(|other| version.iter().all(|(it, _)| it.path != other.path));
+    version.iter().any(|(file, tested)| {
+        let is_renamed = file.path.file_name() != tested.file_name();
+        let is_moved = file.path.parent() != tested.parent();
+        let is_left = |other: &Untested| {
+            other.path.parent() == file.path.parent() && (is_moved || other.stands_for.is_some())
+        };
+        (is_renamed && tested.extension().is_some_and(|it| it == "java"))
+            || others.clone().any(|other| is_left(other) && other.stands_for != file.stands_for)
+    })
+}
+
+/// "`raft_old.py` in place of the package's `raft.py`".
 pub(super) fn words(version: &Version<'_>) -> String {
     let quoted = |text: &str| format!("`{text}`");
     let own: Vec<String> = version.iter().map(|(file, _)| quoted(&file.name)).collect();
     let tested: Vec<String> = version.iter().map(|(_, it)| quoted(&name(it))).collect();
-    protocol::harmless::line(&format!("{} in place of {}", own.join(", "), tested.join(", ")))
+    protocol::harmless::line(&format!(
+        "{} in place of the package's {}",
+        own.join(", "),
+        tested.join(", ")
+    ))
 }
 
 /// The only package of `best`, copied to `workspace`, with the files of `version` in place.

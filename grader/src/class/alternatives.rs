@@ -8,7 +8,7 @@ use classroom::alternatives::{Alternative, has_new_doubts, suppose};
 use classroom::entry::reports_of;
 use classroom::parallel;
 use jiff::Timestamp;
-use reports::class::{HandedIn, Status, Topic};
+use reports::class::{HandedIn, Status};
 use reports::counts::SuiteCounts;
 use reports::units::plural;
 use serde::{Deserialize, Serialize};
@@ -205,12 +205,8 @@ fn grade_one(
             )
         }
         Err(Failed { status, why, details, .. }) => {
-            // Files that were put in place of others may lack only what they came with.
-            let is_assembled = trial.entries[0]
-                .questions
-                .iter()
-                .any(|asked| asked.id == *question && asked.topic == Topic::Untested);
-            let has_doubts = is_assembled || grader.doubt_about_build(entry).is_some();
+            let has_doubts =
+                trial.alternative.may_be_incomplete || grader.doubt_about_build(entry).is_some();
             (*status, Vec::new(), has_doubts, Err(format!("{why}\n{}", strip_str(details))))
         }
     };

@@ -130,7 +130,7 @@ class: 5 archives; 7 folders
         rows(&dir),
         str![[r#"
 ann||4.0|
-bob||4.0?|of all that was handed in, `lab3a-handin.tar.gz` counts
+bob||4.0|of all that was handed in, `lab3a-handin.tar.gz` counts
 cy||3.0|laid over the course's starter: way.rs; no module is in notes.rs
 dee||0.0?|of all that was handed in, `dee` counts
 eve||0.0?|`eve.rar` is no zip or tar.gz file; hand in one of those

@@ -1,5 +1,6 @@
 //! From a platform's download to its gradebook, through the real command.
 
+mod alternatives;
 mod archives;
 mod downloads;
 mod generated;

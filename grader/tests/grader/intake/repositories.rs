@@ -50,7 +50,7 @@ fn the_last_commit_in_time_counts_unless_a_later_one_gives_more() {
     dir.write("grader.toml", LATE);
     dir.write("roster.csv", "identifier,github_username\nAnn Lee,ann\nBob Oh,bob\nCy Wu,cy\n");
     assert_data_eq!(
-        overview(&dir, "class class --list roster.csv", 124),
+        overview(&dir, "class class --list roster.csv", 0),
         str![[r#"
 class: 3 repositories
 roster.csv: 3 students, matched by `github_username`
@@ -63,7 +63,7 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
         str![[r#"
 raft-ann||3.6|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 EST, due 2026-12-01 23:59 EST); commit ac5d7be3c2
 raft-bob||3.0|commit 99dd5a683c; commit 4e0ccdeaee is too late to give any points; the late commit a72b625be3 gives no more
-raft-cy||2.7?|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 EST, due 2026-12-01 23:59 EST); commit a01d620c0a; its files have changes that are not committed, and not graded
+raft-cy||2.7|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 EST, due 2026-12-01 23:59 EST); commit a01d620c0a; its files have changes that are not committed, and not graded
 
 "#]]
     );

@@ -12,7 +12,7 @@ use crate::toolkit::{dir_with_toolkit, library};
 use crate::{TestDir, read, read_valid};
 
 /// Runs the line that `text` has for `choice`, as a shell would split it.
-fn paste(dir: &TestDir, text: &str, choice: &str, code: i32) -> String {
+pub(super) fn paste(dir: &TestDir, text: &str, choice: &str, code: i32) -> String {
     let line = text.lines().find(|line| line.ends_with(&format!("={choice}'"))).expect(text);
     let words = shlex::split(line).expect("a command");
     let words: Vec<&str> = words[1..].iter().map(String::as_str).collect();
@@ -20,7 +20,7 @@ fn paste(dir: &TestDir, text: &str, choice: &str, code: i32) -> String {
 }
 
 /// The list of questions in `text`, with the command's name in place of its path.
-fn questions(text: &str) -> String {
+pub(super) fn questions(text: &str) -> String {
     let lines = text.lines().skip_while(|line| !line.contains(" for you; "));
     let lines = lines.take_while(|line| !line.contains("submission  "));
     let line = |line: &str| match line.split_once(" --answer ") {
@@ -38,7 +38,7 @@ fn answers_settle_rows_and_last_until_the_files_change() {
     put(
         &dir,
         &[
-            package("class/ann/old/", "bad"),
+            package("class/ann/first/", "bad"),
             package("class/ann/new/", "good"),
             package("class/$(bobby)/", "half"),
             file("class/eve/report.pdf", "%PDF"),
@@ -50,15 +50,7 @@ fn answers_settle_rows_and_last_until_the_files_change() {
     assert_data_eq!(
         questions(&before),
         str![[r#"
-2 questions for you; paste one line below each:
-
-  ann/new (Ann), ann/old (Ann): It has 2 packages: which one counts?
-    grade `new`:
-      … --answer '1d9bd35d=new'
-    grade `old`:
-      … --answer '1d9bd35d=old'
-    keep a row for each:
-      … --answer '1d9bd35d=accept'
+1 question for you; paste one line below each:
 
   $(bobby): The list has nobody for the upload of $(bobby): whose is it? If the student has enrolled since, download
   the list again. Any id on the list is an answer, and so are several with commas between them.
@@ -71,11 +63,22 @@ fn answers_settle_rows_and_last_until_the_files_change() {
     it belongs to nobody on the list:
       … --answer '5e595823=accept'
 
+1 question may fall away when the work is graded, and can wait:
+
+  ann/first (Ann), ann/new (Ann): It has 2 packages: which one counts?
+    grade `first`:
+      … --answer '00c9aa66=first'
+    grade `new`:
+      … --answer '00c9aa66=new'
+    keep a row for each:
+      … --answer '00c9aa66=accept'
+
 
 "#]]
     );
     let first = said(&dir, command, 124);
-    assert_eq!(questions(&first), questions(&before));
+    let graded = questions(&first);
+    assert!(graded.contains("`first` (0 of 4 points)") && graded.contains("`new` (4 of 4 points)"));
     read_valid(&dir.path("class-grades/summary.json"), "class-1");
     assert!(canvas_imports(&dir).1.is_empty(), "no 0 while an upload has no student");
     assert!(read(&dir.path("class-grades/index.html")).contains("=bob"));
@@ -99,7 +102,7 @@ eve|Eve|0.0|no submission in class/eve: there is no Cargo.toml
     let grades = [("1", 200.0), ("2", 150.0), ("4", 0.0), ("5", 0.0)];
     assert_eq!(canvas_imports(&dir).1, grades.map(|(id, it)| (id.to_owned(), it)).into());
 
-    dir.write("class/ann/old/src/lib.rs", &library("half"));
+    dir.write("class/ann/first/src/lib.rs", &library("half"));
     assert!(said(&dir, command, 124).contains("It has 2 packages"));
     assert!(!canvas_imports(&dir).1.contains_key("1"));
     assert!(read(&dir.path("class-grades/summary.csv")).contains(",review,"));
@@ -191,14 +194,14 @@ fn a_clone_with_work_elsewhere_or_without_history_is_held() {
 2 questions for you; paste one line below each:
 
   ann: Another branch has work that the one which is checked out lacks: which counts?
-    grade the branch lab3:
-      … --answer '8bdea14d=796e6ad600'
-    keep the branch that is checked out:
-      … --answer '8bdea14d=accept'
+    grade the branch lab3, of 2026-12-01 11:00 EST (4 of 4 points):
+      … --answer '34828d71=796e6ad600'
+    keep the branch that is checked out, of 2026-12-01 10:00 EST (0 of 4 points):
+      … --answer '34828d71=accept'
 
   cy: The clone lacks the history before the due time: can you run `git fetch --unshallow` in it?
-    the commits that it has count:
-      … --answer '21a8e1b7=accept'
+    the commits that it has count (0 of 4 points after the penalty):
+      … --answer 'fb771940=accept'
 
 
 "#]]
@@ -225,12 +228,12 @@ fn a_pattern_describes_another_platform() {
     );
     let settings = |names: &str| format!("class.file-names = '{names}'\n{LATE}");
     dir.write("grader.toml", &settings("{login}+{attempt}+{time}+{file}"));
-    said(&dir, "class class", 124);
+    said(&dir, "class class", 0);
     assert_data_eq!(
         rows(&dir),
         str![[r#"
 ann||3.6|handed in 1 day late, which takes off 10 % (at 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST); of 2 attempts, the latest counts
-bob||0.0?|handed in 8 days late, and nothing is accepted after 3 days (at 2026-12-09 10:00 EST, due 2026-12-01 23:59 EST); of 2 attempts, the latest counts; of all that was handed in, `bob+2+2026-12-09 10:00+a.zip` counts
+bob||3.0|of 2 attempts, the latest that is not too late for any points counts
 
 "#]]
     );
@@ -288,9 +291,15 @@ fn later_attempts_add_to_earlier_ones_on_some_platforms() {
             file("ex.csv", "id,due\n3,2026-12-09\n"),
         ],
     );
-    assert_eq!(asked(&dir, ""), "3");
-    said(&dir, "class class --exceptions ex.csv", 124);
+    said(&dir, "class class", 124);
     assert_eq!(held(&dir), "1");
+    assert!(
+        rows(&dir).contains("3|A B|3.0|of 2 attempts, the latest that is not"),
+        "{}",
+        rows(&dir)
+    );
+    said(&dir, "class class --exceptions ex.csv", 124);
+    assert!(rows(&dir).contains("3|A B|4.0|of 2 attempts, the latest counts"), "{}", rows(&dir));
 }
 
 #[test]
@@ -308,7 +317,7 @@ fn a_corrected_answer_takes_the_grade_back() {
 }
 
 #[test]
-fn work_that_was_on_time_before_a_squash_or_a_rebase_is_asked_about() {
+fn a_late_squash_counts_as_a_merge_and_a_late_rebase_is_asked_about() {
     let dir = dir_with_toolkit();
     for student in ["ann", "bob", "cy"] {
         commit(&dir, student, &[("01T08:00", "bad")]);
@@ -321,9 +330,10 @@ fn work_that_was_on_time_before_a_squash_or_a_rebase_is_asked_about() {
     }
     git(&dir, "bob", "commit -q --amend --no-edit", "09T10:00");
     dir.write("grader.toml", LATE);
-    assert_eq!(asked(&dir, ""), "ann bob");
-    paste(&dir, &said(&dir, "class class", 124), "written", 124);
-    assert!(rows(&dir).contains("bob||4.0|"), "{}", rows(&dir));
+    let text = said(&dir, "class class", 124);
+    assert_eq!(held(&dir), "bob");
+    paste(&dir, &text, "written", 0);
+    assert_eq!(rows(&dir).matches("|4.0|").count(), 3, "{}", rows(&dir));
 }
 
 #[test]

@@ -1,0 +1,203 @@
+//! A question is asked only if an answer can change the grade, and then with the grades.
+
+use snapbox::{assert_data_eq, str};
+
+use super::repositories::{commit, git};
+use super::review::{paste, questions};
+use super::untested::held;
+use super::{LATE, file, package, put, rows, said, tar};
+use crate::toolkit::{dir_with_toolkit, library};
+use crate::{TestDir, read, read_json, read_valid};
+
+/// Adds the branch `name` with `commits` to what is checked out, and goes back.
+fn branch(dir: &TestDir, student: &str, name: &str, commits: &[(&str, &str)]) {
+    git(dir, student, &format!("checkout -q -B {name}"), "01T01:00");
+    commit(dir, student, commits);
+    git(dir, student, "checkout -q -", "01T01:00");
+}
+
+/// The points of each row, with a question mark if it is under review.
+fn points(dir: &TestDir) -> String {
+    let of = |row: &str| {
+        let cells: Vec<&str> = row.split('|').collect();
+        format!("{} {}", cells[0], cells[2])
+    };
+    rows(dir).lines().map(of).collect::<Vec<_>>().join(", ")
+}
+
+/// The choice in `text` that has this `meaning`.
+fn choice(text: &str, meaning: &str) -> String {
+    let line = text.lines().skip_while(|line| !line.contains(meaning)).nth(1).expect(text);
+    line.rsplit('=').next().expect("a choice").trim_end_matches('\'').to_owned()
+}
+
+#[test]
+fn one_question_has_all_branches_with_their_grades_and_dates() {
+    let dir = dir_with_toolkit();
+    dir.write("grader.toml", LATE);
+    for (student, way) in [("full", "good"), ("many", "bad"), ("worse", "half")] {
+        commit(&dir, student, &[("01T08:00", way)]);
+    }
+    branch(&dir, "full", "next", &[("01T09:00", "half")]);
+    branch(&dir, "worse", "try", &[("01T09:00", "bad")]);
+    branch(&dir, "worse", "lab4", &[("09T09:00", "good")]);
+    branch(&dir, "many", "first", &[("01T09:00", "half")]);
+    branch(&dir, "many", "second", &[("02T09:00", "good")]);
+    branch(&dir, "many", "lab4", &[("09T09:00", "good")]);
+    dir.write("class/many/src/lib.rs", "not committed");
+
+    let before = said(&dir, "class class --no-run", 124);
+    assert!(
+        before.contains("3 questions may fall away") && !before.contains("for you"),
+        "{before}"
+    );
+    let text = said(&dir, "class class", 124);
+    assert_data_eq!(
+        questions(&text),
+        str![[r#"
+1 question for you; paste one line below each:
+
+  many: Another branch has work that the one which is checked out lacks: which counts?
+    grade the files that are not committed, as on time (0 of 4 points: does not build):
+      … --answer '9cd6ae43=files'
+    grade the branch second, of 2026-12-02 09:00 EST (3.6 of 4 points after the penalty):
+      … --answer '9cd6ae43=adfed60ebc'
+    grade the branch first, of 2026-12-01 09:00 EST (3 of 4 points):
+      … --answer '9cd6ae43=532fcfa4f9'
+    keep the branch that is checked out, of 2026-12-01 08:00 EST (0 of 4 points):
+      … --answer '9cd6ae43=accept'
+
+
+"#]]
+    );
+    let summary = read_valid(&dir.path("class-grades/summary.json"), "class-1");
+    for answer in summary["submissions"][1]["questions"][0]["answers"].as_array().expect("some") {
+        let report = dir.path("class-grades").join(answer["report"].as_str().expect("a report"));
+        assert!(read(&report).starts_with("many: "), "{answer}");
+    }
+    assert!(!dir.path("class-grades/reports/full/logs").exists(), "nothing beats all points");
+    assert!(!said(&dir, "class class", 124).contains("other version"), "each is graded once");
+    paste(&dir, &text, &choice(&text, "the branch second"), 0);
+    assert_eq!(points(&dir), "full 4.0, many 3.6, worse 3.0");
+}
+
+#[test]
+fn a_chosen_branch_counts_until_other_work_gives_more() {
+    let dir = dir_with_toolkit();
+    dir.write("grader.toml", LATE);
+    commit(&dir, "ann", &[("01T08:00", "bad")]);
+    branch(&dir, "ann", "lab3", &[("01T09:00", "half")]);
+    let first = said(&dir, "class class", 124);
+    let chosen = choice(&first, "the branch lab3");
+    paste(&dir, &first, &chosen, 0);
+
+    git(&dir, "ann", "checkout -q lab3", "01T01:00");
+    commit(&dir, "ann", &[("02T09:00", "bad"), ("09T09:00", "good")]);
+    git(&dir, "ann", "checkout -q -", "01T01:00");
+    branch(&dir, "ann", "notes", &[("03T09:00", "half")]);
+    paste(&dir, &first, &chosen, 0);
+    assert_eq!(points(&dir), "ann 3.0");
+    paste(&dir, &first, "accept", 0);
+    assert_eq!(points(&dir), "ann 0.0", "the first lines still change the answer");
+    paste(&dir, &first, &chosen, 0);
+
+    commit(&dir, "ann", &[("02T10:00", "good")]);
+    assert!(said(&dir, "class class", 124).contains("new work since you chose"));
+    said(&dir, "class class --answer all=accept", 0);
+    assert_eq!(points(&dir), "ann 3.0");
+
+    git(&dir, "ann", "branch -q -D lab3", "01T01:00");
+    assert!(said(&dir, "class class", 124).contains("lab3, which you chose, is gone"));
+    said(&dir, "class class --answer all=accept", 0);
+    assert_eq!(points(&dir), "ann 3.6");
+}
+
+#[test]
+fn work_that_was_merged_in_any_way_is_no_candidate() {
+    let dir = dir_with_toolkit();
+    let ways = ["cherry-pick work", "merge -q --no-edit work", "merge -q --squash work"];
+    for (student, words) in ["picked", "merged", "squashed"].into_iter().zip(ways) {
+        commit(&dir, student, &[("01T08:00", "bad")]);
+        branch(&dir, student, "work", &[("01T09:00", "good")]);
+        dir.write(&format!("class/{student}/src/log.rs"), "");
+        commit(&dir, student, &[("01T10:00", "bad")]);
+        git(&dir, student, words, "01T11:00");
+        commit(&dir, student, &[("01T11:00", "good"), ("01T12:00", "half")]);
+    }
+    said(&dir, "class class --no-run", 0);
+}
+
+#[test]
+fn attempts_packages_and_copies_of_files_are_graded_before_anybody_is_asked() {
+    let dir = dir_with_toolkit();
+    let plot = "fn main() {\n    let log = std::io::stdin();\n    draw(log);\n}\n";
+    put(
+        &dir,
+        &[
+            file("class/again.tar.gz", tar(&[package("", "bad")], 1_700_000_000)),
+            file("class/again (1).tar.gz", tar(&[package("", "half")], 1_700_100_000)),
+            file("class/broke.tar.gz", tar(&[package("", "good")], 1_700_000_000)),
+            file("class/broke (1).tar.gz", tar(&[package("", "half")], 1_700_100_000)),
+            package("class/backup/lab/", "half"),
+            package("class/backup/lab (copy)/", "bad"),
+            package("class/equal/a/", "half"),
+            package("class/equal/b/", "half"),
+            file("class/equal/b/src/lib.rs", library("half") + "// b\n"),
+            package("class/final/", "half"),
+            file("class/final/src/lib_final.rs", library("good")),
+            package("class/old/", "half"),
+            file("class/old/src/lib_old.rs", library("bad")),
+            package("class/plot/", "half"),
+            file("class/plot/plot_lib.rs", plot),
+        ],
+    );
+    let before = said(&dir, "class class --no-run", 124);
+    assert!(before.contains("only if they can give more points: final, old\n"), "{before}");
+    let text = said(&dir, "class class", 124);
+    assert_eq!(held(&dir), "broke final");
+    assert_data_eq!(
+        questions(&text),
+        str![[r#"
+2 questions for you; paste one line below each:
+
+  broke: It has several submissions that differ: which one counts?
+    grade `broke (1).tar.gz`, with files up to 2023-11-16 02:00 (3 of 4 points):
+      … --answer '2e780ef2=broke (1).tar.gz'
+    grade `broke.tar.gz`, with files up to 2023-11-14 22:13 (4 of 4 points):
+      … --answer '2e780ef2=broke.tar.gz'
+    keep the provisional choice, which is the first above (3 of 4 points):
+      … --answer '2e780ef2=accept'
+
+  final: It has `src/lib_final.rs`, which could be work and is not tested: does the score stand? If not, choose what is
+  tested, or repair the upload.
+    test `src/lib_final.rs` in place of the package's `lib.rs` (4 of 4 points):
+      … --answer '7904f556=src/lib_final.rs'
+    let the score stand (3 of 4 points):
+      … --answer '7904f556=accept'
+
+
+"#]]
+    );
+    let text = paste(&dir, &text, "src/lib_final.rs", 124);
+    paste(&dir, &text, "broke.tar.gz", 0);
+    assert_eq!(
+        points(&dir),
+        "again 3.0, backup/lab 3.0, broke 4.0, equal/a 3.0, equal/b 3.0, final 4.0, old 3.0, \
+         plot 3.0"
+    );
+    assert_eq!(read(&dir.path("class/final/src/lib.rs")), library("half"));
+}
+
+#[test]
+fn at_most_ten_alternatives_are_graded_and_the_others_hold_the_row() {
+    let dir = dir_with_toolkit();
+    put(&dir, &[package("class/ann/", "half")]);
+    for copy in 0..11 {
+        dir.write(&format!("class/ann/src/lib{copy}.rs"), &format!("{}//{copy}\n", library("bad")));
+    }
+    let text = said(&dir, "class class --count 1", 124);
+    assert_eq!(text.matches("(0 of 4 points)").count(), 10, "{text}");
+    assert!(said(&dir, "class class --count 1", 124).contains("(not graded)"));
+    let summary = read_json(&dir.path("class-grades/summary.json"));
+    assert_eq!(summary["submissions"][0]["questions"][0]["is_tentative"], serde_json::Value::Null);
+}
