@@ -13,7 +13,9 @@ use serde::{Deserialize, Serialize};
 use crate::adjustment::Rules;
 use crate::entry::Entry;
 use crate::export::Exported;
-use crate::review::{Answers, doubt};
+use crate::lateness::Late;
+use crate::leavers::Leaver;
+use crate::review::{Answers, doubt, id_of};
 use crate::{Error, Result, stored, time};
 
 /// The file, in the folder of the class's reports.
@@ -44,6 +46,9 @@ pub(crate) struct Noted {
     given: BTreeMap<String, BTreeMap<String, String>>,
     /// The exports, by file and column.
     pub(crate) exports: BTreeMap<String, BTreeMap<String, Exported>>,
+    /// The students who have left the list, by their ids.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) left: BTreeMap<String, Leaver>,
     /// None in a class that only version 1.1 or earlier has graded.
     #[serde(skip_serializing_if = "Option::is_none")]
     former_digests: Option<FormerDigests>,
@@ -82,6 +87,7 @@ impl Facts {
     pub fn ask<S>(&mut self, entries: &mut [Entry<S>], rules: &Rules, answers: &Answers) {
         self.noted.uploads.clear();
         let ids: BTreeSet<String> = entries.iter().map(|entry| entry.id.clone()).collect();
+        let has_cost = rules.late.as_ref().is_some_and(Late::has_cost);
         for entry in entries {
             // Before the first upload, the row was called after one of the list's columns.
             for former in entry.columns.values().filter(|cell| !ids.contains(*cell)) {
@@ -98,17 +104,14 @@ impl Facts {
             let submitted = submitted.map(|(late, at)| at.to_zoned(late.due.time_zone().clone()));
             let is_ahead =
                 |at: &Zoned| !rules.has_own_time(&entry.id) && is_ahead(given, at, &content);
-            let is_open = submitted.as_ref().is_some_and(is_ahead) && {
+            let is_open = submitted.as_ref().filter(|at| is_ahead(at)).is_some_and(|at| {
                 let text = "The list has a later time for it than before, but its files are the \
                             same: is the download as new as the list?";
-                let facts = [
-                    &*entry.id,
-                    &content,
-                    &submitted.as_ref().map(time::shown).unwrap_or_default(),
-                ];
+                let facts = [&*entry.id, &content, &instant(at)];
                 let asked = doubt(Topic::Untested, &facts, text, "the same files came again");
+                answers.add_former_id(&asked, &id_of(&[&entry.id, &content, &time::shown(at)]));
                 answers.settle(asked, &mut entry.questions).is_none()
-            };
+            });
             let submitted = submitted.filter(|_| !is_open);
             if let Some(at) = &submitted {
                 given.insert(local(at), String::new());
@@ -117,6 +120,9 @@ impl Facts {
                 if *given.entry(fact.clone()).or_insert_with(|| content.clone()) != content {
                     let facts = [&*entry.id, &fact, &content];
                     let asked = doubt(topic, &facts, &text, "it holds for the new files, too");
+                    if topic == Topic::Late && !has_cost {
+                        return answers.waive(&asked);
+                    }
                     answers.settle(asked, &mut entry.questions);
                 }
             };

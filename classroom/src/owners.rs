@@ -104,13 +104,15 @@ impl Owners<'_> {
             Some(own) => answer(ACCEPT, &format!("it belongs to {} alone", self.students[own])),
             None => answer(ACCEPT, "it belongs to nobody on the list"),
         });
-        let fits = |choice: &str| choice == ACCEPT || self.lines(choice).is_some();
+        let given = self.answers.given(&asked);
+        let lines = |choice: &str| self.lines(choice, given == Some(choice));
+        let fits = |choice: &str| choice == ACCEPT || lines(choice).is_some();
         // That an upload is nobody's holds only until somebody enrols.
         let mut listed: Vec<&str> = self.students.iter().map(String::as_str).collect();
         listed.sort_unstable();
         let listed = if own.is_none() { &listed[..] } else { &[] };
         let Some(choice) = self.answers.choice_if(&asked, fits, listed) else { return Some(asked) };
-        let lines = self.lines(&choice).filter(|_| choice != ACCEPT)?;
+        let lines = lines(&choice).filter(|_| choice != ACCEPT)?;
         if let Some(own) = own.filter(|own| !lines.contains(own)) {
             matches.set_line(own, None);
         }
@@ -157,13 +159,18 @@ impl Owners<'_> {
         matches.lines.iter().position(|found| found.is_some_and(begins))
     }
 
-    /// The lines that `choice` names: one student, or several between commas.
-    fn lines(&self, choice: &str) -> Option<Vec<usize>> {
+    /// The lines that `choice` names: one student, or several between commas. Of a group that
+    /// `was_given` in an earlier call, some may have left since.
+    fn lines(&self, choice: &str, was_given: bool) -> Option<Vec<usize>> {
         let line = |name: &str| {
             let line = matching::line_called(self.table, self.students, name);
             line.filter(|line| !self.has_path[*line])
         };
-        line(choice).map(|line| vec![line]).or_else(|| choice.split(',').map(line).collect())
+        line(choice).map(|line| vec![line]).or_else(|| {
+            let found: Vec<usize> = choice.split(',').filter_map(line).collect();
+            let needed = if was_given { 1 } else { choice.split(',').count() };
+            (found.len() >= needed).then_some(found)
+        })
     }
 
     /// The students without an upload whose ids or names are most like the author's.

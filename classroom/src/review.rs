@@ -1,6 +1,8 @@
 //! Doubt becomes a question: code that would have to guess asks [`Answers`] instead. It
 //! gets the instructor's choice, or goes on with its best guess, and the row waits for an answer.
 
+mod shared;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard};
@@ -11,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{Error, Result, names, stored};
+pub use shared::Shared;
 
 /// The answer that every question takes: the row counts as it is.
 pub const ACCEPT: &str = "accept";
@@ -27,7 +30,8 @@ pub fn question(topic: Topic, facts: &[&str], text: &str) -> Question {
     Question { id, topic, text, answers: Vec::new(), files: Vec::new(), is_tentative: false }
 }
 
-fn id_of(facts: &[&str]) -> String {
+/// The id of a question that rests on `facts`.
+pub fn id_of(facts: &[&str]) -> String {
     format!("{:08x}", xxh3_64(facts.join("\0").as_bytes()) >> 32)
 }
 
@@ -51,8 +55,11 @@ struct Stored {
 struct Record {
     /// The question's text, for a person who reads the file.
     question: String,
+    /// The id under which it was shown, together with the questions of other rows.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    asked_as: Option<String>,
     choice: String,
-    /// A hash of the facts on which this choice rests, besides those of its question.
+    /// A hash of each student who was on the list when this choice ruled them all out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     rests_on: Option<String>,
 }
@@ -77,6 +84,8 @@ struct Asked {
     typed: BTreeMap<String, Option<Question>>,
     /// The records to be stored, by today's id.
     records: BTreeMap<String, Record>,
+    /// The only ids that `all` stands for at present, if it does not stand for any.
+    shown: Option<BTreeSet<String>>,
 }
 
 impl Answers {
@@ -124,28 +133,36 @@ impl Answers {
         self.choice_if(question, fits, &[])
     }
 
-    /// The answer to `question`, if there is one that `fits`. The choice [`ACCEPT`] also rests on
-    /// `accepted_facts`.
+    /// The answer to `question`, if there is one that `fits`. The choice [`ACCEPT`] rules out the
+    /// students `ruled_out`, who are sorted, and holds until there is a new one among them.
     pub(crate) fn choice_if(
         &self,
         question: &Question,
         fits: impl Fn(&str) -> bool,
-        accepted_facts: &[&str],
+        ruled_out: &[&str],
     ) -> Option<String> {
         let mut asked = self.asked();
         let former = asked.former.get(&question.id).cloned().unwrap_or_default();
         let ids = || [&question.id].into_iter().chain(&former);
         let rests_on = |choice: &str| {
-            (choice == ACCEPT && !accepted_facts.is_empty()).then(|| id_of(accepted_facts))
+            let hashes = || ruled_out.iter().map(|student| id_of(&[student])).collect::<Vec<_>>();
+            (choice == ACCEPT && !ruled_out.is_empty()).then(|| hashes().join(" "))
         };
         let holds = |record: &&Record| {
-            let is_current =
-                record.rests_on.is_none() || record.rests_on == rests_on(&record.choice);
-            is_current && fits(&record.choice)
+            let is_current = |hashes: &String| {
+                let known: BTreeSet<&str> = hashes.split(' ').collect();
+                let is_known = |student: &&str| known.contains(&*id_of(&[student]));
+                // Earlier versions kept one hash of them all.
+                let has_all = ruled_out.iter().all(is_known) || *hashes == id_of(ruled_out);
+                has_all && !ruled_out.is_empty()
+            };
+            record.rests_on.as_ref().is_none_or(is_current) && fits(&record.choice)
         };
         let stored = ids().find_map(|id| self.stored.get(id)).filter(holds);
         let own = ids().find_map(|id| self.typed.get_key_value(id));
-        let choice = match own.or(self.typed.get_key_value(ALL).filter(|_| stored.is_none())) {
+        let is_shown = asked.shown.as_ref().is_none_or(|all| ids().any(|id| all.contains(id)));
+        let all = self.typed.get_key_value(ALL).filter(|_| stored.is_none() && is_shown);
+        let choice = match own.or(all) {
             Some((id, typed)) => {
                 asked.typed.insert(id.clone(), (!fits(typed)).then(|| question.clone()));
                 fits(typed).then(|| typed.clone())?
@@ -153,9 +170,34 @@ impl Answers {
             None => stored?.choice.clone(),
         };
         let (rests_on, text) = (rests_on(&choice), question.text.clone());
-        let record = Record { question: text, choice: choice.clone(), rests_on };
+        let asked_as = stored.and_then(|record| record.asked_as.clone());
+        let record = Record { question: text, asked_as, choice: choice.clone(), rests_on };
         asked.records.insert(question.id.clone(), record);
         Some(choice)
+    }
+
+    /// The choice that an earlier call stored for `question`, whether it still fits or not.
+    pub(crate) fn given(&self, question: &Question) -> Option<&str> {
+        self.stored.get(&question.id).map(|record| record.choice.as_str())
+    }
+
+    /// Lets a line that answers `question` pass without effect, since no answer matters now.
+    pub(crate) fn waive(&self, question: &Question) {
+        let mut asked = self.asked();
+        let former = asked.former.remove(&question.id).unwrap_or_default();
+        for id in former.iter().chain([&question.id]).filter(|id| self.typed.contains_key(*id)) {
+            asked.typed.insert(id.clone(), None);
+        }
+    }
+
+    /// Calls `ask` if this call gives any answer. Of the questions that it raises, `all=accept`
+    /// answers only those that the instructor was `shown`.
+    pub fn ask_again<'a>(&self, shown: impl Iterator<Item = &'a Question>, ask: impl FnOnce()) {
+        if !self.typed.is_empty() {
+            self.asked().shown = Some(shown.map(|question| question.id.clone()).collect());
+            ask();
+            self.asked().shown = None;
+        }
     }
 
     /// Whether no answer is stored.
@@ -166,7 +208,7 @@ impl Answers {
     /// Answers `question` with [`ACCEPT`] on the instructor's behalf.
     pub fn accept(&self, question: &Question) {
         let (text, choice) = (question.text.clone(), ACCEPT.to_owned());
-        let record = Record { question: text, choice, rests_on: None };
+        let record = Record { question: text, asked_as: None, choice, rests_on: None };
         self.asked().records.insert(question.id.clone(), record);
     }
 
@@ -188,8 +230,13 @@ impl Answers {
     pub fn keep(&mut self, out: &Path) -> Result<()> {
         let asked = std::mem::take(&mut *self.asked());
         for (id, choice) in std::mem::take(&mut self.typed).iter().filter(|(id, _)| *id != ALL) {
+            let is_repeated = |(own, record): (&String, &Record)| {
+                (own == id || record.asked_as.as_ref() == Some(id)) && record.choice == *choice
+            };
             let why = match asked.typed.get(id) {
                 Some(None) => continue,
+                // A script may keep a line whose question has gone.
+                None if self.stored.iter().any(is_repeated) => continue,
                 Some(Some(question)) => {
                     let choices = question.answers.iter().map(|it| format!("`{}`", it.choice));
                     let choices = choices.collect::<Vec<_>>().join(" or ");

@@ -27,6 +27,8 @@ pub(crate) struct Remarks {
     pub(crate) is_submitted: bool,
     /// Whether the student never submitted it. The download has such files, too.
     pub(crate) is_draft: bool,
+    /// Whether a new attempt was granted and not begun. The download lacks the earlier attempts.
+    pub(crate) is_reopened: bool,
     pub(crate) is_late: bool,
     pub(crate) extension: Option<Moment>,
     /// The remarks that are not understood.
@@ -44,7 +46,8 @@ impl Remarks {
             match (remark, until.and_then(|time| time.parse().ok())) {
                 (_, Some(time)) => this.extension = Some(time),
                 ("Submitted for grading", _) => this.is_submitted = true,
-                ("Draft (not submitted)" | "Reopened", _) => this.is_draft = true,
+                ("Draft (not submitted)", _) => this.is_draft = true,
+                ("Reopened", _) => (this.is_draft, this.is_reopened) = (true, true),
                 _ if is_lateness(remark) => this.is_late = true,
                 _ if HARMLESS.contains(&remark) => {}
                 _ => this.unknown.push(remark.to_owned()),

@@ -1,26 +1,37 @@
 //! Questions about when work was handed in and was due.
 
 use jiff::{Timestamp, Zoned};
-use reports::class::Topic;
+use reports::class::{Question, Topic};
 use reports::units::plural;
 
 use super::Rules;
 use crate::entry::Entry;
 use crate::lateness::{self, Evidence, Late, Lateness};
-use crate::review::{Answers, doubt};
+use crate::review::{Answers, doubt, id_of};
 use crate::time;
 use crate::worksheet::Remarks;
 
-/// A question about one row, which rests on that row's content and on the due time.
+/// The key of the only doubt that does not rest on times.
+const DRAFT: &str = "draft";
+
+/// A question about one row, which rests on that row's content and times.
 struct Doubt {
     topic: Topic,
+    /// Its kind, and any further facts. Stored answers rest on this, so it is never reworded.
+    key: String,
     text: String,
     if_accepted: &'static str,
+    /// Whether any answer can change the grade.
+    matters: bool,
 }
 
 impl Doubt {
-    fn new(topic: Topic, text: impl Into<String>, if_accepted: &'static str) -> Self {
-        Self { topic, text: text.into(), if_accepted }
+    fn new(topic: Topic, key: &str, text: impl Into<String>, if_accepted: &'static str) -> Self {
+        Self { topic, key: key.to_owned(), text: text.into(), if_accepted, matters: true }
+    }
+
+    fn only_if(self, matters: bool) -> Self {
+        Self { matters, ..self }
     }
 }
 
@@ -46,13 +57,23 @@ impl Rules {
                 Ok(_) => self.about_work(entry, are_timed),
                 Err(_) => self.about_absence(entry),
             };
-            for Doubt { topic, text, if_accepted } in doubts {
-                let asked = doubt(topic, &[&entry.id, &text], &text, if_accepted);
+            for Doubt { topic, key, text, if_accepted, matters } in doubts {
                 let listed = self.submitted(&entry.id).map(|time| time.to_string());
                 let facts =
                     [Some(entry.content()), due.clone(), listed].map(Option::unwrap_or_default);
-                let asked = answers.resting_on(asked, &facts.each_ref().map(String::as_str));
-                answers.settle(asked, &mut entry.questions);
+                let [content, due, listed] = facts.each_ref().map(String::as_str);
+                let times = if key == DRAFT { ["", ""] } else { [due, listed] };
+                let facts = [&*entry.id, &key, content, times[0], times[1]];
+                let asked = doubt(topic, &facts, &text, if_accepted);
+                // Earlier versions hashed the text. Their answers move to today's id when read.
+                let by_text = id_of(&[&entry.id, &text]);
+                answers.add_former_id(&asked, &id_of(&[&by_text, content, due, listed]));
+                answers.add_former_id(&asked, &by_text);
+                if matters {
+                    answers.settle(asked, &mut entry.questions);
+                } else {
+                    answers.waive(&asked);
+                }
             }
         }
         if let Some(late) = &self.late {
@@ -65,24 +86,38 @@ impl Rules {
         let is_marked = |entry: &Entry<S>| {
             entry.package.is_ok() && entry.handed_in.is_late == Some(true) && late.has_cost()
         };
-        // A time for one of them leaves the answer for the others as it is.
-        let marked = entries.iter().filter(|entry| is_marked(entry));
-        let mut facts: Vec<String> =
-            marked.map(|one| format!("{} {}", one.id, one.digest)).collect();
-        let marks = plural(facts.len() as u64, "submission");
-        facts.sort();
-        facts.push(late.due.timestamp().to_string());
-        let text = format!(
-            "Canvas marks {marks} as late, and does not say by how much: is it one day? If not, \
-             give a table of times, with `id` and `submitted`, as --exceptions."
-        );
-        let asked = doubt(Topic::Late, &[&facts.join("\0")], &text, "one day for all");
-        for entry in entries.iter_mut().filter(|entry| is_marked(entry)) {
+        let mut marked: Vec<&mut Entry<S>> =
+            entries.iter_mut().filter(|it| is_marked(it)).collect();
+        let due = late.due.timestamp().to_string();
+        let mut former: Vec<String> =
+            marked.iter().map(|one| format!("{} {}", one.id, one.digest)).collect();
+        former.sort();
+        marked.retain(|entry| {
             let has_time = self.submitted(&entry.id).or(entry.handed_in.time).is_some();
-            if !has_time && self.adjustment(&entry.id, &entry.handed_in).off < 1.0 {
-                answers.settle(asked.clone(), &mut entry.questions);
-            }
+            !has_time && self.adjustment(&entry.id, &entry.handed_in).off < 1.0
+        });
+        let ask = |facts: &[&str], work: &str| {
+            let text = format!(
+                "Canvas marks {work} as late, and does not say by how much: is it one day? If not, \
+                 give a table of times, with `id` and `submitted`, as --exceptions."
+            );
+            doubt(Topic::Late, facts, &text, "one day for all")
+        };
+        let part = |one: &&mut Entry<S>| ask(&["marked", &one.id, &one.digest, &due], &one.id);
+        let parts: Vec<Question> = marked.iter().map(part).collect();
+        let shared = answers.share(&parts, &[&former.join("\0"), &due]);
+        let open = shared.open(marked);
+        let asked =
+            Question { id: shared.id, ..ask(&[], &plural(open.len() as u64, "submission")) };
+        for entry in open {
+            entry.questions.push(asked.clone());
         }
+    }
+
+    /// Whether Moodle has granted a new attempt for `entry`, and so hides the earlier one.
+    pub fn is_reopened<S>(entry: &Entry<S>) -> bool {
+        Remarks::of(&entry.columns).is_some_and(|remarks| remarks.is_reopened)
+            && entry.content().is_empty()
     }
 
     /// The due time of the submission `id`, where it is later than that of the class.
@@ -101,14 +136,20 @@ impl Rules {
                 "The {source} says that work was submitted, and the download has none: can you \
                  download it again?"
             );
-            all.push(Doubt::new(Topic::Upload, text, "nothing was handed in"));
+            all.push(Doubt::new(Topic::Upload, "lacking", text, "nothing was handed in"));
+        } else if Self::is_reopened(entry) {
+            let text = "Moodle has reopened it, and the download lacks the earlier attempt: is \
+                        that worth nothing? If not, put its files into the download, or give \
+                        `points` in the exceptions.";
+            all.push(Doubt::new(Topic::Upload, "reopened", text, "it gets 0"));
         }
         if let Some(due) =
             self.extension(&entry.id).filter(|due| due.timestamp() > Timestamp::now())
         {
             let text =
                 format!("Its extension runs until {}: can the grade wait?", time::shown(due));
-            all.push(Doubt::new(Topic::Time, text, "no, nothing was handed in"));
+            let key = format!("extended {}", due.timestamp());
+            all.push(Doubt::new(Topic::Time, &key, text, "no, nothing was handed in"));
         }
         all
     }
@@ -118,17 +159,21 @@ impl Rules {
         let exception = self.exceptions.get(&entry.id).cloned().unwrap_or_default();
         let Lateness { days, off, why } = self.lateness(&entry.id, &entry.handed_in, &exception);
         let remarks = Remarks::of(&entry.columns);
+        let has_cost = self.late.as_ref().is_some_and(Late::has_cost);
         // A worksheet has the time of all that was handed in before it was downloaded.
         if self.late.is_some() && days.is_none() && (are_timed || remarks.is_some()) {
             let text = "Others have a time, but nothing says when this was handed in: was it on \
                         time? If not, give `submitted` in the exceptions.";
-            all.push(Doubt::new(Topic::Time, text, "it was on time"));
+            all.push(Doubt::new(Topic::Late, "untimed", text, "it was on time").only_if(has_cost));
         }
         let Some(remarks) = remarks else { return all };
         if remarks.is_draft {
             let text = "Moodle has it as a draft that was not submitted: does it count? If not, \
                         give `points` in the exceptions.";
-            all.push(Doubt::new(Topic::Upload, text, "it counts"));
+            // A draft without points needs no answer, unless it hides an earlier attempt.
+            let topic = if remarks.is_reopened { Topic::Upload } else { Topic::Late };
+            let matters = remarks.is_reopened || off < 1.0;
+            all.push(Doubt::new(topic, DRAFT, text, "it counts").only_if(matters));
         }
         if exception.due.is_some() || exception.submitted.is_some() {
             return all;
@@ -139,18 +184,23 @@ impl Rules {
                  can be given as `due` in the exceptions.",
                 remarks.unknown.join(" - ")
             );
-            all.push(Doubt::new(Topic::Time, text, "it changes nothing"));
+            // Beside a known status, a remark can only be about the time.
+            let topic = if remarks.is_submitted { Topic::Late } else { Topic::Time };
+            let matters = !remarks.is_submitted || off > 0.0 || (has_cost && remarks.is_late);
+            let key = format!("remark {}", remarks.unknown.join("\0"));
+            all.push(Doubt::new(topic, &key, text, "it changes nothing").only_if(matters));
         } else if off > 0.0 && remarks.is_submitted && !remarks.is_late {
             let text = format!(
                 "Moodle does not call it late, but it counts as {}: are `due` and `time-zone` \
                  right?",
                 why.unwrap_or_default()
             );
-            all.push(Doubt::new(Topic::Time, text, "the penalty stands"));
+            let key = format!("unmarked {}", days.unwrap_or_default());
+            all.push(Doubt::new(Topic::Late, &key, text, "the penalty stands"));
         } else if days == Some(0) && remarks.is_late {
             let text =
                 "Moodle calls it late, but it counts as on time: are `due` and `time-zone` right?";
-            all.push(Doubt::new(Topic::Time, text, "it was on time"));
+            all.push(Doubt::new(Topic::Late, "overdue", text, "it was on time").only_if(has_cost));
         }
         all
     }
@@ -180,7 +230,11 @@ impl Rules {
                  time count? If not, give `submitted` in the exceptions.",
                 time::shown(&listed)
             );
-            all.extend(differs.then(|| Doubt::new(Topic::Late, text, "the list's time counts")));
+            let time = platforms.time.map(|time| time.to_string()).unwrap_or_default();
+            let key = format!("two times {time} {}", platforms.is_marked_late == Some(true));
+            all.extend(
+                differs.then(|| Doubt::new(Topic::Late, &key, text, "the list's time counts")),
+            );
         }
         // An extension is meant to overrule the class's due time, unless it is the earlier one.
         let listed_due = listed_due.filter(|due| *due != late.due && exception.due.is_some());
@@ -194,7 +248,8 @@ impl Rules {
                     time::shown(own),
                     time::shown(due)
                 );
-                all.push(Doubt::new(Topic::Late, text, "the first due time counts"));
+                let key = format!("two dues {} {}", own.timestamp(), due.timestamp());
+                all.push(Doubt::new(Topic::Late, &key, text, "the first due time counts"));
             }
         }
         all

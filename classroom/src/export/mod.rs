@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 use reports::class::{Class, Line, List, Platform, Question, Row, Status, Topic};
 use reports::csv::safe;
-use reports::units::rounded;
+use reports::units::{plural, rounded};
 
 use crate::facts::Facts;
 use crate::matching::participant;
@@ -44,7 +44,7 @@ pub struct Export {
     pub column: String,
     /// The points that the class has and those that the assignment has, if they differ.
     pub scaled: Option<(f64, f64)>,
-    /// Sentences on who was left out or capped.
+    /// Sentences on who was left out, capped or lowered.
     pub warnings: Vec<String>,
     /// The open question of each row that is left out because of what the platform has, by its id.
     pub questions: BTreeMap<String, Question>,
@@ -151,13 +151,17 @@ impl Gradebook {
                 Err(why) => left_out.push(format!("{id} ({why})")),
             }
         }
-        let Changes { mut lines, refused, questions, record } =
+        let Changes { mut lines, refused, lowered, questions, record } =
             Changes::of(self, &sheet, wanted, facts, answers);
         let Sheet { list, grades, maximum, .. } = sheet;
         left_out.extend(refused);
         left_out.extend(rows.keys().map(|id| format!("{id} (not on the platform's list)")));
         if !left_out.is_empty() {
             warnings.push(format!("left out of {}: {}", self.file(), left_out.join(", ")));
+        }
+        if !lowered.is_empty() {
+            let grades = plural(lowered.len() as u64, "grade");
+            warnings.push(format!("{} lowers {grades}: {}", self.file(), lowered.join(", ")));
         }
         let count = lines.len() as u64;
         if !list.points_possible.is_empty() {

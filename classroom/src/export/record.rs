@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use reports::class::{Line, Question, Row, Topic};
 use serde::{Deserialize, Serialize};
-use xxhash_rust::xxh3::xxh3_64;
 
 use super::{Gradebook, Sheet};
 use crate::facts::Facts;
 use crate::files::{self, LIST_CAP, Links};
-use crate::review::{ACCEPT, Answers, answer, doubt};
+use crate::names::Ids;
+use crate::review::{ACCEPT, Answers, answer, doubt, id_of};
 use crate::table::column::is_blank;
 
 /// The answer by which the platform keeps its grade.
@@ -24,9 +24,12 @@ type Grades = BTreeMap<String, String>;
 pub(crate) struct Exported {
     /// Each student's grade in the last export that had one.
     last: Grades,
-    /// A hash of the column as the list had it then.
-    column: String,
-    /// `last` as it was when that list came. The list cannot know of later exports.
+    /// Each student's grades in the exports before, oldest first, which the platform may still get
+    /// or have. Once a list shows one of them, those before it are forgotten.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    earlier: BTreeMap<String, Vec<String>>,
+    /// The only earlier grades that version 1.1 kept.
+    #[serde(default, skip_serializing)]
     before: Grades,
     /// Each student's cell as the last list had it, and how often it has changed. An answer about
     /// a grade does not hold when that grade is entered again.
@@ -50,6 +53,8 @@ pub(super) struct Changes {
     pub(super) lines: Vec<Vec<String>>,
     /// Each student who is left out, with the reason.
     pub(super) refused: Vec<String>,
+    /// Each student who gets less than was exported or than the platform has, with both grades.
+    pub(super) lowered: Vec<String>,
     /// The open questions, by the ids of their rows.
     pub(super) questions: BTreeMap<String, Question>,
     pub(super) record: Exported,
@@ -65,26 +70,20 @@ impl Changes {
         answers: &Answers,
     ) -> Self {
         let mut record = Exported::of(gradebook, sheet, facts);
-        let is_open = |question: &Question| answers.choice(question).is_none();
-        let of_assignment = record.ask_about_assignment(sheet, facts).filter(is_open);
+        let of_assignment = record.ask_about_assignment(sheet, facts, answers);
         if of_assignment.is_none() {
             record.uploads.clone_from(&facts.noted.uploads);
         }
         let foreign = wanted.iter().filter(|change| record.is_foreign(sheet, change));
-        let foreign: Vec<_> = foreign.filter(|change| !change.is_absent).collect();
-        let is_most = foreign.len() > 1 && foreign.len() * 2 > wanted.len();
-        let for_all = is_most.then(|| ask_to_replace(sheet, &record, &foreign));
-        let (mut lines, mut refused, mut questions) = (Vec::new(), Vec::new(), BTreeMap::new());
+        let foreign = foreign.filter(|change| !change.is_absent && of_assignment.is_none());
+        let mut decisions = record.decide(sheet, &foreign.collect::<Vec<_>>(), &wanted, answers);
+        let (mut lines, mut refused, mut lowered, mut questions) =
+            (Vec::new(), Vec::new(), Vec::new(), BTreeMap::new());
         for change in &wanted {
             let Line { id, cells } = change.line;
             let (there, is_foreign) = (&cells[sheet.grades], record.is_foreign(sheet, change));
-            let asked = of_assignment.clone().or_else(|| {
-                let own =
-                    || for_all.clone().unwrap_or_else(|| ask_to_replace(sheet, &record, &[change]));
-                (is_foreign && !change.is_absent).then(own)
-            });
-            match asked.map(|asked| (answers.choice(&asked), asked)) {
-                Some((None, asked)) => {
+            match of_assignment.clone().map(Err).or_else(|| decisions.remove(&**id)) {
+                Some(Err(asked)) => {
                     let why = if of_assignment.is_some() {
                         "it may be for another assignment".to_owned()
                     } else {
@@ -93,21 +92,30 @@ impl Changes {
                     refused.push(format!("{id} ({why}; `grader class` asks about it)"));
                     questions.extend(change.rows.iter().map(|row| (row.id.clone(), asked.clone())));
                 }
-                choice
-                    if is_foreign
-                        && !matches!(&choice, Some((Some(word), _)) if word == ACCEPT) =>
-                {
+                choice if is_foreign && !matches!(&choice, Some(Ok(word)) if word == ACCEPT) => {
                     refused.push(format!("{id} (keeps the platform's {there})"));
                 }
                 _ => {
+                    let last = record.add(&cells[sheet.ids], &change.grade);
+                    let before = is_foreign.then_some(there).into_iter().chain(&last);
+                    lowered.extend(before.filter_map(|before| change.lowering(before)).take(1));
                     let mut cells = cells.clone();
                     cells[sheet.grades].clone_from(&change.grade);
-                    record.last.insert(cells[sheet.ids].clone(), change.grade.clone());
                     lines.push(cells);
                 }
             }
         }
-        Self { lines, refused, questions, record }
+        Self { lines, refused, lowered, questions, record }
+    }
+}
+
+impl Change<'_> {
+    /// The student and both grades, if the new grade is less than `before`.
+    fn lowering(&self, before: &str) -> Option<String> {
+        let (from, to, id) = (points(before)?, points(&self.grade)?, &self.line.id);
+        let name = self.rows.iter().find_map(|row| row.name.as_ref()).filter(|name| *name != id);
+        let name = name.map(|name| format!(" ({name})")).unwrap_or_default();
+        (from > to).then(|| format!("{id}{name} from {from} to {to}"))
     }
 }
 
@@ -118,49 +126,118 @@ impl Exported {
             Some(columns) => columns.get(sheet.column()).cloned().unwrap_or_default(),
             None => Self { last: in_file(gradebook, sheet, facts), ..Self::default() },
         };
-        let cells = sheet.list.lines.iter().map(|line| line.cells[sheet.grades].as_str());
-        let column = format!("{:016x}", xxh3_64(cells.collect::<Vec<_>>().join("\0").as_bytes()));
-        if this.column != column {
-            (this.column, this.before) = (column, this.last.clone());
+        for (id, grade) in std::mem::take(&mut this.before) {
+            if this.last.get(&id) != Some(&grade) {
+                this.earlier.insert(id, vec![grade]);
+            }
         }
         for Line { cells, .. } in &sheet.list.lines {
-            let there = &cells[sheet.grades];
-            let (cell, changes) = this.cells.entry(cells[sheet.ids].clone()).or_default();
+            let (id, there) = (&cells[sheet.ids], &cells[sheet.grades]);
+            let (cell, changes) = this.cells.entry(id.clone()).or_default();
             *changes += u64::from(cell != there);
             cell.clone_from(there);
+            let seen = this.grades(id).position(|grade| is_same(grade, there));
+            if let Some((seen, earlier)) = seen.zip(this.earlier.get_mut(id)) {
+                earlier.drain(..seen);
+            }
         }
+        this.earlier.retain(|_, grades| !grades.is_empty());
         this
+    }
+
+    /// Our grades that the platform may have for its student `id`, oldest first.
+    fn grades(&self, id: &str) -> impl Iterator<Item = &String> {
+        self.earlier.get(id).into_iter().flatten().chain(self.last.get(id))
+    }
+
+    /// Notes that `grade` is exported for `id`. Returns the last grade, if that was another.
+    fn add(&mut self, id: &str, grade: &str) -> Option<String> {
+        let last =
+            self.last.insert(id.to_owned(), grade.to_owned()).filter(|last| last != grade)?;
+        self.earlier.entry(id.to_owned()).or_default().push(last.clone());
+        Some(last)
     }
 
     /// Whether `change` would replace a grade that is not ours.
     fn is_foreign(&self, sheet: &Sheet, change: &Change<'_>) -> bool {
         let (id, there) = (&change.line.cells[sheet.ids], &change.line.cells[sheet.grades]);
-        let points = |cell: &str| cell.replace(',', ".").parse::<f64>().ok();
-        let is_there = |grade: &String| {
-            points(grade)
-                .zip(points(there))
-                .is_some_and(|(ours, there)| (ours - there).abs() < 0.006)
-        };
-        let ours = [Some(&change.grade), self.last.get(id), self.before.get(id)];
-        !is_blank(there) && !ours.into_iter().flatten().any(is_there)
+        let mut ours = self.grades(id).chain([&change.grade]);
+        !is_blank(there) && !ours.any(|grade| is_same(grade, there))
     }
 
     /// Asks if most uploads differ from those of the last export, as for the next assignment.
-    fn ask_about_assignment(&self, sheet: &Sheet, facts: &Facts) -> Option<Question> {
-        let today = &facts.noted.uploads;
+    fn ask_about_assignment(
+        &self,
+        sheet: &Sheet,
+        facts: &Facts,
+        answers: &Answers,
+    ) -> Option<Question> {
+        let (today, column) = (&facts.noted.uploads, sheet.column());
+        let leavers: Ids<'_> = facts.noted.left.keys().map(String::as_str).collect();
+        let before: Vec<_> = self.uploads.iter().filter(|(id, _)| !leavers.cover(id)).collect();
         // A row may have another id by now.
         let kept: BTreeSet<&String> = today.values().collect();
-        let changed = self.uploads.values().filter(|content| !kept.contains(content));
-        let (changed, column) = (changed.count(), sheet.column());
+        let changed: Vec<_> = before.iter().filter(|(_, old)| !kept.contains(old)).collect();
+        let is_most = |count: usize| count > 1 && count * 2 > before.len();
+        if !is_most(changed.len()) {
+            return None;
+        }
         let text = format!(
-            "{changed} of {} uploads differ from those of the last export: are they still for the \
+            "{} of {} uploads differ from those of the last export: are they still for the \
              column `{column}`? If not, name today's list and assignment, and another --out.",
-            self.uploads.len()
+            changed.len(),
+            before.len()
         );
+        let ask =
+            |facts: &[&str]| doubt(Topic::Gradebook, facts, &text, "they are for that column");
         let contents = today.iter().flat_map(|(id, content)| [id.as_str(), content]);
-        let facts: Vec<&str> = [column].into_iter().chain(contents).collect();
-        let is_most = changed > 1 && changed * 2 > self.uploads.len();
-        is_most.then(|| doubt(Topic::Gradebook, &facts, &text, "they are for that column"))
+        let all: Vec<&str> = [column].into_iter().chain(contents).collect();
+        // Where a row is gone, any of today's uploads may have taken its place.
+        let any = id_of(&all);
+        let part = |(id, old): &&(&String, &String)| {
+            ask(&[column, id, old, today.get(*id).unwrap_or(&any)])
+        };
+        let shared = answers.share(&changed.iter().map(part).collect::<Vec<_>>(), &all);
+        is_most(shared.open(&changed).len()).then(|| Question { id: shared.id, ..ask(&[]) })
+    }
+
+    /// The choice or the open question for each of the `foreign` among the `wanted` changes, by
+    /// the student's id. If they are most, one question stands for all.
+    fn decide<'a>(
+        &self,
+        sheet: &Sheet,
+        foreign: &[&Change<'a>],
+        wanted: &[Change<'_>],
+        answers: &Answers,
+    ) -> BTreeMap<&'a str, Result<String, Question>> {
+        let column = sheet.column();
+        let fact = |Change { line, grade, .. }: &&Change<'_>| {
+            let id = &line.cells[sheet.ids];
+            let (there, changes) = &self.cells[id];
+            format!("{id} {there} {changes} {grade}\0")
+        };
+        let part = |change: &&Change<'_>| {
+            let text = format!(
+                "The column `{column}` has {}, which is not what was exported last: does {} \
+                 replace it?",
+                change.line.cells[sheet.grades], change.grade
+            );
+            ask_to_replace(&[column, &fact(change)], &text)
+        };
+        let parts: Vec<Question> = foreign.iter().map(part).collect();
+        let shared =
+            answers.share(&parts, &[column, &foreign.iter().map(fact).collect::<String>()]);
+        let open = shared.open(foreign).len();
+        let for_all = (open > 1 && open * 2 > wanted.len()).then(|| {
+            let text = format!(
+                "The column `{column}` has {open} grades that are not those exported last, so it \
+                 may be another assignment's: are they replaced?"
+            );
+            Question { id: shared.id, ..ask_to_replace(&[], &text) }
+        });
+        let decisions = shared.choices.into_iter().zip(parts);
+        let decisions = decisions.map(|(choice, own)| choice.ok_or(for_all.clone().unwrap_or(own)));
+        foreign.iter().map(|change| change.line.id.as_str()).zip(decisions).collect()
     }
 }
 
@@ -170,31 +247,19 @@ impl Sheet {
     }
 }
 
-/// Asks whether `changes` replace what the platform has.
-fn ask_to_replace(sheet: &Sheet, record: &Exported, changes: &[&Change<'_>]) -> Question {
-    let column = sheet.column();
-    let text = match changes {
-        [Change { line, grade, .. }] => format!(
-            "The column `{column}` has {}, which is not what was exported last: does {grade} \
-             replace it?",
-            line.cells[sheet.grades]
-        ),
-        _ => format!(
-            "The column `{column}` has {} grades that are not those exported last, so it may be \
-             another assignment's: are they replaced?",
-            changes.len()
-        ),
-    };
-    let fact = |Change { line, grade, .. }: &&Change<'_>| {
-        let id = &line.cells[sheet.ids];
-        let (there, changes) = &record.cells[id];
-        format!("{id} {there} {changes} {grade}\0")
-    };
-    let cells: String = changes.iter().map(fact).collect();
-    let mut asked =
-        doubt(Topic::Gradebook, &[column, &cells], &text, "replace what the platform has");
+fn ask_to_replace(facts: &[&str], text: &str) -> Question {
+    let mut asked = doubt(Topic::Gradebook, facts, text, "replace what the platform has");
     asked.answers.insert(0, answer(KEEP, "keep what the platform has"));
     asked
+}
+
+fn points(cell: &str) -> Option<f64> {
+    cell.replace(',', ".").parse().ok()
+}
+
+/// Whether two cells have the same grade, as far as a platform shows it.
+fn is_same(one: &str, other: &str) -> bool {
+    points(one).zip(points(other)).is_some_and(|(one, other)| (one - other).abs() < 0.006)
 }
 
 /// The grades for the column of `sheet` in the exported file. Version 1.0 kept no other record.

@@ -35,6 +35,14 @@ impl Workspace {
         &self.0
     }
 
+    /// Whether the folder was last [filled](Self::fill) from a source with this `stamp`.
+    pub fn has(&self, stamp: &str) -> bool {
+        let name = self.0.file_name().unwrap_or_default();
+        let record = fs::read(self.0.with_file_name(format!(".{}.json", name.display())));
+        let record = serde_json::from_slice::<Vec<serde_json::Value>>(&record.unwrap_or_default());
+        record.is_ok_and(|all| all.first().is_some_and(|own| *own == format!("{VERSION} {stamp}")))
+    }
+
     /// Lets `fill` fill the empty folder, unless that was done from a source with the same
     /// `stamp`. Returns the folder and what `fill` returned.
     pub fn fill<T: Serialize + DeserializeOwned>(

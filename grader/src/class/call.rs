@@ -19,7 +19,7 @@ use runner::shares::Shares;
 
 use super::choice::Choice;
 use super::examiner::Examiner;
-use super::export::Exports;
+use super::export::{self, Exports};
 use super::folders::ReportFolders;
 use super::grade::{Job, SubmissionGrader};
 use super::grades::Grades;
@@ -130,6 +130,7 @@ fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Resul
     }
     let rules = plan.rules(entries, grades, &BTreeSet::new())?;
     let answers = &plan.intake.answers;
+    export::ask_again(plan);
     plan.facts().ask(entries, &rules, answers);
     commits::choose(
         entries,
@@ -143,11 +144,11 @@ fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Resul
     upgrade::keep_settled(plan, entries, grades);
     // An answer counts only if its question is asked now. Those that arise after the runs were
     // shown by the last call.
-    let of_class = plausibility::questions(plan, entries, &rules, grades);
+    plausibility::questions(plan, entries, &rules, grades);
     let rows = plan.summary.iter().flat_map(|class| &class.submissions);
     let of_export = rows.flat_map(|row| &row.questions).filter(|one| one.topic == Topic::Gradebook);
     let of_runs = grades.all().flat_map(|done| &done.questions);
-    for question in of_runs.chain(of_export).chain(of_class.iter().map(|(question, _)| question)) {
+    for question in of_runs.chain(of_export) {
         answers.choice(question);
     }
     plan.intake.answers.keep(&plan.out)?;
@@ -251,17 +252,18 @@ fn write_summary(plan: &ClassPlan, summary: &mut Class, folders: &ReportFolders)
 
 /// Reads the class, says how, and refuses what would fail only after all the runs.
 pub(crate) fn members(plan: &ClassPlan) -> Result<Roster> {
-    let roster = Roster::read(&plan.intake, plan.list.as_ref())?;
+    let mut roster = Roster::read(&plan.intake, plan.list.as_ref())?;
     if !plan.accept_missing {
         state::check_roster(&roster, plan.list.as_ref(), &plan.intake.path)?;
     }
+    let left = plan.facts().drop_leavers(&mut roster, plan.summary.as_ref(), &plan.intake.answers);
     if !plan.exports.is_empty() {
         let rows = roster.entries.iter().map(|entry| entry.blank(0.0)).collect();
         let class = summary::with_rows(plan, &roster, rows);
         plan.exports.iter().try_for_each(|gradebook| gradebook.export(&class).map(drop))?;
     }
     overview::print(plan, &roster)?;
-    overview::warn(plan, &roster);
+    overview::warn(plan, &roster, &left);
     Ok(roster)
 }
 

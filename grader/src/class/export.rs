@@ -9,9 +9,21 @@ use reports::class::Class;
 use reports::units::plural;
 
 use super::folders::ReportFolders;
+use super::plan::ClassPlan;
 use super::review;
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::terminal::{self, Screen};
+
+/// Raises the questions of the last call's exports again, so that this call's answers reach them.
+pub(crate) fn ask_again(plan: &ClassPlan) {
+    let (answers, Some(class)) = (&plan.intake.answers, &plan.summary) else { return };
+    answers.ask_again(class.submissions.iter().flat_map(|row| &row.questions), || {
+        for gradebook in Gradebook::ALL.iter().filter(|one| plan.out.join(one.file()).is_file()) {
+            // An export that is refused has no questions, and this call's export says why.
+            let _ = gradebook.export_after(class, &plan.facts(), answers);
+        }
+    });
+}
 
 /// The files that are wanted or are there, each with its new content or why it can have none.
 pub(crate) struct Exports(Vec<(Gradebook, classroom::Result<Export>)>);

@@ -18,7 +18,7 @@ use classroom::time;
 const MAX_NAMES: usize = 500;
 
 /// Warns of each file, folder, student, line and column that is not used.
-pub(crate) fn warn(plan: &ClassPlan, roster: &Roster) {
+pub(crate) fn warn(plan: &ClassPlan, roster: &Roster, leavers: &[String]) {
     let download = plan.intake.path.display();
     let mut warnings = roster.download.warnings.clone();
     if !roster.download.unused.is_empty() {
@@ -27,6 +27,10 @@ pub(crate) fn warn(plan: &ClassPlan, roster: &Roster) {
     if let Some(list) = &plan.list {
         let file = list.file.display();
         warnings.extend(list.table.remarks.iter().map(|remark| format!("{file}: {remark}")));
+        if !leavers.is_empty() {
+            let leavers = listed(leavers);
+            warnings.push(format!("no longer in {file}, and so without a row: {leavers}"));
+        }
         if !roster.unlisted.is_empty() {
             let fate = if list.has_paths() { "not graded" } else { "graded all the same" };
             warnings.push(format!(

@@ -224,11 +224,25 @@ impl ClassPlan {
         let is_gone = |done: &&Done| !now.cover(&done.row.id);
         let is_renamed = |done: &&Done| is_gone(done) && cells.contains(&done.row.id);
         ids.extend(grades.all().filter(|done| is_gone(done) && !is_renamed(done)).map(id));
-        let exceptions = self.exceptions.by_id(entries, &ids)?;
+        // The line of a student who has left may stay or go.
+        let leavers: Vec<Entry> = self.facts().leavers();
+        ids.extend(leavers.iter().map(|leaver| leaver.id.clone()));
+        let left: names::Ids<'_> = leavers.iter().map(|leaver| leaver.id.as_str()).collect();
+        let mut exceptions = if leavers.is_empty() {
+            self.exceptions.by_id(entries, &ids)?
+        } else {
+            let without_row = leavers.iter().filter(|leaver| !now.overlap(&leaver.id));
+            let all: Vec<Entry> = entries.iter().chain(without_row).cloned().collect();
+            self.exceptions.by_id(&all, &ids)?
+        };
         let had_one =
             |done: &&Done| done.is_exception && (!is_renamed(done) || exceptions.is_empty());
-        let before: Vec<String> = grades.all().filter(had_one).map(id).collect();
+        let mut before: Vec<String> = grades.all().filter(had_one).map(id).collect();
+        before.retain(|id| !left.cover(id));
         exceptions::check_kept(&exceptions, &before)?;
+        for leaver in &leavers {
+            exceptions.entry(leaver.id.clone()).or_default();
+        }
         Ok(exceptions)
     }
 }

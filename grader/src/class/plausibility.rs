@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use classroom::adjustment::Rules;
-use classroom::review::doubt;
+use classroom::review::{Answers, doubt};
 use reports::class::{Question, Row, Status, Topic};
 use reports::units::plural;
 
@@ -13,7 +13,7 @@ use super::grades::Grades;
 use super::plan::ClassPlan;
 use super::state::GradingState;
 
-/// A question, and the submissions that it holds.
+/// An open question, and the submissions that it holds.
 pub(crate) type Shared<'a> = (Question, Vec<&'a Entry>);
 
 /// A way in which most of a class can get nothing.
@@ -40,8 +40,8 @@ impl Loss {
         }
     }
 
-    /// The text that the question's id is made of. Stored answers rest on it, so it stays as it is
-    /// when [`words`](Self::words) are changed.
+    /// The text that the question's ids are made of. Stored answers rest on it, so it stays as it
+    /// is when [`words`](Self::words) are changed.
     fn key(self) -> &'static str {
         match self {
             Self::Absent => {
@@ -55,7 +55,7 @@ impl Loss {
     }
 }
 
-/// The questions about `entries`, as far as `grades` has their results.
+/// The open questions about `entries`, as far as `grades` has their results.
 pub(crate) fn questions<'a>(
     plan: &ClassPlan,
     entries: &'a [Entry],
@@ -63,18 +63,22 @@ pub(crate) fn questions<'a>(
     grades: &Grades,
 ) -> Vec<Shared<'a>> {
     let due = plan.intake.late.as_ref().map(|late| late.due.timestamp().to_string());
-    let mut all = Vec::new();
-    // Asks if `losers` are most of `among`. The answer rests on the content of all those.
+    let (answers, mut all) = (&plan.intake.answers, Vec::new());
+    // Asks if `losers` are most of `among`.
     let mut ask = |losers: Vec<&'a Entry>, among: &[&Entry], loss: Loss| {
         let losers: Vec<_> = losers.into_iter().filter(|one| !rules.is_decided(&one.id)).collect();
         if losers.len() > 1 && losers.len() * 2 > among.len() {
             let text = format!("{} of {} students {}", losers.len(), among.len(), loss.words());
-            let contents = among.iter().map(|entry| format!("{} {}", entry.id, entry.content()));
-            let mut facts: Vec<String> = contents.chain(due.clone()).collect();
-            facts.sort();
-            let question =
-                doubt(Topic::Class, &[loss.key(), &facts.join("\0")], &text, "they all get 0");
-            all.push((question, losers));
+            let ask = |facts: &[&str]| doubt(Topic::Class, facts, &text, "they all get 0");
+            let fact = |entry: &&Entry| format!("{} {}", entry.id, entry.content());
+            let time = due.as_deref().filter(|_| matches!(loss, Loss::Absent | Loss::Late));
+            let part = |entry| ask(&[loss.key(), &fact(entry), time.unwrap_or_default()]);
+            let parts: Vec<Question> = losers.iter().map(part).collect();
+            let mut former: Vec<String> = among.iter().map(fact).chain(due.clone()).collect();
+            former.sort();
+            let shared = answers.share(&parts, &[loss.key(), &former.join("\0")]);
+            let open = shared.open(losers);
+            all.push((Question { id: shared.id, ..ask(&[]) }, open));
         }
     };
     let (present, absent): (Vec<_>, Vec<_>) = entries.iter().partition(|one| one.package.is_ok());
@@ -106,7 +110,8 @@ pub(crate) fn questions<'a>(
             ask(losers, &graded, loss);
         }
     }
-    all.extend((!missing.is_empty()).then(|| ask_about_missing(&missing, due.as_deref())));
+    all.extend((!missing.is_empty()).then(|| ask_about_missing(&missing, due.as_deref(), answers)));
+    all.retain(|(_, held)| !held.is_empty());
     all
 }
 
@@ -123,17 +128,26 @@ fn cause(row: &Row) -> Option<Loss> {
 }
 
 /// Asks about the submissions that were graded with these digests, and are not there now.
-fn ask_about_missing<'a>(missing: &[(&'a Entry, &str)], due: Option<&str>) -> Shared<'a> {
+fn ask_about_missing<'a>(
+    missing: &[(&'a Entry, &str)],
+    due: Option<&str>,
+    answers: &Answers,
+) -> Shared<'a> {
     let fact =
         |(entry, digest): &(&Entry, &str)| format!("{} {digest} {}", entry.id, entry.content());
-    let mut facts: Vec<String> = missing.iter().map(fact).collect();
-    facts.sort();
-    let text = format!(
-        "The download lacks {} that it had when it was graded: does the earlier grade stand? If \
-         not, download again, or add --accept-missing to give 0.",
-        plural(missing.len() as u64, "submission")
-    );
-    let facts = [&*facts.join("\0"), due.unwrap_or_default()];
-    let question = doubt(Topic::Class, &facts, &text, "the earlier grade stands");
-    (question, missing.iter().map(|(entry, _)| *entry).collect())
+    let ask = |facts: &[&str], work: &str| {
+        let text = format!(
+            "The download lacks {work} that it had when it was graded: does the earlier grade \
+             stand? If not, download again, or add --accept-missing to give 0."
+        );
+        doubt(Topic::Class, facts, &text, "the earlier grade stands")
+    };
+    let due = due.unwrap_or_default();
+    let part = |one: &(&Entry, &str)| ask(&[&fact(one), due], &format!("the work of {}", one.0.id));
+    let parts: Vec<Question> = missing.iter().map(part).collect();
+    let mut former: Vec<String> = missing.iter().map(fact).collect();
+    former.sort();
+    let shared = answers.share(&parts, &[&former.join("\0"), due]);
+    let open = shared.open(missing.iter().map(|(entry, _)| *entry));
+    (Question { id: shared.id, ..ask(&[], &plural(open.len() as u64, "submission")) }, open)
 }

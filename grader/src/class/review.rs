@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::os::unix::ffi::OsStrExt;
 
 use classroom::adjustment::Rules;
-use classroom::review::{Answers, answer, doubt};
+use classroom::review::{Answers, answer, doubt, id_of};
 use reports::class::{Question, Row, Topic};
 use reports::units::plural;
 use reports::{Report, replay};
@@ -13,6 +13,7 @@ use reports::{Report, replay};
 use super::grades::Grades;
 use super::journal::Done;
 use super::plan::ClassPlan;
+use super::state::GradingState;
 use super::{Entry, plausibility};
 
 /// The flags of a call that the next one must not repeat. Each has one value.
@@ -48,9 +49,18 @@ impl<'a> Review<'a> {
         let mut asked: BTreeMap<_, _> =
             asking.map(|entry| (entry.id.clone(), entry.questions.clone())).collect();
         for (question, held) in plausibility::questions(plan, entries, rules, grades) {
-            let is_open = answers.choice(&question).is_none();
-            for entry in held.into_iter().filter(|_| is_open) {
+            for entry in held {
                 asked.entry(entry.id.clone()).or_default().push(question.clone());
+            }
+        }
+        for entry in entries {
+            add_former_ids(entry, grades, answers);
+            // The question whether the earlier grade stands is about the same attempt.
+            if let Some(open) = asked.get_mut(&entry.id).filter(|_| Rules::is_reopened(entry))
+                && let GradingState::Missing(_) =
+                    GradingState::of(entry, grades, plan.accept_missing)
+            {
+                open.retain(|question| question.topic != Topic::Upload);
             }
         }
         let ids = |is_meant: &dyn Fn(&&Entry) -> bool| {
@@ -126,10 +136,21 @@ pub(crate) fn of_runs(entry: &Entry, report: &Report) -> Vec<Question> {
 
 fn disputed(entry: &Entry, report: &Report) -> Option<Question> {
     let text = format!("Some failures are {}: which clock counts?", report.disputes()?);
-    let facts = [&*entry.student, &entry.digest, &text];
+    let disputed = report.tests().filter(|test| test.is_disputed() || test.is_unconfirmed());
+    let tests = disputed.map(|test| test.id.as_str());
+    let facts: Vec<&str> =
+        ["disputed", &entry.student, &entry.digest].into_iter().chain(tests).collect();
     let mut question = doubt(Topic::Disputed, &facts, &text, "the real clock, where it passes");
     question.answers.push(answer(SIMULATED, "the simulated clock, so those points are lost"));
     Some(question)
+}
+
+/// Lets the answers about disputed tests count that earlier versions stored by the question's text.
+fn add_former_ids(entry: &Entry, grades: &Grades, answers: &Answers) {
+    let asked = grades.get(&entry.id).into_iter().flat_map(|done| &done.questions);
+    for question in asked.filter(|question| question.topic == Topic::Disputed) {
+        answers.add_former_id(question, &id_of(&[&entry.student, &entry.digest, &question.text]));
+    }
 }
 
 fn undetermined(entry: &Entry, report: &Report) -> Option<Question> {

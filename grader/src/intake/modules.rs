@@ -106,8 +106,14 @@ pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) 
     let used = listed(used)?;
     let unused = listed(left.keys()).map(|files| format!("; no module is in {files}"));
     let note = format!("laid over {whose}: {used}{}", unused.unwrap_or_default());
+    let is_ours = |(path, text): &(&PathBuf, &String)| {
+        starters.in_rust.is_none()
+            && starter.get(*path) == Some(text)
+            && !written.values().any(|own| own == *text)
+    };
+    let ours = package.iter().filter(is_ours).map(|(path, _)| path.clone()).collect();
     let files = package.into_iter().map(|(path, text)| (path, File::new(text))).collect();
-    Some(Overlay { files, note })
+    Some(Overlay { files, ours, note })
 }
 
 /// A package that is put together along its `mod` lines. So a file finds its place even if the

@@ -58,7 +58,7 @@ pub(super) fn complete(servers: &Servers, starters: &Starters) -> Option<Overlay
     let supplied = listed(package.supplied.iter());
     let supplied = supplied.map(|it| format!("completed as in {}: {it}", starter.name));
     let note = moved.into_iter().chain(supplied).reduce(|one, other| one + "; " + &other)?;
-    Some(Overlay { files: with_packages(package.files, Some(servers)), note })
+    Some(Overlay { ours: package.ours(), files: with_packages(package.files, Some(servers)), note })
 }
 
 /// The package that the files in `folder` make with a starter of servers, if one of them is a file
@@ -105,8 +105,8 @@ pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) 
     package.supply(|_, _| true);
     let manifest = package.files.get(Path::new(SERVERS)).map(File::text).unwrap_or_default();
     let servers = Servers::parse(&manifest, &folder.join(top), Path::new(SERVERS)).ok();
-    let files = with_packages(package.files, servers.as_ref());
-    Some(Overlay { files, note: format!("laid over {}: {used}", starter.name) })
+    let (ours, files) = (package.ours(), with_packages(package.files, servers.as_ref()));
+    Some(Overlay { files, ours, note: format!("laid over {}: {used}", starter.name) })
 }
 
 /// The lab in Go of `submission` with the files of the course's `starter` that it lacks; none if it
@@ -145,7 +145,7 @@ pub(super) fn of_go_lab(submission: &GoPackage, starter: &Starter) -> Option<Ove
     let mut package = Package::new(own, &starter);
     package.supply(|path, package| !is_whole || package.calls(path));
     let note = format!("completed as in {}: {}", starter.name, listed(package.supplied.iter())?);
-    Some(Overlay { files: package.files, note })
+    Some(Overlay { files: package.files, ours: Vec::new(), note })
 }
 
 /// `contents` with the packages that they import from a virtual environment of `servers`, which
@@ -170,6 +170,12 @@ struct Package<'a> {
 impl<'a> Package<'a> {
     fn new(files: Contents, starter: &'a Starter) -> Self {
         Self { starter, files, supplied: Vec::new() }
+    }
+
+    /// The places that were filled with the toolkit's files.
+    fn ours(&self) -> Vec<PathBuf> {
+        let is_given = |place: &&PathBuf| self.files[*place] == self.starter.files[*place];
+        self.supplied.iter().filter(|_| self.starter.is_ours()).filter(is_given).cloned().collect()
     }
 
     /// The starter's files whose places are empty.

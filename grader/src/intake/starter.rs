@@ -22,6 +22,9 @@ use crate::package::SERVERS;
 use crate::plan::command::Servers;
 use crate::plan::submission::Source;
 
+/// The name of the course's own starter.
+const COURSES: &str = "the course's starter";
+
 /// Files by their paths in a package.
 pub(super) type Contents = BTreeMap<PathBuf, File>;
 
@@ -37,6 +40,8 @@ pub(super) struct Starter {
 /// A package that was put together from a student's files and a starter.
 pub(super) struct Overlay {
     pub(super) files: Contents,
+    /// The files among them that a starter of the toolkit has supplied.
+    pub(super) ours: Vec<PathBuf>,
     /// A sentence about it.
     pub(super) note: String,
 }
@@ -66,7 +71,7 @@ impl Starters {
         if let Some(Err(why)) = Servers::own(folder) {
             return Err(wrong(format!("{why:#}")));
         } else if folder.join(SERVERS).exists() || (!is_rust && given.keys().any(is_go)) {
-            let course = Starter { files: given.clone(), name: "the course's starter".into() };
+            let course = Starter { files: given.clone(), name: COURSES.into() };
             return Ok(Self { course: Some(course), in_rust: None, given });
         } else if !is_rust {
             return Err(wrong("it has no Cargo.toml, no node.toml and no Go files".into()));
@@ -126,14 +131,44 @@ impl Starters {
 }
 
 impl Overlay {
-    /// Writes the package to `workspace`, and returns its folder.
+    /// Writes the package to `workspace`, and returns its folder. A package that is there keeps
+    /// the toolkit's files while the others are unchanged, or an update would make it new work.
     pub(super) fn write(self, workspace: &Workspace) -> classroom::Result<(PathBuf, String)> {
-        let (mut files, mut hash) = (Files::default(), Sha256::new());
+        let package = workspace.part("package");
+        let mut stamp = self.stamp(|_| None);
+        if package.path().is_dir() && !package.has(&stamp) {
+            // Earlier versions stamped all files.
+            let there = |file: &Path| {
+                files::bytes(&package.path().join(file), SETTINGS_CAP, Links::Refused)
+            };
+            let former = self.stamp(|file| there(file).ok().map(File::new));
+            stamp = Some(former).filter(|former| package.has(former)).unwrap_or(stamp);
+        }
+        let mut files = Files::default();
         files.taken = self.files;
-        files.add_to(&mut hash);
-        let stamp = backend::cache::short_name(hash);
-        let (folder, ()) = workspace.part("package").fill(&stamp, |to| files.write(to))?;
+        let (folder, ()) = package.fill(&stamp, |to| files.write(to))?;
         Ok((folder, self.note))
+    }
+
+    /// A hash of the files, with `instead` in the place of each of the toolkit's.
+    fn stamp(&self, instead: impl Fn(&Path) -> Option<File>) -> String {
+        let (mut files, mut hash) = (Files::default(), Sha256::new());
+        let file = |(path, file): (&PathBuf, &File)| {
+            Some((
+                path.clone(),
+                if self.ours.contains(path) { instead(path)? } else { file.clone() },
+            ))
+        };
+        files.taken = self.files.iter().filter_map(file).collect();
+        files.add_to(&mut hash);
+        backend::cache::short_name(hash)
+    }
+}
+
+impl Starter {
+    /// Whether it is the toolkit's, and not the course's.
+    pub(super) fn is_ours(&self) -> bool {
+        self.name != COURSES
     }
 }
 
@@ -183,4 +218,32 @@ pub(super) fn has(file: &Path, text: &str) -> bool {
 pub(super) fn listed<'a>(files: impl Iterator<Item = &'a PathBuf>) -> Option<String> {
     let names: Vec<String> = files.map(|file| harmless::line(&file.to_string_lossy())).collect();
     remarks::listed(&names.iter().map(String::as_str).collect::<Vec<_>>())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn an_update_of_the_toolkit_leaves_a_package_as_it_was_laid() {
+        // Earlier versions did not tell the toolkit's files from the student's.
+        for first_ours in [vec![], vec![PathBuf::from("library.py")]] {
+            let folder = tempfile::tempdir().expect("a folder");
+            let lay = |own: &str, library: &str, ours: Vec<PathBuf>| {
+                let files = [("raft.py", own), ("library.py", library)];
+                let files = files.map(|(path, text)| (path.into(), File::new(text))).into();
+                let overlay = Overlay { files, ours, note: String::new() };
+                let (package, _) = overlay.write(&Workspace::new(folder.path())).expect("written");
+                fs::read_to_string(package.join("library.py")).expect("a file")
+            };
+            let ours = || vec![PathBuf::from("library.py")];
+            lay("first", "old", first_ours);
+            assert_eq!(lay("first", "new", ours()), "old");
+            assert_eq!(lay("second", "new", ours()), "new");
+            assert_eq!(lay("second", "the student's", Vec::new()), "the student's");
+            assert_eq!(lay("second", "new", ours()), "new");
+        }
+    }
 }

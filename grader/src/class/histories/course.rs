@@ -26,9 +26,10 @@ pub(super) struct Work {
     pub(super) is_private: bool,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Student {
     pub(super) is_enrolled: bool,
+    pub(super) has_left: bool,
     /// The last upload counts.
     pub(super) uploads: Vec<Work>,
     /// The upload whose time the exceptions have.

@@ -1,4 +1,4 @@
-//! Seeded histories of a class: students hand in again and enrol, and the instructor answers,
+//! Seeded histories of a class: students hand in again, enrol and leave. The instructor answers,
 //! edits the gradebook, changes points, shards and begins the next assignment, in any order.
 //!
 //! After each step, every exported grade is the true one, and the class is as a first call with the
@@ -6,6 +6,7 @@
 //! and `LAB_HISTORY=SEED` those of one seed.
 
 mod course;
+mod lasting;
 mod stand_in;
 
 use std::collections::BTreeMap;
@@ -31,15 +32,17 @@ enum Step {
     Answer,
     DownloadList,
     Import,
+    ImportLate,
     EditGradebook,
     ChangePoints,
     MakeException,
     Enrol,
+    Leave,
     ShardAndMerge,
     NextAssignment,
 }
 
-const CHOICES: [Step; 13] = {
+const CHOICES: [Step; 15] = {
     use Step::*;
     [
         HandIn,
@@ -49,10 +52,12 @@ const CHOICES: [Step; 13] = {
         Answer,
         DownloadList,
         Import,
+        ImportLate,
         EditGradebook,
         ChangePoints,
         MakeException,
         Enrol,
+        Leave,
         ShardAndMerge,
         NextAssignment,
     ]
@@ -73,6 +78,7 @@ struct History {
     /// The last call's summary, and its grades by the platform's ids.
     summary: Option<Class>,
     exported: BTreeMap<usize, f64>,
+    memory: lasting::Memory,
     log: String,
 }
 
@@ -128,6 +134,7 @@ impl History {
             has_list: false,
             summary: None,
             exported: BTreeMap::new(),
+            memory: lasting::Memory::default(),
             log: format!("LAB_HISTORY={seed}, on {platform:?}\n"),
         };
         this.begin_lab();
@@ -153,7 +160,9 @@ impl History {
             let step = CHOICES[this.draw(CHOICES.len())];
             let _ = writeln!(this.log, "{step:?}");
             let words = this.take(step);
-            this.call(&words) + this.go_on(later)
+            let exported = this.call(&words);
+            this.check_lasting(self, step, &words);
+            exported + this.go_on(later)
         };
         (0..*ways).map(go).sum()
     }
@@ -165,12 +174,13 @@ impl History {
 
     fn begin_lab(&mut self) {
         for student in &mut self.course.students {
-            let (is_enrolled, grades) = (student.is_enrolled, student.grades.clone());
-            *student = Student { is_enrolled, grades, ..Student::default() };
+            let Student { is_enrolled, has_left, grades, .. } = student.clone();
+            *student = Student { is_enrolled, has_left, grades, ..Student::default() };
         }
         // A class in which hardly anybody is on the list is refused, so the first always is.
         let absent = 1 + self.draw(6);
-        (0..NAMES.len()).filter(|at| *at != absent).for_each(|at| self.hand_in(at));
+        let stays = self.course.students.each_ref().map(|student| !student.has_left);
+        (0..NAMES.len()).filter(|at| *at != absent && stays[*at]).for_each(|at| self.hand_in(at));
     }
 
     fn hand_in(&mut self, at: usize) {
@@ -198,6 +208,8 @@ impl History {
                 }
                 self.download_list();
             }
+            Step::ImportLate => self.import_late(),
+            Step::Leave => self.leave(at, number),
             Step::EditGradebook => {
                 student.grades.insert(lab, 0.5 + self.draws as f64);
                 student.has_own_grade = true;
@@ -383,6 +395,7 @@ impl History {
                 .filter(|one| *one != Topic::Gradebook)
                 .collect()
         };
+        let (history, first) = (&self.without_leavers(history), &self.without_leavers(first));
         let ids = |class: &Class| class.submissions.iter().map(|row| row.id.clone()).collect();
         let (own, others): (Vec<String>, Vec<String>) = (ids(history), ids(first));
         assert_eq!(own, others, "{}", self.log);

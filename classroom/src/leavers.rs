@@ -1,0 +1,147 @@
+//! Students who were on the class's list and are no longer on it.
+//!
+//! No grade of theirs can be exported, so they have no row and raise no question. But a student
+//! whom a new list only calls differently has not left, and must not get 0 for a missing upload.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use reports::class::{Class, Row, Topic};
+use serde::{Deserialize, Serialize};
+
+use crate::entry::Entry;
+use crate::facts::Facts;
+use crate::intake::finder::{Found, Gradable, NoPackage};
+use crate::matching::key;
+use crate::review::Answers;
+use crate::roster::Roster;
+use crate::table::Table;
+use crate::{list, names};
+
+/// A student who has left.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Leaver {
+    name: Option<String>,
+    /// The keys by which the list named the student.
+    aliases: BTreeSet<String>,
+    /// The ids of the uploads that were the student's, and can be nobody else's.
+    uploads: BTreeSet<String>,
+}
+
+impl Facts {
+    /// Notes who has left since the `last` summary, and takes their uploads out of `roster`.
+    /// Returns the names of these students and uploads.
+    pub fn drop_leavers<S: Gradable>(
+        &mut self,
+        roster: &mut Roster<S>,
+        last: Option<&Class>,
+        answers: &Answers,
+    ) -> Vec<String> {
+        let Some(list) = &roster.list else { return Vec::new() };
+        let listed: BTreeSet<&str> = list.lines.iter().map(|line| line.id.as_str()).collect();
+        let left = &mut self.noted.left;
+        if let Some(last) = last {
+            let change = Change { last, roster, listed: &listed, answers };
+            change.apply(left);
+        }
+        left.retain(|id, _| !listed.contains(&**id));
+        let uploads: BTreeSet<&String> = left.values().flat_map(|one| &one.uploads).collect();
+        let is_left = |entry: &mut Entry<S>| {
+            uploads.contains(&entry.student) && !listed.contains(&*entry.student)
+        };
+        let shown = |(id, leaver): (&String, &Leaver)| {
+            let name = leaver.name.as_ref().filter(|name| *name != id);
+            name.map_or_else(|| id.clone(), |name| format!("{id} ({name})"))
+        };
+        let mut dropped: Vec<String> = left.iter().map(shown).collect();
+        for entry in roster.entries.extract_if(.., is_left) {
+            entry.questions.iter().for_each(|question| answers.waive(question));
+            let with_name = format!("{} (", entry.student);
+            let is_own =
+                |shown: &mut String| *shown == entry.student || shown.starts_with(&with_name);
+            let uploads = roster.unlisted.extract_if(.., is_own);
+            dropped.extend(uploads.filter(|_| !left.contains_key(&entry.student)));
+            roster.settled.insert(entry.id);
+        }
+        dropped
+    }
+
+    /// An entry without a submission for each student who has left.
+    pub fn leavers<S: Gradable>(&self) -> Vec<Entry<S>> {
+        let entry = |(id, leaver): (&String, &Leaver)| {
+            let found = Found { path: PathBuf::from(id), package: Err(NoPackage(String::new())) };
+            let (name, aliases) = (leaver.name.clone(), leaver.aliases.clone());
+            Entry { name, aliases, ..Entry::new(id.clone(), String::new(), found) }
+        };
+        self.noted.left.iter().map(entry).collect()
+    }
+}
+
+/// The way from the list of the last summary to today's.
+struct Change<'a, S> {
+    last: &'a Class,
+    roster: &'a Roster<S>,
+    /// The students on today's list.
+    listed: &'a BTreeSet<&'a str>,
+    answers: &'a Answers,
+}
+
+impl<S: Gradable> Change<'_, S> {
+    /// Adds those who have gone to `left`, and removes those who are back.
+    fn apply(&self, left: &mut BTreeMap<String, Leaver>) {
+        let Some((before, today)) = self.last.list.as_ref().zip(self.roster.list.as_ref()) else {
+            return;
+        };
+        let were: BTreeSet<&str> = before.lines.iter().map(|line| line.id.as_str()).collect();
+        let is_new = |entry: &&Entry<S>| {
+            self.listed.contains(&*entry.student) && !were.contains(&*entry.student)
+        };
+        let newcomers: Vec<&Entry<S>> = self.roster.entries.iter().filter(is_new).collect();
+        let new_keys: BTreeSet<&String> = newcomers.iter().flat_map(|one| &one.aliases).collect();
+        let is_gone = |aliases: &BTreeSet<String>| !aliases.iter().any(|it| new_keys.contains(it));
+        left.retain(|_, leaver| is_gone(&leaver.aliases));
+        // Only in a list of the same kind does another name prove another person.
+        let is_same_kind = today.headings.first() == before.headings.first();
+        let mut absent = newcomers.iter().filter(|entry| entry.package.is_err());
+        let may_be_renamed = absent.any(|entry| !is_same_kind || entry.name.is_none());
+        for line in before.lines.iter().filter(|line| !self.listed.contains(&*line.id)) {
+            let table = Table::of_lines(&before.headings, [line.cells.clone()].into_iter());
+            let Ok(table) = table else { continue };
+            let Some(row) = table.rows.first() else { continue };
+            let aliases = list::aliases(&table, row).into_iter().collect();
+            if is_gone(&aliases) {
+                let uploads = (!may_be_renamed).then(|| self.uploads(&line.id, &aliases));
+                let (name, uploads) = (table.name(row), uploads.unwrap_or_default());
+                left.insert(line.id.clone(), Leaver { name, aliases, uploads });
+            }
+        }
+    }
+
+    /// The ids of the uploads of the leaver `id`, who is known by `aliases`. There are none if the
+    /// owner was in doubt, or a partner who stays would be left without work.
+    fn uploads(&self, id: &str, aliases: &BTreeSet<String>) -> BTreeSet<String> {
+        let (rows, entries) = (&self.last.submissions, &self.roster.entries);
+        let own: Vec<&Row> = rows.iter().filter(|row| names::is_in(&row.id, id)).collect();
+        let is_own = |path: &Path| own.iter().any(|row| path == Path::new(&row.path));
+        let is_stranded = |row: &Row| {
+            is_own(row.path.as_ref())
+                && entries.iter().any(|one| one.package.is_err() && names::is_in(&row.id, &one.id))
+                && !names::is_in(&row.id, id)
+        };
+        let mut asked = own.iter().flat_map(|row| &row.questions);
+        if asked.any(|question| question.topic == Topic::Student) || rows.iter().any(is_stranded) {
+            return BTreeSet::new();
+        }
+        let is_called = |name: &str| name == id || aliases.contains(&key(name));
+        let is_theirs = |entry: &&Entry<S>| {
+            let mut given = entry.questions.iter().filter_map(|one| self.answers.given(one));
+            let was_theirs = is_called(&entry.student)
+                || is_own(entry.package.as_ref().map_or(&entry.path, S::path))
+                || given.any(is_called);
+            was_theirs && rows.iter().all(|row| !names::is_in(&row.id, &entry.student))
+        };
+        let unlisted = entries.iter().filter(|entry| !self.listed.contains(&*entry.student));
+        let others = unlisted.filter(is_theirs).map(|entry| entry.student.clone());
+        others.chain([id.to_owned()]).collect()
+    }
+}
