@@ -129,7 +129,7 @@ fn the_worksheet_is_a_second_witness() {
         "Identifier,Full name,Status,Grade,Maximum grade,Last modified (submission)\n".to_owned();
     for (number, (name, status, day)) in [
         ("Ann", "Draft (not submitted)", 1),
-        ("Bob", "Submitted for grading - Grace period used", 1),
+        ("Bob", "Submitted for grading - Grace period used", 2),
         ("Cy", "Submitted for grading", 2),
         ("Dee", "Submitted for grading", 1),
         ("Eve", "Submitted for grading - Graded - follow up submission received", 1),
