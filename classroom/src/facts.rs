@@ -17,8 +17,9 @@ use crate::review::{Answers, doubt};
 use crate::{Error, Result, stored, time};
 
 /// The file, in the folder of the class's reports.
-const FILE: &str = "facts.json";
-const SCHEMA: &str = "lab-class-facts/1";
+pub const FILE: &str = "facts.json";
+/// The schema of that file.
+pub const SCHEMA: &str = "lab-class-facts/1";
 
 /// What a class has noted in earlier calls.
 #[derive(Debug, Default)]

@@ -18,8 +18,9 @@ pub const ACCEPT: &str = "accept";
 const ALL: &str = "all";
 
 /// The file with the answers, in the folder of the class's reports.
-const FILE: &str = "answers.json";
-const SCHEMA: &str = "lab-class-answers/1";
+pub const FILE: &str = "answers.json";
+/// The schema of that file.
+pub const SCHEMA: &str = "lab-class-answers/1";
 
 /// A question whose id follows from `facts`. They must not depend on the machine or the folder.
 pub fn question(topic: Topic, facts: &[&str], text: &str) -> Question {

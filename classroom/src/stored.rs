@@ -18,7 +18,7 @@ struct Versioned<T> {
 }
 
 /// The content of `file`, or the default if there is none. An error is `FILE: CAUSE`.
-pub(crate) fn read<T: DeserializeOwned + Default>(file: &Path, schema: &str) -> Result<T, String> {
+pub fn read<T: DeserializeOwned + Default>(file: &Path, schema: &str) -> Result<T, String> {
     if file.symlink_metadata().is_err() {
         return Ok(T::default());
     }
@@ -36,7 +36,7 @@ pub(crate) fn read<T: DeserializeOwned + Default>(file: &Path, schema: &str) -> 
 }
 
 /// Writes `content` to `file`, whole or not at all.
-pub(crate) fn write(file: &Path, schema: &str, content: &impl Serialize) -> Result<()> {
+pub fn write(file: &Path, schema: &str, content: &impl Serialize) -> Result<()> {
     let stored = Versioned { schema: schema.to_owned(), content };
     let text = serde_json::to_string_pretty(&stored).expect("its keys are texts") + "\n";
     // A folder that cannot be made shows in the write.

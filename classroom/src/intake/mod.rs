@@ -25,6 +25,7 @@
 //! | [`archive`] | the entries of zip and tar files |
 //! | `extract` | those entries on the disk, within limits |
 //! | [`workspace`] | the folder for all that is unpacked |
+//! | [`edits`] | what a person has changed there |
 
 pub mod archive;
 pub mod autograder;
@@ -32,6 +33,7 @@ mod choice;
 pub mod clutter;
 pub(crate) mod content;
 pub mod download;
+pub mod edits;
 mod extract;
 mod file_names;
 pub mod finder;

@@ -91,7 +91,8 @@ pub struct Opened<S> {
     /// The folders of the submissions beside them that the instructor has ruled out.
     pub(crate) ruled_out: Vec<PathBuf>,
     pub(crate) attempt: Attempt,
-    pub(crate) questions: Vec<Question>,
+    /// The doubts about the choice that the instructor has not settled yet.
+    pub questions: Vec<Question>,
 }
 
 impl Part {

@@ -1,13 +1,14 @@
 //! The folder into which archives and commits are unpacked. It stays, since replay lines name it.
 
 use std::fs::{self, File, TryLockError};
-use std::io;
+use std::io::{self, BufReader};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 
+use super::edits::Edit;
 use crate::files;
 use crate::{Error, Result};
 
@@ -16,23 +17,32 @@ const VERSION: u32 = 2;
 
 /// A folder that is made when something is first put into it.
 #[derive(Clone, Debug)]
-pub struct Workspace(PathBuf);
+pub struct Workspace {
+    folder: PathBuf,
+    /// The folder of the whole workspace, if [edits](super::edits) in it are kept.
+    root: Option<PathBuf>,
+}
 
 impl Workspace {
     /// The workspace in `folder`.
     pub fn new(folder: &Path) -> Self {
-        Self(files::absolute(folder))
+        Self { folder: files::absolute(folder), root: None }
+    }
+
+    /// The workspace of a class in `folder`, in which a refill keeps what a person has edited.
+    pub(crate) fn of_class(folder: &Path) -> Self {
+        Self { root: Some(files::absolute(folder)), ..Self::new(folder) }
     }
 
     /// The part of it for the student or the archive called `name`.
     #[must_use]
     pub fn part(&self, name: &str) -> Self {
-        Self(self.0.join(files::folder_name(name)))
+        Self { folder: self.folder.join(files::folder_name(name)), root: self.root.clone() }
     }
 
     /// The path of its folder.
     pub fn path(&self) -> &Path {
-        &self.0
+        &self.folder
     }
 
     /// Lets `fill` fill the empty folder, unless that was done from a source with the same
@@ -44,7 +54,7 @@ impl Workspace {
     ) -> Result<(PathBuf, T)> {
         self.try_fill(stamp, fill).map_err(|error| {
             let advice = "see that it has room and can be written, and run the command again";
-            let folder = self.0.display();
+            let folder = self.folder.display();
             Error::Write(format!("cannot unpack into {folder}: {error}; {advice}"))
         })
     }
@@ -54,21 +64,29 @@ impl Workspace {
         stamp: &str,
         fill: impl FnOnce(&Path) -> io::Result<T>,
     ) -> io::Result<(PathBuf, T)> {
-        let (parent, name) = (self.0.parent().unwrap_or(&self.0), self.0.file_name());
+        let (parent, name) =
+            (self.folder.parent().unwrap_or(&self.folder), self.folder.file_name());
         fs::create_dir_all(parent)?;
-        let name = name.unwrap_or_default();
-        let folder = parent.canonicalize()?.join(name);
-        let record = folder.with_file_name(format!(".{}.json", name.display()));
+        let folder = parent.canonicalize()?.join(name.unwrap_or_default());
+        let record = record_of(&folder);
         // Shards of one run may unpack the same archive at once. Some file systems have no locks.
         let lock = File::options().append(true).create(true).open(&record)?;
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
             lock.lock()?;
         }
         let stamp = format!("{VERSION} {stamp}");
-        let before = serde_json::from_slice::<(String, T)>(&fs::read(&record)?);
+        // An inventory may follow the first value.
+        let mut values =
+            serde_json::Deserializer::from_reader(BufReader::new(File::open(&record)?));
+        let before = <(String, T)>::deserialize(&mut values);
         let value = match before {
             Ok((before, value)) if before == stamp && folder.is_dir() => value,
             _ => {
+                if let Some(root) = &self.root
+                    && let Some(edit) = Edit::of(&self.folder)
+                {
+                    edit.set_aside(root)?;
+                }
                 lock.set_len(0)?;
                 if folder.exists() {
                     fs::remove_dir_all(&folder)?;
@@ -83,6 +101,11 @@ impl Workspace {
         let _ = lock.unlock();
         Ok((folder, value))
     }
+}
+
+/// The file that says from which source `folder` was filled.
+pub(super) fn record_of(folder: &Path) -> PathBuf {
+    folder.with_file_name(format!(".{}.json", folder.file_name().unwrap_or_default().display()))
 }
 
 /// A text that changes whenever `file` does.

@@ -23,7 +23,7 @@ use crate::time::Calendar;
 use crate::{Error, Result, names, parallel};
 
 /// The folder for what is unpacked, in that of the class's reports.
-const UNPACKED: &str = "submissions";
+pub const UNPACKED: &str = "submissions";
 
 /// Said of a student on the list who has no upload.
 const ABSENT: &str = "nothing was handed in";
@@ -74,7 +74,7 @@ impl<F: Finder> Intake<F> {
     pub fn new(path: &Path, out: &Path, finder: F, calendar: Calendar, own: &[&Path]) -> Self {
         let own = own.iter().chain([&out]).filter_map(|path| path.canonicalize().ok()).collect();
         let out = out.canonicalize().unwrap_or_else(|_| out.to_owned());
-        let workspace = Workspace::new(&out.join(UNPACKED));
+        let workspace = Workspace::of_class(&out.join(UNPACKED));
         let (path, pattern, late, answers) = (path.to_owned(), None, None, Answers::default());
         Self { path, finder, workspace, pattern, calendar, late, answers, out, own }
     }

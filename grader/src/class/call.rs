@@ -31,7 +31,7 @@ use super::progress::{self, UnderWay};
 use super::review::Review;
 use super::state::{self, GradingState};
 use super::writer::ReportWriter;
-use super::{Entry, Roster, overview, plausibility, rescore, summary, upgrade};
+use super::{Entry, Roster, overview, plausibility, repairs, rescore, summary, take_over, upgrade};
 use crate::cli::values::Seed;
 use crate::exit::{self, CLASS_UNFINISHED, PASSED, Result, Stop, WRITE_FAILED};
 use crate::plan::select::labs_of;
@@ -67,6 +67,7 @@ impl Call<'_> {
             others.keep_gone(&roster, &plan, folders, &mut journal)?;
         }
         let rules = settle(&mut plan, &mut roster.entries, &journal)?;
+        plan.intake.workspace.take_inventory();
         let (plan, entries) = (&plan, &roster.entries);
         rules.check(entries, &*journal, of)?.iter().for_each(|warning| terminal::warn(warning));
         let (marking, html, time_zone) = (&plan.marking, plan.html, plan.time_zone());
@@ -131,15 +132,24 @@ fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Resul
     let rules = plan.rules(entries, grades, &BTreeSet::new())?;
     let answers = &plan.intake.answers;
     plan.facts().ask(entries, &rules, answers);
+    let known = take_over::Rows::new(plan, grades);
     commits::choose(
         entries,
         &plan.intake,
         &rules,
-        grades,
+        &known,
         &commits::former_text(&plan.marking.scheme),
     )?;
     mark_reassigned(entries, grades);
+    known.ask_about_missing(entries, plan);
+    let repaired = repairs::apply(plan, entries, grades)?;
+    // A repair of an earlier upload has brought back the list's time of that upload.
+    let rules =
+        if repaired.is_empty() { rules } else { plan.rules(entries, grades, &BTreeSet::new())? };
     rules.ask(entries, answers);
+    for (at, digest) in repaired {
+        entries[at].digest = digest;
+    }
     upgrade::keep_settled(plan, entries, grades);
     // An answer counts only if its question is asked now. Those that arise after the runs were
     // shown by the last call.
@@ -170,6 +180,14 @@ pub(crate) fn show_questions(plan: &mut ClassPlan, roster: &mut Roster) -> Resul
     let options = Options { width: Screen::Stdout.width(), color: true };
     let text = class::questions_to_text(&class, options);
     Screen::Stdout.print(&text).map(|()| !text.is_empty())
+}
+
+/// Begins the repairs that `--repair` names, and grades nothing.
+pub(crate) fn begin_repairs(plan: &mut ClassPlan, roster: &mut Roster) -> Result<()> {
+    let grades = journal::peek(&plan.out)?;
+    roster.keep_ids(&grades);
+    settle(plan, &mut roster.entries, &grades)?;
+    repairs::begin(plan, roster, &grades)
 }
 
 /// Brings what was graded before up to date with the settings and with what `others` have graded.

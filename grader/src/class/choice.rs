@@ -70,7 +70,7 @@ fn leaders(entries: &[Entry]) -> Vec<usize> {
 }
 
 /// The submissions that `words` name, each of which is a name or some between commas.
-fn named(flag: &str, words: &[String], entries: &[Entry]) -> Result<BTreeSet<String>> {
+pub(super) fn named(flag: &str, words: &[String], entries: &[Entry]) -> Result<BTreeSet<String>> {
     let meant = |name: &str| -> BTreeSet<String> {
         let name = names::plain(name);
         let ids = entries.iter().map(|entry| &entry.id);

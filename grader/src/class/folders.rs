@@ -9,6 +9,9 @@
 //! OUT/index.html                the class as a page, for its instructors, where pages are wanted
 //! OUT/canvas.csv, moodle.csv    the grades, for a platform that they are exported to
 //! OUT/submissions/              archives and commits, unpacked
+//! OUT/repairs/, repairs.json    the instructor's repairs, and the uploads that they rest on
+//! OUT/edits/                    unpacked folders with edits that could not become repairs
+//! OUT/earlier/                  the summary of a grading that was taken over
 //! OUT/reports/ann/report.json   everything, for the teacher
 //! OUT/reports/ann/report.txt
 //! OUT/reports/ann/report.html   the same as a page, where pages are wanted

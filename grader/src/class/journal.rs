@@ -281,7 +281,8 @@ impl Journal {
         }
         match before.terms {
             Some(before) if !journal.grades.done.is_empty() => {
-                before.agree(terms, seed_given, folder, "choose another --out")?;
+                let advice = format!("choose another --out, with --take-over {shown}");
+                before.agree(terms, seed_given, folder, &advice)?;
                 journal.terms.clone_from(terms);
                 journal.grades.is_version_1 = terms.schema == upgrade::SCHEMA_1;
                 if before.schema == upgrade::SCHEMA_1 {

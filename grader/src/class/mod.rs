@@ -31,6 +31,8 @@
 //! | [`recheck`] | zeros of earlier versions, which the machine may have caused |
 //! | [`choice`] | which of them one call grades |
 //! | [`merge`] | grades that are taken over from other machines and from partners |
+//! | [`repairs`] | the instructor's edits, which count in place of uploads |
+//! | [`take_over`] | the decisions that a regrading takes from an earlier grading |
 //! | [`rescore`] | new points for what was graded before |
 //! | [`upgrade`] | a class that another version of the grader began |
 //! | [`folders`] | where the reports on each submission go |
@@ -50,10 +52,12 @@ pub(crate) mod plan;
 pub(crate) mod plausibility;
 pub(crate) mod progress;
 pub(crate) mod recheck;
+pub(crate) mod repairs;
 pub(crate) mod rescore;
 pub(crate) mod review;
 pub(crate) mod state;
 pub(crate) mod summary;
+pub(crate) mod take_over;
 pub(crate) mod upgrade;
 pub(crate) mod writer;
 

@@ -15,6 +15,7 @@ use super::Entry;
 use super::examiner::Examiner;
 use super::grades::Grades;
 use super::journal::{self, Done};
+use super::take_over;
 use crate::cli::values::Span;
 use crate::cli::{ClassArgs, Gradebook};
 use crate::exit::{Result, SETUP, Stop};
@@ -53,6 +54,12 @@ pub(crate) struct ClassPlan {
     pub(crate) only: Vec<String>,
     /// See `--again`.
     pub(crate) again: Vec<String>,
+    /// See `--repair`.
+    pub(crate) repair: Vec<String>,
+    /// See `--take-over`.
+    pub(crate) take_over: Option<PathBuf>,
+    /// The summary of the grading that was taken over, in this call or an earlier one.
+    pub(crate) earlier: Option<Class>,
     /// The part of the class that is graded here.
     pub(crate) shard: Shard,
     /// Wall seconds that submissions took before, by their ids, where that is known.
@@ -113,13 +120,17 @@ impl ClassPlan {
             None => Lab::Any,
         };
         let starter = args.starter.starter.or_else(|| settings.starter.clone());
+        args.take_over.iter().try_for_each(|from| take_over::copy(from, &out))?;
+        let earlier = Class::read(&take_over::earlier(&out)).ok();
         let facts = Facts::read(&out, &args.merge)?;
         let (starters, digests) = (Starters::new(starter.as_deref())?, Digests::new(&facts));
         let finder = Finder { lab, starters, digests };
         let file = settings.file.as_ref().map(|file| file.path.clone());
         let own = [&list, &exceptions, &starter, &settings.go.tests, &file];
         let own: Vec<&Path> = own.into_iter().filter_map(Option::as_deref).collect();
-        let (zone, zone_source) = time_zone(settings, [&out].into_iter().chain(&args.merge))?;
+        let zones = [&out].into_iter().chain(&args.merge).filter_map(|it| journal::time_zone(it));
+        let zones = zones.chain(earlier.iter().filter_map(|class| class.time_zone.clone()));
+        let (zone, zone_source) = time_zone(settings, zones)?;
         let calendar = Calendar { zone, order: settings.late.date_order };
         let exceptions =
             exceptions.as_ref().map(|file| Exceptions::read(file, &calendar)).transpose()?;
@@ -127,10 +138,11 @@ impl ClassPlan {
         let mut intake = Intake::new(&args.folder, &out, finder, calendar, &own);
         (intake.pattern, intake.late) = (class.file_names.clone(), late);
         intake.answers = Answers::read(&out, &args.merge, &args.answer)?;
+        let remembered = || List::remembered(&out).or(List::remembered(&take_over::earlier(&out)));
         Ok(Self {
             intake,
-            list: list.as_deref().map(List::read).transpose()?.or_else(|| List::remembered(&out)),
-            summary: Class::read(&out).ok(),
+            list: list.as_deref().map(List::read).transpose()?.or_else(remembered),
+            summary: Class::read(&out).ok().or_else(|| earlier.clone()),
             facts: Mutex::new(facts),
             out,
             exports: match args.export.export {
@@ -140,6 +152,9 @@ impl ClassPlan {
             assignment: args.export.assignment.or_else(|| class.assignment.clone()),
             only: args.only,
             again: args.again,
+            repair: args.repair,
+            take_over: args.take_over,
+            earlier,
             shard,
             costs: args.costs.map_or_else(|| Ok(BTreeMap::new()), |folder| costs(&folder))?,
             merge: args.merge,
@@ -233,15 +248,15 @@ impl ClassPlan {
     }
 }
 
-/// The time zone of a class that was graded into any of `folders`, and the words for its source.
-fn time_zone<'a>(
+/// The time zone of a class that was graded in the first of `zones`, and the words for its source.
+fn time_zone(
     settings: &Settings,
-    mut folders: impl Iterator<Item = &'a PathBuf>,
+    mut zones: impl Iterator<Item = String>,
 ) -> Result<(TimeZone, &'static str)> {
     if let Some(zone) = &settings.late.time_zone {
         return Ok((zone.0.clone(), "as `time-zone` says"));
     }
-    let Some(name) = folders.find_map(|folder| journal::time_zone(folder)) else {
+    let Some(name) = zones.next() else {
         return Ok((TimeZone::system(), "this machine's; `time-zone` below [late] sets another"));
     };
     let zone = time::zone(&name).map_err(|_| {

@@ -149,7 +149,8 @@ pub(crate) fn gradable<'a>(journal: &Journal, waiting: Vec<&'a Entry>) -> Vec<&'
     let Some(why) = journal.other_grader() else { return waiting };
     terminal::warn(&format!(
         "this class was graded by another version of the grader ({why}); its grades stand and no \
-         test is run; to run this version's tests, choose another --out"
+         test is run; to run this version's tests, choose another --out, with --take-over {}",
+        journal.folder().display()
     ));
     let (to_run, absent): (Vec<_>, _) = waiting.into_iter().partition(|one| one.package.is_ok());
     if !to_run.is_empty() {
@@ -163,7 +164,7 @@ pub(crate) fn gradable<'a>(journal: &Journal, waiting: Vec<&'a Entry>) -> Vec<&'
 pub(super) fn needs_runs(journal: &Journal, ids: &[&str]) -> String {
     format!(
         "new runs are needed for {}, but {} has the grades of another version of the grader; use \
-         that version, or grade into another --out (with --only for just these)",
+         that version, or grade into another --out with --take-over (and --only for just these)",
         ids.join(", "),
         journal.folder().display()
     )

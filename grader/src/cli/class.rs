@@ -46,6 +46,14 @@ pub(crate) struct ClassArgs {
     /// accepts every open one. Answers are kept for later calls
     #[arg(long, value_name = "QUESTION=CHOICE")]
     pub(crate) answer: Vec<String>,
+    /// Copy the work of these submissions to repairs/ID in the folder for reports, and stop. Edit
+    /// it there; from the next call on, it counts in place of the upload
+    #[arg(long, value_name = "ID")]
+    pub(crate) repair: Vec<String>,
+    /// For a regrading into another --out: take over the answers, the repairs and the record of
+    /// exports from this earlier folder of reports
+    #[arg(long, value_name = "DIR")]
+    pub(crate) take_over: Option<PathBuf>,
     /// The part of the class that is graded.
     #[command(flatten)]
     pub(crate) shard: ShardArgs,

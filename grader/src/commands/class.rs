@@ -31,7 +31,14 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     let start = Instant::now();
     let no_run = args.tests.no_run;
     let mut plan = ClassPlan::new(args, &base.settings)?;
+    // Without runs, no edit can count, and a refill keeps those that it meets.
+    if !no_run {
+        plan.intake.workspace.set_edits_aside()?;
+    }
     let mut roster = call::members(&plan)?;
+    if !plan.repair.is_empty() {
+        return call::begin_repairs(&mut plan, &mut roster).map(|()| PASSED);
+    }
     warn_of_servers(&roster.entries, &base);
     let has_questions = no_run && call::show_questions(&mut plan, &mut roster)?;
     let folders = &ReportFolders::prepare(&plan.out)?;

@@ -55,10 +55,11 @@ const COUNTS: [&str; 5] = ["pass", "flaky", "fail", "not_implemented", "undeterm
 type Fact = (&'static str, fn(&HandedIn) -> Option<String>);
 
 /// They come last, and only where a download has them, so that all others keep their places.
-const FACTS: [Fact; 3] = [
+const FACTS: [Fact; 4] = [
     ("sid", |it| it.user.clone().filter(|_| it.platform == Some(Platform::Gradescope))),
     ("handed_in_at", |it| it.time.map(|time| time.to_string())),
     ("commit", |it| it.commit.clone()),
+    ("repaired", |it| (!it.repaired.is_empty()).then(|| it.repaired.join("; "))),
 ];
 
 /// Columns that only some classes need.

@@ -48,6 +48,9 @@ pub struct HandedIn {
     pub branch: Option<String>,
     /// The time of a late commit that was graded and then removed from the history.
     pub not_before: Option<Timestamp>,
+    /// The files that the course has changed, added or removed in a repair that counts.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub repaired: Vec<String>,
     /// Sentences on what was chosen and what was left out.
     pub notes: Vec<String>,
 }
