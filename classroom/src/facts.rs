@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use jiff::Zoned;
-use reports::class::Topic;
+use reports::class::{Question, Topic};
 use serde::{Deserialize, Serialize};
 
 use crate::adjustment::Rules;
@@ -31,6 +31,8 @@ pub struct Facts {
     stored: Noted,
     /// The folders among the class's and its shards' that have no [`FormerDigests`] yet.
     unmarked: Vec<PathBuf>,
+    /// The ids of the questions whether the list is newer than the download.
+    ahead: BTreeSet<String>,
 }
 
 /// The digests that an earlier version gave to work, by today's digest and the work's folder.
@@ -75,7 +77,7 @@ impl Facts {
                 *own = given;
             }
         }
-        Ok(Self { out: out.to_owned(), noted, stored, unmarked })
+        Ok(Self { out: out.to_owned(), noted, stored, unmarked, ahead: BTreeSet::new() })
     }
 
     /// Notes the content of `entries`, and asks about each time and each setting of points that was
@@ -108,6 +110,7 @@ impl Facts {
                     &submitted.as_ref().map(time::shown).unwrap_or_default(),
                 ];
                 let asked = doubt(Topic::Untested, &facts, text, "the same files came again");
+                self.ahead.insert(asked.id.clone());
                 answers.settle(asked, &mut entry.questions).is_none()
             };
             let submitted = submitted.filter(|_| !is_open);
@@ -141,6 +144,11 @@ impl Facts {
             }
         }
         self.noted.given.retain(|_, given| !given.is_empty());
+    }
+
+    /// Whether `question` asks if the list has the time of work that the download lacks.
+    pub fn is_ahead(&self, question: &Question) -> bool {
+        self.ahead.contains(&question.id)
     }
 
     /// Whether no upload was ever noted, as in a class of version 1.0.

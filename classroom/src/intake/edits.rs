@@ -16,8 +16,9 @@ use serde::{Deserialize, Serialize};
 use super::clutter::is_clutter;
 use super::content;
 use super::workspace::{Workspace, record_of};
+use crate::entry::Entry;
 use crate::files::Links;
-use crate::{Error, Result, parallel, stored};
+use crate::{Error, Result, matching, parallel, stored};
 
 /// The folder for edited folders, beside the workspace.
 const KEPT: &str = "edits";
@@ -48,9 +49,12 @@ pub struct Edit {
     before: Option<Hashes>,
 }
 
-/// The hashes of the files below `folder`.
-pub fn hashes(folder: &Path) -> Hashes {
-    let files = work_below(folder).filter(|entry| entry.kind.is_file());
+/// The hashes of the files below `path`. If it is a file itself, that has the empty name.
+pub fn hashes(path: &Path) -> Hashes {
+    if path.is_file() {
+        return [(String::new(), content::of(path))].into();
+    }
+    let files = work_below(path).filter(|entry| entry.kind.is_file());
     files.map(|file| (name_of(&file), content::of(&file.path))).collect()
 }
 
@@ -159,6 +163,19 @@ impl Edit {
         before.iter().filter_map(within).collect::<Hashes>() == hashes(today)
     }
 
+    /// Whether its file `path` belongs to the upload of `entry`, and that upload is the same as
+    /// before the edit. The edited folder lies beside the row's package, or is a whole download.
+    pub fn is_of_upload<S>(&self, path: &Path, entry: &Entry<S>, workspace: &Workspace) -> bool {
+        let around = self.folder.parent().unwrap_or(&self.folder);
+        if workspace.path().canonicalize().is_ok_and(|root| root != around) {
+            return entry.path.starts_with(around) && self.began_as("".as_ref(), &self.folder);
+        }
+        path.iter().next().is_some_and(|item| {
+            entry.aliases.contains(&matching::key(&item.to_string_lossy()))
+                && self.began_as(item.as_ref(), &self.folder.join(item))
+        })
+    }
+
     /// Marks it as dealt with. The kept folder is removed unless any path is still `changed`.
     pub fn close(self) {
         // Whatever cannot be removed is only looked at again.
@@ -208,10 +225,8 @@ impl Workspace {
             let mut edit: Edit = stored::read(&note, SCHEMA)
                 .map_err(|why| Error::input(format!("cannot read {why}; remove it")))?;
             (edit.folder, edit.kept) = (root.join(edit.folder), note.with_extension(""));
-            let content =
-                |path: PathBuf| (path.is_file().then(|| content::of(&path)), hashes(&path));
             let differs =
-                |path: &String| content(edit.kept.join(path)) != content(edit.folder.join(path));
+                |path: &String| hashes(&edit.kept.join(path)) != hashes(&edit.folder.join(path));
             edit.changed = edit.changed.iter().filter(|path| differs(path)).cloned().collect();
             Ok(edit)
         };

@@ -281,7 +281,7 @@ impl Journal {
         }
         match before.terms {
             Some(before) if !journal.grades.done.is_empty() => {
-                let advice = format!("choose another --out, with --take-over {shown}");
+                let advice = format!("choose another --out (to regrade, add --take-over {shown})");
                 before.agree(terms, seed_given, folder, &advice)?;
                 journal.terms.clone_from(terms);
                 journal.grades.is_version_1 = terms.schema == upgrade::SCHEMA_1;

@@ -138,7 +138,8 @@ impl ClassPlan {
         let mut intake = Intake::new(&args.folder, &out, finder, calendar, &own);
         (intake.pattern, intake.late) = (class.file_names.clone(), late);
         intake.answers = Answers::read(&out, &args.merge, &args.answer)?;
-        let remembered = || List::remembered(&out).or(List::remembered(&take_over::earlier(&out)));
+        let remembered =
+            || List::remembered(&out).or_else(|| List::remembered(&take_over::earlier(&out)));
         Ok(Self {
             intake,
             list: list.as_deref().map(List::read).transpose()?.or_else(remembered),

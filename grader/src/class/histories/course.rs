@@ -35,6 +35,7 @@ pub(super) struct Student {
     pub(super) timed: Option<Work>,
     /// The version for which the exceptions set points, and those points.
     pub(super) decided: Option<(usize, f64)>,
+    pub(super) repair: Option<super::repairs::Repair>,
     /// The platform's grade for each lab.
     pub(super) grades: BTreeMap<usize, f64>,
     /// Whether the grade for today's lab was entered by hand, and must stay.
@@ -60,7 +61,7 @@ impl Course {
     /// The true grade of a student, of 100.
     pub(super) fn grade(&self, at: usize) -> f64 {
         let (student, of) = (&self.students[at], self.points as f64 + 1.0);
-        let Some(work) = student.uploads.last() else { return 0.0 };
+        let Some(work) = student.counting() else { return 0.0 };
         let earned = [0.0, of - 1.0, of][work.passes] * (1.0 - 0.1 * work.days_late as f64);
         let decided = student.decided.filter(|(version, _)| *version == work.version);
         100.0 * decided.map_or(earned, |(_, points)| points) / of

@@ -6,6 +6,7 @@
 //! and `LAB_HISTORY=SEED` those of one seed.
 
 mod course;
+mod repairs;
 mod stand_in;
 
 use std::collections::BTreeMap;
@@ -37,9 +38,11 @@ enum Step {
     Enrol,
     ShardAndMerge,
     NextAssignment,
+    Repair,
+    Regrade,
 }
 
-const CHOICES: [Step; 13] = {
+const CHOICES: [Step; 16] = {
     use Step::*;
     [
         HandIn,
@@ -55,6 +58,9 @@ const CHOICES: [Step; 13] = {
         Enrol,
         ShardAndMerge,
         NextAssignment,
+        Repair,
+        Repair,
+        Regrade,
     ]
 };
 
@@ -220,6 +226,8 @@ impl History {
                     return format!("--merge {shard}");
                 }
             }
+            Step::Repair => self.repair(at, number),
+            Step::Regrade => return self.regrade(),
             Step::NextAssignment => {
                 self.course.lab += 1;
                 self.begin_lab();
@@ -255,8 +263,11 @@ impl History {
         let has = |choice: &str| question.answers.iter().any(|answer| answer.choice == choice);
         let owners: Vec<usize> = rows.iter().map(|row| self.owner(row)).collect();
         let keeps = self.draw(2) == 0;
+        if has("repair") {
+            return Some(self.course.students[owners[0]].choose_repair().to_owned());
+        }
         let Course { students, lab, .. } = &mut self.course;
-        let latest = |at: &usize| students[*at].uploads.last().copied();
+        let latest = |at: &usize| students[*at].counting();
         let is_true = match question.topic {
             Topic::Student if has("other") => {
                 return Some(
@@ -330,9 +341,11 @@ impl History {
         let summary = Class::read(out.as_ref()).expect("a summary");
         self.exported = exported(&Path::new(&out).join(format!("{export}.csv")));
         self.check_export();
+        self.check_regrading(more, &summary);
 
         fs::create_dir("first").expect("a folder");
         let _ = fs::copy(format!("{out}/answers.json"), "first/answers.json");
+        repairs::copy(&out, "first");
         if self.class(&format!("{} --list list.csv", words(self, "first"))).is_some() {
             self.compare(&summary, &Class::read("first".as_ref()).expect("a summary"));
         }
@@ -344,7 +357,7 @@ impl History {
     fn begin_anew(&mut self) {
         (self.out, self.named_lab) = (self.out + 1, self.course.lab);
         for student in &mut self.course.students {
-            (student.timed, student.decided) = (None, None);
+            (student.timed, student.decided, student.repair) = (None, None, None);
         }
         self.course.write_files();
         self.course.write_list();

@@ -16,7 +16,7 @@ use crate::class::folders::ReportFolders;
 use crate::class::journal::Journal;
 use crate::class::plan::ClassPlan;
 use crate::cli::{self, Command};
-use crate::exit::Result;
+use crate::exit::{PASSED, Result};
 use crate::plan::TestPlan;
 use crate::plan::submission::Source;
 use crate::session::about;
@@ -50,8 +50,11 @@ pub(super) fn class(words: &str) -> Result<u8> {
     };
     let settings =
         Settings::find(Some("grader.toml".as_ref()), None, Path::new("."), Unnamed::None)?;
-    let plan = ClassPlan::new(args, &settings)?;
-    let roster = call::members(&plan)?;
+    let mut plan = ClassPlan::new(args, &settings)?;
+    let mut roster = call::members(&plan)?;
+    if !plan.repair.is_empty() {
+        return call::begin_repairs(&mut plan, &mut roster).map(|()| PASSED);
+    }
     let call = Call {
         examiner: &StandIn,
         catalogue: &CATALOGUE,

@@ -115,17 +115,24 @@ pub(super) fn from_edits(
     for mut edit in plan.intake.workspace.open_edits()? {
         let mut left = edit.changed.clone();
         for entry in entries {
-            let Some((version, inside)) = edited(entry, &edit, grades) else { continue };
+            let version = counting(entry, grades);
+            let (files, repair, taken) = if let Some(inside) = edited(entry, &edit, grades) {
+                let taken = edit.changed.iter().filter(|path| Path::new(path).starts_with(&inside));
+                let files = Files::read(&edit.kept.join(&inside), Rules::default());
+                (files, repair_of(entry, &edit, &inside, plan, grades), taken.collect())
+            } else if let Some((files, taken)) = laid_over(entry, version, &edit, plan) {
+                (files, Repair::new(entry, version, hashes(top(version)), plan), taken)
+            } else {
+                continue;
+            };
             let name = folder_name(&entry.id);
             if repairs.folder(&name).exists() || repairs.of(entry, plan).is_some() {
                 continue;
             }
-            let files = Files::read(&edit.kept.join(&inside), Rules::default());
             let folder = repairs.write(&name, &files)?;
-            let repair = repair_of(entry, version, &edit, &inside, plan, grades);
             repairs.insert(name, repair);
             repairs.keep()?;
-            left.retain(|path| !Path::new(path).starts_with(&inside));
+            left.retain(|path| !taken.contains(&path));
             terminal::warn(&format!(
                 "the unpacked work of {} was edited; that is now a repair, so edit it in {}",
                 entry.id,
@@ -147,9 +154,9 @@ pub(super) fn from_edits(
     Ok(())
 }
 
-/// The version of `entry` that `edit` has changed, and its folder within the edited one. That is
-/// where it lies today, or else where it lay when it was graded.
-fn edited<'a>(entry: &'a Entry, edit: &Edit, grades: &Grades) -> Option<(&'a Entry, PathBuf)> {
+/// The folder within `edit` that has the work of `entry`, if that was changed. It is where the
+/// work lies today, or else where it lay when it was graded.
+fn edited(entry: &Entry, edit: &Edit, grades: &Grades) -> Option<PathBuf> {
     let version = counting(entry, grades);
     let depth = version.path.strip_prefix(top(version)).map_or(0, |path| path.iter().count());
     let graded = grades.get(&entry.id).map(|done| Path::new(&done.row.path));
@@ -159,19 +166,45 @@ fn edited<'a>(entry: &'a Entry, edit: &Edit, grades: &Grades) -> Option<(&'a Ent
         edit.kept.join(inside).is_dir()
             && edit.changed.iter().any(|path| Path::new(path).starts_with(inside))
     };
-    Some((version, inside.find(is_changed)?.to_owned()))
+    inside.find(is_changed).map(Path::to_owned)
 }
 
-/// The record for the part `inside` of `edit`. Unless that is known to have begun as today's
-/// `version` of `entry`, it rests on no upload, so that the instructor is asked.
-fn repair_of(
+/// The package of `version` with those changes of `edit` that are in single files which were laid
+/// over the starter, and the paths of these files; none if there are none.
+fn laid_over<'a>(
     entry: &Entry,
     version: &Entry,
+    edit: &'a Edit,
+    plan: &ClassPlan,
+) -> Option<(Files, Vec<&'a String>)> {
+    let is_own = |path: &&String| edit.is_of_upload(path.as_ref(), entry, &plan.intake.workspace);
+    let mut taken: Vec<&String> = edit.changed.iter().filter(is_own).collect();
+    if taken.is_empty() {
+        return None;
+    }
+    let mut files = Files::read(top(version), Rules::default());
+    let read = |file: PathBuf| files::bytes(&file, Rules::default().bytes, Links::Refused).ok();
+    taken.retain(|path| {
+        let both = read(edit.folder.join(path)).zip(read(edit.kept.join(path)));
+        let Some((before, edited)) = both else { return false };
+        // The file may have got another name in the package.
+        let mut copies = files.taken.values_mut().filter(|file| file.bytes == before);
+        let only = copies.next().filter(|_| copies.next().is_none());
+        only.map(|file| file.bytes = edited).is_some()
+    });
+    (!taken.is_empty()).then_some((files, taken))
+}
+
+/// The record for the part `inside` of `edit`. Unless that is known to have begun as today's work
+/// of `entry`, it rests on no upload, so that the instructor is asked.
+fn repair_of(
+    entry: &Entry,
     edit: &Edit,
     inside: &Path,
     plan: &ClassPlan,
     grades: &Grades,
 ) -> Repair {
+    let version = counting(entry, grades);
     let mut repair = Repair::new(entry, version, hashes(top(version)), plan);
     let done = grades.get(&entry.id);
     if edit.began_as(inside, top(version)) || done.is_some_and(|it| it.digest == entry.digest) {

@@ -59,7 +59,7 @@ pub(super) fn apply(plan: &ClassPlan, entries: &mut [Entry], grades: &Grades) ->
         let work = Work::open(plan, &folder, &changed)?;
         for at in rows {
             let entry = &mut entries[at];
-            repair.note(entry, grades);
+            repair.note(entry, grades, plan);
             digests.extend(work.replace(entry, repair, plan).map(|digest| (at, digest)));
         }
     }
@@ -126,8 +126,7 @@ impl<'a> Work<'a> {
             entry.handed_in = version_at(entry, &repair.handed_in).handed_in.clone();
             entry.questions.retain(|question| !repair.settles.contains(&question.id));
         } else {
-            repair.restore_time(entry);
-            entry.questions.retain(|it| matches!(it.topic, Topic::Student | Topic::Exception));
+            repair.restore_time(entry, plan);
         }
         entry.questions.extend(self.questions.iter().cloned());
         let which = if is_current { "" } else { "an earlier upload counts, " };

@@ -42,6 +42,8 @@ pub(super) struct Repair {
     pub(super) files: Hashes,
     /// The ids of the questions about which files count that were open then.
     pub(super) settles: BTreeSet<String>,
+    /// The questions about the upload's time that were open when it was seen last.
+    doubts: Vec<Question>,
     /// Its score when it was graded last.
     pub(super) score: Option<Score>,
 }
@@ -66,8 +68,10 @@ pub(super) struct Repairs {
 
 impl Repair {
     /// A repair of `version`, which is `entry` or one of its commits, and has these `files`.
-    pub(super) fn new(entry: &Entry, version: &Entry, files: Hashes, plan: &ClassPlan) -> Self {
-        let settled = entry.questions.iter().filter(|question| is_about_files(question));
+    pub(super) fn new(entry: &Entry, version: &Entry, mut files: Hashes, plan: &ClassPlan) -> Self {
+        // An upload that could not be opened is a file without a name.
+        files.remove("");
+        let settled = entry.questions.iter().filter(|question| is_about_files(question, plan));
         Self {
             rows: [(entry.id.clone(), time_cells(&entry.columns))].into(),
             upload: entry.content(),
@@ -75,6 +79,7 @@ impl Repair {
             handed_in: version.handed_in.clone(),
             files,
             settles: settled.map(|question| question.id.clone()).collect(),
+            doubts: Vec::new(),
             score: None,
         }
     }
@@ -83,22 +88,34 @@ impl Repair {
     /// has renamed. A student who only handed in the same files has them in another place.
     pub(super) fn is_of(&self, entry: &Entry, plan: &ClassPlan) -> bool {
         self.rows.contains_key(&entry.id)
-            || (place_of(entry, plan) == self.place && entry.content() == self.upload)
+            || (entry.path.ends_with(&self.place)
+                && place_of(entry, plan) == self.place
+                && entry.content() == self.upload)
     }
 
     /// Notes what will be needed when the student of `entry` hands in again.
-    pub(super) fn note(&mut self, entry: &Entry, grades: &Grades) {
+    pub(super) fn note(&mut self, entry: &Entry, grades: &Grades, plan: &ClassPlan) {
         let cells = self.rows.entry(entry.id.clone()).or_default();
-        if cells.is_empty() && entry.content() == self.upload {
+        let is_ahead = entry.questions.iter().any(|question| plan.facts().is_ahead(question));
+        if !is_ahead && entry.content() == self.upload {
             *cells = time_cells(&entry.columns);
+            let is_of_time = |question: &&Question| {
+                matches!(question.topic, Topic::Late | Topic::Time | Topic::Commit)
+                    && !is_about_files(question, plan)
+            };
+            self.doubts = entry.questions.iter().filter(is_of_time).cloned().collect();
         }
         let row = grades.get(&entry.id).map(|done| &done.row);
         let repaired = row.filter(|row| !row.handed_in.repaired.is_empty());
         self.score = repaired.map(|row| row.score).or(self.score);
     }
 
-    /// Gives `entry`, which has later work, the time of the upload that was repaired.
-    pub(super) fn restore_time(&self, entry: &mut Entry) {
+    /// Gives `entry`, which has later work, the time of the upload that was repaired, and the
+    /// questions about that time in place of those about the later work.
+    pub(super) fn restore_time(&self, entry: &mut Entry, plan: &ClassPlan) {
+        entry.questions.retain(|it| matches!(it.topic, Topic::Student | Topic::Exception));
+        let is_open = |question: &&Question| plan.intake.answers.choice(question).is_none();
+        entry.questions.extend(self.doubts.iter().filter(is_open).cloned());
         let HandedIn { platform, user, email, .. } = std::mem::take(&mut entry.handed_in);
         entry.handed_in =
             HandedIn { platform, user, email, notes: Vec::new(), ..self.handed_in.clone() };
@@ -112,11 +129,11 @@ impl Repair {
     }
 }
 
-/// Whether a repair settles `question`. A question about the time of a commit stays.
-fn is_about_files(question: &Question) -> bool {
+/// Whether a repair settles `question`. A question about a time stays.
+fn is_about_files(question: &Question, plan: &ClassPlan) -> bool {
     let mut choices = question.answers.iter().map(|answer| answer.choice.as_str());
     match question.topic {
-        Topic::Upload | Topic::Untested => true,
+        Topic::Upload | Topic::Untested => !plan.facts().is_ahead(question),
         Topic::Commit => choices.any(|choice| ![ACCEPT, "written"].contains(&choice)),
         _ => false,
     }

@@ -4,6 +4,7 @@ mod archives;
 mod downloads;
 mod generated;
 mod gradebooks;
+mod repairs;
 mod repositories;
 mod review;
 mod tables;

@@ -12,7 +12,7 @@ use crate::toolkit::{dir_with_toolkit, library};
 use crate::{TestDir, read, read_valid};
 
 /// Runs the line that `text` has for `choice`, as a shell would split it.
-fn paste(dir: &TestDir, text: &str, choice: &str, code: i32) -> String {
+pub(super) fn paste(dir: &TestDir, text: &str, choice: &str, code: i32) -> String {
     let line = text.lines().find(|line| line.ends_with(&format!("={choice}'"))).expect(text);
     let words = shlex::split(line).expect("a command");
     let words: Vec<&str> = words[1..].iter().map(String::as_str).collect();
