@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use jiff::Zoned;
-use reports::class::Topic;
+use reports::class::{Question, Topic};
 use serde::{Deserialize, Serialize};
 
 use crate::adjustment::Rules;
@@ -19,8 +19,9 @@ use crate::review::{Answers, doubt, id_of};
 use crate::{Error, Result, stored, time};
 
 /// The file, in the folder of the class's reports.
-const FILE: &str = "facts.json";
-const SCHEMA: &str = "lab-class-facts/1";
+pub const FILE: &str = "facts.json";
+/// The schema of that file.
+pub const SCHEMA: &str = "lab-class-facts/1";
 
 /// What a class has noted in earlier calls.
 #[derive(Debug, Default)]
@@ -32,6 +33,8 @@ pub struct Facts {
     stored: Noted,
     /// The folders among the class's and its shards' that have no [`FormerDigests`] yet.
     unmarked: Vec<PathBuf>,
+    /// The ids of the questions whether the list is newer than the download.
+    ahead: BTreeSet<String>,
 }
 
 /// The digests that an earlier version gave to work, by today's digest and the work's folder.
@@ -79,7 +82,7 @@ impl Facts {
                 *own = given;
             }
         }
-        Ok(Self { out: out.to_owned(), noted, stored, unmarked })
+        Ok(Self { out: out.to_owned(), noted, stored, unmarked, ahead: BTreeSet::new() })
     }
 
     /// Notes the content of `entries`, and asks about each time and each setting of points that was
@@ -110,6 +113,7 @@ impl Facts {
                 let facts = [&*entry.id, &content, &instant(at)];
                 let asked = doubt(Topic::Untested, &facts, text, "the same files came again");
                 answers.add_former_id(&asked, &id_of(&[&entry.id, &content, &time::shown(at)]));
+                self.ahead.insert(asked.id.clone());
                 answers.settle(asked, &mut entry.questions).is_none()
             });
             let submitted = submitted.filter(|_| !is_open);
@@ -146,6 +150,11 @@ impl Facts {
             }
         }
         self.noted.given.retain(|_, given| !given.is_empty());
+    }
+
+    /// Whether `question` asks if the list has the time of work that the download lacks.
+    pub fn is_ahead(&self, question: &Question) -> bool {
+        self.ahead.contains(&question.id)
     }
 
     /// Whether no upload was ever noted, as in a class of version 1.0.

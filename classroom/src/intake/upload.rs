@@ -95,7 +95,8 @@ pub struct Opened<S> {
     pub(crate) attempt: Attempt,
     /// Whether a later attempt was too late to count.
     pub(crate) has_skipped: bool,
-    pub(crate) questions: Vec<Question>,
+    /// The doubts about the choice that the instructor has not settled yet.
+    pub questions: Vec<Question>,
     pub(crate) alternatives: Alternatives,
 }
 

@@ -7,6 +7,7 @@
 
 mod course;
 mod lasting;
+mod repairs;
 mod stand_in;
 
 use std::collections::BTreeMap;
@@ -40,9 +41,11 @@ enum Step {
     Leave,
     ShardAndMerge,
     NextAssignment,
+    Repair,
+    Regrade,
 }
 
-const CHOICES: [Step; 15] = {
+const CHOICES: [Step; 18] = {
     use Step::*;
     [
         HandIn,
@@ -60,6 +63,9 @@ const CHOICES: [Step; 15] = {
         Leave,
         ShardAndMerge,
         NextAssignment,
+        Repair,
+        Repair,
+        Regrade,
     ]
 };
 
@@ -232,6 +238,8 @@ impl History {
                     return format!("--merge {shard}");
                 }
             }
+            Step::Repair => self.repair(at, number),
+            Step::Regrade => return self.regrade(),
             Step::NextAssignment => {
                 self.course.lab += 1;
                 self.begin_lab();
@@ -267,8 +275,11 @@ impl History {
         let has = |choice: &str| question.answers.iter().any(|answer| answer.choice == choice);
         let owners: Vec<usize> = rows.iter().map(|row| self.owner(row)).collect();
         let keeps = self.draw(2) == 0;
+        if has("repair") {
+            return Some(self.course.students[owners[0]].choose_repair().to_owned());
+        }
         let Course { students, lab, .. } = &mut self.course;
-        let latest = |at: &usize| students[*at].uploads.last().copied();
+        let latest = |at: &usize| students[*at].counting();
         let is_true = match question.topic {
             Topic::Student if has("other") => {
                 return Some(
@@ -342,9 +353,11 @@ impl History {
         let summary = Class::read(out.as_ref()).expect("a summary");
         self.exported = exported(&Path::new(&out).join(format!("{export}.csv")));
         self.check_export();
+        self.check_regrading(more, &summary);
 
         fs::create_dir("first").expect("a folder");
         let _ = fs::copy(format!("{out}/answers.json"), "first/answers.json");
+        repairs::copy(&out, "first");
         if self.class(&format!("{} --list list.csv", words(self, "first"))).is_some() {
             self.compare(&summary, &Class::read("first".as_ref()).expect("a summary"));
         }
@@ -356,7 +369,7 @@ impl History {
     fn begin_anew(&mut self) {
         (self.out, self.named_lab) = (self.out + 1, self.course.lab);
         for student in &mut self.course.students {
-            (student.timed, student.decided) = (None, None);
+            (student.timed, student.decided, student.repair) = (None, None, None);
         }
         self.course.write_files();
         self.course.write_list();

@@ -6,6 +6,7 @@ mod downloads;
 mod generated;
 mod gradebooks;
 mod lasting;
+mod repairs;
 mod repositories;
 mod review;
 mod tables;
