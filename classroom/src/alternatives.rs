@@ -62,6 +62,10 @@ pub struct Alternatives {
     /// The hashes of the files that could be work and are not tested, answered for or not.
     pub(crate) untested: BTreeSet<u64>,
     pub(crate) origin: Option<Arc<Origin>>,
+    /// A hash of the work that counts without answers, if an answer may have let other work count.
+    pub(crate) basis: Option<String>,
+    /// The content of a repository's files as they lie, where commits count instead.
+    pub(crate) working_tree: Option<String>,
 }
 
 /// All that is needed to read an upload again.
@@ -113,6 +117,14 @@ impl Alternatives {
     /// Those of all open questions.
     pub fn all(&self) -> &[Alternative] {
         &self.all
+    }
+
+    /// Takes note that a repair counts in place of the upload, which `is_current` or not. To read
+    /// the upload again says nothing about the repair.
+    pub fn set_repaired(&mut self, is_current: bool) {
+        self.all.retain(|it| is_current && it.standing != Standing::OwnRow);
+        self.all.iter_mut().for_each(|it| it.standing = Standing::Unknown);
+        self.basis.take_if(|_| !is_current);
     }
 }
 

@@ -78,6 +78,17 @@ impl<S> Entry<S> {
             Err(_) => String::new(),
         }
     }
+
+    /// Like [`content`](Self::content), but the same whichever part of the upload an answer lets
+    /// count. Times rest on it, since they are those of the whole upload.
+    pub(crate) fn basis(&self) -> String {
+        self.alternatives.basis.clone().unwrap_or_else(|| self.content())
+    }
+
+    /// The hash that version 1.1 noted in place of the [`basis`](Self::basis).
+    pub(crate) fn former_basis(&self) -> String {
+        self.alternatives.working_tree.clone().unwrap_or_else(|| self.content())
+    }
 }
 
 impl<S: Gradable> Entry<S> {

@@ -86,7 +86,7 @@ impl Facts {
     }
 
     /// Notes the content of `entries`, and asks about each time and each setting of points that was
-    /// given for other content. Call it before commits are chosen, since that depends on the times.
+    /// given for other content. Call it when commits are chosen, so that a late one changes nothing.
     pub fn ask<S>(&mut self, entries: &mut [Entry<S>], rules: &Rules, answers: &Answers) {
         self.noted.uploads.clear();
         let ids: BTreeSet<String> = entries.iter().map(|entry| entry.id.clone()).collect();
@@ -98,8 +98,14 @@ impl Facts {
                     self.noted.given.entry(entry.id.clone()).or_default().extend(given);
                 }
             }
-            let content = entry.content();
+            let (content, former) = (entry.basis(), entry.former_basis());
             let given = self.noted.given.entry(entry.id.clone()).or_default();
+            let exports = self.noted.exports.values_mut().flat_map(BTreeMap::values_mut);
+            let exported = exports.filter_map(|export| export.uploads.get_mut(&entry.id));
+            let all = given.values_mut().chain(exported).filter(|_| former != content);
+            for noted in all.filter(|noted| **noted == former) {
+                noted.clone_from(&content);
+            }
             let submitted = rules.late.as_ref().zip(rules.submitted(&entry.id));
             // A list may be newer than the download; an exception was written for what was there.
             let submitted =
@@ -112,7 +118,7 @@ impl Facts {
                             same: is the download as new as the list?";
                 let facts = [&*entry.id, &content, &instant(at)];
                 let asked = doubt(Topic::Untested, &facts, text, "the same files came again");
-                answers.add_former_id(&asked, &id_of(&[&entry.id, &content, &time::shown(at)]));
+                answers.add_former_id(&asked, &id_of(&[&entry.id, &former, &time::shown(at)]));
                 self.ahead.insert(asked.id.clone());
                 answers.settle(asked, &mut entry.questions).is_none()
             });
@@ -124,6 +130,7 @@ impl Facts {
                 if *given.entry(fact.clone()).or_insert_with(|| content.clone()) != content {
                     let facts = [&*entry.id, &fact, &content];
                     let asked = doubt(topic, &facts, &text, "it holds for the new files, too");
+                    answers.add_former_id(&asked, &id_of(&[&entry.id, &fact, &former]));
                     if topic == Topic::Late && !has_cost {
                         return answers.waive(&asked);
                     }

@@ -175,7 +175,8 @@ impl Answers {
         };
         let (rests_on, text) = (rests_on(&choice), question.text.clone());
         let asked_as = stored.and_then(|record| record.asked_as.clone());
-        let record = Record { question: text, asked_as, choice: choice.clone(), rests_on, decision: None };
+        let record =
+            Record { question: text, asked_as, choice: choice.clone(), rests_on, decision: None };
         asked.records.insert(question.id.clone(), record);
         Some(choice)
     }
@@ -192,6 +193,14 @@ impl Answers {
         for id in former.iter().chain([&question.id]).filter(|id| self.typed.contains_key(*id)) {
             asked.typed.insert(id.clone(), None);
         }
+    }
+
+    /// Lets an answer to `shown` pass without effect if that question was not asked in this call,
+    /// and returns whether that is so. Another answer in the same command may have removed it.
+    pub fn pass_over(&self, shown: &Question) -> bool {
+        let mut asked = self.asked();
+        let is_left = self.typed.contains_key(&shown.id) && !asked.typed.contains_key(&shown.id);
+        is_left && asked.typed.insert(shown.id.clone(), None).is_none()
     }
 
     /// Calls `ask` if this call gives any answer. Of the questions that it raises, `all=accept`

@@ -57,7 +57,7 @@ impl Rules {
                     [Some(entry.content()), due.clone(), listed].map(Option::unwrap_or_default);
                 let [content, due, listed] = facts.each_ref().map(String::as_str);
                 let times = if key == DRAFT { ["", ""] } else { [due, listed] };
-                let facts = [&*entry.id, &key, content, times[0], times[1]];
+                let facts = [&*entry.id, &key, &entry.basis(), times[0], times[1]];
                 let asked = doubt(topic, &facts, &text, if_accepted);
                 // Earlier versions hashed the text. Their answers move to today's id when read.
                 let by_text = id_of(&[&entry.id, &text]);
@@ -97,7 +97,8 @@ impl Rules {
             );
             doubt(Topic::Late, facts, &text, "one day for all")
         };
-        let part = |one: &&mut Entry<S>| ask(&["marked", &one.id, &one.digest, &due], &one.id);
+        let part =
+            |one: &&mut Entry<S>| ask(&["marked", &one.student, &one.basis(), &due], &one.id);
         let parts: Vec<Question> = marked.iter().map(part).collect();
         let shared = answers.share(&parts, &[&former.join("\0"), &due]);
         let open = shared.open(marked);

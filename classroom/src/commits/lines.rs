@@ -285,8 +285,9 @@ impl<F: Finder> Chooser<'_, F> {
         if let Some(choice) = self.asker.supposed(&asked) {
             return named(lines, &choice).unwrap_or(kept);
         }
-        let holds = gone.is_none() && weighed.contains(&lines[kept].keys[0]);
-        let is_overruled = |line: &Line| holds && line.keys.iter().all(|it| weighed.contains(it));
+        let is_weighed = |line: &Line| line.keys.iter().all(|key| weighed.contains(key));
+        let holds = gone.is_none() && is_weighed(&lines[kept]);
+        let is_overruled = |line: &Line| holds && is_weighed(line);
         let is_settled =
             holds && lines.iter().enumerate().all(|it| it.0 == kept || is_overruled(it.1));
         if is_settled && (id == asked.id || answers.typed(&asked.id).is_none()) {

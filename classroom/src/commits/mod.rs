@@ -165,7 +165,9 @@ impl<F: Finder> Chooser<'_, F> {
                 all.into_iter().map(|(digest, commit, _)| digest + &commit.unwrap_or_default());
             first.digest = hash(sources.collect());
         }
-        let Entry { questions, alternatives, .. } = entry;
+        let working_tree = Some(entry.content());
+        let alternatives = Alternatives { basis: None, working_tree, ..entry.alternatives };
+        let questions = entry.questions;
         Ok(Entry { later: versions, questions, alternatives, ..first })
     }
 

@@ -35,7 +35,7 @@ pub(crate) struct Exported {
     /// a grade does not hold when that grade is entered again.
     cells: BTreeMap<String, (String, u64)>,
     /// The content of the rows, by their ids.
-    uploads: BTreeMap<String, String>,
+    pub(crate) uploads: BTreeMap<String, String>,
 }
 
 /// A certain grade for a line of the gradebook.

@@ -95,6 +95,13 @@ impl<'a, F: Finder> Choice<'a, F> {
         choice
     }
 
+    /// Notes the `provisional` work, if an answer has `chosen`.
+    fn note_basis(&mut self, chosen: Option<usize>, provisional: &Candidate<F::Package>) {
+        if chosen.is_some() && provisional.finds.has_any() {
+            self.alternatives.basis.get_or_insert_with(|| provisional.digest(self.finder));
+        }
+    }
+
     fn doubt(&mut self, facts: &str, text: &str) {
         let asked = doubt(Topic::Upload, &[&self.name, facts], text, "let the score stand");
         self.settle(asked, Vec::new());
@@ -165,6 +172,7 @@ impl<'a, F: Finder> Choice<'a, F> {
         if work.len() > 1 {
             let chosen =
                 self.pick("It has several submissions that differ", &self.offers(work), KEEP_FIRST);
+            self.note_basis(chosen, &work[0]);
             best = &work[chosen.unwrap_or(0)];
         } else if !is_latest {
             let text = "The latest attempt has no submission: does an earlier one count?";
@@ -251,7 +259,9 @@ impl<'a, F: Finder> Choice<'a, F> {
             alternative.attempt = best.place.attempt;
         }
         let choice = self.settle(asked, alternatives)?;
-        Some(versions.swap_remove(labels.iter().position(|label| *label == choice)?))
+        let chosen = labels.iter().position(|label| *label == choice);
+        self.note_basis(chosen, best);
+        Some(versions.swap_remove(chosen?))
     }
 
     /// Asks about the archives that were not unpacked. They matter only if `best` loses points.
@@ -321,6 +331,9 @@ impl<'a, F: Finder> Choice<'a, F> {
         let kept = if has_one_row { KEEP_FIRST } else { "keep a row for each" };
         let chosen = differ.then(|| self.pick(&why, &offers, kept)).flatten();
         let Some(chosen) = chosen.or(has_one_row.then_some(0)) else { return Vec::new() };
+        if has_one_row && chosen > 0 {
+            self.alternatives.basis.get_or_insert_with(|| found[0].digest(self.finder));
+        }
         let chosen = found.remove(chosen);
         std::mem::replace(found, vec![chosen]).into_iter().map(|one| one.path).collect()
     }

@@ -47,8 +47,7 @@ impl Workspace {
 
     /// Whether the folder was last [filled](Self::fill) from a source with this `stamp`.
     pub fn has(&self, stamp: &str) -> bool {
-        let name = self.0.file_name().unwrap_or_default();
-        let record = fs::read(self.0.with_file_name(format!(".{}.json", name.display())));
+        let record = fs::read(record_of(&self.folder));
         let record = serde_json::from_slice::<Vec<serde_json::Value>>(&record.unwrap_or_default());
         record.is_ok_and(|all| all.first().is_some_and(|own| *own == format!("{VERSION} {stamp}")))
     }

@@ -50,7 +50,8 @@ impl Answers {
         let is_other = |it: &Decision| it.repository != decision.repository;
         self.asked().records.retain(|_, record| record.decision.as_ref().is_none_or(is_other));
         let (text, choice) = (question.text.clone(), choice.to_owned());
-        let record = Record { question: text, choice, decision: Some(decision), ..Record::default() };
+        let record =
+            Record { question: text, choice, decision: Some(decision), ..Record::default() };
         self.asked().records.insert(question.id.clone(), record);
     }
 

@@ -367,7 +367,7 @@ fn entries<S: Gradable>(
         let origin = alternatives.origin.clone().filter(is_needed);
         Entry {
             id,
-            alternatives: Alternatives { all, untested: alternatives.untested.clone(), origin },
+            alternatives: Alternatives { all, origin, ..alternatives.clone() },
             questions: questions.clone(),
             former: by_folder.into_iter().chain(by_path).chain(by_file).collect(),
             aliases: names.map(matching::key).collect(),

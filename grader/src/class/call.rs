@@ -32,7 +32,10 @@ use super::progress::{self, UnderWay};
 use super::review::Review;
 use super::state::{self, GradingState};
 use super::writer::ReportWriter;
-use super::{Entry, Roster, alternatives, overview, plausibility, repairs, rescore, summary, take_over, upgrade};
+use super::{
+    Entry, Roster, alternatives, overview, plausibility, repairs, rescore, summary, take_over,
+    upgrade,
+};
 use crate::cli::values::Seed;
 use crate::exit::{self, CLASS_UNFINISHED, PASSED, Result, Stop, WRITE_FAILED};
 use crate::plan::select::labs_of;
@@ -148,7 +151,6 @@ fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Resul
     let answers = &plan.intake.answers;
     export::ask_again(plan);
     apply_own_times(entries, &plan.intake, &rules)?;
-    plan.facts().ask(entries, &rules, answers);
     let known = take_over::Rows::new(plan, grades);
     commits::choose(
         entries,
@@ -157,6 +159,7 @@ fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Resul
         &known,
         &commits::former_text(&plan.marking.scheme),
     )?;
+    plan.facts().ask(entries, &rules, answers);
     mark_reassigned(entries, grades);
     known.ask_about_missing(entries, plan);
     let repaired = repairs::apply(plan, entries, grades)?;
@@ -176,6 +179,14 @@ fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Resul
     let of_runs = grades.all().flat_map(|done| &done.questions);
     for question in of_runs.chain(of_export) {
         answers.choice(question);
+    }
+    for (question, rows) in plan.summary.iter().flat_map(Class::questions) {
+        if answers.pass_over(question) {
+            let (id, row) = (&question.id, &rows[0].id);
+            terminal::warn(&format!(
+                "the answer to {id} is not used: {row} has no such question now"
+            ));
+        }
     }
     plan.intake.answers.keep(&plan.out)?;
     plan.facts().note_former_digests(plan.intake.finder.digests.kept());

@@ -9,6 +9,7 @@ mod course;
 mod lasting;
 mod repairs;
 mod stand_in;
+mod work;
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -88,21 +89,28 @@ struct History {
     log: String,
 }
 
-/// Calls print, and work in the current folder. So each core gets a process for its seeds.
 #[test]
 fn every_exported_grade_is_true_after_any_history() {
+    let Some(seeds) = seeds(HISTORIES, FORKS.iter().product()) else {
+        return in_processes("every_exported_grade_is_true_after_any_history");
+    };
+    let exported: usize = seeds.iter().map(|seed| History::check(*seed)).sum();
+    // A class that holds every row exports no wrong grade, either.
+    assert!(seeds.len() < 20 || exported > seeds.len() * 25, "only {exported} grades");
+}
+
+/// This process's share of the seeds for `usual` histories, of which each seed has `of_seed`. None
+/// in the process that starts the others.
+fn seeds(usual: u64, of_seed: u64) -> Option<Vec<u64>> {
     let number = |name| env::var(name).ok().map(|text: String| text.parse().expect("a number"));
-    let (cores, all) = (runner::shares::cores() as u64, number("LAB_HISTORIES"));
-    if let Some(first) = number("LAB_FIRST_HISTORY") {
-        let of_seed: u64 = FORKS.iter().product();
-        let seeds = (first..all.unwrap_or(HISTORIES).div_ceil(of_seed)).step_by(cores as usize);
-        let seeds: Vec<u64> = number("LAB_HISTORY").map_or(seeds.collect(), |seed| vec![seed]);
-        let exported: usize = seeds.iter().map(|seed| History::check(*seed)).sum();
-        // A class that holds every row exports no wrong grade, either.
-        assert!(seeds.len() < 20 || exported > seeds.len() * 25, "only {exported} grades");
-        return;
-    }
-    let name = concat!(module_path!(), "::every_exported_grade_is_true_after_any_history");
+    let all = number("LAB_HISTORIES").unwrap_or(usual).div_ceil(of_seed);
+    let seeds = (number("LAB_FIRST_HISTORY")?..all).step_by(runner::shares::cores());
+    Some(number("LAB_HISTORY").map_or(seeds.collect(), |seed| vec![seed]))
+}
+
+/// Calls print, and work in the current folder. So each core gets a process for the `test`.
+fn in_processes(test: &str) {
+    let (cores, name) = (runner::shares::cores() as u64, format!("{}::{test}", module_path!()));
     let start = |first: u64| {
         // Each call waits for the disk, unless that is memory.
         let folder = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir());

@@ -95,7 +95,7 @@ impl<'a> Work<'a> {
         let mut opened =
             opener.open(&Upload::named(name.into(), real.clone()), &real, &workspace)?;
         let package = opened.found.remove(0).package.map_err(|why| why.0);
-        opened.questions.retain(|question| question.answers.len() > 1);
+        opened.questions.retain(|it| it.topic == Topic::Upload && it.answers.len() > 1);
         Ok(Self { folder, changed, package, questions: opened.questions })
     }
 
@@ -137,6 +137,7 @@ impl<'a> Work<'a> {
         entry.digest.clone_from(&repair.upload);
         entry.former_digests.clear();
         entry.later.clear();
+        entry.alternatives.set_repaired(is_current);
         Some(plan.intake.finder.digest(source))
     }
 

@@ -5,7 +5,7 @@ use snapbox::{assert_data_eq, str};
 use super::repositories::{commit, git};
 use super::review::{paste, questions};
 use super::untested::held;
-use super::{LATE, file, package, put, rows, said, tar};
+use super::{LATE, file, package, put, rows, said, tar, zip};
 use crate::toolkit::{dir_with_toolkit, library};
 use crate::{TestDir, read, read_json, read_valid};
 
@@ -90,6 +90,9 @@ fn a_chosen_branch_counts_until_other_work_gives_more() {
     let first = said(&dir, "class class", 124);
     let chosen = choice(&first, "the branch lab3");
     paste(&dir, &first, &chosen, 0);
+    paste(&dir, &first, "accept", 0);
+    assert_eq!(points(&dir), "ann 0.0", "the first lines still change the answer");
+    paste(&dir, &first, &chosen, 0);
 
     git(&dir, "ann", "checkout -q lab3", "01T01:00");
     commit(&dir, "ann", &[("02T09:00", "bad"), ("09T09:00", "good")]);
@@ -97,9 +100,6 @@ fn a_chosen_branch_counts_until_other_work_gives_more() {
     branch(&dir, "ann", "notes", &[("03T09:00", "half")]);
     paste(&dir, &first, &chosen, 0);
     assert_eq!(points(&dir), "ann 3.0");
-    paste(&dir, &first, "accept", 0);
-    assert_eq!(points(&dir), "ann 0.0", "the first lines still change the answer");
-    paste(&dir, &first, &chosen, 0);
 
     commit(&dir, "ann", &[("02T10:00", "good")]);
     assert!(said(&dir, "class class", 124).contains("new work since you chose"));
@@ -200,4 +200,43 @@ fn at_most_ten_alternatives_are_graded_and_the_others_hold_the_row() {
     assert!(said(&dir, "class class --count 1", 124).contains("(not graded)"));
     let summary = read_json(&dir.path("class-grades/summary.json"));
     assert_eq!(summary["submissions"][0]["questions"][0]["is_tentative"], serde_json::Value::Null);
+}
+
+#[test]
+fn all_answers_that_were_shown_go_into_one_command() {
+    let dir = dir_with_toolkit();
+    let copy = file("src/lib_final.rs", library("good"));
+    put(
+        &dir,
+        &[
+            file("class/a_LATE_1_11_lab.zip", zip(&[package("", "half"), copy.clone()])),
+            file("class/b_LATE_2_21_lab.zip", zip(&[package("", "half")])),
+            file("class/b_LATE_2_22_new.zip", zip(&[package("", "bad"), copy])),
+            file("class/c_LATE_3_31_lab.zip", zip(&[package("", "half")])),
+            file("grader.toml", LATE),
+        ],
+    );
+    let text = said(&dir, "class class", 124);
+    let is_chosen =
+        |it: &&str| ["=src/lib_final.rs'", "_21_lab.zip'"].iter().any(|end| it.ends_with(end));
+    let late = text.lines().skip_while(|line| !line.contains("one day for all")).nth(1);
+    let answer = |line: &str| format!(" --answer {}", line.split('\'').nth(1).expect("an answer"));
+    let words: String = text.lines().filter(is_chosen).chain(late).map(answer).collect();
+    assert_eq!(words.matches("--answer").count(), 4, "{text}");
+    assert!(said(&dir, &format!("class class{words}"), 0).contains("2 has no such question now"));
+    assert_eq!(points(&dir), "1 3.6, 2 2.7, 3 2.7");
+}
+
+#[test]
+fn a_commit_that_is_too_late_leaves_an_exception_alone() {
+    let dir = dir_with_toolkit();
+    commit(&dir, "ann", &[("01T08:00", "bad")]);
+    put(&dir, &[file("grader.toml", LATE), file("ex.csv", "id,points\nann,2\n")]);
+    for time in ["09T08:00", "10T08:00"] {
+        said(&dir, "class class --exceptions ex.csv", 0);
+        commit(&dir, "ann", &[(time, "half")]);
+    }
+    git(&dir, "ann", "reset -q --hard HEAD~2", "02T08:00");
+    commit(&dir, "ann", &[("02T08:00", "half")]);
+    assert!(said(&dir, "class class --exceptions ex.csv", 124).contains("since an exception"));
 }
