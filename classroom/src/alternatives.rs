@@ -169,10 +169,15 @@ pub fn has_new_doubts<'a, S: 'a>(
 ) -> bool {
     let is_known = |hash| known.clone().any(|it| it.alternatives.untested.contains(hash));
     let has_new_files = !other.alternatives.untested.iter().all(is_known);
-    let is_asked = |id: &str| known.clone().flat_map(|it| &it.questions).any(|it| it.id == id);
+    // With other files in one package, a question has another id, and still the same choices.
+    let choices = |it: &Question| it.answers.iter().map(|it| it.choice.clone()).collect::<Vec<_>>();
+    let is_asked = |new: &Question| {
+        let mut asked = known.clone().flat_map(|it| &it.questions);
+        asked.any(|it| it.id == new.id || (it.answers.len() > 1 && choices(it) == choices(new)))
+    };
     other.questions.iter().any(|question| match question.topic {
         Topic::Untested => has_new_files,
-        Topic::Upload => !is_asked(&question.id),
+        Topic::Upload => !is_asked(question),
         _ => false,
     })
 }

@@ -195,14 +195,6 @@ impl Answers {
         }
     }
 
-    /// Lets an answer to `shown` pass without effect if that question was not asked in this call,
-    /// and returns whether that is so. Another answer in the same command may have removed it.
-    pub fn pass_over(&self, shown: &Question) -> bool {
-        let mut asked = self.asked();
-        let is_left = self.typed.contains_key(&shown.id) && !asked.typed.contains_key(&shown.id);
-        is_left && asked.typed.insert(shown.id.clone(), None).is_none()
-    }
-
     /// Calls `ask` if this call gives any answer. Of the questions that it raises, `all=accept`
     /// answers only those that the instructor was `shown`.
     pub fn ask_again<'a>(&self, shown: impl Iterator<Item = &'a Question>, ask: impl FnOnce()) {

@@ -240,8 +240,7 @@ impl<'a, F: Finder> Choice<'a, F> {
             self.asker.answers.add_former_id(&asked, &former);
         }
         asked.files = untested.iter().map(|file| shown(&file.path)).collect();
-        let is_alone = matches!(&best.finds.found[..], [Found { package: Ok(_), .. }]);
-        let mut versions = if is_alone { versions::among(&untested) } else { Vec::new() };
+        let mut versions = versions::among(&untested);
         let labels = labels(versions.iter().map(|version| &version[0].0.name));
         let mut alternatives = Vec::new();
         for (version, label) in versions.iter().zip(&labels) {

@@ -253,6 +253,12 @@ impl<'a, F: Finder> Search<'a, F> {
         Ok(all)
     }
 
+    /// The submissions in `copy`, which stands for `place`.
+    pub(super) fn look_again(&self, place: &Place, copy: PathBuf) -> Candidate<F::Package> {
+        let place = Place { folder: copy.clone(), root: copy, ..place.clone() };
+        Candidate { finds: self.look_into(&place).0, place }
+    }
+
     /// The submissions in `place`, and how deep they were looked for.
     fn look_into(&self, place: &Place) -> (Finds<F::Package>, usize) {
         let finds = self.finder.all(&place.folder, &place.root, USUAL_DEPTH);

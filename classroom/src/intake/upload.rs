@@ -221,9 +221,7 @@ impl<F: Finder> Opener<'_, F> {
             if !untested.is_empty() || search.failures.is_empty() {
                 let chosen = choice.ask_about_untested(&untested, best, upload, !notes.is_empty());
                 if let Some(version) = chosen {
-                    best.finds.found =
-                        vec![versions::package(best, &version, self.finder, workspace)?];
-                    best.finds.notes.push(format!("{} is tested", versions::words(&version)));
+                    *best = versions::in_place(best, &version, &search, workspace)?;
                 }
             }
         }

@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::archive::Failure;
-use super::extract::{Extraction, MAX_DEPTH, Usage};
-use super::finder::{Finder, Found, Gradable};
+use super::extract::{Extraction, Usage};
+use super::finder::Finder;
 use super::folders::files_below;
-use super::search::Candidate;
+use super::search::{Candidate, Search};
 use super::untested::Untested;
 use super::workspace::Workspace;
 use crate::Result;
@@ -115,20 +115,19 @@ pub(super) fn words(version: &Version<'_>) -> String {
     ))
 }
 
-/// The only package of `best`, copied to `workspace`, with the files of `version` in place.
-pub(super) fn package<F: Finder>(
+/// A copy of `best` in `workspace`, with the files of `version` in place.
+pub(super) fn in_place<F: Finder>(
     best: &Candidate<F::Package>,
     version: &Version<'_>,
-    finder: &F,
+    search: &Search<'_, F>,
     workspace: &Workspace,
-) -> Result<Found<F::Package>> {
+) -> Result<Candidate<F::Package>> {
     let real = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
-    let found = &best.finds.found[0];
-    let (package, place) = (real(&found.path), real(&best.place.folder));
-    // A package may need the files around it, as a lab in Go needs its module.
+    let (package, place) = (real(&best.finds.found[0].path), real(&best.place.folder));
+    // Single files were laid over the starter in another folder.
     let root = if package.starts_with(&place) { &place } else { &package };
     let hashes = version.iter().map(|(file, _)| file.hash.to_string());
-    let stamp: String = hashes.chain([found.digest(finder), words(version)]).collect();
+    let stamp: String = hashes.chain([best.digest(search.finder), words(version)]).collect();
     let (copy, _) = workspace.part("version").fill(&stamp, |to| {
         Extraction::new(Usage::default(), false).run(to, |done| {
             let is_aside = |file: &PathBuf| version.iter().any(|(it, _)| it.path == *file);
@@ -146,9 +145,8 @@ pub(super) fn package<F: Finder>(
             Ok(())
         })
     })?;
-    let path = copy.join(package.strip_prefix(root).unwrap_or(&package));
-    let is_same = |one: &Found<F::Package>| one.package.as_ref().is_ok_and(|it| it.path() == path);
-    let all = finder.all(&copy, &copy, MAX_DEPTH).found;
-    let found = all.iter().find(|one| one.path == path || is_same(one)).cloned();
-    Ok(found.unwrap_or_else(|| Found::nothing(&path, &format!("not with {}", words(version)))))
+    let mut copy = search.look_again(&best.place, copy);
+    copy.finds.notes.clone_from(&best.finds.notes);
+    copy.finds.notes.push(format!("{} is tested", words(version)));
+    Ok(copy)
 }

@@ -48,7 +48,9 @@ impl Workspace {
     /// Whether the folder was last [filled](Self::fill) from a source with this `stamp`.
     pub fn has(&self, stamp: &str) -> bool {
         let record = fs::read(record_of(&self.folder));
-        let record = serde_json::from_slice::<Vec<serde_json::Value>>(&record.unwrap_or_default());
+        let record = record.unwrap_or_default();
+        let mut values = serde_json::Deserializer::from_slice(&record);
+        let record = <Vec<serde_json::Value> as serde::Deserialize>::deserialize(&mut values);
         record.is_ok_and(|all| all.first().is_some_and(|own| *own == format!("{VERSION} {stamp}")))
     }
 

@@ -205,8 +205,9 @@ fn grade_one(
             )
         }
         Err(Failed { status, why, details, .. }) => {
-            let has_doubts =
-                trial.alternative.may_be_incomplete || grader.doubt_about_build(entry).is_some();
+            let has_doubts = trial.alternative.may_be_incomplete
+                || *status == Status::NoSubmission
+                || grader.doubt_about_build(entry).is_some();
             (*status, Vec::new(), has_doubts, Err(format!("{why}\n{}", strip_str(details))))
         }
     };

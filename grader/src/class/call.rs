@@ -180,14 +180,6 @@ fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Resul
     for question in of_runs.chain(of_export) {
         answers.choice(question);
     }
-    for (question, rows) in plan.summary.iter().flat_map(Class::questions) {
-        if answers.pass_over(question) {
-            let (id, row) = (&question.id, &rows[0].id);
-            terminal::warn(&format!(
-                "the answer to {id} is not used: {row} has no such question now"
-            ));
-        }
-    }
     plan.intake.answers.keep(&plan.out)?;
     plan.facts().note_former_digests(plan.intake.finder.digests.kept());
     plan.facts().keep()?;

@@ -212,7 +212,7 @@ impl History {
             let _ = fs::copy("grades/answers.json", "trial/answers.json");
             let words = format!(" --only {student} --answer {}={}", question.id, answer.choice);
             let given = rows(&self.call("trial", &words)).remove(student).expect("a row").0;
-            assert_eq!(given, [points], "{}{question:#?}", self.log);
+            assert!(given.contains(&points), "{}{question:#?}", self.log);
             grades.push(points);
         }
         let is_open = |words: &str| words.ends_with("or more)") || words.ends_with("(not graded)");
