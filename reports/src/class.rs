@@ -37,7 +37,7 @@ use crate::verdict::TestVerdict;
 pub use csv::render as to_csv;
 pub use intake::{HandedIn, Line, List, Platform};
 pub use review::{Answer, Question, Topic};
-pub(crate) use terminal::{confinements, scores, statuses};
+pub(crate) use terminal::{confinements, held_statuses, scores, statuses};
 pub use terminal::{questions as questions_to_text, render as to_text};
 
 /// The schema of a class's summary.

@@ -10,7 +10,7 @@ mod traces;
 use std::env;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
 
 use browser::tools::BrowserTools;
 use browser::{Appearance, Page};
@@ -45,6 +45,9 @@ fn main() -> ExitCode {
         ("an_audit_is_filtered_and_linked", an_audit_is_filtered_and_linked),
         ("nothing_hostile_runs_in_an_audit", nothing_hostile_runs_in_an_audit),
         ("a_class_in_every_look", a_class_in_every_look),
+        ("questions_in_every_look", questions_in_every_look),
+        ("questions_are_answered_with_keys_alone", questions_are_answered_with_keys_alone),
+        ("questions_lead_to_their_files_and_back", questions_lead_to_their_files_and_back),
     ])
 }
 
@@ -513,6 +516,97 @@ fn a_class_in_every_look(tools: &BrowserTools) {
         assert_eq!(page.count("img"), 0);
         page.is_fine(name);
     }
+}
+
+/// The page of a class with `many` questions, beside the files that they are about.
+fn open_questions(tools: &BrowserTools, many: usize) -> Open {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (class, grades) =
+        (classes::under_review(folder.path(), many), folder.path().join("grades"));
+    let file = grades.join("index.html");
+    let html = html::class::render_in(&grades, &class, &classes::survey(&class));
+    fs::write(&file, html).expect("a page");
+    Open { page: Page::open(tools, &file, Appearance::LAPTOP), _folder: folder }
+}
+
+/// The answers that a shell finds in the command of [`classes::question`].
+fn answers_in(command: &str) -> Vec<String> {
+    let printed = Command::new("sh").args(["-c", command]).output().expect("a shell").stdout;
+    let printed = String::from_utf8(printed).expect("a text");
+    printed.split_terminator("--answer\n").skip(1).map(|word| word.trim_end().to_owned()).collect()
+}
+
+fn questions_in_every_look(tools: &BrowserTools) {
+    let page = open_questions(tools, 1);
+    assert!(page.text("#open").starts_with("1 of 1 question still open"));
+    assert_eq!((page.count(":checked"), page.count(".replay")), (0, 0));
+    page.is_fine("question");
+    page.reload_without_scripts();
+    assert_eq!((page.count("#review .replay"), page.count("#review :is(input, button)")), (2, 0));
+    assert_eq!(answers_in(&page.text("#review .replay")), [format!("q0={}", classes::ODD)]);
+    drop(page);
+
+    let page = open_questions(tools, 20);
+    page.click("[data-id=q0] label");
+    page.click("[data-id=q3] label");
+    assert_eq!(page.text("#open"), "18 of 20 questions still open");
+    page.dress(Appearance::LAPTOP.dark());
+    page.is_fine("questions-dark");
+    page.dress(Appearance::PHONE);
+    page.is_fine("questions-phone");
+}
+
+fn questions_are_answered_with_keys_alone(tools: &BrowserTools) {
+    let (tab, down, enter) = ("\u{e004}", "\u{e015}", "\u{e007}");
+    let page = open_questions(tools, 3);
+    let tab_to = |selector: &str| {
+        let is_there = |_: &usize| {
+            page.press(tab);
+            page.eval(&format!("return document.activeElement.matches('{selector}')")) == true
+        };
+        assert!((0..20).find(is_there).is_some(), "Tab does not lead to {selector}");
+    };
+    page.allow_clipboard();
+    tab_to("[data-id=q0] input");
+    page.press(" ");
+    tab_to("[data-id=q1] input");
+    page.press(down);
+    assert_eq!(answers_in(&page.text("#command code"))[1], "q1=accept");
+    tab_to(".students");
+    page.press("o'neil $HOME, s2,");
+    assert_eq!(page.count("[data-id=q1] :checked"), 0, "the ids replace the choice");
+    tab_to("[data-id=q2] input");
+    page.press(" ");
+    assert_eq!(page.text("#open"), "0 of 3 questions still open");
+    tab_to("[data-id=q2] .clear");
+    page.press(enter);
+    assert_eq!(page.text("#open"), "1 of 3 questions still open");
+    tab_to("#command .copy");
+    page.press(enter);
+    page.until("the command is copied", |page| !page.clipboard().is_empty());
+    let odd = format!("q0={}", classes::ODD);
+    assert_eq!(answers_in(&page.clipboard()), [&odd, "q1=o'neil $HOME,s2"]);
+    page.click("[data-id=q1] label");
+    assert_eq!(answers_in(&page.text("#command code")), [&odd, "q1=s0"]);
+}
+
+fn questions_lead_to_their_files_and_back(tools: &BrowserTools) {
+    let page = open_questions(tools, 2);
+    page.click("[data-id=q0] label");
+    page.type_into(".students", "s0,s1");
+    let command = page.text("#command code");
+    for (link, found) in [
+        (".links a", "the report on s0"),
+        (".links a:last-child", "plot.svg"),
+        (".files a", "the student's notes"),
+        (".files a:nth-of-type(2)", "plot.svg"),
+        (".choice a", "the other report"),
+        (".choice a:last-child", "other.py"),
+    ] {
+        let text = page.visit(&format!("[data-id=q0] {link}"));
+        assert!(text.contains(found), "{link}: {text}");
+    }
+    page.until("the choices are back", |page| page.text("#command code") == command);
 }
 
 fn an_audit_is_filtered_and_linked(tools: &BrowserTools) {

@@ -1,8 +1,13 @@
 //! The page as a parser reads it. How a person sees it is for `browser.rs`.
 
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::path::Path;
+
 use insta::assert_snapshot;
 use proptest::prelude::*;
 use reports::audit::Audit;
+use reports::class::{Class, Status, Topic};
 use reports::html::timelines::Timelines;
 use reports::html::{self, Run};
 use reports::model::{ComparedRun, Seed, TestReport};
@@ -114,6 +119,76 @@ fn a_class_leads_to_the_pages_of_its_submissions() {
     assert_eq!(everybody.len(), class.submissions.len());
     let everybody = attributes(&page, "#submissions a", "href");
     assert_eq!(everybody.len(), class.submissions.len());
+}
+
+fn class_page(folder: &Path, class: &Class) -> String {
+    html::class::render_in(folder, class, &classes::survey(class))
+}
+
+#[test]
+fn a_question_links_only_what_exists_and_nothing_that_a_browser_runs() {
+    let folder = tempfile::tempdir().unwrap();
+    let top = folder.path().canonicalize().unwrap();
+    let mut class = classes::under_review(&top, 2);
+    let work = top.join("class/s0");
+    for name in ["a.PY", "page.html", "page.txt.xhtml", "page"] {
+        fs::write(work.join(name), "<script>alert(1)</script>").unwrap();
+    }
+    symlink("page.html", work.join("link.txt")).unwrap();
+    let names = ["a.PY", "page.html", "page.txt.xhtml", "page", "link.txt", "gone.py"];
+    let files = names.map(|name| work.join(name).to_str().unwrap().to_owned());
+    class.submissions[0].questions[0].files = files.into();
+    fs::rename(top.join("grades/s1/report.html"), top.join("grades/s1/report.txt")).unwrap();
+
+    let page = class_page(&top.join("grades"), &class);
+    let links = attributes(&page, ".files a", "href");
+    assert_eq!(links[0], "./../class/s0/a.PY");
+    assert_eq!(links[1..], ["./../class/s0/"; 4]);
+    assert!(words(&page).contains("gone.py"));
+    assert_eq!(attributes(&page, ".choice a", "href").len(), 2, "one report is gone");
+    assert_eq!(attributes(&page, "[data-id=q1] a", "href"), ["s1/report.txt"]);
+
+    // Through a symbolic link, `..` leads elsewhere in a browser.
+    symlink(top.join("grades"), work.join("grades")).unwrap();
+    let page = class_page(&work.join("grades"), &class);
+    assert_eq!(attributes(&page, ".files a", "href")[0], format!("file://{}/a.PY", work.display()));
+    assert!(attributes(&page, ".choice a", "href")[1].starts_with("./submissions/it%27s%20%231"));
+}
+
+#[test]
+fn ids_can_be_typed_only_where_they_are_an_answer() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut class = classes::under_review(folder.path(), 4);
+    let which = classes::question("which", Topic::Student, &["other", "accept"]);
+    class.submissions[0].questions.push(which);
+    class.submissions[3].provisional = Some(Status::NoSubmission);
+    let page = class_page(folder.path(), &class);
+    assert_eq!(attributes(&page, ".students", "name"), ["q1-students"]);
+    assert_eq!(attributes(&page, "#students option", "value"), ["s3", "s0", "s1", "s2"]);
+    class.list = None;
+    assert_eq!(attributes(&class_page(folder.path(), &class), ".students", "name"), [""; 0]);
+}
+
+#[test]
+fn rows_under_review_are_counted() {
+    let plain = classes::sample();
+    let mut held = plain.clone();
+    let question = classes::question("q", Topic::Late, &["accept"]);
+    for row in &mut held.submissions {
+        *row = row.clone().with_questions(vec![question.clone()]);
+    }
+    let [before, after] =
+        [&plain, &held].map(|class| html::class::render(class, &classes::survey(class)));
+    for list in ["points", "tests", "failures", "flaky", "remarkable", "submissions"] {
+        let links = |page| attributes(page, &format!("#{list} a"), "href");
+        assert!(!links(&before).is_empty() && links(&before) == links(&after), "{list}");
+    }
+    let statuses = "2 graded, 1 does not build, 1 no submission";
+    assert!(words(&after).contains(&format!("under review\n{statuses}")));
+    assert!(words(&after).contains("bob\nreview, does not build"));
+    let options = reports::terminal::Options { width: 80, color: false };
+    let closing = format!("under review: {statuses}\nscores 0/8.25/33");
+    assert!(reports::class::to_text(&held, options).contains(&closing));
 }
 
 #[test]
@@ -281,6 +356,8 @@ proptest! {
                 }
                 row.name = Some(text.to_owned());
                 row.reason = Some(text.to_owned());
+                row.questions = vec![classes::question(text, Topic::Upload, &[text])];
+                row.questions[0].files = vec![text.to_owned()];
             }
             let mut survey = classes::survey(&class);
             for common in survey.tests.iter_mut().chain(&mut survey.failures) {

@@ -135,5 +135,5 @@ pub(crate) fn write(summary: &Class, folders: &ReportFolders, with_page: bool) -
     }
     let report = |row: &Row| Report::read(&folders.file(&row.id, JSON)).ok();
     let survey = Survey::of(summary, report);
-    folders.write_summary(PAGE, &html::class::render(summary, &survey))
+    folders.write_summary(PAGE, &html::class::render_in(folders.folder(), summary, &survey))
 }

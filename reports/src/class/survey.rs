@@ -54,7 +54,7 @@ impl Survey {
         let (mut tests, mut failures) = (BTreeMap::new(), BTreeMap::new());
         let mut unread = 0;
         for (row, submission) in class.submissions.iter().enumerate() {
-            if !submission.status.has_report() {
+            if !submission.progress().has_report() {
                 continue;
             }
             let Some(report) = report(submission) else {

@@ -128,6 +128,9 @@ fn closing(class: &Class) -> String {
         let _ = write!(text, "; {} still to be graded", class.waiting);
     }
     let _ = writeln!(text, "; seed {}", class.seed);
+    if let Some(held) = held_statuses(rows) {
+        let _ = writeln!(text, "under review: {held}");
+    }
     let runs: u64 = rows.iter().map(|row| row.runs).sum();
     if let Some([least, median, most]) = scores(rows) {
         let runs = plural(runs, "run");
@@ -151,7 +154,17 @@ pub(crate) fn confinements(rows: &[Row]) -> Vec<String> {
 
 /// `12 submissions: 10 graded, 2 do not build`
 pub(crate) fn statuses(rows: &[Row]) -> String {
-    let mut text = plural(rows.len() as u64, "submission");
+    let all = plural(rows.len() as u64, "submission");
+    format!("{all}: {}", tally(&rows.iter().map(|row| row.status).collect::<Vec<_>>()))
+}
+
+/// How far the rows under review came, unless all were graded: `1 graded, 2 do not build`.
+pub(crate) fn held_statuses(rows: &[Row]) -> Option<String> {
+    let held: Vec<Status> = rows.iter().filter_map(|row| row.provisional).collect();
+    held.iter().any(|status| *status != Status::Graded).then(|| tally(&held))
+}
+
+fn tally(statuses: &[Status]) -> String {
     let kinds = [
         Status::OutOfTime,
         Status::DoesNotBuild,
@@ -159,8 +172,8 @@ pub(crate) fn statuses(rows: &[Row]) -> String {
         Status::NoTests,
         Status::Review,
     ];
-    let with = |status| rows.iter().filter(|row| row.status == status).count();
-    let _ = write!(text, ": {} graded", with(Status::Graded));
+    let with = |status| statuses.iter().filter(|one| **one == status).count();
+    let mut text = format!("{} graded", with(Status::Graded));
     for status in kinds.into_iter().filter(|&status| with(status) > 0) {
         match (status, with(status)) {
             (Status::DoesNotBuild, many @ 2..) => drop(write!(text, ", {many} do not build")),

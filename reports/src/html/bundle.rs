@@ -53,13 +53,14 @@ pub(super) const AUDIT: Parts = Parts {
     ],
 };
 
-/// Parts of pages about classes, which need scripts only for their colours and to copy commands.
+/// Parts of pages about classes, which can be read without scripts.
 pub(super) const CLASS: Parts = Parts {
     styles: &[include_str!("../../assets/page.css"), include_str!("../../assets/class.css")],
     scripts: &[
         include_str!("../../assets/payload.js"),
         include_str!("../../assets/theme.js"),
         include_str!("../../assets/copy.js"),
+        include_str!("../../assets/answers.js"),
     ],
 };
 

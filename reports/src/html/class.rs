@@ -1,7 +1,11 @@
 //! A class as a page, for its instructors: how the points are spread, and what most submissions
 //! have trouble with. Everything leads to the page of the submission that it is about.
 
-use protocol::harmless;
+mod links;
+mod questions;
+
+use std::path::Path;
+
 use serde::Serialize;
 
 use super::bundle::{self, Bundle};
@@ -9,10 +13,12 @@ use super::head::{Badge, Count, FailedTests, Head, Remark, Written};
 use crate::account::words;
 use crate::class::survey::{Common, Survey};
 use crate::class::{
-    Class, FlakyTest, Question, Row, Status, TestCounts, confinements, scores, statuses,
+    Class, FlakyTest, Row, Status, TestCounts, confinements, held_statuses, scores, statuses,
 };
 use crate::score::Score;
 use crate::units::{count, percent, plural};
+use links::{Link, Links};
+use questions::Form;
 
 /// The parts into which the points are divided, below all of them.
 const STEPS: usize = 10;
@@ -22,7 +28,7 @@ const STEPS: usize = 10;
 struct Page {
     title: String,
     head: Head,
-    questions: Vec<Asked>,
+    form: Option<Form>,
     /// Submissions by their points, the best first.
     points: Vec<Entry>,
     tests: Vec<Entry>,
@@ -34,14 +40,6 @@ struct Page {
     submissions: Vec<Scored>,
     written: Written,
     bundle: Bundle,
-}
-
-/// A question, with the submissions that wait for it, and each answer's meaning and command.
-#[derive(Serialize)]
-struct Asked {
-    submissions: Vec<Link>,
-    text: String,
-    answers: Vec<[String; 2]>,
 }
 
 /// Something that submissions have in common.
@@ -56,17 +54,6 @@ struct Entry {
     submissions: Vec<Link>,
 }
 
-/// A link to the page of a submission.
-#[derive(Serialize)]
-struct Link {
-    name: String,
-    /// The page, relative to this one.
-    page: String,
-    /// The test that it leads to.
-    test: Option<String>,
-    note: String,
-}
-
 /// A submission with its points, and how many of its tests passed, are flaky, failed, and neither.
 #[derive(Serialize)]
 struct Scored {
@@ -74,8 +61,19 @@ struct Scored {
     numbers: [String; 5],
 }
 
-/// The class as a page, which lies in the folder of the class's reports.
+/// The class as a page for the folder of the class's reports. It links only each row's
+/// `report.html`, and looks at no file.
 pub fn render(class: &Class, survey: &Survey) -> String {
+    page(class, survey, &Links::default())
+}
+
+/// The class as a page for `folder`, the absolute path of the class's reports. It links the reports
+/// and the students' files that exist now.
+pub fn render_in(folder: &Path, class: &Class, survey: &Survey) -> String {
+    page(class, survey, &Links::from_folder(folder))
+}
+
+fn page(class: &Class, survey: &Survey, links: &Links) -> String {
     let head = head(class, survey);
     let rows = &class.submissions;
     let has_flaky = rows.iter().filter(|row| !row.flaky.is_empty());
@@ -83,15 +81,19 @@ pub fn render(class: &Class, survey: &Survey) -> String {
     let page = Page {
         title: head.title(),
         head,
-        questions: class.questions().into_iter().map(Asked::new).collect(),
-        points: points(rows),
-        tests: survey.tests.iter().map(|common| entry(common, rows)).collect(),
-        failures: survey.failures.iter().map(|common| entry(common, rows)).collect(),
-        flaky: has_flaky.map(|row| Link::new(row, &flaky(&row.flaky))).collect(),
+        form: Form::of(class, links),
+        points: points(rows, links),
+        tests: survey.tests.iter().map(|common| entry(common, rows, links)).collect(),
+        failures: survey.failures.iter().map(|common| entry(common, rows, links)).collect(),
+        flaky: has_flaky.map(|row| links.row(row, &flaky(&row.flaky))).collect(),
         remarkable: remarkable
-            .map(|row| Link::new(row, row.reason.as_deref().unwrap_or_default()))
+            .map(|row| links.row(row, row.reason.as_deref().unwrap_or_default()))
             .collect(),
-        submissions: class.rows_by_urgency().into_iter().map(Scored::new).collect(),
+        submissions: class
+            .rows_by_urgency()
+            .into_iter()
+            .map(|row| Scored::new(row, links))
+            .collect(),
         written: Written::new(&class.tool, &class.schema),
         bundle: Bundle::of(&bundle::CLASS),
     };
@@ -105,6 +107,7 @@ fn head(class: &Class, survey: &Survey) -> Head {
     if let Some([least, median, most]) = scores(rows) {
         facts.insert(0, ("points", format!("{least}/{median}/{most} (min/median/max)")));
     }
+    facts.extend(held_statuses(rows).map(|held| ("under review", held)));
     let mut remarks = vec![Remark::new(
         false,
         "This page is for instructors: it shows hidden tests, and so do the pages it links to.",
@@ -150,7 +153,7 @@ fn counts(rows: &[Row]) -> Vec<Count> {
 }
 
 /// How many submissions have all points, 90 % of them, and so on.
-fn points(rows: &[Row]) -> Vec<Entry> {
+fn points(rows: &[Row], links: &Links) -> Vec<Entry> {
     let name = |step| match step {
         STEPS => "all points".to_owned(),
         0 => format!("under {}", percent(1.0 / STEPS as f64)),
@@ -158,11 +161,7 @@ fn points(rows: &[Row]) -> Vec<Entry> {
     };
     let entry = |at| {
         let those = rows.iter().filter(|row| step(row.score) == at);
-        let links = those.map(|row| {
-            let Score { points, of } = row.score;
-            Link::new(row, &format!("{points} of {of}"))
-        });
-        Entry::new(name(at), "", links.collect(), rows.len())
+        Entry::new(name(at), "", those.map(|row| links.scored_row(row)).collect(), rows.len())
     };
     (0..=STEPS).rev().map(entry).collect()
 }
@@ -173,10 +172,10 @@ fn step(Score { points, of }: Score) -> usize {
     ((points / of * STEPS as f64) as usize).min(STEPS)
 }
 
-fn entry(common: &Common, rows: &[Row]) -> Entry {
-    let links = common.affected.iter().map(|case| Link {
-        test: Some(words(&case.test)),
-        ..Link::new(&rows[case.row], &format!("{} failed", plural(case.failed, "run")))
+fn entry(common: &Common, rows: &[Row], links: &Links) -> Entry {
+    let links = common.affected.iter().map(|case| {
+        let note = format!("{} failed", plural(case.failed, "run"));
+        links.row(&rows[case.row], &note).at_test(&case.test)
     });
     Entry::new(words(&common.what), &common.note, links.collect(), rows.len())
 }
@@ -200,48 +199,15 @@ impl Entry {
     }
 }
 
-impl Asked {
-    fn new((question, rows): (&Question, Vec<&Row>)) -> Self {
-        let link = |row: &Row| {
-            let Score { points, of } = row.score;
-            Link::new(row, &format!("provisionally {points} of {of}"))
-        };
-        Self {
-            submissions: rows.into_iter().map(link).collect(),
-            text: words(&question.text),
-            answers: question
-                .answers
-                .iter()
-                .map(|it| [words(&it.meaning), harmless::line(&it.line)])
-                .collect(),
-        }
-    }
-}
-
 impl Scored {
-    fn new(row: &Row) -> Self {
+    fn new(row: &Row, links: &Links) -> Self {
         let TestCounts { pass, flaky, fail, not_implemented, undetermined } = row.tests;
         let tests = [pass, flaky, fail, not_implemented + undetermined].map(count);
         let [pass, flaky, fail, other] = tests;
         let numbers = [row.score.points.to_string(), pass, flaky, fail, other];
-        let status = match row.status {
-            Status::Graded => String::new(),
-            other => other.to_string(),
-        };
-        Self { submission: Link::new(row, &status), numbers }
-    }
-}
-
-impl Link {
-    /// A link to all that is known of a submission. Without a run there is a text only.
-    fn new(row: &Row, note: &str) -> Self {
-        let file = "report.html";
-        let owner = row.name.as_ref().map_or_else(String::new, |name| format!(" ({name})"));
-        Self {
-            name: words(&format!("{}{owner}", row.id)),
-            page: format!("{}/{file}", row.reports),
-            test: None,
-            note: words(note),
-        }
+        let statuses = [row.status].into_iter().chain(row.provisional);
+        let statuses = statuses.filter(|status| *status != Status::Graded);
+        let note = statuses.map(|status| status.to_string()).collect::<Vec<_>>().join(", ");
+        Self { submission: links.row(row, &note), numbers }
     }
 }

@@ -54,12 +54,13 @@ pub const FORMAT: Format = Format {
     render_ungraded: None,
 };
 
-const TEMPLATES: [(&str, &str); 11] = [
+const TEMPLATES: [(&str, &str); 12] = [
     ("audit.html", include_str!("../../templates/audit.html")),
     ("audit-bug.html", include_str!("../../templates/audit-bug.html")),
     ("audit-variant.html", include_str!("../../templates/audit-variant.html")),
     ("base.html", include_str!("../../templates/base.html")),
     ("class.html", include_str!("../../templates/class.html")),
+    ("class-questions.html", include_str!("../../templates/class-questions.html")),
     ("failure.html", include_str!("../../templates/failure.html")),
     ("macros.html", include_str!("../../templates/macros.html")),
     ("report.html", include_str!("../../templates/report.html")),

@@ -3,12 +3,17 @@
 #![allow(dead_code, reason = "each test takes what it needs")]
 
 use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
 
 use protocol::Clock;
 use reports::class::survey::Survey;
-use reports::class::{Class, FlakyTest, Row, SCHEMA, Status, SuiteScore, TestCounts};
+use reports::class::{
+    Answer, Class, FlakyTest, Line, List, Question, Row, SCHEMA, Status, SuiteScore, TestCounts,
+    Topic,
+};
 use reports::score::{Flaky, Score};
-use reports::{Seed, Tool};
+use reports::{Seed, Tool, replay};
 
 use crate::fixtures::{flaky, unsafe_and_slow};
 
@@ -79,4 +84,59 @@ pub(crate) fn sample() -> Class {
 /// The texts of the reports on [`sample`], of which that on `=cmd()` is one of two kinds.
 pub(crate) fn survey(class: &Class) -> Survey {
     Survey::of(class, |row| Some(if row.id == "ann" { flaky() } else { unsafe_and_slow() }))
+}
+
+/// A name that means something in a URL, in HTML and in a shell.
+pub(crate) const ODD: &str = "it's #1? 50%25 \"é\" <b>&amp; $(echo x) `y` !z \\ a:b";
+
+/// A question whose lines print their own words, one in a line.
+pub(crate) fn question(id: &str, topic: Topic, choices: &[&str]) -> Question {
+    let answer = |choice: &&str| Answer {
+        choice: (*choice).to_owned(),
+        meaning: format!("grade {choice}"),
+        line: replay::line(["printf", "%s\\n", "--answer", &format!("{id}={choice}")]),
+        ..Answer::default()
+    };
+    let (id, text) = (id.to_owned(), "Which work counts?".to_owned());
+    let answers = choices.iter().map(answer).collect();
+    Question { id, topic, text, answers, files: Vec::new(), is_tentative: false }
+}
+
+/// A class with `many` questions, whose files are written into `top`, with the reports in `grades`.
+/// The first is about files with odd names, the second about an owner, and the third about all rows.
+pub(crate) fn under_review(top: &Path, many: usize) -> Class {
+    let write = |path: &str, text: &str| {
+        let file = top.join(path);
+        fs::create_dir_all(file.parent().expect("a folder")).expect("made");
+        fs::write(&file, text).expect("written");
+        file.to_str().expect("a path").to_owned()
+    };
+    let mut first = question("q0", Topic::Upload, &[ODD, "accept"]);
+    first.files = vec![
+        write(&format!("class/s0/{ODD}.txt"), "the student's notes"),
+        write("class/s0/plot.svg", "<svg xmlns='http://www.w3.org/2000/svg'/>"),
+        format!("{}/class/s0/gone.py", top.display()),
+    ];
+    write(&format!("grades/submissions/{ODD}/other.py"), "");
+    write(&format!("grades/reports/{ODD}/other-1.txt"), "the other report");
+    first.answers[0].path = Some(format!("{}/grades/submissions/{ODD}", top.display()));
+    first.answers[0].report = Some(format!("reports/{ODD}/other-1.txt"));
+    first.answers[1].report = Some("reports/gone.txt".to_owned());
+    let held = |at: usize| {
+        let (id, asked) = (format!("s{at}"), format!("q{at}"));
+        write(&format!("grades/{id}/report.html"), &format!("the report on {id}"));
+        let own = match at {
+            0 => Some(first.clone()),
+            1 => Some(question(&asked, Topic::Student, &["s0", "accept"])),
+            2 => None,
+            _ => Some(question(&asked, Topic::Commit, &["1bf5eaf29e", "accept"])),
+        };
+        let shared = (at >= 2).then(|| question("q2", Topic::Late, &["accept"]));
+        let path = top.join("class").join(&id).to_str().expect("a path").to_owned();
+        let row = Row { path, ..row(&id, 16.5, Status::Graded, None) };
+        row.with_questions(own.into_iter().chain(shared).collect())
+    };
+    let lines = (0..many).map(|at| Line { id: format!("s{at}"), cells: Vec::new() }).collect();
+    let list = List { headings: Vec::new(), points_possible: Vec::new(), lines };
+    Class { list: Some(list), waiting: 0, submissions: (0..many).map(held).collect(), ..sample() }
 }

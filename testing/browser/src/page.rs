@@ -86,6 +86,7 @@ impl Page {
     /// Leaves nothing of the page that the browser had before.
     fn forget_the_last(&self) {
         self.post("/url", json!({"url": "about:blank"}));
+        self.devtools("Emulation.setScriptExecutionDisabled", json!({"value": false}));
         self.devtools("Browser.resetPermissions", json!({}));
         let stored = json!({"origin": "file://", "storageTypes": "all"});
         self.devtools("Storage.clearDataForOrigin", stored);
@@ -95,6 +96,22 @@ impl Page {
 
     fn session(&self) -> &Session {
         &self.browser.as_ref().expect("it is there until the end").session
+    }
+
+    /// Opens the page again, as a browser does whose scripts are turned off.
+    pub fn reload_without_scripts(&self) {
+        self.devtools("Emulation.setScriptExecutionDisabled", json!({"value": true}));
+        self.post("/refresh", json!({}));
+    }
+
+    /// Follows a link, returns the text that it leads to, and goes back.
+    pub fn visit(&self, selector: &str) -> String {
+        self.click(selector);
+        let has_left = |page: &Self| text(&page.said(page.session().get("/url"))) != page.own;
+        self.until("the link is followed", has_left);
+        let found = self.text("body");
+        self.post("/back", json!({}));
+        found
     }
 
     /// Sets the size of the window and the colours.
