@@ -183,6 +183,15 @@ impl Answers {
         choice
     }
 
+    /// Drops this call's answers to those of the `shown` questions that are no longer asked, and
+    /// returns them. One answer can remove the question of another, so a lone answer stays.
+    pub fn drop_lapsed<'a>(&mut self, shown: impl Iterator<Item = &'a Question>) -> Vec<String> {
+        let used: BTreeSet<String> = self.asked().typed.keys().cloned().collect();
+        let lapsed = shown.filter(|question| !used.is_empty() && !used.contains(&question.id));
+        let dropped = lapsed.filter_map(|question| self.typed.remove_entry(&question.id));
+        dropped.map(|(id, choice)| format!("{id}={choice}")).collect()
+    }
+
     /// Stores the answers of this call in the folder `out`. Call it when every question that the
     /// instructor may have seen was asked: `all=accept` does not answer later ones.
     pub fn keep(&mut self, out: &Path) -> Result<()> {

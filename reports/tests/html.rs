@@ -135,7 +135,7 @@ fn a_question_links_only_what_exists_and_nothing_that_a_browser_runs() {
         fs::write(work.join(name), "<script>alert(1)</script>").unwrap();
     }
     symlink("page.html", work.join("link.txt")).unwrap();
-    let names = ["a.PY", "page.html", "page.txt.xhtml", "page", "link.txt", "gone.py"];
+    let names = ["a.PY", "page.html", "page.txt.xhtml", "page", "link.txt", "old/gone.py"];
     let files = names.map(|name| work.join(name).to_str().unwrap().to_owned());
     class.submissions[0].questions[0].files = files.into();
     fs::rename(top.join("grades/s1/report.html"), top.join("grades/s1/report.txt")).unwrap();
@@ -144,7 +144,7 @@ fn a_question_links_only_what_exists_and_nothing_that_a_browser_runs() {
     let links = attributes(&page, ".files a", "href");
     assert_eq!(links[0], "./../class/s0/a.PY");
     assert_eq!(links[1..], ["./../class/s0/"; 4]);
-    assert!(words(&page).contains("gone.py"));
+    assert!(words(&page).contains("· old/gone.py"));
     assert_eq!(attributes(&page, ".choice a", "href").len(), 2, "one report is gone");
     assert_eq!(attributes(&page, "[data-id=q1] a", "href"), ["s1/report.txt"]);
 

@@ -150,6 +150,12 @@ fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Resul
     for question in of_runs.chain(of_export).chain(of_class.iter().map(|(question, _)| question)) {
         answers.choice(question);
     }
+    let shown = plan.summary.iter().flat_map(|class| &class.submissions);
+    for answer in plan.intake.answers.drop_lapsed(shown.flat_map(|row| &row.questions)) {
+        terminal::warn(&format!(
+            "--answer {answer} is not used: another answer or a new upload has removed its question"
+        ));
+    }
     plan.intake.answers.keep(&plan.out)?;
     plan.facts().note_former_digests(plan.intake.finder.digests.kept());
     plan.facts().keep()?;

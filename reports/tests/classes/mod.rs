@@ -103,7 +103,7 @@ pub(crate) fn question(id: &str, topic: Topic, choices: &[&str]) -> Question {
 }
 
 /// A class with `many` questions, whose files are written into `top`, with the reports in `grades`.
-/// The first is about files with odd names, the second about an owner, and the third about all rows.
+/// The first is about files with odd names, the second about an owner. The rest share one.
 pub(crate) fn under_review(top: &Path, many: usize) -> Class {
     let write = |path: &str, text: &str| {
         let file = top.join(path);

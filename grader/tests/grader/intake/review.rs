@@ -110,6 +110,24 @@ eve|Eve|0.0|no submission in class/eve: there is no Cargo.toml
 }
 
 #[test]
+fn an_answer_that_removes_the_question_of_another_stops_nothing() {
+    let dir = dir_with_toolkit();
+    let stray = file("class/ann/old/src/final.rs", library("half"));
+    put(&dir, &[package("class/ann/old/", "bad"), package("class/ann/new/", "good"), stray]);
+    let asked = said(&dir, "class class", 124);
+    let flags = asked.lines().filter_map(|line| Some(line.split_once(" --answer ")?.1));
+    let flags: Vec<&str> = flags.map(|flag| flag.trim_matches('\'')).collect();
+    let (which, _) = flags.iter().find_map(|flag| flag.split_once("=new")).expect(&asked);
+    let other = flags.iter().find(|flag| !flag.starts_with(which)).expect(&asked);
+
+    let both = format!("class class --answer {which}=new --answer {other}");
+    assert!(said(&dir, &format!("{both} --answer 1234=accept"), 2).contains("no question `1234`"));
+    let settled = said(&dir, &both, 0);
+    assert!(settled.contains(&format!("--answer {other} is not used")), "{settled}");
+    assert!(rows(&dir).starts_with("ann/new||4.0|"), "{}", rows(&dir));
+}
+
+#[test]
 fn an_export_rounds_once() {
     let dir = dir_with_toolkit();
     let gradebook = "Student,ID,Section,Lab (72)\nPoints Possible,,,200\nAnn,1,A,\n";

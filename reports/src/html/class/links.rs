@@ -76,16 +76,23 @@ impl Links {
 
     /// A link to a student's work in `path`, if it exists.
     pub(super) fn work(&self, path: &str) -> Option<Link> {
-        Some(Link { name: "files".to_owned(), ..self.file(path) }).filter(|link| link.url.is_some())
+        Some(self.named("files", Path::new(path))).filter(|link| link.url.is_some())
     }
 
-    /// The name of a student's file or folder, as a link if it exists. A file that a browser might
-    /// run is not opened: the link leads to its folder.
-    pub(super) fn file(&self, path: &str) -> Link {
+    /// A file or folder of the student of `row`, without the start that their paths share.
+    pub(super) fn file(&self, path: &str, row: &Row) -> Link {
         let path = Path::new(path);
-        let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy();
+        let mut starts = path.ancestors().skip(1);
+        let start = starts.find(|start| Path::new(&row.path).starts_with(start));
+        let name = start.and_then(|start| path.strip_prefix(start).ok()).unwrap_or(path);
+        self.named(&name.to_string_lossy(), path)
+    }
+
+    /// `name`, as a link if `path` exists. A file that a browser might run is not opened: the link
+    /// leads to its folder.
+    fn named(&self, name: &str, path: &Path) -> Link {
         let (Some(folder), Ok(mut real)) = (&self.folder, path.canonicalize()) else {
-            return Link::new(&name, None, "");
+            return Link::new(name, None, "");
         };
         let ending = real.extension().map(OsStr::to_ascii_lowercase).unwrap_or_default();
         let is_opened = real.is_dir() || real.is_file() && INERT.iter().any(|one| ending == *one);
@@ -94,7 +101,7 @@ impl Links {
         }
         let slash = if real.is_dir() && real.parent().is_some() { "/" } else { "" };
         let note = if is_opened { "" } else { "(opens its folder)" };
-        Link::new(&name, Some(self.url(folder, &real) + slash), note)
+        Link::new(name, Some(self.url(folder, &real) + slash), note)
     }
 
     /// The URL of `target` on a page in `folder`. It is relative if they can be moved together.

@@ -88,7 +88,7 @@ impl Asked {
             id: words(id),
             text: words(&question.text),
             rows: rows.iter().map(held).collect(),
-            files: question.files.iter().map(|file| links.file(file)).collect(),
+            files: question.files.iter().map(|file| links.file(file, rows[0])).collect(),
             choices: answers.iter().map(|answer| Choice::new(id, answer, links)).collect(),
             takes_students: has_list
                 && question.topic == Topic::Student
