@@ -129,7 +129,7 @@ fn closing(class: &Class) -> String {
     }
     let _ = writeln!(text, "; seed {}", class.seed);
     if let Some(held) = held_statuses(rows) {
-        let _ = writeln!(text, "under review: {held}");
+        let _ = writeln!(text, "of those under review: {held}");
     }
     let runs: u64 = rows.iter().map(|row| row.runs).sum();
     if let Some([least, median, most]) = scores(rows) {

@@ -107,7 +107,7 @@ fn head(class: &Class, survey: &Survey) -> Head {
     if let Some([least, median, most]) = scores(rows) {
         facts.insert(0, ("points", format!("{least}/{median}/{most} (min/median/max)")));
     }
-    facts.extend(held_statuses(rows).map(|held| ("under review", held)));
+    facts.extend(held_statuses(rows).map(|held| ("of those under review", held)));
     let mut remarks = vec![Remark::new(
         false,
         "This page is for instructors: it shows hidden tests, and so do the pages it links to.",

@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use reports::class::Class;
 use snapbox::{assert_data_eq, str};
 
 use super::gradebooks::{canvas_imports, moodle_imports};
@@ -110,21 +111,20 @@ eve|Eve|0.0|no submission in class/eve: there is no Cargo.toml
 }
 
 #[test]
-fn an_answer_that_removes_the_question_of_another_stops_nothing() {
+fn an_answer_whose_question_has_gone_does_not_stop_the_others() {
     let dir = dir_with_toolkit();
-    let stray = file("class/ann/old/src/final.rs", library("half"));
-    put(&dir, &[package("class/ann/old/", "bad"), package("class/ann/new/", "good"), stray]);
-    let asked = said(&dir, "class class", 124);
-    let flags = asked.lines().filter_map(|line| Some(line.split_once(" --answer ")?.1));
-    let flags: Vec<&str> = flags.map(|flag| flag.trim_matches('\'')).collect();
-    let (which, _) = flags.iter().find_map(|flag| flag.split_once("=new")).expect(&asked);
-    let other = flags.iter().find(|flag| !flag.starts_with(which)).expect(&asked);
+    let cut_off = |student: &str| file(&format!("class/{student}.zip"), "PK\x03\x04");
+    put(&dir, &[cut_off("ann"), cut_off("bob"), package("class/cy/", "good")]);
+    said(&dir, "class class", 124);
+    let class = Class::read(&dir.path("class-grades")).expect("a summary");
+    let [ann, bob] = [0, 1].map(|at| &class.submissions[at].questions[0].id);
 
-    let both = format!("class class --answer {which}=new --answer {other}");
+    put(&dir, &[file("class/ann.zip", zip(&[package("", "good")]))]);
+    assert!(said(&dir, &format!("class class --answer {ann}=accept"), 2).contains("no question"));
+    let both = format!("class class --answer {ann}=accept --answer {bob}=accept");
     assert!(said(&dir, &format!("{both} --answer 1234=accept"), 2).contains("no question `1234`"));
     let settled = said(&dir, &both, 0);
-    assert!(settled.contains(&format!("--answer {other} is not used")), "{settled}");
-    assert!(rows(&dir).starts_with("ann/new||4.0|"), "{}", rows(&dir));
+    assert!(settled.contains(&format!("--answer {ann}=accept is not used")), "{settled}");
 }
 
 #[test]

@@ -21,7 +21,7 @@ const INERT: [&str; 16] = [
 #[derive(Serialize)]
 pub(super) struct Link {
     name: String,
-    /// The URL, percent-encoded.
+    /// The URL. It is percent-encoded, so the template need not escape it.
     url: Option<String>,
     /// The test that it leads to.
     test: Option<String>,
