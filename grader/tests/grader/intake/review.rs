@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use reports::class::Class;
 use snapbox::{assert_data_eq, str};
 
 use super::gradebooks::{canvas_imports, moodle_imports};
@@ -110,6 +111,23 @@ eve|Eve|0.0|no submission in class/eve: there is no Cargo.toml
     assert!(
         wrong[0].contains("expected QUESTION=CHOICE") && wrong[1].contains("no question `1234`")
     );
+}
+
+#[test]
+fn an_answer_whose_question_has_gone_does_not_stop_the_others() {
+    let dir = dir_with_toolkit();
+    let cut_off = |student: &str| file(&format!("class/{student}.zip"), "PK\x03\x04");
+    put(&dir, &[cut_off("ann"), cut_off("bob"), package("class/cy/", "good")]);
+    said(&dir, "class class", 124);
+    let class = Class::read(&dir.path("class-grades")).expect("a summary");
+    let [ann, bob] = [0, 1].map(|at| &class.submissions[at].questions[0].id);
+
+    put(&dir, &[file("class/ann.zip", zip(&[package("", "good")]))]);
+    assert!(said(&dir, &format!("class class --answer {ann}=accept"), 2).contains("no question"));
+    let both = format!("class class --answer {ann}=accept --answer {bob}=accept");
+    assert!(said(&dir, &format!("{both} --answer 1234=accept"), 2).contains("no question `1234`"));
+    let settled = said(&dir, &both, 0);
+    assert!(settled.contains(&format!("--answer {ann}=accept is not used")), "{settled}");
 }
 
 #[test]
