@@ -65,9 +65,17 @@ pub fn difference(before: &Hashes, now: &Hashes) -> Vec<String> {
     changed.chain(removed).cloned().collect()
 }
 
+/// The files and folders below `folder`, without those that appear when somebody runs the code.
 fn work_below(folder: &Path) -> impl Iterator<Item = walk::Entry> {
+    let is_product = |entry: &walk::Entry| {
+        let ending = entry.path.extension().unwrap_or_default();
+        entry.kind.is_symlink()
+            || entry.name() == "Cargo.lock"
+            || ending == "class"
+            || ending == "pyc"
+    };
     let all = Walk::new(folder, Links::Refused).entering(|entry| !is_clutter(entry));
-    all.flatten().filter(|entry| !is_clutter(entry))
+    all.flatten().filter(move |entry| !is_clutter(entry) && !is_product(entry))
 }
 
 fn name_of(entry: &walk::Entry) -> String {

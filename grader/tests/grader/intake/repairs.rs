@@ -114,6 +114,7 @@ fn an_edit_of_an_unpacked_copy_becomes_a_repair_or_is_kept() {
     edit(&dir, &format!("{top}/Cy_3_assignsubmission_file"), "good");
     let clutter = format!("class-grades/{top}/Dee_4_assignsubmission_file/__pycache__/a.pyc");
     put(&dir, &[file(&clutter, "a"), file(&format!("class-grades/{top}/notes.txt"), "b")]);
+    put(&dir, &[file(&format!("class-grades/{top}/Dee_4_assignsubmission_file/Cargo.lock"), "")]);
     uploads[2] = folder("Cy_3", "half");
     download(&dir, &uploads);
     // This call meets the edits only as it refills the folders.
