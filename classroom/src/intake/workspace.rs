@@ -37,10 +37,10 @@ impl Workspace {
 
     /// Whether the folder was last [filled](Self::fill) from a source with this `stamp`.
     pub fn has(&self, stamp: &str) -> bool {
-        let name = self.0.file_name().unwrap_or_default();
-        let record = fs::read(self.0.with_file_name(format!(".{}.json", name.display())));
-        let record = serde_json::from_slice::<Vec<serde_json::Value>>(&record.unwrap_or_default());
-        record.is_ok_and(|all| all.first().is_some_and(|own| *own == format!("{VERSION} {stamp}")))
+        let name = self.path().file_name().unwrap_or_default();
+        let record = fs::read(self.path().with_file_name(format!(".{}.json", name.display())));
+        let begins = format!("[{},", serde_json::json!(format!("{VERSION} {stamp}")));
+        record.is_ok_and(|record| record.starts_with(begins.as_bytes()))
     }
 
     /// Lets `fill` fill the empty folder, unless that was done from a source with the same

@@ -1,6 +1,7 @@
 //! The files that students begin with: the course's own, or those that `grader new` writes.
 
 use std::collections::BTreeMap;
+use std::fs;
 use std::path::{Path, PathBuf};
 
 use backend::work::{File, Files, Rules};
@@ -8,6 +9,7 @@ use classroom::intake::workspace::Workspace;
 use protocol::harmless;
 use reports::remarks;
 use sha2::{Digest, Sha256};
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::modules;
 use crate::build::manifest::Manifest;
@@ -135,14 +137,15 @@ impl Overlay {
     /// the toolkit's files while the others are unchanged, or an update would make it new work.
     pub(super) fn write(self, workspace: &Workspace) -> classroom::Result<(PathBuf, String)> {
         let package = workspace.part("package");
-        let mut stamp = self.stamp(|_| None);
+        let mut stamp = format!("own {}", stamp_of(self.with(|_| None)));
         if package.path().is_dir() && !package.has(&stamp) {
-            // Earlier versions stamped all files.
-            let there = |file: &Path| {
-                files::bytes(&package.path().join(file), SETTINGS_CAP, Links::Refused)
-            };
-            let former = self.stamp(|file| there(file).ok().map(File::new));
-            stamp = Some(former).filter(|former| package.has(former)).unwrap_or(stamp);
+            // Earlier versions stamped all files, and version 1.1 did so in its own way.
+            let read = |file: &Path| fs::read(package.path().join(file)).ok().map(File::new);
+            let all = self.with(read);
+            let texts = all.iter().map(|(path, file)| (path, String::from_utf8_lossy(&file.bytes)));
+            let first = xxh3_64(format!("{:?}", texts.collect::<BTreeMap<_, _>>()).as_bytes());
+            let mut former = [first.to_string(), stamp_of(all)].into_iter();
+            stamp = former.find(|former| package.has(former)).unwrap_or(stamp);
         }
         let mut files = Files::default();
         files.taken = self.files;
@@ -150,19 +153,21 @@ impl Overlay {
         Ok((folder, self.note))
     }
 
-    /// A hash of the files, with `instead` in the place of each of the toolkit's.
-    fn stamp(&self, instead: impl Fn(&Path) -> Option<File>) -> String {
-        let (mut files, mut hash) = (Files::default(), Sha256::new());
+    /// The files, with `instead` in the place of each of the toolkit's.
+    fn with(&self, instead: impl Fn(&Path) -> Option<File>) -> Contents {
         let file = |(path, file): (&PathBuf, &File)| {
-            Some((
-                path.clone(),
-                if self.ours.contains(path) { instead(path)? } else { file.clone() },
-            ))
+            let file = if self.ours.contains(path) { instead(path)? } else { file.clone() };
+            Some((path.clone(), file))
         };
-        files.taken = self.files.iter().filter_map(file).collect();
-        files.add_to(&mut hash);
-        backend::cache::short_name(hash)
+        self.files.iter().filter_map(file).collect()
     }
+}
+
+fn stamp_of(contents: Contents) -> String {
+    let (mut files, mut hash) = (Files::default(), Sha256::new());
+    files.taken = contents;
+    files.add_to(&mut hash);
+    backend::cache::short_name(hash)
 }
 
 impl Starter {
@@ -222,24 +227,28 @@ pub(super) fn listed<'a>(files: impl Iterator<Item = &'a PathBuf>) -> Option<Str
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
-
     use super::*;
 
     #[test]
     fn an_update_of_the_toolkit_leaves_a_package_as_it_was_laid() {
-        // Earlier versions did not tell the toolkit's files from the student's.
-        for first_ours in [vec![], vec![PathBuf::from("library.py")]] {
+        for version in ["1.1", "later", "today's"] {
             let folder = tempfile::tempdir().expect("a folder");
+            let workspace = Workspace::new(folder.path());
             let lay = |own: &str, library: &str, ours: Vec<PathBuf>| {
                 let files = [("raft.py", own), ("library.py", library)];
                 let files = files.map(|(path, text)| (path.into(), File::new(text))).into();
                 let overlay = Overlay { files, ours, note: String::new() };
-                let (package, _) = overlay.write(&Workspace::new(folder.path())).expect("written");
+                let (package, _) = overlay.write(&workspace).expect("written");
                 fs::read_to_string(package.join("library.py")).expect("a file")
             };
             let ours = || vec![PathBuf::from("library.py")];
-            lay("first", "old", first_ours);
+            if version == "1.1" {
+                let stamp = xxh3_64(br#"{"library.py": "old", "raft.py": "first"}"#).to_string();
+                let write = |to: &Path| fs::write(to.join("library.py"), "old");
+                workspace.part("package").fill(&stamp, write).expect("written");
+            } else {
+                lay("first", "old", if version == "later" { Vec::new() } else { ours() });
+            }
             assert_eq!(lay("first", "new", ours()), "old");
             assert_eq!(lay("second", "new", ours()), "new");
             assert_eq!(lay("second", "the student's", Vec::new()), "the student's");

@@ -111,7 +111,13 @@ fn an_export_knows_the_earlier_ones_and_names_what_it_lowers() {
     // A later export was seen on the platform, so somebody has entered this by hand.
     call(4, "2.00", "", 124);
 
-    put(&dir, &[file("class/bob/src/lib.rs", library("bad")), file("class/bob/more.7z", "7z")]);
+    put(
+        &dir,
+        &[
+            file("class/bob/src/lib.rs", library("bad")),
+            file("class/bob/final.rs", library("good")),
+        ],
+    );
     call(4, "3.00", "", 124);
     call(4, "3.00", "--no-run --answer all=accept", 0);
     let text = call(4, "3.00", "", 0);
@@ -195,7 +201,10 @@ fn the_answers_and_lines_of_earlier_versions_count() {
         ("Fay", SUBMITTED, 0),
     ];
     moodle(&dir, &students, "Dee");
-    let ids = ["OLDIDS"];
+    for (id, (name, ..)) in students.iter().enumerate().filter(|(_, one)| one.0 != "Dee") {
+        dir.write(&format!("class/{name}_{id}_assignsubmission_file/src/lib.rs"), name);
+    }
+    let ids = ["1e7f2865", "69604384", "d7431107", "0619526d", "05bb55d9", "995fdcfe"];
     let command = format!("{MOODLE} --no-run");
     let lines = ids.map(|id| format!("--answer {id}=accept")).join(" ");
     said(&dir, &format!("{command} --out typed {lines}"), 0);

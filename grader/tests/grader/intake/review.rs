@@ -148,21 +148,21 @@ fn the_worksheet_is_a_second_witness() {
 
   0 (Ann): Moodle has it as a draft that was not submitted: does it count? If not, give `points` in the exceptions.
     it counts:
-      … --answer '3dafc01b=accept'
+      … --answer 'eaa0f93e=accept'
 
   1 (Bob): Moodle's remark `Grace period used` is not understood: does it change anything? An extension can be given as
   `due` in the exceptions.
     it changes nothing:
-      … --answer '79478f4f=accept'
+      … --answer '2d7dcf1d=accept'
 
   2 (Cy): Moodle does not call it late, but it counts as handed in 1 day late, which takes off 10 % (at 2026-12-02
   10:00 EST, due 2026-12-01 23:59 EST): are `due` and `time-zone` right?
     the penalty stands:
-      … --answer 'b87d8a96=accept'
+      … --answer 'bf1c8715=accept'
 
   3 (Dee): The worksheet says that work was submitted, and the download has none: can you download it again?
     nothing was handed in:
-      … --answer '0619526d=accept'
+      … --answer 'e48f85fd=accept'
 
 
 "#]]
