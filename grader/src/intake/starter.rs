@@ -231,7 +231,12 @@ mod tests {
 
     #[test]
     fn an_update_of_the_toolkit_leaves_a_package_as_it_was_laid() {
-        for version in ["1.1", "later", "today's"] {
+        let all = [("raft.py", "first"), ("library.py", "old")];
+        let former = [
+            xxh3_64(br#"{"library.py": "old", "raft.py": "first"}"#).to_string(),
+            stamp_of(all.map(|(path, text)| (path.into(), File::new(text))).into()),
+        ];
+        for stamp in former.map(Some).into_iter().chain([None]) {
             let folder = tempfile::tempdir().expect("a folder");
             let workspace = Workspace::new(folder.path());
             let lay = |own: &str, library: &str, ours: Vec<PathBuf>| {
@@ -242,12 +247,10 @@ mod tests {
                 fs::read_to_string(package.join("library.py")).expect("a file")
             };
             let ours = || vec![PathBuf::from("library.py")];
-            if version == "1.1" {
-                let stamp = xxh3_64(br#"{"library.py": "old", "raft.py": "first"}"#).to_string();
-                let write = |to: &Path| fs::write(to.join("library.py"), "old");
-                workspace.part("package").fill(&stamp, write).expect("written");
-            } else {
-                lay("first", "old", if version == "later" { Vec::new() } else { ours() });
+            let write = |to: &Path| fs::write(to.join("library.py"), "old");
+            match stamp {
+                Some(stamp) => drop(workspace.part("package").fill(&stamp, write).expect("filled")),
+                None => drop(lay("first", "old", ours())),
             }
             assert_eq!(lay("first", "new", ours()), "old");
             assert_eq!(lay("second", "new", ours()), "new");
