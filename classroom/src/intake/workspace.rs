@@ -47,11 +47,8 @@ impl Workspace {
 
     /// Whether the folder was last [filled](Self::fill) from a source with this `stamp`.
     pub fn has(&self, stamp: &str) -> bool {
-        let record = fs::read(record_of(&self.folder));
-        let record = record.unwrap_or_default();
-        let mut values = serde_json::Deserializer::from_slice(&record);
-        let record = <Vec<serde_json::Value> as serde::Deserialize>::deserialize(&mut values);
-        record.is_ok_and(|all| all.first().is_some_and(|own| *own == format!("{VERSION} {stamp}")))
+        let begins = format!("[{},", serde_json::json!(format!("{VERSION} {stamp}")));
+        fs::read(record_of(&self.folder)).is_ok_and(|record| record.starts_with(begins.as_bytes()))
     }
 
     /// Lets `fill` fill the empty folder, unless that was done from a source with the same
