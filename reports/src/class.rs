@@ -35,7 +35,7 @@ use crate::stored::{ReadError, Stored};
 use crate::verdict::TestVerdict;
 
 pub use csv::render as to_csv;
-pub use intake::{HandedIn, Line, List, Platform};
+pub use intake::{HandedIn, Line, List, Origin, Platform};
 pub use review::{Answer, Question, Topic};
 pub(crate) use terminal::{confinements, scores, statuses};
 pub use terminal::{questions as questions_to_text, render as to_text};

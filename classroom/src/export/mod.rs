@@ -4,7 +4,10 @@
 //! list, and has only the grades that are certain. An empty cell would erase a grade: a student
 //! without a certain one has no line.
 
+mod archives;
 mod canvas;
+mod comments;
+pub mod feedback;
 mod moodle;
 mod record;
 
@@ -50,6 +53,9 @@ pub struct Export {
     pub questions: BTreeMap<String, Question>,
     gradebook: Gradebook,
     record: Exported,
+    sheet: Sheet,
+    /// The cells of each student's line.
+    lines: Vec<Vec<String>>,
 }
 
 impl Export {
@@ -61,6 +67,7 @@ impl Export {
 }
 
 /// The file without its grades.
+#[derive(Debug)]
 struct Sheet {
     /// The headings, and a line for each student.
     list: List,
@@ -151,27 +158,26 @@ impl Gradebook {
                 Err(why) => left_out.push(format!("{id} ({why})")),
             }
         }
-        let Changes { mut lines, refused, questions, record } =
+        let Changes { lines, refused, questions, record } =
             Changes::of(self, &sheet, wanted, facts, answers);
-        let Sheet { list, grades, maximum, .. } = sheet;
+        let Sheet { ref list, grades, maximum, .. } = sheet;
         left_out.extend(refused);
         left_out.extend(rows.keys().map(|id| format!("{id} (not on the platform's list)")));
         if !left_out.is_empty() {
             warnings.push(format!("left out of {}: {}", self.file(), left_out.join(", ")));
         }
-        let count = lines.len() as u64;
-        if !list.points_possible.is_empty() {
-            lines.insert(0, list.points_possible);
-        }
+        let possible = Some(&list.points_possible).filter(|cells| !cells.is_empty());
         Ok(Export {
-            text: text(&list.headings, &lines),
-            grades: count,
+            text: text(&list.headings, possible.into_iter().chain(&lines)),
+            grades: lines.len() as u64,
             column: list.headings[grades].clone(),
             scaled: ((maximum - of).abs() > 0.005).then_some((of, maximum)),
             warnings,
             questions,
             gradebook: self,
             record,
+            sheet,
+            lines,
         })
     }
 }
@@ -211,10 +217,10 @@ fn is_absent(own: &[&Row]) -> bool {
 }
 
 /// The file: UTF-8 with the mark by which Excel knows it, and which both importers pass over.
-fn text(headings: &[String], lines: &[Vec<String>]) -> String {
+fn text<'a>(headings: &'a [String], lines: impl IntoIterator<Item = &'a Vec<String>>) -> String {
     let mut writer =
         csv::WriterBuilder::new().terminator(csv::Terminator::CRLF).from_writer(Vec::new());
-    for line in [headings].into_iter().chain(lines.iter().map(Vec::as_slice)) {
+    for line in [headings].into_iter().chain(lines.into_iter().map(Vec::as_slice)) {
         let cells = line.iter().map(|cell| if cell == "-" { String::new() } else { safe(cell) });
         writer.write_record(cells).expect("a vector takes everything");
     }

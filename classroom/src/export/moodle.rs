@@ -2,13 +2,13 @@
 
 use reports::class::{Class, List};
 
-use super::{Sheet, maximum, padded, place, with_columns};
+use super::{Sheet, comments, maximum, padded, place, with_columns};
 use crate::{Error, Result};
 
 /// The importer wants these somewhere.
 const NEEDED: [&str; 3] = ["Identifier", "Grade", "Last modified (grade)"];
 /// The columns that an import would change, too.
-const TEXTS: [&str; 2] = ["Feedback comments", "Online text"];
+const TEXTS: [&str; 2] = [comments::HEADING, "Online text"];
 
 pub(super) fn is_worksheet(list: &List) -> bool {
     NEEDED[..2].iter().all(|it| place(list, it).is_some())

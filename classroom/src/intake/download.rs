@@ -72,6 +72,7 @@ impl Download {
         let names = this.names(&items, hints)?;
         this.sort(items.into_iter().zip(names), &metadata, finder, hints)?;
         this.add_gradescopes_people(metadata);
+        super::origin::note(&mut this.uploads);
         this.warnings.extend(this.advice_on_names());
         Ok(this)
     }
@@ -156,7 +157,7 @@ impl Download {
             )));
         }
         let mut names: Vec<_> =
-            items.iter().map(|it| Some(facts(it)?.settled(&hints.users))).collect();
+            items.iter().map(|it| Some(facts(it)?.settled(&hints.users, hints.table))).collect();
         if !are_canvas_names(names.iter().flatten()) {
             let is_canvas = |name: &mut FileName| name.platform == Platform::Canvas;
             for name in &mut names {

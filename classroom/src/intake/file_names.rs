@@ -1,10 +1,15 @@
 //! The names that platforms give to the files of a download.
 
 use std::collections::BTreeSet;
+use std::iter::successors;
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
 use reports::class::Platform;
+
+use crate::matching::{letters, name_keys};
+use crate::table::column::Column;
+use crate::table::{Row, Table};
 
 /// The facts in the name of a file or a folder.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,19 +67,43 @@ impl FileName {
     }
 
     /// Reads `team_2_503_9002_lib.rs` as the file 9002 of the user 503, if that is likelier than
-    /// the file 503 of the user 2. Canvas keeps a number at the end of a group's name. `users` are
-    /// the ids on the list.
-    pub(super) fn settled(self, users: &BTreeSet<String>) -> Self {
-        let may_differ = self.platform == Platform::Canvas && !self.is_late && self.owner.is_some();
-        let rest = format!("x_{}_{}", self.rank, self.original);
-        let other = may_differ.then(|| Self::of_canvas(&rest)).flatten();
-        let Some(other) = other.filter(|it| it.owner.as_deref() == Some("x")) else { return self };
+    /// the file 503 of the user 2. Canvas keeps some numbers in a person's or a group's name.
+    /// `users` are the ids on the `list`.
+    pub(super) fn settled(self, users: &BTreeSet<String>, list: Option<&Table>) -> Self {
+        let others: Vec<Self> =
+            successors(self.with_longer_owner(), Self::with_longer_owner).collect();
+        let is_listed = |name: &&Self| users.contains(&name.user) && name.is_owner_on(list);
+        if let Some(other) = others.iter().find(is_listed) {
+            return other.clone();
+        }
+        let Some(other) = others.into_iter().next() else { return self };
+        let is_next = other.user == self.rank.to_string();
         let is_likelier = match (users.contains(&self.user), users.contains(&other.user)) {
             (own, others) if own != others => others,
             _ => self.user.len() < 3 && other.user.len() >= 3 && !(1..100).contains(&other.rank),
         };
-        let owner = self.owner.as_ref().map(|owner| format!("{owner}_{}", self.user));
-        if is_likelier { Self { owner, ..other } } else { self }
+        if is_next && is_likelier { other } else { self }
+    }
+
+    /// The next reading of a name from Canvas, in which this one's user id is part of the owner.
+    fn with_longer_owner(&self) -> Option<Self> {
+        let may_differ = self.platform == Platform::Canvas && !self.is_late;
+        let owner = self.owner.as_ref().filter(|_| may_differ)?;
+        let other = Self::of_canvas(&format!("x_{}_{}", self.rank, self.original))?;
+        let rest = other.owner.as_deref()?.strip_prefix('x')?;
+        Some(Self { owner: Some(format!("{owner}_{}{rest}", self.user)), ..other })
+    }
+
+    /// Whether `list` has the owner's name for the user, or for the user's group.
+    fn is_owner_on(&self, list: Option<&Table>) -> bool {
+        let owner = letters(self.owner.as_deref().unwrap_or_default());
+        list.is_some_and(|list| {
+            let is_users = |row: &&Row| list.cell(row, Column::Id) == Some(&self.user);
+            list.rows.iter().filter(is_users).any(|row| {
+                name_keys(&list.name(row).unwrap_or_default()).contains(&owner)
+                    || list.cell(row, Column::Group).is_some_and(|group| letters(group) == owner)
+            })
+        })
     }
 
     /// The facts in `name`, if a platform may have given it.
@@ -142,7 +171,7 @@ mod tests {
         ] {
             let read = FileName::read(name).map(|it| {
                 let FileName { platform, owner, user, is_late, rank, original, .. } =
-                    it.settled(&BTreeSet::new());
+                    it.settled(&BTreeSet::new(), None);
                 let owner = owner.unwrap_or_default();
                 format!("{platform} {owner} {user} {is_late} {rank} {original}")
             });

@@ -17,6 +17,7 @@
 //! | `search` | all candidates for it |
 //! | `untested` | all else that could be work |
 //! | `kind` | what a file is, by its content |
+//! | `origin` | the numbers under which feedback on them goes back |
 //! | `choice` | the questions that they raise |
 //! | [`finder`] | the caller's part: what a submission is |
 //! | [`clutter`] | the files that are nobody's work |
@@ -39,6 +40,7 @@ pub mod folders;
 mod gradescope;
 mod items;
 mod kind;
+mod origin;
 pub mod pattern;
 pub mod repository;
 mod search;

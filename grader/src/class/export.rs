@@ -1,7 +1,6 @@
-//! Writes a class's grades for the platforms that import them.
+//! Writes a class's grades and feedback for the platforms that import them.
 
-use std::fs;
-
+use classroom::export::feedback::Feedback;
 use classroom::export::{Export, Gradebook};
 use classroom::facts::Facts;
 use classroom::review::Answers;
@@ -9,12 +8,12 @@ use reports::class::Class;
 use reports::units::plural;
 
 use super::folders::ReportFolders;
-use super::review;
-use crate::exit::{Result, Stop, WRITE_FAILED};
+use super::{feedback, review};
+use crate::exit::Result;
 use crate::terminal::{self, Screen};
 
 /// The files that are wanted or are there, each with its new content or why it can have none.
-pub(crate) struct Exports(Vec<(Gradebook, classroom::Result<Export>)>);
+pub(crate) struct Exports(Vec<(Gradebook, classroom::Result<(Export, Feedback)>)>);
 
 impl Exports {
     /// Makes the exports of `class`. The class keeps the assignment that was chosen, since the next
@@ -30,6 +29,8 @@ impl Exports {
         for gradebook in Gradebook::ALL {
             let is_wanted = wanted.contains(&gradebook);
             if !is_wanted && !folders.folder().join(gradebook.file()).is_file() {
+                // Nothing keeps the feedback up to date once the export is removed.
+                feedback::write(gradebook, &Feedback::default(), folders)?;
                 continue;
             }
             let export = gradebook.export_after(class, facts, answers);
@@ -37,13 +38,17 @@ impl Exports {
             if let (Gradebook::Canvas, Ok(export)) = (gradebook, &export) {
                 class.assignment.get_or_insert_with(|| export.column.clone());
             }
-            all.push((gradebook, export));
+            let with_feedback = |mut export: Export| {
+                let feedback = export.add_feedback(class, folders.folder());
+                (export, feedback)
+            };
+            all.push((gradebook, export.map(with_feedback)));
         }
         Ok(Self(all))
     }
 
     fn made(&self) -> impl Iterator<Item = &Export> {
-        self.0.iter().filter_map(|(_, export)| export.as_ref().ok())
+        self.0.iter().filter_map(|(_, export)| Some(&export.as_ref().ok()?.0))
     }
 
     /// Whether any grade waits for an answer about what the platform has.
@@ -64,22 +69,22 @@ impl Exports {
     pub(crate) fn write(&self, folders: &ReportFolders, facts: &mut Facts) -> Result<()> {
         for (gradebook, export) in &self.0 {
             let file = folders.folder().join(gradebook.file());
-            let export = match export {
-                Ok(export) => export,
+            let (export, pages) = match export {
+                Ok(made) => made,
                 Err(why) => {
                     // It may have grades that are no longer true.
-                    let (shown, old) = (file.display(), file.with_extension("csv.old"));
-                    fs::rename(&file, &old).map_err(|error| {
-                        Stop::new(WRITE_FAILED, format!("cannot rename {shown}: {error}"))
-                    })?;
-                    let old = old.display();
-                    terminal::warn(&format!("{old} is out of date and was renamed: {why}"));
+                    if let Some(old) = feedback::withdraw(&file)? {
+                        let old = old.display();
+                        terminal::warn(&format!("{old} is out of date and was renamed: {why}"));
+                    }
+                    feedback::write(*gradebook, &Feedback::default(), folders)?;
                     continue;
                 }
             };
             folders.write_summary(gradebook.file(), &export.text)?;
             export.note(facts);
             facts.keep()?;
+            feedback::write(*gradebook, pages, folders)?;
             export.warnings.iter().for_each(|warning| terminal::warn(warning));
             let scaled =
                 export.scaled.map(|(of, to)| format!(", scaled from {of} points to its {to}"));
@@ -90,6 +95,7 @@ impl Exports {
                 export.column,
                 scaled.unwrap_or_default(),
             ))?;
+            feedback::print(*gradebook, pages, folders)?;
         }
         Ok(())
     }

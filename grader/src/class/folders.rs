@@ -8,12 +8,15 @@
 //! OUT/summary.json              the same for machines
 //! OUT/index.html                the class as a page, for its instructors, where pages are wanted
 //! OUT/canvas.csv, moodle.csv    the grades, for a platform that they are exported to
+//! OUT/canvas-feedback.zip       the students' pages for it; also moodle-feedback.zip
+//! OUT/moodle-comments.csv       our comments, if moodle.csv would replace somebody else's
 //! OUT/submissions/              archives and commits, unpacked
 //! OUT/reports/ann/report.json   everything, for the teacher
 //! OUT/reports/ann/report.txt
 //! OUT/reports/ann/report.html   the same as a page, where pages are wanted
 //! OUT/reports/ann/student.txt   the same without what is hidden, for the student
 //! OUT/reports/ann/student.html
+//! OUT/reports/ann/group.txt     the same without what is personal, for a group; also .html
 //! OUT/reports/ann/logs/         logs of failing runs
 //! ```
 //!
@@ -68,7 +71,7 @@ impl ReportFolders {
             let folder = folder.display();
             Stop::new(WRITE_FAILED, format!("cannot create the folder {folder}: {error}"))
         })?;
-        write(&folder.join(file), text)
+        write(&folder.join(file), text.as_bytes())
     }
 
     /// A file on the submission `id`.
@@ -119,7 +122,12 @@ impl ReportFolders {
 
     /// Writes a file on the class.
     pub(crate) fn write_summary(&self, file: &str, text: &str) -> Result<()> {
-        write(&self.folder.join(file), text)
+        self.write_bytes(file, text.as_bytes())
+    }
+
+    /// Writes a file on the class that need not be text.
+    pub(crate) fn write_bytes(&self, file: &str, content: &[u8]) -> Result<()> {
+        write(&self.folder.join(file), content)
     }
 }
 
@@ -136,8 +144,8 @@ fn remove_inside(parent: &Path, name: &str) -> io::Result<()> {
     }
 }
 
-fn write(path: &Path, text: &str) -> Result<()> {
-    let written = Writer::open(path).and_then(|writer| writer.write(text.as_bytes()));
+fn write(path: &Path, content: &[u8]) -> Result<()> {
+    let written = Writer::open(path).and_then(|writer| writer.write(content));
     written.map_err(exit::write_failed)
 }
 

@@ -27,6 +27,8 @@
 //! | [`plausibility`] | those about the class as a whole |
 //! | [`summary`] | the summary of the class so far |
 //! | [`export`] | its grades for a platform |
+//! | [`feedback`] | the students' pages for that platform |
+//! | [`pages`] | the parts of a report that students see |
 //! | [`places`] | paths that students do not see |
 //! | [`recheck`] | zeros of earlier versions, which the machine may have caused |
 //! | [`choice`] | which of them one call grades |
@@ -39,12 +41,14 @@ pub(crate) mod call;
 pub(crate) mod choice;
 pub(crate) mod examiner;
 pub(crate) mod export;
+pub(crate) mod feedback;
 pub(crate) mod folders;
 pub(crate) mod grade;
 pub(crate) mod grades;
 pub(crate) mod journal;
 pub(crate) mod merge;
 pub(crate) mod overview;
+pub(crate) mod pages;
 pub(crate) mod places;
 pub(crate) mod plan;
 pub(crate) mod plausibility;

@@ -9,19 +9,19 @@ use reports::html::student::{self, Heading};
 use reports::html::timelines::Timelines;
 use reports::score::{Adjusted, Marks, Score};
 use reports::terminal::Options;
-use reports::visible;
 use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::Entry;
 use super::folders::ReportFolders;
 use super::journal::Done;
 use super::places::Places;
 use super::review::Review;
+use super::{Entry, feedback, pages};
 use crate::exit::Result;
 use crate::plan::marking::Marking;
 use crate::terminal;
 use classroom::adjustment::{Adjustment, Rules};
+use classroom::export::feedback::{GROUP_PAGE, OWN_PAGE, is_shared};
 
 /// How reports are made.
 pub(crate) struct ReportWriter<'a> {
@@ -53,8 +53,8 @@ const WIDTH: usize = 100;
 pub(crate) const JSON: &str = "report.json";
 const PAGE: &str = "report.html";
 
-/// The names of the files for the instructor and for the student.
-const READERS: [&str; 2] = ["report", "student"];
+/// The name of the files for the instructor, without an ending.
+const FULL_PAGE: &str = "report";
 
 impl ReportWriter<'_> {
     /// Gives the points that the runs deserve, and says why they are what they are.
@@ -129,7 +129,8 @@ impl ReportWriter<'_> {
     pub(crate) fn is_current(&self, done: &Done) -> bool {
         let has = |file| self.folders.file(&done.row.id, file).is_file();
         let lacks_page = self.html && has("report.txt") && !has(PAGE);
-        done.marked == self.marks(done) && !lacks_page
+        let was_withdrawn = || !has("student.txt") && has(JSON);
+        done.marked == self.marks(done) && !lacks_page && !was_withdrawn()
     }
 
     /// Gives the submission the points that it gets now, and writes its reports anew from those
@@ -147,6 +148,12 @@ impl ReportWriter<'_> {
             Err(error) => {
                 let what = format!("{id} has new points, but its reports still show the old ones");
                 terminal::warn(&format!("{what}: {error}"));
+                // They may also show a test that is hidden now.
+                for (page, ending) in
+                    [OWN_PAGE, GROUP_PAGE].iter().flat_map(|page| [(page, "txt"), (page, "html")])
+                {
+                    feedback::withdraw(&self.folders.file(id, &format!("{page}.{ending}")))?;
+                }
                 Ok(())
             }
         }
@@ -164,19 +171,26 @@ impl ReportWriter<'_> {
             let points = done.row.earned.map(|_| done.row.score.points);
             marks.adjusted = self.adjustment(&done.row).why.map(|why| Adjusted { points, why });
         }
-        let seen = visible::without(&full, |test| self.marking.hidden.is_match(test));
-        let seen = self.places.hide_in_report(visible::elsewhere(seen), &done.row);
-        let headings = [self.heading(done), self.heading_for_student(done, seen.score.as_ref())];
+        let seen = pages::for_student(&full, |test| self.marking.hidden.is_match(test));
+        let seen = self.places.hide_in_report(seen, &done.row);
+        let shared = is_shared(&done.row).then(|| pages::for_group(&seen));
+        let marks = seen.score.as_ref();
+        let readers = [
+            (FULL_PAGE, &full, self.heading(done)),
+            (OWN_PAGE, &seen, self.heading_for_student(done, marks)),
+        ];
+        let group =
+            shared.iter().map(|seen| (GROUP_PAGE, seen, self.heading_for_group(done, marks)));
         write(JSON, &reports::json::render(&full))?;
-        for ((name, report), heading) in READERS.iter().zip([&full, &seen]).zip(&headings) {
+        for (name, report, heading) in readers.into_iter().chain(group) {
             write(
                 &format!("{name}.txt"),
-                &(text(heading) + &reports::terminal::render(report, options)),
+                &(text(&heading) + &reports::terminal::render(report, options)),
             )?;
             if self.has_pages(id) {
                 write(
                     &format!("{name}.html"),
-                    &student::graded(heading, report, &Timelines::read(report)),
+                    &student::graded(&heading, report, &Timelines::read(report)),
                 )?;
             }
         }
@@ -186,16 +200,19 @@ impl ReportWriter<'_> {
     /// Writes what is told of a submission without a report: `details` is what a compiler said.
     pub(crate) fn write_failure(&self, done: &Done, details: &str) -> Result<()> {
         let row = &done.row;
-        let seen = (self.heading_for_student(done, None), self.places.hide(details, row));
-        for (name, (heading, details)) in
-            READERS.iter().zip([(self.heading(done), details.to_owned()), seen])
-        {
-            self.folders.write(&row.id, &format!("{name}.txt"), &(text(&heading) + &details))?;
+        let seen = &*self.places.hide(details, row);
+        let readers = [
+            (FULL_PAGE, details, self.heading(done)),
+            (OWN_PAGE, seen, self.heading_for_student(done, None)),
+        ];
+        let group = is_shared(row).then(|| (GROUP_PAGE, seen, self.heading_for_group(done, None)));
+        for (name, details, heading) in readers.into_iter().chain(group) {
+            self.folders.write(&row.id, &format!("{name}.txt"), &(text(&heading) + details))?;
             if self.has_pages(&row.id) {
                 self.folders.write(
                     &row.id,
                     &format!("{name}.html"),
-                    &student::ungraded(&heading, &details),
+                    &student::ungraded(&heading, details),
                 )?;
             }
         }
@@ -224,8 +241,7 @@ impl ReportWriter<'_> {
         if let Some(points) = points {
             // Why tests were given up names them; the report does it without those that are hidden.
             let cause = done.cause.clone().filter(|_| row.status != Status::Graded);
-            // The report says this, too.
-            let why = self.adjustment(row).why.filter(|_| seen.is_none());
+            let why = self.adjustment(row).why;
             let reasons = cause.into_iter().chain(why).chain(row.handed_in.notes.iter().cloned());
             let provisional = self.is_provisional(done).then(|| PROVISIONAL.to_owned());
             heading = Heading {
@@ -238,6 +254,25 @@ impl ReportWriter<'_> {
         heading
     }
 
+    /// The heading for all members of a group: the points of the tests, and nothing that is true of
+    /// only one of them.
+    fn heading_for_group(&self, done: &Done, seen: Option<&Marks>) -> Heading {
+        let row = &done.row;
+        let points = seen.map_or("no points".to_owned(), |Marks { score, partial, .. }| {
+            let tests = if *partial { "the tests shown" } else { "the tests" };
+            format!("{} of {} points for {tests}", score.points, score.of)
+        });
+        let cause = done.cause.iter().filter(|_| row.status != Status::Graded);
+        let reasons = cause.chain(&row.handed_in.notes).map(|reason| self.places.hide(reason, row));
+        Heading {
+            id: "your upload".to_owned(),
+            name: None,
+            points,
+            status: row.status,
+            reasons: reasons.chain([pages::NOT_PERSONAL.to_owned()]).collect(),
+        }
+    }
+
     /// The heading of the instructor's report.
     fn heading(&self, done: &Done) -> Heading {
         let row = &done.row;
@@ -247,7 +282,7 @@ impl ReportWriter<'_> {
             id: row.id.clone(),
             name: row.name.clone(),
             points: format!("{points} of {of} points"),
-            status: row.status,
+            status: if provisional.is_some() { Status::Review } else { row.status },
             reasons: provisional.into_iter().chain(row.reason.clone()).collect(),
         }
     }
@@ -260,6 +295,7 @@ fn hash(terms: &Value) -> String {
 /// A heading as one paragraph.
 fn text(Heading { id, name, points, status, reasons }: &Heading) -> String {
     let name = name.as_ref().map_or_else(String::new, |name| format!(" ({name})"));
-    let first = format!("{id}{name}: {points}, {status}");
+    let under = if *status == Status::Review { "under " } else { "" };
+    let first = format!("{id}{name}: {points}, {under}{status}");
     [first].iter().chain(reasons).map(|line| line.clone() + "\n").collect::<String>() + "\n"
 }

@@ -97,7 +97,7 @@ pub(crate) struct ClassArgs {
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
     /// Write a class's grades for this platform's import, to canvas.csv or moodle.csv beside the
-    /// summary
+    /// summary, and the students' feedback to a zip file
     #[arg(long, value_name = "PLATFORM", value_delimiter = ',')]
     pub(crate) export: Vec<Gradebook>,
     /// The assignment in Canvas's gradebook that gets the grades, by its title or its id [default:

@@ -50,6 +50,27 @@ pub struct HandedIn {
     pub not_before: Option<Timestamp>,
     /// Sentences on what was chosen and what was left out.
     pub notes: Vec<String>,
+    /// The upload's place in a download from Canvas or Moodle.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub origin: Option<Box<Origin>>,
+}
+
+/// The facts in the name of an upload by which its platform takes feedback on it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Origin {
+    /// The name of the student or the group; empty under Canvas's anonymous grading.
+    pub owner: String,
+    /// The id beside that name. For a group, Canvas has a member's and Moodle the group's own.
+    pub owner_id: String,
+    /// Canvas's id of one of the files; 0 on Moodle.
+    pub file_id: u64,
+    /// The name that the student gave that file.
+    pub file_name: String,
+    /// Whether the download has that file under other ids, too.
+    pub is_shared: bool,
 }
 
 impl HandedIn {

@@ -60,7 +60,8 @@ impl Heading {
 /// The page on a submission whose tests were run.
 pub fn graded(heading: &Heading, report: &Report, timelines: &Timelines) -> String {
     let mut page = Page::of(report, timelines);
-    let verdicts = page.head.headline.clone();
+    let review = if heading.status == Status::Review { "under review; " } else { "" };
+    let verdicts = format!("{review}{}", page.head.headline);
     heading.lead(&mut page.head, &verdicts);
     report_page(page, report)
 }
@@ -77,7 +78,8 @@ pub fn ungraded(heading: &Heading, details: &str) -> String {
         facts: Vec::new(),
         remarks: Vec::new(),
     };
-    heading.lead(&mut head, &heading.status.to_string());
+    let under = if heading.status == Status::Review { "under " } else { "" };
+    heading.lead(&mut head, &format!("{under}{}", heading.status));
     let lines: Vec<String> = details.lines().map(str::to_owned).collect();
     let mut shown = all_words(&lines, MOST_LINES);
     if lines.len() > MOST_LINES {

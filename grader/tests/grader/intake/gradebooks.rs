@@ -10,7 +10,7 @@ use crate::toolkit::{dir_with_toolkit, library};
 use crate::{TestDir, read};
 
 /// The lines of an export. Excel needs its mark, and computes none of its cells.
-fn lines(dir: &TestDir, file: &str) -> Vec<Vec<String>> {
+pub(super) fn lines(dir: &TestDir, file: &str) -> Vec<Vec<String>> {
     let text = read(&dir.path("class-grades").join(file));
     let text = text.strip_prefix('\u{feff}').expect("a mark");
     assert!(!text.starts_with('"'), "behind the mark, a quotation mark is malformed");

@@ -2,6 +2,7 @@
 
 mod archives;
 mod downloads;
+mod feedback;
 mod generated;
 mod gradebooks;
 mod repositories;

@@ -1,0 +1,174 @@
+//! The feedback that goes back with an export, read by models of the platforms' importers.
+
+mod importers;
+mod names;
+
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::fs;
+
+use snapbox::{assert_data_eq, str};
+
+use super::gradebooks::lines;
+use super::{LATE, file, package, put, said, tar, zip};
+use crate::toolkit::{dir_with_toolkit, library};
+use crate::{TestDir, read};
+use importers::Upload;
+
+fn feedback(dir: &TestDir, platform: &str) -> Vec<u8> {
+    fs::read(dir.path(&format!("class-grades/{platform}-feedback.zip"))).expect("a zip file")
+}
+
+/// The lines of a call that follow the one on the exported grades.
+fn told(dir: &TestDir, words: &str, code: i32) -> String {
+    let said = said(dir, words, code);
+    let (_, rest) = said.split_once(" to import in ").expect(&said);
+    rest.split_once('\n').expect("a line").1.to_owned()
+}
+
+#[test]
+fn canvas_hands_each_page_to_its_students_alone() {
+    let dir = dir_with_toolkit();
+    let (good, half) = (zip(&[package("", "good")]), zip(&[package("", "half")]));
+    let uploads = [
+        ("leeann_501", &[501][..], "raft.zip", half.clone()),
+        ("team_2_502", &[502, 503], "raft.tar.gz", tar(&[package("", "half")], 1)),
+        ("foxdee_504", &[504], "lib.rs", library("good").into_bytes()),
+        // A group whose members are graded one by one.
+        ("ngeve_505", &[505, 506], "raft.zip", good),
+        ("anon_xY3z1", &[507], "raft.zip", half),
+    ];
+    let mut known = Vec::new();
+    for ((owner, members, name, content), id) in uploads.into_iter().zip(9001..) {
+        let twin = (members[0] == 505).then_some("okfay_506");
+        for owner in twin.into_iter().chain([owner]) {
+            put(&dir, &[file(&format!("class/{owner}_{id}_{name}"), &content)]);
+        }
+        known.push(Upload { members: members.to_vec(), id, name: name.to_owned() });
+    }
+    let gradebook = |of_503: &str| {
+        format!(
+            "Student,ID,Section,group,Lab (72)\nPoints Possible,,,,20\n\"Lee, Ann\",501,A,,\n\
+             \"Oh, Bob\",502,A,Team_2,\n\"Wu, Cy\",503,A,Team_2,{of_503}\n\"Fox, Dee\",504,A,,\n\
+             \"Ng, Eve\",505,A,,\n\"Ok, Fay\",506,A,,\n\"Po, Gus\",507,A,,\n\"Ra, Hal\",508,A,,\n"
+        )
+    };
+    put(&dir, &[package("starter/", "bad"), file("class/foxdee_504_9100_notes.pdf", "%PDF-1.4")]);
+    dir.write("grader.toml", "starter = 'starter'\nhidden = ['/two']\n");
+    dir.write("ex.csv", "id,bonus,reason\n501,-1,Ann's\n502,-1,Bob's\n505,-1,Eve's\n");
+    dir.write("list.csv", &gradebook(""));
+    let command = "class class --list list.csv --exceptions ex.csv --export canvas --html";
+    said(&dir, command, 124);
+    let inboxes = || importers::canvas(&feedback(&dir, "canvas"), &known, &[("xY3z1", 507)]);
+    assert!(inboxes().into_keys().eq(501..=506), "a row under review gets nothing");
+    let held = read(&dir.path("class-grades/reports/anon_xY3z1/student.txt"));
+    assert!(held.contains("points for the tests shown, under review\n"), "{held}");
+
+    let summary = crate::read_json(&dir.path("class-grades/summary.json"));
+    let question = summary["submissions"][8]["questions"][0]["id"].as_str().expect("a question");
+    assert_data_eq!(
+        told(&dir, &format!("{command} --answer {question}=507"), 0),
+        str![[r#"
+feedback for 7 students in class-grades/canvas-feedback.zip, for "Re-Upload Submissions"
+no feedback file for 508: Canvas takes it only for a file in its download
+
+"#]]
+    );
+    let here = dir.path("").display().to_string();
+    for (student, text) in inboxes() {
+        let text = text.replace("&#x2f;", "/").replace("&#x27;", "'");
+        assert!(text.contains("s/one") || text.contains("  one "), "{text}");
+        assert_eq!(text.contains("<html"), student != 504, "an archive has room for the page");
+        assert_eq!(text.contains("Ann's"), student == 501);
+        for secret in ["s/two", "  two ", "Bob's", "Eve's", "confined", &here] {
+            assert!(!text.contains(secret), "{student} reads {secret}");
+        }
+    }
+    assert_data_eq!(
+        inboxes()[&503].split_once("\n\n").expect("a heading").0,
+        str![[r#"
+your upload: 0 of 1 points for the tests shown, graded
+handed in by the group 502 (team_2)
+late penalties and exceptions are not shown here, so your own grade may differ
+"#]]
+    );
+
+    let first = feedback(&dir, "canvas");
+    fs::remove_file(dir.path("class-grades/canvas-feedback.zip")).expect("removed");
+    said(&dir, "report class-grades --export canvas", 0);
+    assert!(feedback(&dir, "canvas") == first, "the same content has the same bytes");
+
+    // Without --export, too, the file follows the grades.
+    dir.write("list.csv", &gradebook("EX"));
+    dir.write("ex.csv", "id,bonus,reason\n501,-1,Regraded\n502,-1,Bob's\n505,-1,Eve's\n");
+    dir.write(
+        "grader.toml",
+        "starter = 'starter'\nhidden = ['/two']\n[points]\nsuites = { s = 8 }\n",
+    );
+    dir.write("class-grades/reports/504/report.json", "damaged");
+    let command = "class class --list list.csv --exceptions ex.csv";
+    assert_data_eq!(told(&dir, command, 0), str![[r#""#]]);
+    assert!(inboxes().into_keys().eq([501, 505, 506, 507]) && inboxes()[&501].contains("Regraded"));
+    fs::remove_file(dir.path("class-grades/canvas.csv")).expect("removed");
+    let said = said(&dir, command, 0);
+    assert!(said.contains("canvas-feedback.zip.old is out of date"), "{said}");
+    assert!(!dir.path("class-grades/canvas-feedback.zip").exists());
+}
+
+#[test]
+fn moodle_gets_files_and_comments_and_keeps_those_of_others() {
+    let dir = dir_with_toolkit();
+    let ways = [("ann", "good"), ("bob", "half"), ("cy", "half")];
+    put(&dir, &ways.map(|(name, way)| package(&format!("class/{name}/"), way)));
+    dir.write("grader.toml", &format!("hidden = ['/two']\n{LATE}"));
+    let mut comments: BTreeMap<u64, String> = (11..=14).map(|id| (id, String::new())).collect();
+    let grade = |comments: &mut BTreeMap<u64, String>, exceptions: &str| {
+        let mut sheet = "Identifier,Full name,Grade,Maximum grade,Feedback comments\n".to_owned();
+        for ((id, comment), name) in comments.iter().zip(["ann", "bob", "cy", "dee"]) {
+            let _ = writeln!(sheet, "Participant {id},{name},,100,\"{comment}\"");
+        }
+        dir.write("sheet.csv", &sheet);
+        dir.write("ex.csv", &format!("id,submitted,bonus,reason\ncy,2026-12-01\n{exceptions}"));
+        let told =
+            told(&dir, "class class --list sheet.csv --exceptions ex.csv --export moodle", 0);
+        for file in ["moodle-comments.csv", "moodle.csv"] {
+            if dir.path("class-grades").join(file).exists() {
+                importers::import_comments(&lines(&dir, file), comments);
+            }
+        }
+        let shown = comments.iter().map(|(id, comment)| format!("{id}: {comment}\n"));
+        shown.chain([told]).collect::<String>()
+    };
+    assert_data_eq!(grade(&mut comments, "ann,2026-12-02\nbob,2026-12-01\n"), str![[r#""#]]);
+    let participants = (11..=14).map(|id| (id, vec![id])).collect();
+    let inboxes = importers::moodle(&feedback(&dir, "moodle"), &participants);
+    for (id, name) in (11..).zip(["ann", "bob", "cy"]) {
+        assert_eq!(
+            inboxes[&id],
+            read(&dir.path(&format!("class-grades/reports/{name}/student.txt")))
+        );
+    }
+
+    // Moodle's editor has saved one comment, a person has added to one, and written a third.
+    comments.insert(11, format!("<p>{}</p>", comments[&11]));
+    comments.insert(12, format!("See me. {}", comments[&12]));
+    comments.insert(14, "- ill,\n  excused".to_owned());
+    let regraded = "ann,2026-12-01,-1,<b>a</b> & b\nbob,2026-12-01,1\n";
+    assert_data_eq!(grade(&mut comments, regraded), str![[r#""#]]);
+    assert_eq!(lines(&dir, "moodle.csv").len(), 5, "everybody has a grade");
+    comments.values_mut().for_each(String::clear);
+    grade(&mut comments, regraded);
+    assert!(!dir.path("class-grades/moodle-comments.csv").exists());
+    assert!(comments.values().all(|comment| comment.starts_with("Grade: ")));
+
+    // Canvas takes nothing for work that it has not seen.
+    dir.write(
+        "list.csv",
+        "Student,ID,Section,Lab (72)\nPoints Possible,,,4\nann,1,A,\nbob,2,A,\ncy,3,A,\n",
+    );
+    let said = said(&dir, "class class --list list.csv --exceptions ex.csv --export canvas", 0);
+    assert!(said.contains("no feedback file for anybody: Canvas takes it only for"), "{said}");
+    for file in ["moodle.csv", "moodle-feedback.zip", "canvas-feedback.zip"] {
+        assert!(!dir.path("class-grades").join(file).exists(), "{file}");
+    }
+}
