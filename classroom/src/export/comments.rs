@@ -15,6 +15,9 @@ use super::{Export, number, place, text};
 
 pub(super) const HEADING: &str = "Feedback comments";
 
+/// The text before the hash of a comment.
+const SIGNATURE: &str = "[grader";
+
 /// Characters that a comment quotes of a page.
 const MAX_CHARS: usize = 1_000;
 
@@ -25,7 +28,7 @@ const EMPTY_MARKUP: [&str; 6] =
 pub(super) struct Comments {
     /// The lines of the export that get a comment, with it.
     pub(super) worksheet: String,
-    /// The ids of the other students in the export.
+    /// The other students in the export.
     pub(super) kept: Vec<String>,
 }
 
@@ -39,14 +42,17 @@ pub(super) fn of(
     let column = place(class.list.as_ref()?, HEADING)?;
     let (mut lines, mut kept) = (Vec::new(), Vec::new());
     for Reader { listed, cells, row, .. } in readers {
-        if !listed.cells.get(column).is_none_or(|there| may_replace(there)) {
-            kept.push(listed.id.clone());
-            continue;
-        }
         let (grade, maximum) = (&cells[export.sheet.grades], number(export.sheet.maximum));
         let why = heading(row, out).map(|heading| format!(" Report: {heading}."));
         let comment = signed(&format!("Grade: {grade} of {maximum}.{}", why.unwrap_or_default()));
-        lines.push([*cells, &[comment]].concat());
+        let there = bare(listed.cells.get(column).map_or("", String::as_str));
+        if may_replace(&there) {
+            lines.push([*cells, &[comment]].concat());
+        } else if there.contains(SIGNATURE) && !there.contains(&bare(&comment)) {
+            kept.push(format!("{} (edited by hand, and out of date)", listed.id));
+        } else {
+            kept.push(listed.id.clone());
+        }
     }
     let headings = [&export.sheet.list.headings[..], &[HEADING.to_owned()]].concat();
     Some(Comments { worksheet: text(&headings, &lines), kept })
@@ -72,14 +78,13 @@ fn heading(row: &Row, out: &Path) -> Option<String> {
 }
 
 fn signed(comment: &str) -> String {
-    format!("{comment} [grader {:06x}]", xxh3_64(bare(comment).as_bytes()) >> 40)
+    format!("{comment} {SIGNATURE} {:06x}]", xxh3_64(bare(comment).as_bytes()) >> 40)
 }
 
-/// Whether the comment that is `there` is empty or ours.
+/// Whether the [`bare`] comment that is `there` is empty or ours.
 fn may_replace(there: &str) -> bool {
-    let there = bare(there);
     let is_ours = |(comment, _)| bare(&signed(comment)) == there;
-    there.is_empty() || there.rsplit_once("[grader").is_some_and(is_ours)
+    there.is_empty() || there.rsplit_once(SIGNATURE).is_some_and(is_ours)
 }
 
 /// `comment` without the spaces and the markup that may change on the way.

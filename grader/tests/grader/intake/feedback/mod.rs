@@ -88,7 +88,6 @@ no feedback file for 508: Canvas takes it only for a file in its download
         inboxes()[&503].split_once("\n\n").expect("a heading").0,
         str![[r#"
 your upload: 0 of 1 points for the tests shown, graded
-handed in by the group 502 (team_2)
 late penalties and exceptions are not shown here, so your own grade may differ
 "#]]
     );
@@ -107,7 +106,16 @@ late penalties and exceptions are not shown here, so your own grade may differ
     );
     dir.write("class-grades/reports/504/report.json", "damaged");
     let command = "class class --list list.csv --exceptions ex.csv";
-    assert_data_eq!(told(&dir, command, 0), str![[r#""#]]);
+    assert_data_eq!(
+        told(&dir, command, 0),
+        str![[r#"
+feedback for 4 students in class-grades/canvas-feedback.zip, for "Re-Upload Submissions"
+no feedback file for 508: Canvas takes it only for a file in its download
+no feedback file for 502: it would reach a partner who is left out of the export
+no feedback file for 504: the page is missing; `grader class --again ID` writes it
+
+"#]]
+    );
     assert!(inboxes().into_keys().eq([501, 505, 506, 507]) && inboxes()[&501].contains("Regraded"));
     fs::remove_file(dir.path("class-grades/canvas.csv")).expect("removed");
     let said = said(&dir, command, 0);
@@ -139,7 +147,17 @@ fn moodle_gets_files_and_comments_and_keeps_those_of_others() {
         let shown = comments.iter().map(|(id, comment)| format!("{id}: {comment}\n"));
         shown.chain([told]).collect::<String>()
     };
-    assert_data_eq!(grade(&mut comments, "ann,2026-12-02\nbob,2026-12-01\n"), str![[r#""#]]);
+    assert_data_eq!(
+        grade(&mut comments, "ann,2026-12-02\nbob,2026-12-01\n"),
+        str![[r#"
+11: Grade: 90 of 100. Report: 1 of 1 points for the tests shown, graded; handed in 1 day late, which takes off 10 % (at 2026-12-02 00:00 EST, due 2026-12-01 23:59 EST). [grader bc212f]
+12: Grade: 75 of 100. Report: 0 of 1 points for the tests shown, graded. [grader a9d9bb]
+13: Grade: 75 of 100. Report: 0 of 1 points for the tests shown, graded. [grader a9d9bb]
+14: Grade: 0 of 100. Report: no points, no submission; nothing was handed in. [grader 957691]
+feedback for 4 students in class-grades/moodle-feedback.zip, for "Upload multiple feedback files in a zip"
+
+"#]]
+    );
     let participants = (11..=14).map(|id| (id, vec![id])).collect();
     let inboxes = importers::moodle(&feedback(&dir, "moodle"), &participants);
     for (id, name) in (11..).zip(["ann", "bob", "cy"]) {
@@ -154,7 +172,19 @@ fn moodle_gets_files_and_comments_and_keeps_those_of_others() {
     comments.insert(12, format!("See me. {}", comments[&12]));
     comments.insert(14, "- ill,\n  excused".to_owned());
     let regraded = "ann,2026-12-01,-1,<b>a</b> & b\nbob,2026-12-01,1\n";
-    assert_data_eq!(grade(&mut comments, regraded), str![[r#""#]]);
+    assert_data_eq!(
+        grade(&mut comments, regraded),
+        str![[r#"
+11: Grade: 75 of 100. Report: 1 of 1 points for the tests shown, graded; -1 by hand: ‹b›a‹/b› ＆ b. [grader b7575d]
+12: See me. Grade: 75 of 100. Report: 0 of 1 points for the tests shown, graded. [grader a9d9bb]
+13: Grade: 75 of 100. Report: 0 of 1 points for the tests shown, graded. [grader a9d9bb]
+14: - ill,
+  excused
+Moodle's comment stays for bob (edited by hand, and out of date), 14; for the others' comments, import class-grades/moodle-comments.csv first
+feedback for 4 students in class-grades/moodle-feedback.zip, for "Upload multiple feedback files in a zip"
+
+"#]]
+    );
     assert_eq!(lines(&dir, "moodle.csv").len(), 5, "everybody has a grade");
     comments.values_mut().for_each(String::clear);
     grade(&mut comments, regraded);

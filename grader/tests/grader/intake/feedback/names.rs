@@ -16,7 +16,7 @@ use crate::toolkit::dir_with_toolkit;
 const STUDENTS: std::ops::Range<u64> = 501..541;
 
 const KNOWN_NAMES: [&str; 6] = ["2pac", "lab_3", "o_501_9", "o_502", "o_503 _504", "42"];
-const PIECES: [&str; 9] = ["_", "_", " _", " ", "LATE", "link", "Mü", "o", "assignsubmission"];
+const PIECES: [&str; 9] = ["_", "_", " _", " ", "LATE", "link", "Mü", "o", "file"];
 
 struct Class {
     random: TestRng,
@@ -63,9 +63,10 @@ impl Class {
         groups
     }
 
-    /// Hands in a package at `path` that needs no compiler, and whose page quotes a mark.
+    /// Hands in a package at `path` that needs no compiler, with an error in the line of the first
+    /// member's number.
     fn hand_in(&self, path: &str, members: &[u64]) {
-        let manifest = file("Cargo.toml", format!("[package]\nwork-of-{}", members[0]));
+        let manifest = file("Cargo.toml", "\n".repeat(members[0] as usize - 1) + "oops");
         put(&self.dir, &[file(&format!("class/{path}"), zip(&[manifest, file("src/lib.rs", "")]))]);
     }
 
@@ -90,9 +91,16 @@ fn check(inboxes: &Inboxes, groups: &[(String, Vec<u64>)]) {
     for (student, text) in inboxes {
         let (name, members) = groups.iter().find(|(_, all)| all.contains(student)).expect("known");
         for other in STUDENTS {
-            let has = |mark: &str| text.contains(&format!("{mark}-of-{other}"));
-            assert_eq!(has("work"), other == members[0], "{student} ({name}) reads {text}");
-            assert!(!has("reason") || members[..] == [other], "{student} ({name}) reads {text}");
+            let has = |mark: &str| text.contains(&format!("{mark}{other}"));
+            assert_eq!(
+                has("not valid: line "),
+                other == members[0],
+                "{student} ({name}) reads {text}"
+            );
+            assert!(
+                !has("reason-of-") || members[..] == [other],
+                "{student} ({name}) reads {text}"
+            );
         }
     }
 }
