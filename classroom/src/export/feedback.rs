@@ -207,6 +207,9 @@ impl<'a> Addresses<'a> {
         };
         let Some((origin, upload)) = self.origin(row).zip(self.upload(row)) else {
             return match self.gradebook {
+                Gradebook::Canvas if row.handed_in.platform == Some(Platform::Canvas) => {
+                    Err("Canvas needs an uploaded file; if there is one, run `grader class` again")
+                }
                 Gradebook::Canvas => Err("Canvas takes it only for a file in its download"),
                 Gradebook::Moodle if self.has_groups => {
                     Err("with groups, Moodle takes it only for an upload in its download")

@@ -87,7 +87,8 @@ impl FileName {
 
     /// The next reading of a name from Canvas, in which this one's user id is part of the owner.
     fn with_longer_owner(&self) -> Option<Self> {
-        let may_differ = self.platform == Platform::Canvas && !self.is_late;
+        // Each reading takes a file's id out of the name, so the readings end.
+        let may_differ = self.platform == Platform::Canvas && !self.is_late && self.rank > 0;
         let owner = self.owner.as_ref().filter(|_| may_differ)?;
         let other = Self::of_canvas(&format!("x_{}_{}", self.rank, self.original))?;
         let rest = other.owner.as_deref()?.strip_prefix('x')?;
@@ -161,6 +162,7 @@ mod tests {
             ("team_2_503_9002_lib.rs", "Canvas team_2 503 false 9002 lib.rs"),
             ("team_2_LATE_503_9002_lib.rs", "Canvas team_2 503 true 9002 lib.rs"),
             ("leeann_501_9001_2026_lab.zip", "Canvas leeann 501 false 9001 2026_lab.zip"),
+            ("leeann_501_9001_text.html", "Canvas leeann 501 false 9001 text.html"),
             ("team3_77_text.html", "Canvas team3 77 false 0 text.html"),
             ("LATE_anon_xY3z1_9003_a.zip", "Canvas  anon_xY3z1 true 9003 a.zip"),
             ("Ann Lee_12_assignsubmission_file_", "Moodle Ann Lee 12 false 0 file"),

@@ -79,6 +79,7 @@ no feedback file for 508: Canvas takes it only for a file in its download
         let text = text.replace("&#x2f;", "/").replace("&#x27;", "'");
         assert!(text.contains("s/one") || text.contains("  one "), "{text}");
         assert_eq!(text.contains("<html"), student != 504, "an archive has room for the page");
+        assert!(text.contains("repeats these runs only with `--isolation full`"), "{text}");
         assert_eq!(text.contains("Ann's"), student == 501);
         for secret in ["s/two", "  two ", "Bob's", "Eve's", "confined", &here] {
             assert!(!text.contains(secret), "{student} reads {secret}");
