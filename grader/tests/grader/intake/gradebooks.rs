@@ -103,6 +103,7 @@ error: --export canvas needs to know which assignment gets the grades; the grade
         str![[r#"
 warning: left out of canvas.csv: 502 (under review), 503 (no submission, but an upload has no student yet), 504 (keeps the platform's EX), 505 (no submission, but an upload has no student yet), 599 (not on the platform's list)
 1 grade to import in class-grades/canvas.csv, in the column `Lab 2 (72)`, scaled from 4 points to its 20
+feedback for 1 student in class-grades/canvas-feedback.zip, for "Re-Upload Submissions"
 
 "#]]
     );
