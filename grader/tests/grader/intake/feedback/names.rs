@@ -49,7 +49,8 @@ impl Class {
     /// The name of the student or group at the place `at`, which no other has.
     fn name(&mut self, at: usize) -> String {
         let letters = [at / 26, at % 26].map(|letter| char::from(b'a' + letter as u8));
-        let drawn = format!("{}{}", String::from_iter(letters), self.pieces());
+        // A name that ends in `_late` reads as an older Canvas's mark, and raises a question.
+        let drawn = String::from_iter(letters) + &self.pieces().replace("LATE", "LATER");
         KNOWN_NAMES.get(at).map_or(drawn, |name| (*name).to_owned())
     }
 
