@@ -18,6 +18,7 @@
 //! | `untested` | all else that could be work |
 //! | `versions` | other versions of tested files, and the package with them |
 //! | `kind` | what a file is, by its content |
+//! | `origin` | the numbers under which feedback on them goes back |
 //! | `choice` | the questions that they raise |
 //! | [`finder`] | the caller's part: what a submission is |
 //! | [`clutter`] | the files that are nobody's work |
@@ -42,6 +43,7 @@ pub mod folders;
 mod gradescope;
 mod items;
 mod kind;
+mod origin;
 pub mod pattern;
 pub mod repository;
 mod search;

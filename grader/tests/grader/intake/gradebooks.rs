@@ -10,7 +10,7 @@ use crate::toolkit::{dir_with_toolkit, library};
 use crate::{TestDir, read};
 
 /// The lines of an export. Excel needs its mark, and computes none of its cells.
-fn lines(dir: &TestDir, file: &str) -> Vec<Vec<String>> {
+pub(super) fn lines(dir: &TestDir, file: &str) -> Vec<Vec<String>> {
     let text = read(&dir.path("class-grades").join(file));
     let text = text.strip_prefix('\u{feff}').expect("a mark");
     assert!(!text.starts_with('"'), "behind the mark, a quotation mark is malformed");
@@ -103,6 +103,7 @@ error: --export canvas needs to know which assignment gets the grades; the grade
         str![[r#"
 warning: left out of canvas.csv: 502 (under review), 503 (no submission, but an upload has no student yet), 504 (keeps the platform's EX), 505 (no submission, but an upload has no student yet), 599 (not on the platform's list)
 1 grade to import in class-grades/canvas.csv, in the column `Lab 2 (72)`, scaled from 4 points to its 20
+feedback for 1 student in class-grades/canvas-feedback.zip, for "Re-Upload Submissions"
 
 "#]]
     );

@@ -3,6 +3,7 @@
 mod alternatives;
 mod archives;
 mod downloads;
+mod feedback;
 mod generated;
 mod gradebooks;
 mod lasting;

@@ -183,7 +183,7 @@ fn a_group_has_one_repair_which_a_merge_takes_from_a_shard_once() {
 fn a_regrading_takes_over_answers_repairs_and_exports() {
     let dir = dir_with_toolkit();
     let list = |ann: &str| format!("{LIST}Ann,1,ann,A,{ann}\nBob,2,bob,A,\nCy,3,cy,A,\n");
-    let bob = [package("class/bob/old/", "bad"), package("class/bob/new/", "half")].concat();
+    let bob = [package("class/bob/first/", "bad"), package("class/bob/new/", "half")].concat();
     put(&dir, &[package("class/ann/", "bad"), bob, package("class/cy/", "good")]);
     dir.write("list.csv", &list(""));
     let command = "class class --list list.csv --export canvas";
