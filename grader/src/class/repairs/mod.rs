@@ -129,7 +129,8 @@ impl<'a> Work<'a> {
             repair.restore_time(entry, plan);
         }
         entry.questions.extend(self.questions.iter().cloned());
-        let which = if is_current { "" } else { "an earlier upload counts, " };
+        let is_earlier = !is_current && !repair.upload.is_empty();
+        let which = if is_earlier { "an earlier upload counts, " } else { "" };
         let note = format!("{which}repaired by the course: {}", listed(self.changed));
         entry.handed_in.notes.push(note);
         entry.handed_in.repaired = self.changed.iter().map(|path| harmless::line(path)).collect();
@@ -142,11 +143,15 @@ impl<'a> Work<'a> {
 
     /// Asks whether the repair counts in place of the other work that `entry` has now.
     fn is_preferred(&self, entry: &mut Entry, repair: &Repair, plan: &ClassPlan) -> bool {
-        let text = "It was repaired, and other work has been handed in since: which counts?";
+        let text = if repair.upload.is_empty() {
+            "Its unpacked work was edited, and may have been handed in again since: which counts?"
+        } else {
+            "It was repaired, and other work has been handed in since: which counts?"
+        };
         // Partners get one question.
         let name = self.folder.file_name().unwrap_or_default().to_string_lossy();
         let facts = [REPAIR, &name, &repair.upload, &entry.content()];
-        let mut asked = doubt(Topic::Upload, &facts, text, "grade the new work");
+        let mut asked = doubt(Topic::Upload, &facts, text, "grade today's upload");
         let points = repair.score.map(|it| format!(" (it had {} of {} points)", it.points, it.of));
         let meaning = format!("grade the repair, with its own time{}", points.unwrap_or_default());
         let path = Some(self.folder.to_string_lossy().into_owned());
