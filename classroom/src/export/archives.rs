@@ -13,6 +13,9 @@ pub(super) struct NamedFile {
     pub(super) content: Vec<u8>,
 }
 
+/// A function that makes an archive of one kind.
+type Packer = fn(&[NamedFile]) -> Vec<u8>;
+
 /// One file with the `text`, and the `page` if there is room, that a student can open although it
 /// is called `name`. Canvas shows feedback under the name of the file that was handed in.
 pub(super) fn opening_as(
@@ -21,7 +24,7 @@ pub(super) fn opening_as(
     page: impl FnOnce() -> Option<NamedFile>,
 ) -> NamedFile {
     let name = name.to_lowercase();
-    let (ending, pack): (_, fn(&[NamedFile]) -> Vec<u8>) = match name.rsplit('.').next() {
+    let (ending, pack): (_, Packer) = match name.rsplit('.').next() {
         Some("zip") => ("zip", zip),
         Some("tar") => ("tar", tar),
         Some("gz" | "tgz") => ("tar.gz", tar_gz),
