@@ -93,6 +93,8 @@ pub struct Opened<S> {
     /// The folders of the submissions beside them that the instructor has ruled out.
     pub(crate) ruled_out: Vec<PathBuf>,
     pub(crate) attempt: Attempt,
+    /// The folder of which `folder` is a copy with other versions of files, if it is one.
+    pub(crate) original: Option<PathBuf>,
     /// Whether a later attempt was too late to count.
     pub(crate) has_skipped: bool,
     /// The doubts about the choice that the instructor has not settled yet.
@@ -215,12 +217,14 @@ impl<F: Finder> Opener<'_, F> {
         let mut best = choice.among_work(&search.work, latest, &mut notes).or_else(|| {
             search.rest.iter().rfind(|rest| rest.finds.has_any()).or(search.rest.last()).cloned()
         });
+        let mut original = None;
         if let Some(best) = &mut best {
             let roots = not_superseded(best, &search, &attempts);
             let untested = untested::below(roots, best, &mut search)?;
             if !untested.is_empty() || search.failures.is_empty() {
                 let chosen = choice.ask_about_untested(&untested, best, upload, !notes.is_empty());
                 if let Some(version) = chosen {
+                    original = Some(best.place.folder.clone());
                     *best = versions::in_place(best, &version, &search, workspace)?;
                 }
             }
@@ -253,6 +257,7 @@ impl<F: Finder> Opener<'_, F> {
             notes,
             ruled_out,
             attempt,
+            original,
             has_skipped,
             questions,
             alternatives,

@@ -328,7 +328,10 @@ fn entries<S: Gradable>(
     class: &Path,
     finder: &impl Finder<Package = S>,
 ) -> Vec<Entry<S>> {
-    let Opened { folder, found, notes, ruled_out, attempt, questions, alternatives, .. } = opened;
+    let Opened {
+        folder, found, notes, ruled_out, attempt, questions, alternatives, original, ..
+    } = opened;
+    let original = original.as_ref().unwrap_or(&folder);
     let student = names::of_path(&upload.name);
     let in_class = |path: &Path| path.strip_prefix(class).ok().map(names::of_path);
     let timed = |attempt: Attempt| Attempt {
@@ -342,14 +345,15 @@ fn entries<S: Gradable>(
     // Whoever renames the only package has handed in again, and is no other student.
     let is_alone = found.len() + ruled_out.len() == 1;
     let parts = upload.parts.iter().map(|part| &part.path);
-    let top = parts.clone().find(|part| **part == folder).filter(|_| handed_in.platform.is_none());
+    let top = parts.clone().find(|part| *part == original).filter(|_| handed_in.platform.is_none());
     let entry = |(at, one): (usize, Found<S>)| {
         let id = id_within(upload, &folder, &one.path).or_else(|| in_class(&one.path));
         let id = id.filter(|_| !is_alone).unwrap_or(student.clone());
         let by_path = in_class(&one.path).filter(|_| !is_alone || !notes.is_empty());
         let by_folder = in_class(&folder).filter(|_| is_alone);
-        let repository = top.and_then(|top| repository::around(&one.path, top)).map(|repository| {
-            let inside = one.path.strip_prefix(&repository).ok().filter(|_| !is_alone);
+        let place = one.path.strip_prefix(&folder).map_or(one.path.clone(), |it| original.join(it));
+        let repository = top.and_then(|top| repository::around(&place, top)).map(|repository| {
+            let inside = place.strip_prefix(&repository).ok().filter(|_| !is_alone);
             let inside = inside.map(Path::to_owned).unwrap_or_default();
             (repository, inside)
         });

@@ -33,6 +33,7 @@ use classroom::list::List;
 use classroom::names;
 use classroom::review::Answers;
 use classroom::roster::Intake;
+use classroom::table::column::Column;
 use classroom::time::{self, Calendar};
 
 /// The plan for a class.
@@ -238,7 +239,17 @@ impl ClassPlan {
         let cells: BTreeSet<&String> =
             entries.iter().flat_map(|one| one.columns.values()).collect();
         let is_gone = |done: &&Done| !now.cover(&done.row.id);
-        let is_renamed = |done: &&Done| is_gone(done) && cells.contains(&done.row.id);
+        // An answer may also give a student another upload, and so another id.
+        let is_listed = |(heading, cell): (&String, &String)| {
+            let is_same = |entry: &Entry| entry.columns.get(heading) == Some(cell);
+            Column::of(heading) == Some(Column::Id)
+                && !cell.is_empty()
+                && entries.iter().any(is_same)
+        };
+        let is_renamed = |done: &&Done| {
+            is_gone(done)
+                && (cells.contains(&done.row.id) || done.row.columns.iter().any(is_listed))
+        };
         ids.extend(grades.all().filter(|done| is_gone(done) && !is_renamed(done)).map(id));
         // The line of a student who has left may stay or go.
         let leavers: Vec<Entry> = self.facts().leavers();

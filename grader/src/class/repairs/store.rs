@@ -116,9 +116,9 @@ impl Repair {
         entry.questions.retain(|it| matches!(it.topic, Topic::Student | Topic::Exception));
         let is_open = |question: &&Question| plan.intake.answers.choice(question).is_none();
         entry.questions.extend(self.doubts.iter().filter(is_open).cloned());
-        let HandedIn { platform, user, email, .. } = std::mem::take(&mut entry.handed_in);
+        let HandedIn { platform, user, email, origin, .. } = std::mem::take(&mut entry.handed_in);
         entry.handed_in =
-            HandedIn { platform, user, email, notes: Vec::new(), ..self.handed_in.clone() };
+            HandedIn { platform, user, email, origin, notes: Vec::new(), ..self.handed_in.clone() };
         for (heading, then) in self.rows.get(&entry.id).into_iter().flatten() {
             // Moodle may have granted an extension since.
             let cell = entry.columns.get_mut(heading).filter(|cell| !cell.contains("Extension"));

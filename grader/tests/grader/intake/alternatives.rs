@@ -223,7 +223,7 @@ fn all_answers_that_were_shown_go_into_one_command() {
     let answer = |line: &str| format!(" --answer {}", line.split('\'').nth(1).expect("an answer"));
     let words: String = text.lines().filter(is_chosen).chain(late).map(answer).collect();
     assert_eq!(words.matches("--answer").count(), 4, "{text}");
-    assert!(said(&dir, &format!("class class{words}"), 0).contains("2 has no such question now"));
+    assert!(said(&dir, &format!("class class{words}"), 0).contains("lib_final.rs is not used"));
     assert_eq!(points(&dir), "1 3.6, 2 2.7, 3 2.7");
 }
 
