@@ -154,7 +154,10 @@ impl Rules {
             (None, Some(bonus)) => {
                 Some(lateness.into_iter().chain([bonus + &reason]).collect::<Vec<_>>().join("; "))
             }
-            (None, None) => lateness,
+            (None, None) => {
+                let given = exception.reason.as_ref().map(|_| format!("an exception{reason}"));
+                lateness.into_iter().chain(given).reduce(|one, other| one + "; " + &other)
+            }
         };
         let is_exception = exception != Exception::default();
         let (decided, bonus) = (exception.points, exception.bonus);

@@ -6,7 +6,6 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use jiff::Timestamp;
 use reports::class::{HandedIn, Question, Topic};
@@ -61,7 +60,7 @@ pub struct Alternatives {
     pub(crate) all: Vec<Alternative>,
     /// The hashes of the files that could be work and are not tested, answered for or not.
     pub(crate) untested: BTreeSet<u64>,
-    pub(crate) origin: Option<Arc<Origin>>,
+    pub(crate) origin: Option<Box<Origin>>,
     /// A hash of the work that counts without answers, if an answer may have let other work count.
     pub(crate) basis: Option<String>,
     /// The content of a repository's files as they lie, where commits count instead.

@@ -86,7 +86,7 @@ impl Facts {
     }
 
     /// Notes the content of `entries`, and asks about each time and each setting of points that was
-    /// given for other content. Call it when commits are chosen, so that a late one changes nothing.
+    /// given for other content. Call it after commits are chosen, so late ones change nothing.
     pub fn ask<S>(&mut self, entries: &mut [Entry<S>], rules: &Rules, answers: &Answers) {
         self.noted.uploads.clear();
         let ids: BTreeSet<String> = entries.iter().map(|entry| entry.id.clone()).collect();
@@ -115,9 +115,11 @@ impl Facts {
                 |at: &Zoned| !rules.has_own_time(&entry.id) && is_ahead(given, at, &content);
             let is_open = submitted.as_ref().filter(|at| is_ahead(at)).is_some_and(|at| {
                 let text = "The list has a later time for it than before, but its files are the \
-                            same: is the download as new as the list?";
+                            same: is the download as new as the list? To keep the earlier time, \
+                            give `submitted` in the exceptions.";
                 let facts = [&*entry.id, &content, &instant(at)];
-                let asked = doubt(Topic::Untested, &facts, text, "the same files came again");
+                let if_accepted = "the same files came again, and the later time counts";
+                let asked = doubt(Topic::Untested, &facts, text, if_accepted);
                 answers.add_former_id(&asked, &id_of(&[&entry.id, &former, &time::shown(at)]));
                 self.ahead.insert(asked.id.clone());
                 answers.settle(asked, &mut entry.questions).is_none()

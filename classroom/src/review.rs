@@ -51,6 +51,8 @@ pub fn doubt(topic: Topic, facts: &[&str], text: &str, if_accepted: &str) -> Que
 struct Stored {
     /// By the id of the question.
     answers: BTreeMap<String, Record>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    open: shared::Parts,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -72,6 +74,8 @@ struct Record {
 #[derive(Debug, Default)]
 pub struct Answers {
     stored: BTreeMap<String, Record>,
+    /// The questions about many rows that the last call left open.
+    open: shared::Parts,
     /// Whether `stored` has answers from other folders, which the class's own file lacks.
     is_merged: bool,
     /// The choices of this call, by the id of their question.
@@ -88,6 +92,7 @@ struct Asked {
     typed: BTreeMap<String, Option<Question>>,
     /// The records to be stored, by today's id.
     records: BTreeMap<String, Record>,
+    open: shared::Parts,
     /// The only ids that `all` stands for at present, if it does not stand for any.
     shown: Option<BTreeSet<String>>,
 }
@@ -98,10 +103,12 @@ impl Answers {
     pub fn read(out: &Path, merged: &[impl AsRef<Path>], typed: &[String]) -> Result<Self> {
         let mut this = Self::default();
         for folder in merged {
-            this.stored.extend(read(folder.as_ref())?);
+            this.stored.extend(read(folder.as_ref())?.answers);
         }
         this.is_merged = !this.stored.is_empty();
-        this.stored.extend(read(out)?);
+        let own = read(out)?;
+        this.stored.extend(own.answers);
+        this.open = own.open;
         for word in typed {
             let pair = word.split_once('=').filter(|(id, choice)| *id != ALL || *choice == ACCEPT);
             let (id, choice) = pair.ok_or_else(|| {
@@ -268,16 +275,19 @@ impl Answers {
             self.stored.remove(former);
         }
         self.stored.extend(asked.records);
-        if self.stored == before && !self.is_merged {
+        if self.stored == before && self.open == asked.open && !self.is_merged {
             return Ok(());
         }
-        stored::write(&out.join(FILE), SCHEMA, &Stored { answers: self.stored.clone() })
+        stored::write(
+            &out.join(FILE),
+            SCHEMA,
+            &Stored { answers: self.stored.clone(), open: asked.open },
+        )
     }
 }
 
-fn read(folder: &Path) -> Result<BTreeMap<String, Record>> {
+fn read(folder: &Path) -> Result<Stored> {
     let read = stored::read::<Stored>(&folder.join(FILE), SCHEMA);
     let remedy = "repair it, or remove it to be asked again";
-    read.map(|stored| stored.answers)
-        .map_err(|why| Error::input(format!("cannot read the answers in {why}; {remedy}")))
+    read.map_err(|why| Error::input(format!("cannot read the answers in {why}; {remedy}")))
 }

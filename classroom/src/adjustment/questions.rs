@@ -2,7 +2,6 @@
 
 use jiff::{Timestamp, Zoned};
 use reports::class::{Question, Topic};
-use reports::units::plural;
 
 use super::Rules;
 use crate::entry::Entry;
@@ -102,8 +101,7 @@ impl Rules {
         let parts: Vec<Question> = marked.iter().map(part).collect();
         let shared = answers.share(&parts, &[&former.join("\0"), &due]);
         let open = shared.open(marked);
-        let asked =
-            Question { id: shared.id, ..ask(&[], &plural(open.len() as u64, "submission")) };
+        let asked = Question { id: shared.id, ..ask(&[], "this work") };
         for entry in open {
             entry.questions.push(asked.clone());
         }

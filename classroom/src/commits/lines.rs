@@ -11,7 +11,7 @@ use crate::intake::repository::short;
 use crate::intake::upload::Attempt;
 use crate::review::decisions::{Chosen, Decision};
 use crate::review::{ACCEPT, answer, id_of, question};
-use crate::{Result, names, time};
+use crate::{Result, time};
 
 /// Other branches and tags that are looked at, the newest first.
 const MAX_BRANCHES: usize = 10;
@@ -42,7 +42,7 @@ pub(super) struct Earlier {
 
 impl<F: Finder> Chooser<'_, F> {
     fn name(&self) -> String {
-        names::of_path(&self.owner().join(self.places.1))
+        super::name(self.intake, self.places)
     }
 
     /// The name and the end of each branch that is not merged into `head`, the newest first.
@@ -105,11 +105,21 @@ impl<F: Finder> Chooser<'_, F> {
     }
 
     /// Makes each branch whose changes were all made up to `head`, too, a parent of the commit that
-    /// completed them, as a merge would have. A branch that was decided on stays as it is.
-    pub(super) fn join_merged(&mut self, head: usize, earlier: Option<&Earlier>) {
-        for (_, tip) in self.unmerged(head).into_iter().take(MAX_BRANCHES) {
+    /// completed them, as a merge would have. A branch that was decided on stays as it is. The
+    /// commit that was graded `last` stands for its branch, which a merge may have deleted.
+    pub(super) fn join_merged(
+        &mut self,
+        head: usize,
+        last: Option<&str>,
+        earlier: Option<&Earlier>,
+    ) {
+        let tips = self.unmerged(head).into_iter().take(MAX_BRANCHES).map(|(_, tip)| tip);
+        let last = self.history.commits.iter().position(|commit| Some(&*commit.id) == last);
+        for tip in tips.chain(last) {
             let id = &self.history.commits[tip].id;
-            if earlier.is_some_and(|it| it.decision.weighed.contains(id)) {
+            if earlier.is_some_and(|it| it.decision.weighed.contains(id))
+                || self.history.ancestors(head)[tip]
+            {
                 continue;
             }
             match merged::by(&self.repository, &self.history, head, tip) {
@@ -357,8 +367,8 @@ impl<F: Finder> Chooser<'_, F> {
     fn question(&self, lines: &[Line], kept: usize, gone: Option<&str>) -> Question {
         let text = match (gone, &lines[kept].which) {
             (Some(name), _) => format!(
-                "The branch {name}, which you chose, is gone: what counts now? To keep it, restore \
-                 the earlier clone."
+                "The branch {name}, which you chose, is gone: what counts now? To keep its grade, \
+                 give `points` in the exceptions."
             ),
             (None, Chosen::Head) if lines.len() == 2 && lines[1].which == Chosen::Files => {
                 "Its files have changes that are not committed: do the commits count, or the files?"

@@ -73,9 +73,12 @@ pub(crate) fn of_entry<F: Finder>(
     let Some((folder, inside)) = &entry.repository else { return Ok(None) };
     let is_timed = rules.late.is_some() && rules.submitted(&entry.id).is_none();
     let mut entry = entry.clone();
-    match Repository::open(folder).and_then(|it| Ok((it.history()?, it))) {
+    let places = (folder.as_path(), inside.as_path());
+    let last = graded.row(&entry.id).and_then(|row| row.handed_in.commit.as_deref());
+    let chosen = asker.answers.decision(&name(intake, places)).and_then(|it| it.2.commit());
+    let known: Vec<&str> = last.into_iter().chain(chosen).collect();
+    match Repository::open(folder).and_then(|it| Ok((it.history(&known)?, it))) {
         Ok((history, repository)) => {
-            let places = (folder.as_path(), inside.as_path());
             let chooser = Chooser { intake, rules, asker, repository, history, places, is_timed };
             chooser.choose(entry, graded, scheme).map(Some)
         }
@@ -88,6 +91,16 @@ pub(crate) fn of_entry<F: Finder>(
             Ok(Some(entry))
         }
     }
+}
+
+/// The repository's `folder`, relative to that of the class.
+fn owner<'a, F>(intake: &Intake<F>, folder: &'a Path) -> &'a Path {
+    folder.strip_prefix(intake.path.canonicalize().unwrap_or_default()).unwrap_or(folder)
+}
+
+/// The name by which decisions know a folder `inside` of a repository.
+fn name<F>(intake: &Intake<F>, (folder, inside): (&Path, &Path)) -> String {
+    names::of_path(&owner(intake, folder).join(inside))
 }
 
 /// The choice within one repository.
@@ -132,10 +145,10 @@ impl<F: Finder> Chooser<'_, F> {
             times::ask_about_rebase(&mut entry, &mut self.history, self.rules, self.asker);
         }
         let earlier = self.earlier_decision(&entry, head);
-        self.join_merged(head, earlier.as_ref());
+        let last = graded.row(&entry.id).and_then(|row| row.handed_in.commit.as_deref());
+        self.join_merged(head, last, earlier.as_ref());
         if self.is_timed {
-            let answers = self.asker.answers;
-            times::keep_penalty(&mut entry, &mut self.history, graded, self.rules, answers);
+            times::keep_penalty(&mut entry, &mut self.history, graded, self.rules, self.asker);
         }
         entry.handed_in.commit = Some(self.history.commits[head].id.clone());
         let mut versions = self.line_that_counts(&mut entry, head, earlier)?;
@@ -286,12 +299,6 @@ impl<F: Finder> Chooser<'_, F> {
         Ok(versions)
     }
 
-    /// The repository's folder, relative to that of the class.
-    fn owner(&self) -> &Path {
-        let class = self.intake.path.canonicalize().unwrap_or_default();
-        self.places.0.strip_prefix(class).unwrap_or(self.places.0)
-    }
-
     /// `entry` as it was at `commit`, with the questions on that commit alone; or why the commit
     /// cannot be read.
     fn version(
@@ -299,7 +306,7 @@ impl<F: Finder> Chooser<'_, F> {
         entry: &Entry<F::Package>,
         commit: &Commit,
     ) -> Result<Result<Entry<F::Package>, NoPackage>> {
-        let (owner, inside) = (self.owner(), self.places.1);
+        let (owner, inside) = (owner(self.intake, self.places.0), self.places.1);
         let workspace = self.intake.workspace.part(&names::of_path(owner));
         let (files, checked_out) = self.repository.check_out(commit, &workspace)?;
         let notes = match checked_out {

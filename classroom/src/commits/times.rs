@@ -6,7 +6,7 @@ use crate::adjustment::Rules;
 use crate::alternatives::{Alternative, Asker, Standing};
 use crate::entry::{Entry, Graded};
 use crate::intake::repository::{History, short};
-use crate::review::{Answers, answer, doubt};
+use crate::review::{answer, doubt};
 
 /// The answer by which the authors' times of commits count.
 const WRITTEN: &str = "written";
@@ -54,7 +54,7 @@ pub(super) fn keep_penalty<S>(
     history: &mut History,
     graded: &dyn Graded,
     rules: &Rules,
-    answers: &Answers,
+    asker: Asker<'_>,
 ) {
     let Some(row) = graded.row(&entry.id) else { return };
     let HandedIn { commit: Some(graded), time, not_before, branch, .. } = &row.handed_in else {
@@ -74,7 +74,8 @@ pub(super) fn keep_penalty<S>(
     let facts = [&*entry.id, &floor.to_string(), REWRITTEN];
     let mut asked = doubt(Topic::Commit, &facts, text, "that of the late commit, or a later one");
     asked.answers.insert(0, answer(WRITTEN, "those that the commits have now"));
-    if answers.settle(asked, &mut entry.questions).as_deref() != Some(WRITTEN) {
+    entry.alternatives.all.push(Alternative::new(&asked, WRITTEN, Standing::Rival));
+    if asker.settle(asked, &mut entry.questions).as_deref() != Some(WRITTEN) {
         for commit in &mut history.commits {
             commit.time = commit.time.max(floor);
         }

@@ -209,10 +209,13 @@ impl<'a, F: Finder> Choice<'a, F> {
         let text = match (listed, best.finds.is_work) {
             (Some(files), true) => format!(
                 "It has {files}, which could be work and is not tested: does the score stand? If \
-                 not, choose what is tested, or repair the upload."
+                 not, choose what is tested, or use --repair."
             ),
             (Some(files), false) => {
-                format!("No work was found in it, but it has {files}: is it worth nothing?")
+                format!(
+                    "No work was found in it, but it has {files}: is it worth nothing? If not, \
+                 choose what is tested, or use --repair."
+                )
             }
             (None, false) if has_left_out => {
                 "No work was found in it, but some entries were not unpacked: is it worth nothing?"
@@ -274,7 +277,7 @@ impl<'a, F: Finder> Choice<'a, F> {
             // The part behind the semicolon is advice for the student.
             let what = failure.rsplit_once("; ").map_or(&**failure, |(what, _)| what);
             let text =
-                format!("{what}: can you put its files in its place, or does the score stand?");
+                format!("{what}: does the score stand? If not, unpack it yourself after --repair.");
             let content = upload.content();
             let facts = [&*self.name, "not unpacked", &at.to_string(), &content];
             let mut asked = doubt(Topic::Upload, &facts, &text, "let the score stand");

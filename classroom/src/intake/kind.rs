@@ -42,7 +42,7 @@ pub(super) enum Language {
     Python,
     Java,
     JavaScript,
-    /// A patch or a bundle of git's, which may change a file in any language.
+    /// A patch, a bundle of git's or a notebook with a server: work that is no source file yet.
     Changes,
 }
 
@@ -75,7 +75,12 @@ impl Kind {
         }
         let text = files::decoded(head).0;
         let is_patch = text.contains("\n+++ ") && text.contains("\n@@ -") && !text.contains("```");
-        if is_patch || has(0, b"# v2 git bundle") || has(0, b"# v3 git bundle") {
+        let is_notebook = text.starts_with('{') && text.contains("\"cell_type\"");
+        if is_patch
+            || (is_notebook && text.contains("lab_server"))
+            || has(0, b"# v2 git bundle")
+            || has(0, b"# v3 git bundle")
+        {
             return Self::Source(Language::Changes);
         }
         // GitHub Classroom puts a badge with an address into each repository.

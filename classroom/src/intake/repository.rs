@@ -153,14 +153,18 @@ impl Repository {
         Ok(Self { git_dir })
     }
 
-    /// Its history; an empty one if git cannot read it.
-    pub(crate) fn history(&self) -> io::Result<History> {
+    /// Its history; an empty one if git cannot read it. It has the commits `known` as long as git
+    /// keeps them, although their branch was deleted.
+    pub(crate) fn history(&self, known: &[&str]) -> io::Result<History> {
+        let is_id = |id: &&&str| id.len() >= 40 && id.bytes().all(|it| it.is_ascii_hexdigit());
+        let known = ["--ignore-missing"].iter().chain(known.iter().filter(is_id));
         let most = format!("--max-count={MAX_COMMITS}");
         let log = ["log", "--date-order", "--format=%ct %at %H %P%x09%D", &most, "HEAD"];
         // A branch that is broken must not hide the one that is checked out.
         let all =
             ["--decorate-refs=HEAD", "--decorate-refs=refs/", "--exclude=refs/notes/*", "--all"];
-        for branches in [&all[..], &["--branches", "--remotes"], &[]] {
+        let most: Vec<&str> = all.iter().chain(known).copied().collect();
+        for branches in [&most[..], &all, &["--branches", "--remotes"], &[]] {
             let (bytes, is_whole) = self.git(&[&log[..], branches].concat(), |output| {
                 let mut bytes = Vec::new();
                 output.read_to_end(&mut bytes).map(|_| bytes)

@@ -1,8 +1,8 @@
 //! Finds all in an upload that could be work and is not tested.
 //!
 //! Beside a student's work, that is a source file in the same language, also in an archive, unless
-//! it is a copy of a tested file, was given to the student, or can be no part of a solution. Without
-//! any submission, it is all but documents.
+//! it is a copy of a tested file, was given to the student, or can be no part of a solution.
+//! Without any submission, it is all but documents.
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;

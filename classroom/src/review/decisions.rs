@@ -33,6 +33,13 @@ pub(crate) enum Chosen {
     Branch { name: String, commit: String },
 }
 
+impl Decision {
+    /// The last commit of the branch that was chosen, if one was.
+    pub(crate) fn commit(&self) -> Option<&str> {
+        if let Chosen::Branch { commit, .. } = &self.chosen { Some(commit) } else { None }
+    }
+}
+
 impl Answers {
     /// The decision about `repository`, with the id and the choice by which it was made.
     pub(crate) fn decision(&self, repository: &str) -> Option<(&str, &str, &Decision)> {

@@ -3,9 +3,14 @@
 //! Each row has a *part*: a question that rests on that row's facts alone. The instructor sees one
 //! question for the parts that are open, so a later upload reopens nothing for the other rows.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use reports::class::Question;
 
 use super::{Answers, id_of};
+
+/// The ids of the parts of questions, by the ids of the questions.
+pub(super) type Parts = BTreeMap<String, BTreeSet<String>>;
 
 /// The state of a question about many rows.
 #[derive(Debug)]
@@ -32,6 +37,9 @@ impl Answers {
         let is_new = |part: &&Question| !self.stored.contains_key(&part.id);
         let shown = id_of_all(parts.iter().filter(is_new));
         let choose = |part: &Question| {
+            // Another answer in this call may have changed one of the parts that were shown.
+            let mut typed = self.open.iter().filter(|(id, _)| self.typed.contains_key(*id));
+            let shown = typed.find(|(_, all)| all.contains(&part.id)).map_or(&shown, |it| it.0);
             // The line that gave an answer can be pasted again, also with another choice.
             let asked_as = match self.stored.get(&part.id) {
                 Some(record) => record.asked_as.clone(),
@@ -45,7 +53,12 @@ impl Answers {
             Some(choice)
         };
         let shared = Shared { choices: parts.iter().map(choose).collect(), id: String::new() };
-        Shared { id: id_of_all(shared.open(parts).into_iter()), ..shared }
+        let open = shared.open(parts);
+        let id = id_of_all(open.iter().copied());
+        if open.len() > 1 {
+            self.asked().open.insert(id.clone(), open.iter().map(|it| it.id.clone()).collect());
+        }
+        Shared { id, ..shared }
     }
 }
 

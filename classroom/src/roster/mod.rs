@@ -3,8 +3,9 @@
 mod by_paths;
 
 use std::collections::BTreeSet;
+use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::thread;
 
 use reports::class::{HandedIn, List as StoredList, Platform, Question, Topic};
 
@@ -103,7 +104,7 @@ impl<F: Finder> Intake<F> {
         let root = root.as_deref().or(around).unwrap_or(&self.path);
         let mut opened = opener.open_with(asker, upload, root, &self.workspace.part(&name))?;
         let (has_skipped, notes) = (opened.has_skipped, opened.notes.clone());
-        opened.alternatives.origin = Some(Arc::new(Origin { has_skipped, notes, ..origin }));
+        opened.alternatives.origin = Some(Box::new(Origin { has_skipped, notes, ..origin }));
         Ok(opened)
     }
 
@@ -237,11 +238,17 @@ impl<S: Gradable> Roster<S> {
     ) -> Result<Vec<usize>> {
         let Download { folder, uploads, .. } = &self.download;
         intake.check(&self.download)?;
-        let opened = parallel::map(uploads, |upload| {
+        let open = |upload: &Upload| {
             let opened = intake.open(upload, None)?;
             let id = |path: &PathBuf| id_within(upload, &opened.folder, path).unwrap_or_default();
             let ruled_out: Vec<String> = opened.ruled_out.iter().map(id).collect();
             Ok((entries(upload, opened, folder, &intake.finder), ruled_out))
+        };
+        // The allocator's cache of a thread keeps scraps between the buffers of each archive until
+        // the thread ends. With 3 000 archives, they would take as much memory as all else.
+        let opened = parallel::map(uploads, |upload| {
+            let opened = thread::scope(|scope| scope.spawn(|| open(upload)).join());
+            opened.unwrap_or_else(|panic| resume_unwind(panic))
         });
         let (read, ruled_out): (Vec<_>, Vec<_>) = opened.into_iter().collect::<Result<_>>()?;
         let authors = authors(uploads.iter().enumerate());
@@ -329,8 +336,17 @@ fn entries<S: Gradable>(
     finder: &impl Finder<Package = S>,
 ) -> Vec<Entry<S>> {
     let Opened {
-        folder, found, notes, ruled_out, attempt, questions, alternatives, original, ..
+        folder,
+        found,
+        notes,
+        ruled_out,
+        attempt,
+        questions,
+        mut alternatives,
+        original,
+        ..
     } = opened;
+    let origin = alternatives.origin.take();
     let original = original.as_ref().unwrap_or(&folder);
     let student = names::of_path(&upload.name);
     let in_class = |path: &Path| path.strip_prefix(class).ok().map(names::of_path);
@@ -366,9 +382,8 @@ fn entries<S: Gradable>(
         let all = others.into_iter().chain(rows.get(at).copied());
         let all: Vec<_> =
             all.map(|it| Alternative { attempt: timed(it.attempt), ..it.clone() }).collect();
-        let is_needed =
-            |it: &Arc<Origin>| it.has_skipped || repository.is_some() || !all.is_empty();
-        let origin = alternatives.origin.clone().filter(is_needed);
+        let is_needed = |it: &&Origin| it.has_skipped || repository.is_some() || !all.is_empty();
+        let origin = origin.as_deref().filter(is_needed).cloned().map(Box::new);
         Entry {
             id,
             alternatives: Alternatives { all, origin, ..alternatives.clone() },

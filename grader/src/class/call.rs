@@ -349,7 +349,12 @@ fn grade_all(
                 {
                     return jobs.push(rest);
                 }
-                match (*outcome).and_then(|done| journal.add(done.clone()).map(|()| done)) {
+                let noted = (*outcome).and_then(|mut done| {
+                    let before = journal.get(&job.entry.id);
+                    done.questions.extend(grader.writer.review.of_late_upload(&done, before));
+                    journal.add(done.clone()).map(|()| done)
+                });
+                match noted {
                     Ok(done) => {
                         let mut open = grader.writer.review.open(&job.entry.id, Some(&done));
                         open.retain(|question| !question.is_tentative);

@@ -264,7 +264,11 @@ impl ClassPlan {
         };
         let had_one =
             |done: &&Done| done.is_exception && (!is_renamed(done) || exceptions.is_empty());
-        let mut before: Vec<String> = grades.all().filter(had_one).map(id).collect();
+        let taken_over = self.take_over.as_deref().map(journal::peek).transpose()?;
+        let all = grades.all().chain(taken_over.iter().flat_map(Grades::all));
+        let mut before: Vec<String> = all.filter(had_one).map(id).collect();
+        before.sort();
+        before.dedup();
         before.retain(|id| !left.cover(id));
         exceptions::check_kept(&exceptions, &before)?;
         for leaver in &leavers {

@@ -8,7 +8,7 @@ use classroom::adjustment::Rules;
 use classroom::alternatives::{Alternative, Standing};
 use classroom::review::{Answers, answer, doubt, id_of};
 use reports::class::{Question, Row, Topic};
-use reports::score::Scheme;
+use reports::score::{Scheme, Score};
 use reports::units::plural;
 use reports::{Report, replay};
 
@@ -32,7 +32,7 @@ const SIMULATED: &str = "simulated";
 pub(crate) struct Review<'a> {
     /// The questions about each submission's upload, by its id.
     asked: BTreeMap<String, Vec<Question>>,
-    /// The submissions that have alternatives, by their ids.
+    /// The submissions that have questions, by their ids.
     entries: BTreeMap<&'a str, &'a Entry>,
     /// The answer and the row of each package, by the question among packages that have a row each;
     /// none while one of them is not graded.
@@ -79,7 +79,7 @@ impl<'a> Review<'a> {
         let decided = ids(&|entry| rules.is_decided(&entry.id));
         let empty = ids(&|entry| entry.package.is_err());
         let rows = rows_of_packages(entries, grades);
-        let entries = entries.iter().filter(|entry| !entry.alternatives.all().is_empty());
+        let entries = entries.iter().filter(|entry| !entry.questions.is_empty());
         let entries = entries.map(|entry| (entry.id.as_str(), entry)).collect();
         Self { asked, entries, rows, decided, empty, answers, rules, scheme: &plan.marking.scheme }
     }
@@ -92,6 +92,8 @@ impl<'a> Review<'a> {
         let row = done.map(|done| &done.row);
         let earned = |row: &Row| row.earned.unwrap_or(row.score.points);
         let loses = |row: &Row| earned(row).min(row.score.points) < row.score.of;
+        let is_of_runs =
+            |question: &Question| done.is_some_and(|it| it.questions.contains(question));
         let entry = self.entries.get(id);
         let weighing = entry.and_then(|entry| self.weighing(entry, done));
         let if_it_matters = |question: &Question| {
@@ -110,11 +112,20 @@ impl<'a> Review<'a> {
                         ..question.clone()
                     });
                 }
+                _ if is_of_runs(question) && question.topic == Topic::Time => {
+                    row.is_some_and(|row| self.is_too_late(row))
+                }
                 (Topic::Untested, _) => row.map_or(self.empty.contains(id), loses),
                 (Topic::Late, _) => row.is_none_or(|row| earned(row) > 0.0),
                 _ => true,
             };
-            matters.then(|| question.clone())
+            let is_of_files = matches!(question.topic, Topic::Upload | Topic::Untested);
+            matters.then(|| {
+                match weighing.as_ref().filter(|_| is_of_files && !self.empty.contains(id)) {
+                    Some(weighing) => weighing.with_points(question.clone()),
+                    None => question.clone(),
+                }
+            })
         };
         self.asked.get(id).into_iter().flatten().chain(of_runs).filter_map(if_it_matters).collect()
     }
@@ -131,6 +142,25 @@ impl<'a> Review<'a> {
                 && weighing.as_ref().is_some_and(|it| it.is_untried(alternative))
         };
         entry.alternatives.all().iter().filter(is_wanted).collect()
+    }
+
+    fn is_too_late(&self, row: &Row) -> bool {
+        self.rules.adjustment(&row.id, &row.handed_in).off >= 1.0
+    }
+
+    /// The question about an upload that is too late to count, and has taken the place of one that
+    /// was graded `before`. The download no longer has that, so the question is kept with `done`.
+    pub(crate) fn of_late_upload(&self, done: &Done, before: Option<&Done>) -> Option<Question> {
+        let before = before.filter(|_| self.is_too_late(&done.row))?;
+        if before.row.score.points <= 0.0 {
+            return before.questions.iter().find(|it| it.topic == Topic::Time).cloned();
+        }
+        let Score { points, of } = before.row.score;
+        let text = format!(
+            "It had {points} of {of} points, and what was handed in since is too late for any: is \
+             it worth nothing now? If not, give `points` in the exceptions."
+        );
+        Some(doubt(Topic::Time, &[&done.row.id, &done.digest, "too late"], &text, "it gets 0"))
     }
 
     fn weighing<'b>(&'b self, entry: &Entry, done: Option<&'b Done>) -> Option<Weighing<'b>> {

@@ -83,6 +83,15 @@ impl Weighing<'_> {
         matters.then_some(Question { is_tentative, ..question })
     }
 
+    /// `question` with the points that the row has if it is accepted.
+    pub(super) fn with_points(&self, mut question: Question) -> Question {
+        for answer in question.answers.iter_mut().filter(|answer| answer.choice == ACCEPT) {
+            let words = self.words(&self.of_row(&self.done.row));
+            answer.meaning = format!("{} ({words})", answer.meaning);
+        }
+        question
+    }
+
     /// Whether `alternative` can be graded, and has to be.
     pub(super) fn is_untried(&self, alternative: &Alternative) -> bool {
         matches!(alternative.standing, Standing::Rival | Standing::Peer)

@@ -65,7 +65,10 @@ pub(super) fn complete(servers: &Servers, starters: &Starters) -> Option<Overlay
 /// that students write. The folders `untouched` have nobody's work.
 pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) -> Option<Overlay> {
     let as_named = Files::read(folder, Rules::default()).taken;
-    let all = latest(as_named.clone());
+    let all_starters: Vec<Starter> = starters.of_servers().collect();
+    let mut all = latest(as_named.clone());
+    let renamed =
+        untouched.is_empty().then(|| rename_lone_server(&mut all, &all_starters)).flatten();
     let is_written = |path: &Path, file: &File, starter: &Starter| {
         let is_stub = |(place, given): (&PathBuf, &File)| {
             is_source(place, starter)
@@ -76,7 +79,6 @@ pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) 
         let speaks = || Syntax::of(path).is_none_or(|syntax| syntax.may_speak(&file.text()));
         starter.files.iter().any(is_stub) && speaks()
     };
-    let all_starters: Vec<Starter> = starters.of_servers().collect();
     let written = all
         .iter()
         .filter(|(path, file)| all_starters.iter().any(|starter| is_written(path, file, starter)));
@@ -97,7 +99,8 @@ pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) 
     let own: Contents = inside.map(|(path, file)| (path.to_owned(), file.clone())).collect();
     // The note has the names that the student gave, since `raft (1).py` may stand for `raft.py`.
     let is_used = |(path, file): &(&PathBuf, &File)| {
-        is_source(path, &starter) && own.values().any(|used| used == *file)
+        (is_source(path, &starter) || renamed.as_ref() == Some(*file))
+            && own.values().any(|used| used == *file)
     };
     let used = listed(as_named.iter().filter(is_used).map(|(path, _)| path))?;
     let mut package = Package::new(own, &starter);
@@ -107,6 +110,30 @@ pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) 
     let servers = Servers::parse(&manifest, &folder.join(top), Path::new(SERVERS)).ok();
     let (ours, files) = (package.ours(), with_packages(package.files, servers.as_ref()));
     Some(Overlay { files, ours, note: format!("laid over {}: {used}", starter.name) })
+}
+
+/// Gives the only server in Python among `files` the name of the starter's file from which it was
+/// begun, unless a file has that name. Returns the server.
+fn rename_lone_server(files: &mut Contents, starters: &[Starter]) -> Option<File> {
+    let is_server = |(path, file): &(&PathBuf, &File)| {
+        let imports = |line: &str| {
+            ["import lab_server", "from lab_server"].iter().any(|it| line.starts_with(it))
+        };
+        path.extension() != Some("md".as_ref()) && file.text().lines().any(imports)
+    };
+    let mut servers = files.iter().filter(is_server);
+    let (path, file) = servers.next().filter(|_| servers.next().is_none())?;
+    let (path, file, text) = (path.clone(), file.clone(), file.text());
+    let lines: BTreeSet<&str> = text.lines().filter(|line| line.contains("def ")).collect();
+    let shared = |stub: &File| stub.text().lines().filter(|line| lines.contains(line)).count();
+    let stubs = || starters.iter().flat_map(|starter| &starter.files).filter(is_server);
+    let is_taken =
+        stubs().any(|(place, _)| files.keys().any(|it| it.file_name() == place.file_name()));
+    let (place, stub) = stubs().filter(|_| !is_taken).max_by_key(|(_, stub)| shared(stub))?;
+    (shared(stub) > 1).then_some(())?;
+    files.remove(&path);
+    files.insert(path.with_file_name(place.file_name()?), file.clone());
+    Some(file)
 }
 
 /// The lab in Go of `submission` with the files of the course's `starter` that it lacks; none if it

@@ -107,6 +107,11 @@ fn a_chosen_branch_counts_until_other_work_gives_more() {
     assert_eq!(points(&dir), "ann 3.0");
 
     git(&dir, "ann", "branch -q -D lab3", "01T01:00");
+    said(&dir, "class class", 0);
+    assert_eq!(points(&dir), "ann 3.0", "git still has the commit");
+    for words in ["reflog expire --expire=now --all", "prune"] {
+        git(&dir, "ann", words, "01T01:00");
+    }
     assert!(said(&dir, "class class", 124).contains("lab3, which you chose, is gone"));
     said(&dir, "class class --answer all=accept", 0);
     assert_eq!(points(&dir), "ann 3.6");
@@ -169,7 +174,7 @@ fn attempts_packages_and_copies_of_files_are_graded_before_anybody_is_asked() {
       … --answer '2e780ef2=accept'
 
   final: It has `src/lib_final.rs`, which could be work and is not tested: does the score stand? If not, choose what is
-  tested, or repair the upload.
+  tested, or use --repair.
     test `src/lib_final.rs` in place of the package's `lib.rs` (4 of 4 points):
       … --answer '7904f556=src/lib_final.rs'
     let the score stand (3 of 4 points):
@@ -213,18 +218,20 @@ fn all_answers_that_were_shown_go_into_one_command() {
             file("class/b_LATE_2_21_lab.zip", zip(&[package("", "half")])),
             file("class/b_LATE_2_22_new.zip", zip(&[package("", "bad"), copy])),
             file("class/c_LATE_3_31_lab.zip", zip(&[package("", "half")])),
+            file("class/d_LATE_4_41_lab.zip", zip(&[package("a/", "bad"), package("b/", "half")])),
             file("grader.toml", LATE),
         ],
     );
     let text = said(&dir, "class class", 124);
-    let is_chosen =
-        |it: &&str| ["=src/lib_final.rs'", "_21_lab.zip'"].iter().any(|end| it.ends_with(end));
+    let is_chosen = |it: &&str| {
+        ["=src/lib_final.rs'", "_21_lab.zip'", "=b'"].iter().any(|end| it.ends_with(end))
+    };
     let late = text.lines().skip_while(|line| !line.contains("one day for all")).nth(1);
     let answer = |line: &str| format!(" --answer {}", line.split('\'').nth(1).expect("an answer"));
     let words: String = text.lines().filter(is_chosen).chain(late).map(answer).collect();
-    assert_eq!(words.matches("--answer").count(), 4, "{text}");
+    assert_eq!(words.matches("--answer").count(), 5, "{text}");
     assert!(said(&dir, &format!("class class{words}"), 0).contains("lib_final.rs is not used"));
-    assert_eq!(points(&dir), "1 3.6, 2 2.7, 3 2.7");
+    assert_eq!(points(&dir), "1 3.6, 2 2.7, 3 2.7, 4/b 2.7");
 }
 
 #[test]
@@ -239,4 +246,54 @@ fn a_commit_that_is_too_late_leaves_an_exception_alone() {
     git(&dir, "ann", "reset -q --hard HEAD~2", "02T08:00");
     commit(&dir, "ann", &[("02T08:00", "half")]);
     assert!(said(&dir, "class class --exceptions ex.csv", 124).contains("since an exception"));
+}
+
+#[test]
+fn a_branch_that_is_deleted_after_a_late_squash_keeps_its_time() {
+    let dir = dir_with_toolkit();
+    dir.write("grader.toml", LATE);
+    commit(&dir, "ann", &[("01T08:00", "bad")]);
+    branch(&dir, "ann", "work", &[("01T09:00", "good")]);
+    commit(&dir, "ann", &[("09T09:00", "good")]);
+    said(&dir, "class class", 0);
+    git(&dir, "ann", "branch -q -D work", "09T09:00");
+    said(&dir, "class class", 0);
+    assert_eq!(points(&dir), "ann 4.0");
+}
+
+#[test]
+fn an_upload_that_is_too_late_does_not_replace_a_grade_unasked() {
+    let dir = dir_with_toolkit();
+    dir.write("grader.toml", LATE);
+    let call = |way, day: u8, more: &str, code| {
+        put(&dir, &[package("class/ann/", way)]);
+        dir.write("list.csv", &format!("login,submitted\nann,2026-12-0{day} 10:00\n"));
+        said(&dir, &format!("class class --list list.csv {more}"), code)
+    };
+    call("half", 1, "", 0);
+    for more in ["", "--again ann"] {
+        assert!(call("good", 9, more, 124).contains("It had 3 of 4 points, and what was handed"));
+    }
+    dir.write("ex.csv", "id,due,reason\nann,2026-12-09,was ill\n");
+    call("good", 9, "--exceptions ex.csv", 0);
+    assert_eq!(rows(&dir), "ann||4.0|an exception: was ill\n");
+    let refused = call("good", 9, "--out later --take-over class-grades", 2);
+    assert!(refused.contains("earlier exceptions are missing"), "{refused}");
+}
+
+#[test]
+fn a_branch_that_was_chosen_under_version_1_1_stays_chosen() {
+    let dir = dir_with_toolkit();
+    dir.write("grader.toml", LATE);
+    commit(&dir, "ann", &[("01T10:00", "bad")]);
+    branch(&dir, "ann", "lab3", &[("01T11:00", "good")]);
+    let answer = r#""8bdea14d": {"question": "", "choice": "796e6ad600"}"#;
+    let stored = format!(r#"{{"schema": "lab-class-answers/1", "answers": {{{answer}}}}}"#);
+    dir.write("class-grades/answers.json", &stored);
+    for (words, expected) in [("", "ann 4.0"), ("--answer 8bdea14d=accept", "ann 0.0")] {
+        said(&dir, &format!("class class {words}"), 0);
+        assert_eq!(points(&dir), expected);
+    }
+    commit(&dir, "ann", &[("09T10:00", "half")]);
+    said(&dir, "class class", 0);
 }

@@ -44,14 +44,17 @@ fn a_shared_question_is_asked_again_only_about_new_rows() {
     hand_in("ann_LATE_501");
     hand_in("bob_LATE_502");
     let first = said(&dir, &command, 124);
-    assert!(first.contains("marks 2 submissions") && first.contains("5 of 7 students"), "{first}");
+    assert!(
+        first.contains("501 (ann), 502 (bob): Canvas") && first.contains("5 of 7 students"),
+        "{first}"
+    );
     let second = paste(&dir, &first, "accept", 124);
     paste(&dir, &second, "accept", 0);
 
     hand_in("cy_LATE_503");
     let third = paste(&dir, &first, "accept", 124);
     assert!(third.contains("1 question for you"), "{third}");
-    assert!(third.contains("  503 (cy): Canvas marks 1 submission as late"), "{third}");
+    assert!(third.contains("  503 (cy): Canvas marks this work as late"), "{third}");
 }
 
 #[test]
