@@ -6,7 +6,9 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader, Read};
+use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
+use std::thread;
 
 use confine::walk;
 use protocol::harmless;
@@ -195,7 +197,14 @@ impl<'a, F: Finder> Search<'a, F> {
             1 => part.name.clone(),
             number => format!("{number} {}", part.name),
         };
-        let unpack = |to: &Path| Extraction::of(&part.path, to, self.usage);
+        // The decompressor's aligned buffers leave scraps in the allocator's cache until their
+        // thread ends. Rows that were built in such scraps would fragment the heap.
+        let usage = self.usage;
+        let unpack = |to: &Path| {
+            let done =
+                thread::scope(|all| all.spawn(|| Extraction::of(&part.path, to, usage)).join());
+            done.unwrap_or_else(|panic| resume_unwind(panic))
+        };
         self.workspace.part(&name).fill(&workspace::stamp(&part.path), unpack)
     }
 

@@ -1,7 +1,7 @@
 //! The folder into which archives and commits are unpacked. It stays, since replay lines name it.
 
 use std::fs::{self, File, TryLockError};
-use std::io::{self, BufReader};
+use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
@@ -82,9 +82,8 @@ impl Workspace {
         }
         let stamp = format!("{VERSION} {stamp}");
         // An inventory may follow the first value.
-        let mut values =
-            serde_json::Deserializer::from_reader(BufReader::new(File::open(&record)?));
-        let before = <(String, T)>::deserialize(&mut values);
+        let bytes = fs::read(&record)?;
+        let before = <(String, T)>::deserialize(&mut serde_json::Deserializer::from_slice(&bytes));
         let value = match before {
             Ok((before, value)) if before == stamp && folder.is_dir() => value,
             _ => {

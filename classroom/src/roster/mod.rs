@@ -3,9 +3,7 @@
 mod by_paths;
 
 use std::collections::BTreeSet;
-use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
-use std::thread;
 
 use reports::class::{HandedIn, List as StoredList, Platform, Question, Topic};
 
@@ -238,17 +236,11 @@ impl<S: Gradable> Roster<S> {
     ) -> Result<Vec<usize>> {
         let Download { folder, uploads, .. } = &self.download;
         intake.check(&self.download)?;
-        let open = |upload: &Upload| {
+        let opened = parallel::map(uploads, |upload| {
             let opened = intake.open(upload, None)?;
             let id = |path: &PathBuf| id_within(upload, &opened.folder, path).unwrap_or_default();
             let ruled_out: Vec<String> = opened.ruled_out.iter().map(id).collect();
             Ok((entries(upload, opened, folder, &intake.finder), ruled_out))
-        };
-        // The allocator's cache of a thread keeps scraps between the buffers of each archive until
-        // the thread ends. With 3 000 archives, they would take as much memory as all else.
-        let opened = parallel::map(uploads, |upload| {
-            let opened = thread::scope(|scope| scope.spawn(|| open(upload)).join());
-            opened.unwrap_or_else(|panic| resume_unwind(panic))
         });
         let (read, ruled_out): (Vec<_>, Vec<_>) = opened.into_iter().collect::<Result<_>>()?;
         let authors = authors(uploads.iter().enumerate());
