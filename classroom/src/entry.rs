@@ -21,6 +21,11 @@ pub trait Graded: Sync {
 
     /// All rows, in the order of their ids.
     fn rows(&self) -> Vec<&Row>;
+
+    /// Whether further runs can be added to them.
+    fn takes_runs(&self) -> bool {
+        true
+    }
 }
 
 /// The folder with the reports on each submission, in that of the class's reports.

@@ -71,7 +71,7 @@ impl Facts {
         let entry = |(id, leaver): (&String, &Leaver)| {
             let found = Found { path: PathBuf::from(id), package: Err(NoPackage(String::new())) };
             let (name, aliases) = (leaver.name.clone(), leaver.aliases.clone());
-            Entry { name, aliases, ..Entry::new(id.clone(), String::new(), found) }
+            Entry { aliases, name, ..Entry::new(id.clone(), String::new(), found) }
         };
         self.noted.left.iter().map(entry).collect()
     }

@@ -22,6 +22,7 @@ const HARMLESS: [&str; 12] = [
 
 /// Moodle's remarks on one student's submission.
 #[derive(Clone, Debug, Default)]
+#[allow(clippy::struct_excessive_bools, reason = "Moodle joins its remarks freely")]
 pub(crate) struct Remarks {
     /// Whether it was submitted for grading.
     pub(crate) is_submitted: bool,

@@ -2,6 +2,7 @@
 
 mod lines;
 mod merged;
+mod question;
 mod times;
 
 use std::collections::BTreeSet;
@@ -79,7 +80,16 @@ pub(crate) fn of_entry<F: Finder>(
     let known: Vec<&str> = last.into_iter().chain(chosen).collect();
     match Repository::open(folder).and_then(|it| Ok((it.history(&known)?, it))) {
         Ok((history, repository)) => {
-            let chooser = Chooser { intake, rules, asker, repository, history, places, is_timed };
+            let chooser = Chooser {
+                intake,
+                rules,
+                asker,
+                repository,
+                history,
+                places,
+                is_timed,
+                takes_runs: graded.takes_runs(),
+            };
             chooser.choose(entry, graded, scheme).map(Some)
         }
         Err(error) if is_timed => Err(Error::Machine {
@@ -114,6 +124,8 @@ struct Chooser<'a, F> {
     places: (&'a Path, &'a Path),
     /// Whether the times of commits count.
     is_timed: bool,
+    /// Whether other work can still be graded. If not, a tag would only hold a settled row.
+    takes_runs: bool,
 }
 
 /// A clone that lacks something.

@@ -102,11 +102,6 @@ impl<'a, F: Finder> Choice<'a, F> {
         }
     }
 
-    fn doubt(&mut self, facts: &str, text: &str) {
-        let asked = doubt(Topic::Upload, &[&self.name, facts], text, "let the score stand");
-        self.settle(asked, Vec::new());
-    }
-
     /// `parts` with only one of the single files that have the same name.
     pub(super) fn without_twins(&mut self, parts: &[&Part]) -> Vec<Part> {
         let is_single = |it: &&Part| it.path.is_file() && !archive::is_archive(&it.path);
@@ -154,8 +149,8 @@ impl<'a, F: Finder> Choice<'a, F> {
         work.iter().map(offer).collect()
     }
 
-    /// Whether the instructor has chosen among `work` when version 1.1 asked, as it did about an
-    /// attempt that is too late, too.
+    /// Whether the instructor has chosen among `work` when version 1.1 asked, as it also did about
+    /// an attempt that is too late, and about single files beside a package.
     pub(super) fn was_answered(&self, work: &[Candidate<F::Package>]) -> bool {
         self.asker.answers.former(&id_of(&self.facts(&self.offers(work)))).is_some()
     }
@@ -176,7 +171,10 @@ impl<'a, F: Finder> Choice<'a, F> {
             best = &work[chosen.unwrap_or(0)];
         } else if !is_latest {
             let text = "The latest attempt has no submission: does an earlier one count?";
-            self.doubt(&best.digest(self.finder), text);
+            let facts = [&*self.name, &best.digest(self.finder)];
+            let asked = doubt(Topic::Upload, &facts, text, "the earlier attempt counts");
+            let unknown = Alternative::new(&asked, "", Standing::Unknown);
+            self.settle(asked, vec![Alternative { attempt: latest, ..unknown }]);
         }
         if work.len() > 1 || !is_latest {
             notes.push(format!("of all that was handed in, `{}` counts", best.place.name));
@@ -186,7 +184,8 @@ impl<'a, F: Finder> Choice<'a, F> {
                 format!("{guess} {}", best.digest(self.finder)),
                 format!("{guess}: is that right?"),
             );
-            self.doubt(&facts, &text);
+            let asked = doubt(Topic::Upload, &[&self.name, &facts], &text, "let the score stand");
+            self.settle(asked, Vec::new());
         }
         Some(best.clone())
     }
@@ -322,7 +321,9 @@ impl<'a, F: Finder> Choice<'a, F> {
             [only] if differ && is_new() => {
                 found[..=only].rotate_right(1);
                 offers[..=only].rotate_right(1);
-                offers.iter_mut().for_each(|offer| offer.standing = Standing::Rival);
+                for offer in &mut offers {
+                    offer.standing = Standing::Rival;
+                }
                 // To accept means something else here than where each has a row.
                 offers[0].hash.push_str(" first");
                 true

@@ -92,6 +92,7 @@ impl Kind {
         match (shown, ending.to_str()) {
             (Some(language), _) => Self::Source(language),
             (None, Some("rs")) => Self::Source(Language::Rust),
+            (None, Some("py")) => Self::Source(Language::Python),
             (None, Some("md")) if !text.lines().any(leads_on) => Self::Document,
             _ => Self::Unknown,
         }

@@ -59,6 +59,8 @@ pub(crate) struct History {
     pub(crate) is_detached: bool,
     /// The name and the place of each commit at which a branch ends, or that has a tag.
     pub(crate) branches: Vec<(String, usize)>,
+    /// The name and the place of each commit that has a tag.
+    pub(crate) tags: Vec<(String, usize)>,
     /// Whether the clone was made without its older commits.
     pub(crate) is_shallow: bool,
 }
@@ -87,6 +89,7 @@ impl History {
             let is_name =
                 |name: &&str| !name.is_empty() && !name.contains(' ') && !name.ends_with("HEAD");
             let tags = references.clone().filter_map(|name| name.strip_prefix("tag: "));
+            this.tags.extend(tags.clone().find(is_name).map(|name| (name.to_owned(), at)));
             let branch = references.chain(tags).filter(is_name).find(|name| *name != "grafted");
             this.branches.extend(branch.map(|name| (name.to_owned(), at)));
         }

@@ -6,6 +6,7 @@
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use super::finder::Finder;
@@ -25,7 +26,8 @@ pub(super) struct Untested {
     pub(super) path: PathBuf,
     /// The tested file of which it is another version.
     pub(super) stands_for: Option<PathBuf>,
-    /// Whether it has nothing in common with a solution, like a script that plots a log.
+    /// Whether a later attempt has replaced it, or it has nothing in common with a solution, like
+    /// a script that plots a log.
     pub(super) is_unrelated: bool,
 }
 
@@ -34,6 +36,8 @@ pub(super) struct Untested {
 pub(super) struct Root {
     pub(super) path: PathBuf,
     pub(super) name: String,
+    /// The names of the files that a later attempt has replaced.
+    pub(super) replaced: BTreeSet<String>,
 }
 
 /// The source files that are tested.
@@ -111,11 +115,12 @@ pub(super) fn below<F: Finder>(
                 && let Some(path) = search.unpack_aside(&file)?
             {
                 archives.insert(path.clone());
-                roots.push(Root { path, name });
+                roots.push(Root { path, name, replaced: root.replaced.clone() });
                 continue;
             }
             let (hash, is_source) = (content_hash(&file), matches!(kind, Kind::Source(_)));
-            let (stands_for, is_unrelated) = (None, false);
+            let is_replaced = |name: &OsStr| root.replaced.contains(&*name.to_string_lossy());
+            let (stands_for, is_unrelated) = (None, file.file_name().is_some_and(is_replaced));
             all.push((
                 Untested { name, hash, is_source, path: file, stands_for, is_unrelated },
                 kind,
@@ -133,12 +138,12 @@ pub(super) fn below<F: Finder>(
             && !texts.is_empty()
             && let Some(own) = Text::read(&file.path)
         {
-            let is_of_lab = language.may_solve(&own.text);
-            let other =
-                own.resembles(&texts).or_else(|| own.namesake(&texts).filter(|_| is_of_lab));
-            let is_twin = texts.iter().any(|it| it.path.file_name() == file.path.file_name());
+            let is_of_lab = language.may_solve(&own.content);
+            let twin = || texts.iter().find(|it| it.path.file_name() == file.path.file_name());
+            let namesake = || own.namesake(&texts).filter(|_| is_of_lab);
+            let other = own.resembles(&texts).or_else(twin).or_else(namesake);
             file.stands_for = other.map(|it| it.path.clone());
-            file.is_unrelated = other.is_none() && !is_of_lab && !is_twin;
+            file.is_unrelated |= other.is_none() && !is_of_lab;
         }
         file
     };

@@ -213,6 +213,16 @@ impl<F: Finder> Opener<'_, F> {
             search.work.retain(|it| it.place.attempt <= latest);
             search.places.retain(|it| it.attempt <= latest);
         }
+        // Single files beside a package belong into that, and not into the starter.
+        if search.work.first().is_some_and(|first| !first.place.is_loose)
+            && search.work.iter().any(|it| it.place.is_loose)
+            && !choice.was_answered(&search.work)
+        {
+            let first = search.work[0].clone();
+            search
+                .work
+                .retain(|it| !it.place.is_loose || !versions::fit_into(it, &first, self.finder));
+        }
         // Without work, a starter as it is counts, or else the innermost complaint.
         let mut best = choice.among_work(&search.work, latest, &mut notes).or_else(|| {
             search.rest.iter().rfind(|rest| rest.finds.has_any()).or(search.rest.last()).cloned()
@@ -278,15 +288,23 @@ fn not_superseded<F: Finder>(
     };
     let counts = |place: &&Place| !best.finds.is_work || place.attempt >= *attempt;
     let places = search.places.iter().filter(counts).filter(|place| !is_rival(place));
-    let mut roots: Vec<Root> =
-        places.map(|place| Root { path: place.folder.clone(), name: place.name.clone() }).collect();
+    let root = |place: &Place| Root {
+        path: place.folder.clone(),
+        name: place.name.clone(),
+        replaced: BTreeSet::new(),
+    };
+    let mut roots: Vec<Root> = places.map(root).collect();
     // Each attempt on Canvas is whole.
     if *is_loose && best.finds.is_work && attempt.is_late.is_none() && attempts.len() > 1 {
         let mut names = BTreeSet::new();
         for (other, parts) in attempts.range(..=attempt).rev() {
             let files: Vec<Part> = parts.iter().flat_map(|part| part.files()).collect();
             let left = files.iter().filter(|file| other != attempt && !names.contains(&file.name));
-            roots.extend(left.map(|file| Root { path: file.path.clone(), name: file.shown() }));
+            roots.extend(left.map(|file| Root {
+                path: file.path.clone(),
+                name: file.shown(),
+                replaced: names.clone(),
+            }));
             names.extend(files.into_iter().map(|file| file.name));
         }
     }

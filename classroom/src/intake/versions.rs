@@ -9,7 +9,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::archive::Failure;
 use super::extract::{Extraction, Usage};
 use super::finder::Finder;
-use super::folders::files_below;
+use super::folders::{files_below, is_source};
 use super::search::{Candidate, Search};
 use super::untested::Untested;
 use super::workspace::Workspace;
@@ -19,7 +19,7 @@ use crate::files::{self, Links, SETTINGS_CAP};
 /// The text of a source file.
 pub(super) struct Text {
     pub(super) path: PathBuf,
-    pub(super) text: String,
+    pub(super) content: String,
     /// The hashes of its different lines, sorted; not of those that any source may have.
     lines: Vec<u64>,
 }
@@ -31,7 +31,7 @@ impl Text {
         let mut lines: Vec<u64> = lines.map(|line| xxh3_64(line.as_bytes())).collect();
         lines.sort_unstable();
         lines.dedup();
-        Some(Self { path: path.to_owned(), text, lines })
+        Some(Self { path: path.to_owned(), content: text, lines })
     }
 
     /// The one of `tested` that shares the most lines with this, if that is half of the shorter
@@ -61,6 +61,18 @@ fn name(path: &Path) -> String {
 
 fn stem(path: &Path) -> String {
     path.file_stem().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+/// Whether one of the `single` files has the name of a file that is tested in `package`.
+pub(super) fn fit_into<F: Finder>(
+    single: &Candidate<F::Package>,
+    package: &Candidate<F::Package>,
+    finder: &F,
+) -> bool {
+    let packages = package.finds.found.iter().filter_map(|one| one.package.as_ref().ok());
+    let tested: Vec<PathBuf> = packages.flat_map(|package| finder.tested(package)).collect();
+    let is_tested = |file: &PathBuf| tested.iter().any(|it| it.file_name() == file.file_name());
+    files_below(&single.place.folder).iter().filter(|file| is_source(file)).any(is_tested)
 }
 
 /// Files that were put aside together, each with the tested file that it is a version of.

@@ -15,6 +15,8 @@ pub(crate) struct Grades {
     pub(super) done: BTreeMap<String, Done>,
     /// Whether the journal has the first schema.
     pub(super) is_version_1: bool,
+    /// Whether another version of the grader is known to have begun the class.
+    pub(super) is_closed: bool,
 }
 
 impl Grades {
@@ -41,6 +43,10 @@ impl Grades {
 impl Graded for Grades {
     fn row(&self, id: &str) -> Option<&Row> {
         self.get(id).map(|done| &done.row)
+    }
+
+    fn takes_runs(&self) -> bool {
+        !self.is_closed
     }
 
     fn rows(&self) -> Vec<&Row> {

@@ -204,7 +204,8 @@ pub(crate) fn peek(folder: &Path) -> Result<Grades> {
         return Ok(Grades::default());
     }
     let Content { terms, done, .. } = Content::read(&folder.join(FILE))?;
-    Ok(Grades { done, is_version_1: terms.is_some_and(|it| it.schema == upgrade::SCHEMA_1) })
+    let is_version_1 = terms.is_some_and(|it| it.schema == upgrade::SCHEMA_1);
+    Ok(Grades { done, is_version_1, is_closed: false })
 }
 
 /// All that another machine graded into `folder`, on the same terms as these. Unless a seed was
@@ -289,6 +290,7 @@ impl Journal {
                 before.agree(terms, seed_given, folder, &advice)?;
                 journal.terms.clone_from(terms);
                 journal.grades.is_version_1 = terms.schema == upgrade::SCHEMA_1;
+                journal.grades.is_closed = terms.other_grader.is_some();
                 if before.schema == upgrade::SCHEMA_1 {
                     let mut all = journal.grades.done.values_mut();
                     all.try_for_each(|done| upgrade::attach_reports(done, folder))?;

@@ -86,8 +86,10 @@ fn row(entry: &Entry, state: &GradingState<'_>) -> Option<Row> {
         }
         GradingState::Waiting => return None,
     };
-    // As the list has it now.
-    Some(Row { name: entry.name.clone(), columns: entry.columns.clone(), ..row })
+    // As the list and the download have it now.
+    let mut row = Row { name: entry.name.clone(), columns: entry.columns.clone(), ..row };
+    row.handed_in.origin.clone_from(&entry.handed_in.origin);
+    Some(row)
 }
 
 /// The rows of those that were graded and are not among `entries` any more. Whoever handed in again

@@ -93,13 +93,17 @@ impl<'a> Rows<'a> {
         for entry in entries.iter_mut().filter(|entry| entry.package.is_err()) {
             let earlier = self.earlier.get(&*entry.id).filter(|row| has_work(row));
             let Some(row) = earlier.filter(|_| !plan.accept_missing) else { continue };
-            if entry.content().is_empty() && !self.own.row(&entry.id).is_some_and(has_work) {
+            // An upload without work takes the place of a missing one, unless it gets a repair.
+            let content = entry.content();
+            let is_lost = row.score.points > 0.0 && row.handed_in.repaired.is_empty();
+            if (content.is_empty() || is_lost) && !self.own.row(&entry.id).is_some_and(has_work) {
                 let text = format!(
-                    "It had {} of {} points in the earlier grading, and the download lacks it: is \
+                    "It had {} of {} points in the earlier grading, and now it has no work: is \
                      it worth nothing? If not, download again, or give `points` in the exceptions.",
                     row.score.points, row.score.of
                 );
-                let asked = doubt(Topic::Upload, &[&entry.id, "taken over"], &text, "it gets 0");
+                let asked =
+                    doubt(Topic::Class, &[&entry.id, "taken over", &content], &text, "it gets 0");
                 let is_open = plan.intake.answers.choice(&asked).is_none();
                 entry.questions.extend(is_open.then_some(asked));
             }
@@ -110,6 +114,10 @@ impl<'a> Rows<'a> {
 impl Graded for Rows<'_> {
     fn row(&self, id: &str) -> Option<&Row> {
         self.own.row(id).or_else(|| self.earlier.get(id).copied())
+    }
+
+    fn takes_runs(&self) -> bool {
+        self.own.takes_runs()
     }
 
     fn rows(&self) -> Vec<&Row> {

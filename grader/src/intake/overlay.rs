@@ -126,7 +126,9 @@ fn rename_lone_server(files: &mut Contents, starters: &[Starter]) -> Option<File
     let (path, file, text) = (path.clone(), file.clone(), file.text());
     let lines: BTreeSet<&str> = text.lines().filter(|line| line.contains("def ")).collect();
     let shared = |stub: &File| stub.text().lines().filter(|line| lines.contains(line)).count();
-    let stubs = || starters.iter().flat_map(|starter| &starter.files).filter(is_server);
+    let has_own = starters.iter().any(|starter| !starter.is_ours());
+    let starters = starters.iter().filter(|starter| starter.is_ours() != has_own);
+    let stubs = || starters.clone().flat_map(|starter| &starter.files).filter(is_server);
     let is_taken =
         stubs().any(|(place, _)| files.keys().any(|it| it.file_name() == place.file_name()));
     let (place, stub) = stubs().filter(|_| !is_taken).max_by_key(|(_, stub)| shared(stub))?;

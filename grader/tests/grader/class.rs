@@ -440,7 +440,7 @@ fn who_is_late_loses_points_unless_the_course_says_otherwise() {
         str![[r#"
 id|name|status|score|of|earned|days_late|s|pass|flaky|fail|not_implemented|undetermined|runs|failed_runs|flaky_tests|wall_s|reports|reason
 ann||graded|3.2|4|4|2|4|2|0|0|0|0|8|0||…|reports/ann|handed in 2 days late, which takes off 20 % (at 2026-03-03 12:00 -05, due 2026-03-01 23:59 -05)
-bob||graded|4|4|4|0|4|2|0|0|0|0|8|0||…|reports/bob|
+bob||graded|4|4|4|0|4|2|0|0|0|0|8|0||…|reports/bob|an exception: ill
 cy||graded|0|4|3|8|3|1|0|1|0|0|8|4||…|reports/cy|handed in 8 days late, and nothing is accepted after 3 days (at 2026-03-09 07:00 -05, due 2026-03-01 23:59 -05)
 dee||graded|2.5|4|4||4|2|0|0|0|0|8|0||…|reports/dee|decided by hand: oral exam
 

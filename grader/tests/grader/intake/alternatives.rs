@@ -5,7 +5,7 @@ use snapbox::{assert_data_eq, str};
 use super::repositories::{commit, git};
 use super::review::{paste, questions};
 use super::untested::held;
-use super::{LATE, file, package, put, rows, said, tar, zip};
+use super::{LATE, MANIFEST, file, package, put, rows, said, tar, zip};
 use crate::toolkit::{dir_with_toolkit, library};
 use crate::{TestDir, read, read_json, read_valid};
 
@@ -57,7 +57,7 @@ fn one_question_has_all_branches_with_their_grades_and_dates() {
         str![[r#"
 1 question for you; paste one line below each:
 
-  many: Another branch has work that the one which is checked out lacks: which counts?
+  many: Another branch or a tag has other work than is checked out: which counts?
     grade the files that are not committed, as on time (0 of 4 points: does not build):
       … --answer '9cd6ae43=files'
     grade the branch second, of 2026-12-02 09:00 EST (3.6 of 4 points after the penalty):
@@ -296,4 +296,49 @@ fn a_branch_that_was_chosen_under_version_1_1_stays_chosen() {
     }
     commit(&dir, "ann", &[("09T10:00", "half")]);
     said(&dir, "class class", 0);
+}
+
+#[test]
+fn a_tag_on_an_earlier_commit_is_a_candidate() {
+    let dir = dir_with_toolkit();
+    for (student, tagged, last) in [("ann", "good", "bad"), ("bob", "bad", "half")] {
+        commit(&dir, student, &[("01T08:00", tagged)]);
+        git(&dir, student, "tag final", "01T08:00");
+        commit(&dir, student, &[("01T09:00", last)]);
+    }
+    let text = said(&dir, "class class", 124);
+    paste(&dir, &text, &choice(&text, "grade the tag final"), 0);
+    said(&dir, "class class", 0);
+    assert_eq!(points(&dir), "ann 4.0, bob 3.0");
+}
+
+#[test]
+fn a_file_that_is_handed_in_after_a_package_is_tested_in_it() {
+    let dir = dir_with_toolkit();
+    let way = |way: &str| format!("pub const WAY: &str = \"{way}\";\n");
+    let own = library("good").replace("\"good\"", "way::WAY") + "mod way;\n";
+    let whole = |folder: &str, library: &str, result| {
+        let sources = [("lib", library.to_owned()), ("way", way(result))];
+        let sources = sources.map(|(name, text)| file(&format!("{folder}src/{name}.rs"), text));
+        [file(&format!("{folder}Cargo.toml"), MANIFEST), sources.concat()].concat()
+    };
+    let (first, fixed) = (zip(&[whole("", &own, "half")]), way("good"));
+    put(
+        &dir,
+        &[
+            whole("starter/", &(library("bad") + "mod way;\n"), "bad"),
+            file("grader.toml", "starter = 'starter'"),
+            file("class/L_ann_attempt_2026-03-01-10-00-00_lab.zip", &first),
+            file("class/L_ann_attempt_2026-03-01-10-00-00_way.rs", &fixed),
+            file("class/L_bob_attempt_2026-03-01-10-00-00_lab.zip", &first),
+            file("class/L_bob_attempt_2026-03-01-11-00-00_way.rs", &fixed),
+        ],
+    );
+    let text = said(&dir, "class class", 124);
+    assert!(text.contains("2 questions for you"), "{text}");
+    let text = paste(&dir, &text, "way.rs", 124);
+    let id = text.lines().skip_while(|line| !line.contains("(4 of 4 points)")).nth(1).expect(&text);
+    let answer = id.split('\'').nth(1).expect("an answer");
+    said(&dir, &format!("class class --answer {answer}"), 0);
+    assert_eq!(points(&dir), "ann 4.0, bob 4.0");
 }

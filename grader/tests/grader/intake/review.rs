@@ -211,7 +211,7 @@ fn a_clone_with_work_elsewhere_or_without_history_is_held() {
         str![[r#"
 2 questions for you; paste one line below each:
 
-  ann: Another branch has work that the one which is checked out lacks: which counts?
+  ann: Another branch or a tag has other work than is checked out: which counts?
     grade the branch lab3, of 2026-12-01 11:00 EST (4 of 4 points):
       … --answer '34828d71=796e6ad600'
     keep the branch that is checked out, of 2026-12-01 10:00 EST (0 of 4 points):
@@ -309,14 +309,14 @@ fn later_attempts_add_to_earlier_ones_on_some_platforms() {
             file("ex.csv", "id,due\n3,2026-12-09\n"),
         ],
     );
-    said(&dir, "class class", 124);
-    assert_eq!(held(&dir), "1");
+    said(&dir, "class class", 0);
+    assert!(rows(&dir).starts_with("1|A B|3.0|of 2 attempts, the latest"), "{}", rows(&dir));
     assert!(
         rows(&dir).contains("3|A B|3.0|of 2 attempts, the latest that is not"),
         "{}",
         rows(&dir)
     );
-    said(&dir, "class class --exceptions ex.csv", 124);
+    said(&dir, "class class --exceptions ex.csv", 0);
     assert!(rows(&dir).contains("3|A B|4.0|of 2 attempts, the latest counts"), "{}", rows(&dir));
 }
 

@@ -78,7 +78,7 @@ fn a_repository_is_judged_by_all_its_references() {
     dir.write("grader.toml", LATE);
     let text = said(&dir, "class class", 124);
     assert_eq!(held(&dir), "archive old tag top");
-    assert!(text.contains("4 questions") && text.contains("grade the branch final,"), "{text}");
+    assert!(text.contains("4 questions") && text.contains("grade the tag final,"), "{text}");
 }
 
 #[test]
