@@ -101,7 +101,11 @@ impl<F: Finder> Chooser<'_, F> {
             && at_head.is_some_and(|it| {
                 it.digest != entry.digest || has_new_doubts(entry, versions.iter())
             });
-        if has_changes {
+        // The student may have committed the files that were chosen, too late.
+        let is_chosen = earlier.as_ref().is_some_and(|Earlier { decision, .. }| {
+            decision.chosen == Chosen::Files && decision.weighed.contains(&entry.digest)
+        });
+        if has_changes || (is_chosen && self.is_timed) {
             let (choice, keys) = (FILES.to_owned(), vec![entry.digest.clone()]);
             lines.push(Line { which: Chosen::Files, choice, keys, ..lines[0] });
         }
@@ -154,8 +158,12 @@ impl<F: Finder> Chooser<'_, F> {
             let is_own = self.history.ancestors(tip);
             let mut places = self.candidates(&entry.id, tip);
             places.retain(|at| !is_merged[*at] || *at == tip);
-            // Whoever checks out an earlier commit by its id has chosen already.
-            if places.is_empty() || (self.history.is_detached && is_own[head]) {
+            // Whoever checks out an earlier commit by its id has ruled out what is not on time.
+            if self.history.is_detached && is_own[head] {
+                let may_ask = self.is_timed && (self.takes_runs || is_kept(count));
+                places.retain(|at| may_ask && !self.cost(&entry.id, &commits[*at]).1);
+            }
+            if places.is_empty() {
                 continue;
             }
             read += 1;

@@ -97,6 +97,7 @@ impl<F: Finder> Chooser<'_, F> {
             Chosen::Branch { name, commit } if kept.is_none() => {
                 commits.iter().all(|it| it.id != *commit).then_some(name.as_str())
             }
+            Chosen::Files if kept.is_none() && self.is_timed => Some(""),
             _ => None,
         };
         if lines.len() == 1 && gone.is_none() {
@@ -175,9 +176,14 @@ impl<F: Finder> Chooser<'_, F> {
     }
 
     /// The question about `lines`, of which that at `kept` counts so far. `gone` is the name of a
-    /// branch that was chosen, and is not there any more.
+    /// branch that was chosen, and is not there any more; the files have the empty name.
     fn question(&self, lines: &[Line], kept: usize, gone: Option<&str>) -> Question {
         let text = match (gone, &lines[kept].which) {
+            (Some(""), _) => {
+                "The files that you chose have changed: what counts now? To keep their \
+                              grade, give `points` in the exceptions."
+                    .to_owned()
+            }
             (Some(name), _) => format!(
                 "The branch {name}, which you chose, is gone: what counts now? To keep its grade, \
                  give `points` in the exceptions."
@@ -196,7 +202,12 @@ impl<F: Finder> Chooser<'_, F> {
         };
         let mut keys: Vec<String> = lines.iter().map(|line| line.keys.concat()).collect();
         keys[1..].sort();
-        let facts = [&*self.name(), "lines", &keys.join(" "), gone.unwrap_or_default()];
+        let facts = [
+            &*self.name(),
+            "lines",
+            &keys.join(" "),
+            &gone.map(|name| format!("gone {name}")).unwrap_or_default(),
+        ];
         let mut asked = question(Topic::Commit, &facts, &text);
         let words = |line: &Line| {
             let time = self.history.commits[line.counting.1].time;

@@ -13,7 +13,7 @@ use super::finder::Finder;
 use super::folders::files_below;
 use super::kind::{Kind, Language};
 use super::search::{Candidate, Search, content_hash};
-use super::versions::Text;
+use super::versions::{Text, is_named_after};
 use crate::{Result, names};
 
 /// A file that could be work.
@@ -87,6 +87,13 @@ pub(super) fn below<F: Finder>(
             akin[akin.len() - 1].1
         })
     };
+    let texts = LazyCell::new(|| tested.texts());
+    // A student may call a copy of `raft.py` to try something out `raft_test.py`.
+    let is_version = |file: &Path| {
+        is_named_after(file, "test".as_ref())
+            && tested.files.iter().any(|own| is_named_after(file, own))
+            && Text::read(file).is_some_and(|text| text.resembles(&texts).is_some())
+    };
     let mut all = Vec::new();
     let mut archives = BTreeSet::new();
     while let Some(root) = roots.pop() {
@@ -97,7 +104,9 @@ pub(super) fn below<F: Finder>(
                 Kind::Document => true,
                 Kind::Archive => search.has_opened(&file),
                 Kind::Source(language) => {
-                    has_package && (finder.is_auxiliary(&file, &top) || !is_akin(language))
+                    has_package
+                        && ((finder.is_auxiliary(&file, &top) && !is_version(&file))
+                            || !is_akin(language))
                 }
                 Kind::Unknown => has_package || search.has_opened(&file),
             };
@@ -131,7 +140,6 @@ pub(super) fn below<F: Finder>(
         let copies: BTreeSet<u64> = tested.files.iter().map(|file| content_hash(file)).collect();
         all.retain(|(file, _)| !copies.contains(&file.hash));
     }
-    let texts = LazyCell::new(|| tested.texts());
     let relate = |(mut file, kind): (Untested, Kind)| {
         if let Kind::Source(language) = kind
             && language != Language::Changes

@@ -49,10 +49,14 @@ impl Text {
 
     /// The one of `tested` after which this is named, as `raft_final.py` is after `raft.py`.
     pub(super) fn namesake<'a>(&self, tested: &'a [Self]) -> Option<&'a Self> {
-        let name = name(&self.path).to_lowercase();
-        let named = tested.iter().filter(|it| name.contains(&stem(&it.path).to_lowercase()));
+        let named = tested.iter().filter(|it| is_named_after(&self.path, &it.path));
         named.max_by_key(|it| stem(&it.path).len())
     }
+}
+
+/// Whether the name of `file` has that of `other` in it, without its ending.
+pub(super) fn is_named_after(file: &Path, other: &Path) -> bool {
+    name(file).to_lowercase().contains(&stem(other).to_lowercase())
 }
 
 fn name(path: &Path) -> String {
@@ -63,7 +67,7 @@ fn stem(path: &Path) -> String {
     path.file_stem().unwrap_or_default().to_string_lossy().into_owned()
 }
 
-/// Whether one of the `single` files has the name of a file that is tested in `package`.
+/// Whether one of the `single` files is named after a file that is tested in `package`.
 pub(super) fn fit_into<F: Finder>(
     single: &Candidate<F::Package>,
     package: &Candidate<F::Package>,
@@ -71,7 +75,7 @@ pub(super) fn fit_into<F: Finder>(
 ) -> bool {
     let packages = package.finds.found.iter().filter_map(|one| one.package.as_ref().ok());
     let tested: Vec<PathBuf> = packages.flat_map(|package| finder.tested(package)).collect();
-    let is_tested = |file: &PathBuf| tested.iter().any(|it| it.file_name() == file.file_name());
+    let is_tested = |file: &PathBuf| tested.iter().any(|it| is_named_after(file, it));
     files_below(&single.place.folder).iter().filter(|file| is_source(file)).any(is_tested)
 }
 
@@ -142,8 +146,7 @@ pub(super) fn in_place<F: Finder>(
     let stamp: String = hashes.chain([best.digest(search.finder), words(version)]).collect();
     let (copy, _) = workspace.part("version").fill(&stamp, |to| {
         Extraction::new(Usage::default(), false).run(to, |done| {
-            let is_aside = |file: &PathBuf| version.iter().any(|(it, _)| it.path == *file);
-            for file in files_below(root).iter().filter(|it| !is_aside(it) && !it.is_symlink()) {
+            for file in files_below(root).iter().filter(|it| !it.is_symlink()) {
                 let other = version.iter().find(|(_, tested)| tested == file);
                 let from = other.map_or(file, |(other, _)| &other.path);
                 let to = to.join(file.strip_prefix(root).unwrap_or(file));

@@ -76,7 +76,7 @@ impl Weighing<'_> {
                     say(choice, "not graded".to_owned(), None);
                 }
                 (_, None) => {
-                    say(choice, format!("at most {} points", self.most(alternative)), None)
+                    say(choice, format!("at most {} points", self.most(alternative)), None);
                 }
             }
         }

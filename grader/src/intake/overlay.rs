@@ -119,7 +119,9 @@ fn rename_lone_server(files: &mut Contents, starters: &[Starter]) -> Option<File
         let imports = |line: &str| {
             ["import lab_server", "from lab_server"].iter().any(|it| line.starts_with(it))
         };
-        path.extension() != Some("md".as_ref()) && file.text().lines().any(imports)
+        path.extension() != Some("md".as_ref())
+            && !file.bytes.contains(&0)
+            && file.text().lines().any(imports)
     };
     let mut servers = files.iter().filter(is_server);
     let (path, file) = servers.next().filter(|_| servers.next().is_none())?;

@@ -134,8 +134,10 @@ class LogPainter {
 
   // The same in words: what is drawn, for who does not see it.
   words(moment) {
+    // A panel that was just added may be asked before its first frame.
+    const from = this.columns?.first ?? 1;
     const logs = this.logs.at(moment).map((log, server) => {
-      const terms = runsOf(log, this.columns.first).map(([first, last, term]) =>
+      const terms = runsOf(log, from).map(([first, last, term]) =>
         `${first === last ? first : `${first}–${last}`} of term ${term || "unknown"}`);
       const entries = terms.length === 0 ? "no entry" : `entries ${terms.join(", ")}`;
       return `server ${server}: ${stateWords(this.line, server, moment)}, ${entries}, ` +

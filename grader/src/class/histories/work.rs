@@ -57,7 +57,7 @@ impl History {
     fn check(seed: u64) -> usize {
         let folder = seed.to_string();
         fs::create_dir(&folder).and_then(|()| env::set_current_dir(&folder)).expect("a folder");
-        let (has_repositories, log) = (seed % 4 > 0, format!("LAB_HISTORY={seed}\n"));
+        let (has_repositories, log) = (!seed.is_multiple_of(4), format!("LAB_HISTORY={seed}\n"));
         let mut this = Self { seed, draws: 0, has_repositories, step: 0, work: [].into(), log };
         fs::write("grader.toml", if has_repositories { LATE } else { "" }).expect("written");
         for student in STUDENTS {

@@ -342,3 +342,31 @@ fn a_file_that_is_handed_in_after_a_package_is_tested_in_it() {
     said(&dir, &format!("class class --answer {answer}"), 0);
     assert_eq!(points(&dir), "ann 4.0, bob 4.0");
 }
+
+#[test]
+fn files_that_were_chosen_count_when_they_are_committed_too_late() {
+    let dir = dir_with_toolkit();
+    dir.write("grader.toml", LATE);
+    commit(&dir, "ann", &[("01T08:00", "bad")]);
+    dir.write("class/ann/src/lib.rs", &library("good"));
+    paste(&dir, &said(&dir, "class class", 124), "files", 0);
+    commit(&dir, "ann", &[("09T08:00", "good")]);
+    said(&dir, "class class", 0);
+    assert_eq!(points(&dir), "ann 4.0");
+    commit(&dir, "ann", &[("10T08:00", "half")]);
+    assert!(said(&dir, "class class", 124).contains("The files that you chose have changed"));
+    said(&dir, "class class --answer all=accept", 0);
+    said(&dir, "class class", 0);
+}
+
+#[test]
+fn a_detached_head_hides_no_work_that_is_on_time() {
+    let dir = dir_with_toolkit();
+    dir.write("grader.toml", LATE);
+    for (student, time) in [("ann", "01T09:00"), ("bob", "02T09:00")] {
+        commit(&dir, student, &[("01T08:00", "half"), (time, "good")]);
+        git(&dir, student, "checkout -q HEAD~", time);
+    }
+    said(&dir, "class class", 124);
+    assert_eq!(points(&dir), "ann 3.0?, bob 3.0");
+}

@@ -310,7 +310,7 @@ fn later_attempts_add_to_earlier_ones_on_some_platforms() {
         ],
     );
     said(&dir, "class class", 0);
-    assert!(rows(&dir).starts_with("1|A B|3.0|of 2 attempts, the latest"), "{}", rows(&dir));
+    assert!(rows(&dir).starts_with("1|A B|2.7|handed in 1 day late"), "{}", rows(&dir));
     assert!(
         rows(&dir).contains("3|A B|3.0|of 2 attempts, the latest that is not"),
         "{}",

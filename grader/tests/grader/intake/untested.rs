@@ -27,6 +27,7 @@ fn other_work_holds_a_row_that_loses_points_whatever_its_name_and_place() {
         ("a5", "report.pdf", &whole),
         ("a6", "lab/final.7z", b"7z\xbc\xaf\x27\x1c"),
         ("a7", "lab/election.rs", begun.as_bytes()),
+        ("a8", "lab/tests/lib_test.rs", good.as_bytes()),
         ("b1", "report.pdf", b"%PDF-1.4"),
         ("b2", "lab/README.md", report.as_bytes()),
         ("b3", "lab/tests/own.rs", b"fn helper() {\n}\n"),
@@ -42,7 +43,7 @@ fn other_work_holds_a_row_that_loses_points_whatever_its_name_and_place() {
     }
     put(&dir, &[package("class/c/", "good"), file("class/c/old.rs", library("bad"))]);
     said(&dir, "class class", 124);
-    assert_eq!(held(&dir), "a1 a2 a3 a4 a5 a6 a7");
+    assert_eq!(held(&dir), "a1 a2 a3 a4 a5 a6 a7 a8");
 
     said(&dir, "class class --answer all=accept", 0);
     dir.write("class/a1/lib.rs", &good.replace("good", "best"));
