@@ -113,7 +113,7 @@ impl Alternative {
 }
 
 impl Alternatives {
-    /// Those of all open questions.
+    /// The alternatives of all open questions.
     pub fn all(&self) -> &[Alternative] {
         &self.all
     }

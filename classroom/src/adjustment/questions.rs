@@ -16,7 +16,7 @@ const DRAFT: &str = "draft";
 /// A question about one row, which rests on that row's content and times.
 struct Doubt {
     topic: Topic,
-    /// Its kind, and any further facts. Stored answers rest on this, so it is never reworded.
+    /// The kind of doubt, and any further facts. Stored answers rest on this, so it stays as it is.
     key: String,
     text: String,
     if_accepted: &'static str,

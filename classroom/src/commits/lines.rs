@@ -158,7 +158,7 @@ impl<F: Finder> Chooser<'_, F> {
             let is_own = self.history.ancestors(tip);
             let mut places = self.candidates(&entry.id, tip);
             places.retain(|at| !is_merged[*at] || *at == tip);
-            // Whoever checks out an earlier commit by its id has ruled out what is not on time.
+            // A commit that was checked out by its id rules out later ones that are not on time.
             if self.history.is_detached && is_own[head] {
                 let may_ask = self.is_timed && (self.takes_runs || is_kept(count));
                 places.retain(|at| may_ask && !self.cost(&entry.id, &commits[*at]).1);

@@ -168,7 +168,7 @@ impl<F: Finder> Chooser<'_, F> {
             return Ok(entry);
         }
         take_questions(&mut entry, &versions);
-        // The same sources again, or none, cannot give more.
+        // A commit with earlier sources, or with none, cannot give more.
         let mut digests = BTreeSet::new();
         versions.retain(|version| digests.insert(version.digest.clone()));
         if versions.iter().any(|version| version.package.is_ok()) {

@@ -45,7 +45,7 @@ pub struct Edit {
     pub changed: Vec<String>,
     /// The stamp of the source that it was filled from.
     stamp: String,
-    /// Its files before the edit, if it had an inventory.
+    /// The folder's files before the edit, if it had an inventory.
     before: Option<Hashes>,
 }
 

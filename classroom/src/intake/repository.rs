@@ -156,7 +156,7 @@ impl Repository {
         Ok(Self { git_dir })
     }
 
-    /// Its history; an empty one if git cannot read it. It has the commits `known` as long as git
+    /// Reads the history, which is empty if git cannot. It has the commits `known` as long as git
     /// keeps them, although their branch was deleted.
     pub(crate) fn history(&self, known: &[&str]) -> io::Result<History> {
         let is_id = |id: &&&str| id.len() >= 40 && id.bytes().all(|it| it.is_ascii_hexdigit());

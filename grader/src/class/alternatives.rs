@@ -43,7 +43,7 @@ pub(crate) struct Outcome {
     pub(crate) counts: Vec<SuiteCounts>,
     /// Whether it may be worth more than its runs show.
     pub(crate) is_doubtful: bool,
-    /// Its folder, and its report in that of the class's reports.
+    /// The submission's folder, and its report in the folder of the class's reports.
     pub(crate) path: String,
     pub(crate) report: String,
 }

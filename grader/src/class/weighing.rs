@@ -22,7 +22,7 @@ struct Worth<'a> {
     is_penalized: bool,
     status: Status,
     is_doubtful: bool,
-    /// Its folder and its report.
+    /// The folder of the work, and the report on it.
     places: (&'a str, String),
 }
 

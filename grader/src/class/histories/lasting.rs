@@ -7,7 +7,7 @@ use reports::class::{Class, Question, Row, Topic};
 use super::course::{NAMES, Platform};
 use super::{History, Step};
 
-/// What the instructor expects the class to remember.
+/// The answers and exports that the instructor expects the class to remember.
 #[derive(Clone, Default)]
 pub(super) struct Memory {
     /// The row and the [`kind`] of each question that was answered, with the row's student.

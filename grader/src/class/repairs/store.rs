@@ -44,7 +44,7 @@ pub(super) struct Repair {
     pub(super) settles: BTreeSet<String>,
     /// The questions about the upload's time that were open when it was seen last.
     doubts: Vec<Question>,
-    /// Its score when it was graded last.
+    /// The repair's score when it was graded last.
     pub(super) score: Option<Score>,
 }
 
@@ -139,7 +139,7 @@ fn is_about_files(question: &Question, plan: &ClassPlan) -> bool {
     }
 }
 
-/// Those of the list's `columns` that say when work came, or that Moodle calls it late.
+/// The cells among `columns` that say when work came, or that Moodle calls it late.
 pub(super) fn time_cells(columns: &BTreeMap<String, String>) -> BTreeMap<String, String> {
     let mut cells = columns.clone();
     cells

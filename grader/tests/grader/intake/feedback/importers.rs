@@ -53,7 +53,7 @@ pub(super) fn on_canvas(owner: &str) -> String {
     let (mut name, mut at) = (pieces[0].to_owned(), 1);
     while at < pieces.len() {
         let is_joined = at + 1 < pieces.len() && pieces[at].parse::<u64>().is_ok();
-        name += &if is_joined { pieces[at..at + 2].concat() } else { format!("_{}", pieces[at]) };
+        name += &if is_joined { pieces[at..at + 2].concat() } else { ["_", pieces[at]].concat() };
         at += 1 + usize::from(is_joined);
     }
     name.to_lowercase().replace(|letter: char| !letter.is_alphanumeric() && letter != '_', "")
