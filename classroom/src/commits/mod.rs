@@ -89,6 +89,7 @@ pub(crate) fn of_entry<F: Finder>(
                 places,
                 is_timed,
                 takes_runs: graded.takes_runs(),
+                unjoined: Vec::new(),
             };
             chooser.choose(entry, graded, scheme).map(Some)
         }
@@ -126,6 +127,8 @@ struct Chooser<'a, F> {
     is_timed: bool,
     /// Whether other work can still be graded. If not, a tag would only hold a settled row.
     takes_runs: bool,
+    /// The places of the commits that count without the branches that were squashed or rebased.
+    unjoined: Vec<usize>,
 }
 
 /// A clone that lacks something.
@@ -158,7 +161,11 @@ impl<F: Finder> Chooser<'_, F> {
         }
         let earlier = self.earlier_decision(&entry, head);
         let last = graded.row(&entry.id).and_then(|row| row.handed_in.commit.as_deref());
+        let unjoined = self.candidates(&entry.id, head);
         self.join_merged(head, last, earlier.as_ref());
+        if self.candidates(&entry.id, head) != unjoined {
+            self.unjoined = unjoined;
+        }
         if self.is_timed {
             times::keep_penalty(&mut entry, &mut self.history, graded, self.rules, self.asker);
         }
@@ -265,6 +272,13 @@ impl<F: Finder> Chooser<'_, F> {
             let cost = if cost < above { cost } else { above };
             for parent in &commit.parents {
                 least[*parent] = Some(least[*parent].filter(|other| *other < cost).unwrap_or(cost));
+            }
+        }
+        // A branch that was squashed late must not hide what was checked out at the due time.
+        for at in self.unjoined.iter().filter(|_| Some(tip) == self.history.head) {
+            let cost = self.cost(id, &commits[*at]);
+            if cost < (1.0, false) && found.iter().all(|it| it.1 != *at) {
+                found.push((cost, *at));
             }
         }
         found.sort_by(|(a, _), (b, _)| a.0.total_cmp(&b.0).then(a.1.cmp(&b.1)));

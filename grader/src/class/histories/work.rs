@@ -158,6 +158,8 @@ impl History {
         // Work that was merged on the day of its commit is superseded, and so is that of `main`.
         let day = DAYS[self.step];
         self.work.remove(&(student, branch, day));
+        // After a merge commit, the branch's commits supersede those of `main` that they build on.
+        self.work.retain(|key, _| way == "--squash" || (key.0, key.1) != (student, "main"));
         let text = fs::read_to_string(format!("class/{student}/main/src/lib.rs")).expect("read");
         self.work.insert((student, "main", day), text.matches("// passes").count());
     }

@@ -370,3 +370,14 @@ fn a_detached_head_hides_no_work_that_is_on_time() {
     said(&dir, "class class", 124);
     assert_eq!(points(&dir), "ann 3.0?, bob 3.0");
 }
+
+#[test]
+fn a_late_squash_of_worse_work_hides_nothing() {
+    let dir = dir_with_toolkit();
+    dir.write("grader.toml", LATE);
+    commit(&dir, "ann", &[("01T08:00", "good")]);
+    branch(&dir, "ann", "lab4", &[("01T09:00", "bad")]);
+    commit(&dir, "ann", &[("09T09:00", "bad")]);
+    said(&dir, "class class", 0);
+    assert_eq!(points(&dir), "ann 4.0");
+}
