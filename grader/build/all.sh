@@ -6,8 +6,16 @@
 #
 #   all.sh node      only what submissions in Rust are linked with
 #   all.sh nothing   for servers in other languages
+#   all.sh command   for a course in Go, which needs no judge, packaged or not
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+
+# The lock file also lists crates that only the toolkit's tests need, which `--locked` refuses.
+# `cargo update --workspace` takes them out, and keeps the versions of all others.
+build() {
+    cargo update --quiet --workspace
+    cargo build --locked --release --target-dir target "$@"
+}
 
 # Lets the command unpack or build its judge, and note that this has all labs.
 finish() {
@@ -19,20 +27,27 @@ finish() {
 
 # A packaged grader sends itself along. It does not start on another kind of processor.
 if bin/grader --version 2>/dev/null; then
-    build=(cargo build --release --target-dir target --package submission-deps)
     case ${1-} in
-    nothing) ;;
-    node) "${build[@]}" --package node --package shared-features ;;
-    *) "${build[@]}" --package harness ;;
+    nothing | command) ;;
+    node) build --package submission-deps --package node --package shared-features ;;
+    *) build --package submission-deps --package harness ;;
     esac
     mkdir -p target/release
     mv bin/grader target/release/grader
-    finish
+    [[ ${1-} == command ]] || finish
     exit
 fi
 
-cargo build --release --target-dir target \
-    --package grader --package submission-deps --package harness
+if [[ ${1-} == command ]]; then
+    build --package grader
+    mv target/release/grader target/grader.kept
+    rm -r target/release
+    mkdir target/release
+    mv target/grader.kept target/release/grader
+    exit
+fi
+
+build --package grader --package submission-deps --package harness
 
 # What only the command is made of is of no use afterwards.
 crates() {

@@ -3,6 +3,7 @@
 //! Its keys are named after the flags. A flag and an environment variable win over the file, the
 //! file over the defaults. [`own`] says what a submission's own file may set.
 
+mod download;
 mod own;
 mod profile;
 mod reading;
@@ -24,6 +25,7 @@ use crate::exit::{Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP, absolute};
 use crate::package;
 use crate::terminal::{self, Color, ProgressMode};
+pub(crate) use download::DownloadSettings;
 pub(crate) use reading::parse;
 use reading::{text, word};
 use tables::Change;
@@ -126,6 +128,8 @@ pub(crate) struct Settings {
     pub(crate) assignment: AssignmentSettings,
     /// Settings for `grader class`.
     pub(crate) class: ClassSettings,
+    /// Where other machines download the packaged command.
+    pub(crate) download: DownloadSettings,
     /// Limits of every test.
     pub(crate) limits: LimitSettings,
     /// Limits of one suite, by its id.

@@ -8,7 +8,7 @@ use super::Cli;
 
 const STUDENTS: &[&str] =
     &["new", "run", "watch", "replay", "list", "explore", "check", "docs", "link", "doctor"];
-const INSTRUCTORS: &[&str] = &["class", "audit", "go", "cluster", "merge"];
+const INSTRUCTORS: &[&str] = &["setup", "class", "audit", "go", "cluster", "merge"];
 
 /// Names that other tools have for our commands.
 const SYNONYMS: [(&str, &str); 4] =

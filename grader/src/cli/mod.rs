@@ -49,7 +49,7 @@ pub(crate) use linearizable::{LinearizableArgs, Model};
 pub(crate) use list::ListArgs;
 pub(crate) use log::LogArgs;
 pub(crate) use outputs::{JunitFlaky, OutputArgs, ReportFiles};
-pub(crate) use packages::{Ci, LinkArgs, NewArgs};
+pub(crate) use packages::{Ci, LinkArgs, NewArgs, SetupArgs};
 pub(crate) use replay::ReplayArgs;
 pub(crate) use run::RunArgs;
 pub(crate) use sessions::{CompareArgs, HistoryArgs, MergeArgs, ReportArgs, ShowArgs};
@@ -62,7 +62,8 @@ pub(crate) fn commit() -> Option<&'static str> {
     Some(env!("TOOLKIT_COMMIT")).filter(|commit| !commit.is_empty())
 }
 
-fn version() -> String {
+/// The version and the commit, as `--version` shows them.
+pub(crate) fn version() -> String {
     format!("{} ({})", env!("CARGO_PKG_VERSION"), commit().unwrap_or("unknown commit"))
 }
 
@@ -255,6 +256,8 @@ pub(crate) enum Command {
     Linearizable(LinearizableArgs),
     /// Create a starter package for a lab
     New(NewArgs),
+    /// Add or renew the dev container, CI files and autograders in an existing folder
+    Setup(SetupArgs),
     /// Repair a package's link to the toolkit, after a move to another machine or grader
     Link(LinkArgs),
     /// Open the documentation of the crates that solutions and labs are written with
@@ -280,6 +283,7 @@ impl Command {
             Self::Class(_)
             | Self::Audit(_)
             | Self::New(_)
+            | Self::Setup(_)
             | Self::Link(_)
             | Self::Report(_)
             | Self::Merge(_)

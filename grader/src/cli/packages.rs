@@ -27,6 +27,21 @@ pub(crate) struct NewArgs {
     pub(crate) ci: Vec<Ci>,
 }
 
+/// `grader setup`.
+#[derive(Debug, Args)]
+pub(crate) struct SetupArgs {
+    /// Folder of the package, or of the course in Go
+    #[arg(default_value = ".")]
+    pub(crate) path: PathBuf,
+    /// Also add files for automatic grading: github, gitlab, gradescope or classroom50; repeat for
+    /// more. Those that are there are always renewed
+    #[arg(long, value_name = "WHERE", value_delimiter = ',')]
+    pub(crate) ci: Vec<Ci>,
+    /// The lab whose suites are run, as for `grader new` [default: what the package implements]
+    #[arg(long, value_name = "LAB")]
+    pub(crate) lab: Option<String>,
+}
+
 /// `grader link`.
 #[derive(Debug, Args)]
 pub(crate) struct LinkArgs {
@@ -54,6 +69,13 @@ const NAMES: [(&str, Ci); 4] = [
     ("gradescope", Ci::Gradescope),
     ("classroom50", Ci::Classroom50),
 ];
+
+impl Ci {
+    /// All services.
+    pub(crate) fn all() -> impl Iterator<Item = Self> {
+        NAMES.into_iter().map(|(_, service)| service)
+    }
+}
 
 impl FromStr for Ci {
     type Err = anyhow::Error;

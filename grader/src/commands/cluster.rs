@@ -56,7 +56,7 @@ pub(crate) fn cluster(args: ClusterArgs, base: &Base) -> Result<u8> {
     // Services start in the repository.
     let of_results = if engine.folder().is_empty() { Path::new("") } else { &out };
     let work = Work { typed, shards, time }.with_results_in(of_results);
-    folder::add(&out, &work.files(engine, &out)?)?;
+    folder::add(&out, &work.files(engine, &out, &base.settings)?)?;
     if submit {
         return submit::submit(&out, base.progress);
     }

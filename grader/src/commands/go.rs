@@ -1,16 +1,21 @@
 //! The commands under `grader go`.
 
+use std::path::Path;
+
 use go_labs::CourseTests;
 use go_labs::build::install;
 use go_labs::plan::course::Course;
 use reports::units;
 
-use crate::cli::GradescopeArgs;
+use crate::cli::{Ci, GradescopeArgs};
 use crate::exit::{PASSED, Result, Stop, WRITE_FAILED};
 use crate::files::write_if_changed;
 use crate::plan::Base;
 use crate::proof;
-use crate::scaffold::gradescope;
+use crate::scaffold::draft::File;
+use crate::scaffold::installer::Installer;
+use crate::scaffold::project::{Kind, Project};
+use crate::scaffold::{self, ci};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity, Screen};
 use crate::workers::environment::{Builder, Environment};
@@ -34,14 +39,32 @@ pub(crate) fn gradescope(args: &GradescopeArgs, base: &Base) -> Result<u8> {
              `tests` in [go] of grader.toml",
         ));
     };
+    let (graded_by, graded) = checked(tests, base)?;
+    let project = Project { name: String::new(), kind: Kind::GoCourse };
+    let files = ci::of_service(Ci::Gradescope, &Installer::new(&project, settings)?, &graded_by)?;
+    let (zip, out) = (&files[0].contents, args.out.display());
+    let failed = |error| Stop::new(WRITE_FAILED, format!("cannot write {out}: {error}"));
+    write_if_changed(&args.out, zip).map_err(failed)?;
+    Screen::Stdout.print(&format!(
+        "wrote {out} ({}), which grades {graded}\n\nOn Gradescope, upload it under Configure \
+         Autograder, with Ubuntu 22.04 or later as the base image.\n",
+        units::bytes(zip.len() as u64),
+    ))?;
+    Ok(PASSED)
+}
+
+/// Proves the course whose files are in `tests`. Returns the files by which an autograder grades
+/// it, and in words what it grades.
+pub(super) fn checked(tests: &Path, base: &Base) -> Result<(Vec<File>, String)> {
+    let settings = &base.settings;
     for (key, is_set, variable) in [
         ("`toolchain` in [go]", settings.go.toolchain.is_some(), "GRADER_GO"),
         ("`toolkit`", settings.toolkit.is_some(), "GRADER_TOOLKIT"),
     ] {
         if is_set {
             return Err(Stop::usage(format!(
-                "{key} of grader.toml names a folder of this machine, which Gradescope does not \
-                 have; take it out, and name it with {variable}"
+                "{key} of grader.toml names a folder of this machine, which an autograder does \
+                 not have; take it out, and name it with {variable}"
             )));
         }
     }
@@ -60,16 +83,7 @@ pub(crate) fn gradescope(args: &GradescopeArgs, base: &Base) -> Result<u8> {
     let tests: usize = suites.iter().map(|suite| suite.tests.len()).sum();
 
     let labs: Vec<_> = course.each().iter().map(|it| it.package.display().to_string()).collect();
-    let out = args.out.display();
-    let failed = |error| Stop::new(WRITE_FAILED, format!("cannot write {out}: {error}"));
-    let zip = gradescope::for_go(&course, carried, settings).map_err(failed)?;
-    write_if_changed(&args.out, &zip).map_err(failed)?;
-    Screen::Stdout.print(&format!(
-        "wrote {out} ({}), which grades `{}` with {}\n\nOn Gradescope, upload it under Configure \
-         Autograder, with Ubuntu 22.04 or later as the base image.\n",
-        units::bytes(zip.len() as u64),
-        labs.join("`, `"),
-        units::plural(tests as u64, "test"),
-    ))?;
-    Ok(PASSED)
+    let files = scaffold::course::for_go(&course, carried, settings)
+        .map_err(|error| Stop::usage(format!("cannot read the course's files: {error}")))?;
+    Ok((files, format!("`{}` with {}", labs.join("`, `"), units::plural(tests as u64, "test"))))
 }

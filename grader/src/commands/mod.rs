@@ -20,6 +20,7 @@ mod next_step;
 mod replay;
 mod report;
 mod run;
+mod setup;
 mod shell;
 mod test_program;
 mod watch;
@@ -63,6 +64,7 @@ pub(crate) fn carry_out(cli: Cli) -> Result<u8> {
         Command::Bench(args) => bench::bench(args, &base),
         Command::Audit(args) => audit::audit(args, &base),
         Command::New(args) => new::new(args, &base),
+        Command::Setup(args) => setup::setup(args, &base),
         Command::Link(args) => link::link(&args, &base),
         Command::Watch(args) => watch::watch(&args, &base),
         Command::Docs(args) => docs::docs(&args, &base),

@@ -2,19 +2,20 @@
 
 use std::path::Path;
 
+use super::setup::graded_by;
 use crate::build::prebuilt::BuildFor;
-use crate::build::rust::RustBuilder;
 use crate::cli::NewArgs;
 use crate::exit::{PASSED, Result, SETUP, Stop};
 use crate::files::absolute;
 use crate::lab::{Lab, Labs};
 use crate::plan::Base;
 use crate::scaffold::draft::{Draft, File};
-use crate::scaffold::{ci, course, devcontainer, folder, link, lock, name};
+use crate::scaffold::installer::Installer;
+use crate::scaffold::renewal::Record;
+use crate::scaffold::{ci, course, folder, link, lock, name};
 use crate::signals::Interrupt;
 use crate::terminal::Screen;
-use crate::workers::environment::{Builder, Environment};
-use crate::{build, machine, proof};
+use crate::{build, proof};
 
 /// Makes a submission to begin with.
 pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
@@ -45,7 +46,6 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
         Some(language) => draft.files_in(language, &examples(labs, base)?),
         None => draft.files(),
     };
-    files.extend(devcontainer::files(&draft));
     let copies = course::for_students(labs)?.into_iter();
     if language.is_some() {
         // The API is only there to be read. A file in Rust could be taken for a solution.
@@ -55,14 +55,11 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
         files.extend(copies);
         proof::autograder::check_starter(labs, base)?;
     }
-    if !services.is_empty() {
-        prove(&draft, base)?;
-    }
-    for service in services {
-        let more = ci::files(service, &draft, &base.settings)?.into_iter();
-        let more: Vec<File> = more.filter(|file| !files.contains(file)).collect();
-        files.extend(more);
-    }
+    let project = draft.project();
+    let installer = Installer::new(&project, &base.settings)?;
+    let for_machines = ci::files(&installer, &services, &graded_by(&project, &services, base)?)?;
+    files.push(Record::of(&for_machines, &base.settings, None).file());
+    files.extend(for_machines);
     folder::make(&path, &files, |folder| {
         if language.is_some() {
             return Ok(());
@@ -94,20 +91,6 @@ fn examples(labs: Labs, base: &Base) -> Result<Vec<String>> {
     let interrupt = &Interrupt::listen()?;
     build::with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
         build::servers::examples(lab, builder)
-    })
-}
-
-/// Finds what is wrong with the course's own tests and limits now, and not at the first student's
-/// submission.
-fn prove(draft: &Draft<'_>, base: &Base) -> Result<()> {
-    let Some(settings) = ci::own_settings(draft, &base.settings)? else { return Ok(()) };
-    machine::check()?;
-    let interrupt = &Interrupt::listen()?;
-    build::with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
-        let builder = Builder::Rust(RustBuilder { shows: false, ..*builder });
-        let catalogue = builder.suites()?;
-        let environment = Environment { base, builder, interrupt };
-        proof::autograder::check(&environment, &catalogue, &settings).map(drop)
     })
 }
 

@@ -2,47 +2,55 @@
 
 use std::fs;
 use std::io;
+use std::path::Path;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-use super::draft::File;
 use crate::build::packaged;
 use crate::plan::embedded;
 use crate::{cli, terminal};
 
-/// The toolkit's sources and their commit, as an archive at `path`.
-pub(super) fn sources(path: &str) -> File {
-    File::new(path, archive(None).expect("the embedded archive is whole"))
+/// Whether this command is packaged or static, and so made for other machines.
+pub(super) fn is_portable() -> bool {
+    cfg!(target_feature = "crt-static") || packaged::is_present()
 }
 
-/// Like [`sources`], with this command if it is packaged or static, and so made for other machines.
-pub(super) fn with_command(path: &str) -> File {
-    if !cfg!(target_feature = "crt-static") && !packaged::is_present() {
-        return sources(path);
+/// The toolkit's sources and their commit.
+pub(super) fn sources() -> Vec<u8> {
+    archive(None).expect("the embedded archive is whole")
+}
+
+/// Like [`sources`], with this command if it is portable.
+pub(super) fn with_command() -> Vec<u8> {
+    if !is_portable() {
+        return sources();
     }
-    match fs::read("/proc/self/exe").and_then(|command| archive(Some(command))) {
-        Ok(archive) => File::new(path, archive),
-        Err(error) => {
-            terminal::warn(&format!(
-                "cannot copy this command, so {path} has sources only: {error}"
-            ));
-            sources(path)
-        }
-    }
+    fs::read("/proc/self/exe").and_then(|command| archive(Some(command))).unwrap_or_else(|error| {
+        terminal::warn(&format!("cannot copy this command, so other machines build it: {error}"));
+        sources()
+    })
 }
 
 fn archive(command: Option<Vec<u8>>) -> io::Result<Vec<u8>> {
     let commit = cli::commit().map(|commit| ("grader/COMMIT".into(), commit.into()));
-    let sources = embedded::files()?.into_iter().chain(commit).map(|file| (file, 0o644));
-    let command = command.map(|bytes| (("bin/grader".into(), bytes), 0o755));
+    let files: Vec<_> = embedded::files()?.into_iter().chain(commit).collect();
+    let sources = files.iter().map(|(path, contents)| (path.as_path(), &contents[..], 0o644));
+    let command = command.as_deref().map(|bytes| (Path::new("bin/grader"), bytes, 0o755));
+    packed(sources.chain(command))
+}
+
+/// A compressed tar of files, each with its path, its contents and its mode.
+pub(super) fn packed<'a>(
+    files: impl Iterator<Item = (&'a Path, &'a [u8], u32)>,
+) -> io::Result<Vec<u8>> {
     let mut tar = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::new(2)));
-    for ((path, contents), mode) in sources.chain(command) {
+    for (path, contents, mode) in files {
         let mut header = tar::Header::new_ustar();
         header.set_size(contents.len() as u64);
         header.set_mode(mode);
         header.set_mtime(1);
-        tar.append_data(&mut header, path, contents.as_slice())?;
+        tar.append_data(&mut header, path, contents)?;
     }
     tar.into_inner()?.finish()
 }

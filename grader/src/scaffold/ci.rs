@@ -1,81 +1,206 @@
 //! Files for a course's machines, where nobody has installed the grader.
 
-use super::draft::{Draft, File};
-use super::{bundle, course, gradescope};
+use std::path::Path;
+
+use minijinja::{Value, context};
+use reports::{replay, units};
+
+use super::draft::File;
+use super::installer::Installer;
+use super::project::{Kind, Project};
+use super::template::render;
+use super::{bundle, course, devcontainer, gradescope, renewal};
 use crate::cli::Ci;
-use crate::exit::Result;
+use crate::exit::{Result, Stop};
 use crate::settings::{FILE, ProofSettings, Settings};
 
-/// Where the workflows of GitHub and GitLab look for the grader's sources.
-const SOURCES: &str = "ci/grader.tar.gz";
+/// Where the workflows of GitHub and GitLab look for the toolkit.
+pub(super) const ARCHIVE: &str = "ci/grader.tar.gz";
 
 /// The beginning of a job on GitHub, and on GitLab: it has the grader afterwards.
 pub(super) const GITHUB: &str = include_str!("../../templates/ci/github-grader.yml");
 pub(super) const GITLAB: &str = include_str!("../../templates/ci/gitlab-grader.yml");
 
-/// The settings file of an autograder.
-const SETTINGS: &str = include_str!("../../templates/ci/grader.toml");
+impl Ci {
+    /// The file that the service starts from.
+    pub(crate) fn file(self) -> &'static str {
+        match self {
+            Self::GitHub => ".github/workflows/grade.yml",
+            Self::GitLab => ".gitlab-ci.yml",
+            Self::Gradescope => "autograder.zip",
+            Self::Classroom50 => "classroom50/autograder.py",
+        }
+    }
 
-/// The template `text`, with the beginning of its jobs, which builds this `part` of the toolkit.
-pub(super) fn with_grader(text: &str, setup: &str, part: &str) -> String {
-    text.replace("{{ setup }}\n", setup).replace("{{ part }}", part)
+    /// Whether it gives grades, and so has the course's tests and points.
+    pub(crate) fn is_autograder(self) -> bool {
+        matches!(self, Self::Gradescope | Self::Classroom50)
+    }
+
+    /// Refuses `files` that the service would not take.
+    fn check_size(self, files: &[File]) -> Result<()> {
+        let largest = || files.iter().map(|file| file.contents.len()).max().unwrap_or_default();
+        let (what, size, limit) = match self {
+            Self::GitHub => ("a file on GitHub", largest(), 100 << 20),
+            Self::GitLab => ("a file on GitLab", largest(), 100 << 20),
+            Self::Gradescope => ("an upload to Gradescope", largest(), 100_000_000),
+            Self::Classroom50 => {
+                let all = files.iter().map(|it| (Path::new(&it.path), &it.contents[..], 0o644));
+                let packed = bundle::packed(all).map_err(Stop::usage)?;
+                ("a packed autograder on Classroom 50", packed.len(), 10 << 20)
+            }
+        };
+        if size < limit {
+            return Ok(());
+        }
+        let [size, limit] = [size, limit].map(|bytes| units::bytes(bytes as u64));
+        Err(Stop::usage(format!(
+            "{what} must be smaller than {limit}, and this one would have {size}; take large \
+             files out of the course's tests"
+        )))
+    }
 }
 
-/// The sources of the grader, for the workflows of GitHub and GitLab.
-pub(super) fn sources() -> File {
-    bundle::with_command(SOURCES)
+/// The template `text`, with the beginning of its jobs.
+pub(super) fn with_grader(text: &str, setup: &str) -> String {
+    text.replace("{{ setup }}\n", setup)
 }
 
-/// The settings by which services grade packages like `draft`. `None` where the course has neither
-/// tests nor a reference of its own, so that nothing can be wrong with them.
-pub(crate) fn own_settings(draft: &Draft<'_>, settings: &Settings) -> Result<Option<Settings>> {
+/// The files from which a workflow installs the grader. The script has the path `script`.
+pub(super) fn installation(installer: &Installer<'_>, script: &str) -> [File; 2] {
+    [installer.script(script, context! { archive => "grader.tar.gz" }), installer.archive(ARCHIVE)]
+}
+
+/// The settings file of an autograder for a lab of ours or of the course, and the course's labs.
+pub(crate) fn graded_by(project: &Project, settings: &Settings) -> Result<Vec<File>> {
+    let values = context! { suites => project.suites(), source => !project.is_in_rust() };
+    let usual = render(include_str!("../../templates/ci/grader.toml"), values);
+    course::for_autograder(usual, settings)
+}
+
+/// The settings by which services grade `project`. `None` where the course has neither tests nor a
+/// reference of its own, so that nothing can be wrong with them.
+pub(crate) fn own_settings(project: &Project, settings: &Settings) -> Result<Option<Settings>> {
     let ProofSettings { reference, starter, .. } = &settings.proof;
     if !course::has_own_tests(settings) && reference.is_none() && starter.is_none() {
         return Ok(None);
     }
-    let files = course::for_autograder(draft.render(SETTINGS), settings)?;
+    let files = graded_by(project, settings)?;
     let file = files.iter().find(|file| file.path == FILE).expect("an autograder has settings");
     settings.of_autograder(&String::from_utf8_lossy(&file.contents)).map(Some)
 }
 
-/// The files that `service` needs besides those of `draft`.
-pub(crate) fn files(service: Ci, draft: &Draft<'_>, settings: &Settings) -> Result<Vec<File>> {
-    let graded_by = course::for_autograder(draft.render(SETTINGS), settings)?;
-    let within = |folder: &str| -> Vec<File> {
-        let moved = |file: &File| File::new(format!("{folder}/{}", file.path), &*file.contents);
-        graded_by.iter().map(moved).collect()
-    };
-    // The argument of `all.sh`. Only a course's own crates need more than the packaged judge.
-    let part = match draft.language {
-        _ if settings.build.changes_judge() => "all",
-        Some(_) => "nothing",
-        None => "node",
-    };
-    let workflow = |path: &str, text: &str, setup: &str| {
-        let text = draft.render(&with_grader(text, setup, part));
-        if !settings.build.has_course() {
-            return vec![File::new(path, text), sources()];
-        }
-        let text = text.replace("grader run", "grader run --config ci/course/grader.toml");
-        [vec![File::new(path, text), sources()], within("ci/course")].concat()
-    };
-    Ok(match service {
+/// The dev container, and the files of `services`. Autograders grade by the files `graded_by`.
+pub(crate) fn files(
+    installer: &Installer<'_>,
+    services: &[Ci],
+    graded_by: &[File],
+) -> Result<Vec<File>> {
+    let mut files = devcontainer::files(installer);
+    for &service in services {
+        let more = of_service(service, installer, graded_by)?;
+        let more: Vec<File> = more.into_iter().filter(|file| !files.contains(file)).collect();
+        files.extend(more);
+    }
+    Ok(files)
+}
+
+/// The files of one service.
+pub(crate) fn of_service(
+    service: Ci,
+    installer: &Installer<'_>,
+    graded_by: &[File],
+) -> Result<Vec<File>> {
+    let files = match service {
         Ci::GitHub => {
-            let text = include_str!("../../templates/ci/github.yml");
-            workflow(".github/workflows/grade.yml", text, GITHUB)
+            let text = with_grader(include_str!("../../templates/ci/github.yml"), GITHUB);
+            workflow(service.file(), &text, installer, graded_by)
         }
         Ci::GitLab => {
-            workflow(".gitlab-ci.yml", include_str!("../../templates/ci/gitlab.yml"), GITLAB)
+            let text = with_grader(include_str!("../../templates/ci/gitlab.yml"), GITLAB);
+            workflow(service.file(), &text, installer, graded_by)
         }
-        Ci::Gradescope => {
-            vec![File::new("autograder.zip", gradescope::for_drafts(draft, graded_by.clone()))]
+        Ci::Gradescope => vec![File::new(service.file(), gradescope::zip(installer, graded_by))],
+        Ci::Classroom50 => classroom50(installer, graded_by),
+    };
+    service.check_size(&files)?;
+    Ok(files)
+}
+
+fn workflow(path: &str, text: &str, installer: &Installer<'_>, graded_by: &[File]) -> Vec<File> {
+    let Installer { project, settings, .. } = installer;
+    let script = "ci/install.sh";
+    let mut files = installation(installer, script).to_vec();
+    let mut options = String::new();
+    let (suites, count) = match project.kind {
+        // Such a course has many labs, and its tests take longer than ours.
+        Kind::GoCourse => (settings.suite.iter().map(String::as_str).collect(), "--count 5"),
+        _ => (project.suites(), "--count 20"),
+    };
+    if project.kind != Kind::GoCourse && settings.build.has_course() {
+        options.push_str("--config ci/course/grader.toml ");
+        files.extend(within("ci/course", graded_by));
+    }
+    if !suites.is_empty() {
+        let suites: Vec<String> = suites.iter().map(|id| replay::line([id])).collect();
+        options.extend(["--suite ", &suites.join(","), " "]);
+    }
+    let values = context! { script, options => options + count, ..installer.values() };
+    files.insert(0, File::new(path, render(text, values)));
+    files
+}
+
+/// The packaged command is too large for this platform, so the archive has only sources.
+fn classroom50(installer: &Installer<'_>, graded_by: &[File]) -> Vec<File> {
+    let (sources, of_students) = (bundle::sources(), installer.archive("").contents);
+    let copy = (of_students != sources).then(|| renewal::checksum(&of_students));
+    let values: Value = context! { archive => "toolkit.tar.gz", copy };
+    let own = [
+        File::new("autograder.py", include_str!("../../templates/ci/autograder.py")),
+        installer.script("install.sh", values),
+        File::new("toolkit.tar.gz", sources),
+    ];
+    within("classroom50", &[&own, graded_by].concat())
+}
+
+fn within(folder: &str, files: &[File]) -> Vec<File> {
+    let moved = |file: &File| File { path: format!("{folder}/{}", file.path), ..file.clone() };
+    files.iter().map(moved).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use xxhash_rust::xxh3::xxh3_64;
+
+    use super::*;
+    use crate::lab::Labs;
+
+    /// `.ci/test-package` asserts that the package is smaller.
+    const PACKAGE: usize = 40_000_000;
+
+    /// About so many bytes that gzip cannot shrink, since it looks back only 32 KiB.
+    fn noise(bytes: usize) -> Vec<u8> {
+        let block = (0..8192_u64).flat_map(|at| xxh3_64(&at.to_le_bytes()).to_le_bytes());
+        block.collect::<Vec<u8>>().repeat(bytes >> 16)
+    }
+
+    #[test]
+    fn the_files_fit_each_service_with_the_largest_package() {
+        let project = Project { name: "lab".to_owned(), kind: Kind::Rust(Labs::built_in()) };
+        let settings = Settings::default();
+        let installer = Installer::new(&project, &settings).expect("no addresses");
+        installer.archive.set(noise(PACKAGE)).expect("the first");
+        for service in Ci::all() {
+            of_service(service, &installer, &[]).expect("they fit");
         }
-        Ci::Classroom50 => {
-            let script = include_str!("../../templates/ci/autograder.py");
-            let script = draft.render(&with_grader(script, "", part));
-            let script = File::new("classroom50/autograder.py", script);
-            let toolkit = bundle::with_command("classroom50/toolkit.tar.gz");
-            [vec![script, toolkit], within("classroom50")].concat()
+    }
+
+    #[test]
+    fn what_a_service_would_not_take_is_refused() {
+        for service in Ci::all() {
+            let large = noise(if service == Ci::Classroom50 { 10 << 20 } else { 100 << 20 });
+            let refused = service.check_size(&[File::new("large", large)]).expect_err("too large");
+            assert!(refused.message.contains("must be smaller than"), "{}", refused.message);
         }
-    })
+    }
 }

@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::time::Duration;
 
+use minijinja::value::merge_maps;
 use minijinja::{Value, context};
 use protocol::harmless;
 use reports::replay;
@@ -12,11 +13,15 @@ use serde::Serialize;
 use super::bundle;
 use super::ci;
 use super::draft::File;
+use super::installer::Installer;
+use super::project::{Kind, Project};
 use super::template::render;
 use crate::cli::values::Seed;
 use crate::cli::{Engine, Typed};
 use crate::exit::{Result, SETUP, Stop};
 use crate::files::{self, Links, current_folder};
+use crate::lab::Labs;
+use crate::settings::Settings;
 
 /// The work that is shared.
 #[derive(Debug)]
@@ -77,6 +82,9 @@ const CAP: u64 = 1 << 20;
 /// The grader's sources, for the image.
 const ARCHIVE_FILE: &str = "grader.tar.gz";
 
+/// The script that installs the grader on GitHub and GitLab. A package's own may lie beside it.
+const SCRIPT: &str = "ci/install-all.sh";
+
 /// How the shards of a command leave their parts, and where the whole goes.
 struct Parts {
     /// The option that names the part of a shard.
@@ -126,7 +134,19 @@ impl Work {
     }
 
     /// The files for `engine`, to stand in `out`.
-    pub(crate) fn files(&self, engine: Engine, out: &Path) -> Result<Vec<File>> {
+    pub(crate) fn files(
+        &self,
+        engine: Engine,
+        out: &Path,
+        settings: &Settings,
+    ) -> Result<Vec<File>> {
+        let project = Project { name: String::new(), kind: Kind::Rust(Labs::built_in()) };
+        let installer = Installer::new(&project, settings)?.for_all();
+        let workflow = |path: &str, text: &str, values: Value| {
+            let values = context! { script => SCRIPT, ..merge_maps([values, installer.values()]) };
+            let workflow = File::new(path, render(text, values));
+            [workflow].into_iter().chain(ci::installation(&installer, SCRIPT)).collect()
+        };
         Ok(match engine {
             Engine::Slurm => {
                 let program = std::env::current_exe().map_err(|error| {
@@ -148,21 +168,18 @@ impl Work {
                     ..self.values(IN_IMAGE, str::to_owned)
                 };
                 let files = KUBERNETES.iter().map(|file| rendered(file, &values));
-                files.chain([bundle::with_command(ARCHIVE_FILE)]).collect()
+                files.chain([File::new(ARCHIVE_FILE, bundle::with_command())]).collect()
             }
             Engine::Github => {
-                let workflow = include_str!("../../templates/cluster/github.yml");
-                let workflow = ci::with_grader(workflow, ci::GITHUB, "all");
+                let text = include_str!("../../templates/cluster/github.yml");
                 // GitHub would compute what stands in `${{ … }}`.
                 let values = self.values(ON_GITHUB, |text| text.replace("${{", "${{ '${{' }}"));
-                let workflow = render(&workflow, values);
-                vec![File::new(".github/workflows/shards.yml", workflow), ci::sources()]
+                workflow(".github/workflows/shards.yml", &ci::with_grader(text, ci::GITHUB), values)
             }
             Engine::Gitlab => {
-                let pipeline = include_str!("../../templates/cluster/gitlab.yml");
-                let pipeline = ci::with_grader(pipeline, ci::GITLAB, "all");
-                let pipeline = render(&pipeline, self.values(ON_GITLAB, str::to_owned));
-                vec![File::new(".gitlab-ci.yml", pipeline), ci::sources()]
+                let text = include_str!("../../templates/cluster/gitlab.yml");
+                let values = self.values(ON_GITLAB, str::to_owned);
+                workflow(".gitlab-ci.yml", &ci::with_grader(text, ci::GITLAB), values)
             }
         })
     }

@@ -1,7 +1,10 @@
 //! A new lab, and copies of a course's own labs and tests.
 
-use std::path::Path;
+use std::io;
+use std::path::{Path, PathBuf};
 
+use go_labs::build::carried::Carried;
+use go_labs::plan::course::Course;
 use minijinja::context;
 use toml::Table;
 
@@ -96,6 +99,33 @@ pub(super) fn for_autograder(usual: String, settings: &Settings) -> Result<Vec<F
     }
     all.insert("labs".to_owned(), places.into());
     files.push(File::new(FILE, all.to_string()));
+    Ok(files)
+}
+
+/// The settings, tests and modules with which an autograder grades a `course` in Go.
+///
+/// # Errors
+/// When a file of the course or the settings cannot be read.
+pub(crate) fn for_go(
+    course: &Course,
+    carried: Carried,
+    settings: &Settings,
+) -> io::Result<Vec<File>> {
+    let own = match &settings.file {
+        Some(file) => std::fs::read(&file.path)?,
+        None => b"count = 20\n".to_vec(),
+    };
+    let mut files = vec![File::new(FILE, own)];
+    let top = if carried.beside.is_empty() { "course" } else { "course/src" };
+    for (folder, more) in [("course", carried.beside), ("modules", carried.modules)] {
+        let file =
+            |(path, bytes): (PathBuf, _)| File::new(format!("{folder}/{}", path.display()), bytes);
+        files.extend(more.into_iter().map(file));
+    }
+    for file in course.files()? {
+        let path = format!("{top}/{}", file.display());
+        files.push(File::new(path, std::fs::read(course.folder.join(&file))?));
+    }
     Ok(files)
 }
 

@@ -1,18 +1,33 @@
-//! The dev container of a new package, in which students on macOS and Windows work.
+//! The dev container, in which students on macOS and Windows work.
 
-use super::bundle;
-use super::draft::{Draft, File};
+use minijinja::context;
 
-/// The section of the package's README.
+use super::draft::File;
+use super::installer::Installer;
+use super::project::Kind;
+use super::template::render;
+
+/// The section of a package's README.
 pub(super) const README: &str = include_str!("../../templates/devcontainer/README.md");
 
-/// Its files. The image builds the grader from the toolkit among them, so nothing is published.
-pub(crate) fn files(draft: &Draft<'_>) -> [File; 3] {
+/// Where its archive of the toolkit is.
+pub(super) const ARCHIVE: &str = ".devcontainer/toolkit.tar.gz";
+
+/// Its files. The image is made from them alone, so nothing has to be published.
+pub(super) fn files(installer: &Installer<'_>) -> Vec<File> {
     let settings = include_str!("../../templates/devcontainer/devcontainer.json");
     let image = include_str!("../../templates/devcontainer/Dockerfile");
-    [
-        File::new(".devcontainer/devcontainer.json", draft.render(settings)),
-        File::new(".devcontainer/Dockerfile", draft.render(image)),
-        bundle::sources(".devcontainer/toolkit.tar.gz"),
-    ]
+    let name = serde_json::Value::from(&*installer.project.name).to_string();
+    let values = context! { name, ..installer.values() };
+    let text = |template| render(template, values.clone());
+    let mut files = vec![
+        File::new(".devcontainer/devcontainer.json", text(settings)),
+        File::new(".devcontainer/Dockerfile", text(image)),
+        installer.script(".devcontainer/install.sh", context! { archive => "toolkit.tar.gz" }),
+        installer.archive(ARCHIVE),
+    ];
+    if installer.project.kind == Kind::GoCourse {
+        files.push(File::new(".devcontainer/README.md", text(README)));
+    }
+    files
 }

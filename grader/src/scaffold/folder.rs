@@ -27,7 +27,9 @@ pub(crate) fn check(path: &Path) -> Result<()> {
         Err(error) => Err(Stop::usage(format!("cannot create {shown}: {error}"))),
         Ok(_) => match walk::list(path, Links::Refused).next().transpose() {
             Ok(None) => Ok(()),
-            Ok(Some(_)) => Err(Stop::usage(format!("{shown} is not empty; name a new folder"))),
+            Ok(Some(_)) => Err(Stop::usage(format!(
+                "{shown} is not empty; name a new folder, or add CI files with `grader setup`"
+            ))),
             Err(_) => {
                 Err(Stop::usage(format!("{shown} exists and is not a folder; name a new one")))
             }

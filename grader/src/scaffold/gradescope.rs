@@ -1,22 +1,22 @@
 //! The archive from which Gradescope makes an autograder.
 
 use std::io::{self, Cursor, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use clap::ValueEnum;
-use go_labs::build::carried::Carried;
 use go_labs::build::network::uses_ports;
-use go_labs::plan::course::Course;
 use go_labs::plan::is_source;
 use go_labs::plan::syntax::GoFile;
 use minijinja::context;
+use zip::CompressionMethod::{Deflated, Stored};
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
-use super::bundle;
-use super::draft::{Draft, File};
+use super::draft::File;
+use super::installer::Installer;
+use super::project::Kind;
 use super::template::render;
-use crate::settings::{FILE, GoSettings, Settings};
+use crate::settings::{FILE, GoSettings};
 
 const SETUP: &str = include_str!("../../templates/ci/setup.sh");
 const RUN: &str = include_str!("../../templates/ci/run_autograder");
@@ -53,67 +53,43 @@ const PLUGS_IN: [(&str, &str); 3] = [
     ("check/apps/app.go", "package main\n\nimport _ \"net/rpc\"\n"),
 ];
 
-/// The archive for submissions that are made like `draft`, and graded by these files.
-pub(super) fn for_drafts(draft: &Draft<'_>, graded_by: Vec<File>) -> Vec<u8> {
+/// The archive, which grades by the files `graded_by`.
+pub(super) fn zip(installer: &Installer<'_>, graded_by: &[File]) -> Vec<u8> {
+    let Installer { project, settings, .. } = installer;
+    // The arguments of `grader new` for a submission to try the machine with.
+    let starter = match project.kind {
+        Kind::Rust(labs) => Some(labs.name().to_owned()),
+        Kind::Servers(labs, it) => it.map(|it| format!("{} --language {}", labs.name(), it.name)),
+        Kind::GoCourse => None,
+    };
+    let values = context! { starter, ..installer.values() };
+    let text = |template| render(template, values.clone());
     let mut files = vec![
-        File::program("setup.sh", draft.render(SETUP)),
-        File::program("run_autograder", render(RUN, context! { go => false })),
+        File::program("setup.sh", text(SETUP)),
+        File::program("run_autograder", text(RUN)),
+        installer.script("install.sh", context! { archive => "toolkit.tar.gz", optimized => true }),
     ];
-    files.extend(graded_by);
-    files.push(bundle::with_command("toolkit.tar.gz"));
+    files.extend_from_slice(graded_by);
+    if project.kind == Kind::GoCourse {
+        files.extend(check_of(graded_by, &settings.go));
+    }
+    files.push(installer.archive("toolkit.tar.gz"));
     zipped(&files).expect("memory takes what is written to it")
 }
 
-/// The archive for a lab in Go with the files of `course`, graded as `settings` say.
-///
-/// # Errors
-/// When a file of the course or the settings cannot be read.
-pub(crate) fn for_go(
-    course: &Course,
-    carried: Carried,
-    settings: &Settings,
-) -> io::Result<Vec<u8>> {
-    let about = context! {
-        go => true,
-        rust_version => env!("CARGO_PKG_RUST_VERSION"),
-        packages => "python3-pip",
-        install => "",
-    };
-    let own = match &settings.file {
-        Some(file) => std::fs::read(&file.path)?,
-        None => b"count = 20\n".to_vec(),
-    };
-    let mut files = vec![
-        File::program("setup.sh", render(SETUP, about)),
-        File::program("run_autograder", render(RUN, context! { go => true })),
-        File::new(FILE, own),
-        bundle::with_command("toolkit.tar.gz"),
-        File::new(format!("check/{FILE}"), as_in(&settings.go)),
-    ];
-    files.extend(CHECK.map(|(path, text)| File::new(path, text)));
-    let top = if carried.beside.is_empty() { "course" } else { "course/src" };
-    for (folder, more) in [("course", carried.beside), ("modules", carried.modules)] {
-        let file =
-            |(path, bytes): (PathBuf, _)| File::new(format!("{folder}/{}", path.display()), bytes);
-        files.extend(more.into_iter().map(file));
+/// A package in Go that needs from the machine what the `course` does.
+fn check_of(course: &[File], settings: &GoSettings) -> Vec<File> {
+    let sources = course.iter().filter(|file| is_source(Path::new(&file.path)));
+    let texts = sources.filter_map(|file| str::from_utf8(&file.contents).ok());
+    let any = |is_so: fn(&str) -> bool| texts.clone().any(is_so);
+    let mut files = CHECK.to_vec();
+    files.extend(any(|text| GoFile::read(text).uses_network()).then_some(CONNECTS));
+    files.extend(any(uses_ports).then_some(LISTENS));
+    if any(|text| GoFile::read(text).imports.iter().any(|import| import.text == "plugin")) {
+        files.extend(PLUGS_IN);
     }
-    for file in course.files()? {
-        let path = format!("{top}/{}", file.display());
-        files.push(File::new(path, std::fs::read(course.folder.join(&file))?));
-    }
-    let sources = files.iter().filter(|file| is_source(Path::new(&file.path)));
-    let mut texts = sources.filter_map(|file| str::from_utf8(&file.contents).ok());
-    let connects = texts.clone().any(|text| GoFile::read(text).uses_network()).then_some(CONNECTS);
-    let listens = texts.any(uses_ports).then_some(LISTENS);
-    files.extend(connects.into_iter().chain(listens).map(|(path, text)| File::new(path, text)));
-    let loads_plugins = |file: &File| {
-        let imports = || GoFile::read(&String::from_utf8_lossy(&file.contents)).imports;
-        is_source(Path::new(&file.path)) && imports().iter().any(|import| import.text == "plugin")
-    };
-    if files.iter().any(loads_plugins) {
-        files.extend(PLUGS_IN.map(|(path, text)| File::new(path, text)));
-    }
-    zipped(&files)
+    let files = files.into_iter().map(|(path, text)| File::new(path, text));
+    files.chain([File::new(format!("check/{FILE}"), as_in(settings))]).collect()
 }
 
 /// Settings with which a package is built as with `settings`.
@@ -128,7 +104,10 @@ fn zipped(files: &[File]) -> io::Result<Vec<u8>> {
     let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
     for file in files {
         let mode = if file.executable { 0o755 } else { 0o644 };
-        zip.start_file(&file.path, SimpleFileOptions::default().unix_permissions(mode))?;
+        let is_compressed = Path::new(&file.path).extension() == Some("gz".as_ref());
+        let method = if is_compressed { Stored } else { Deflated };
+        let options = SimpleFileOptions::default().compression_method(method);
+        zip.start_file(&file.path, options.unix_permissions(mode))?;
         zip.write_all(&file.contents)?;
     }
     Ok(zip.finish()?.into_inner())

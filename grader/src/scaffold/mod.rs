@@ -7,9 +7,13 @@
 //! | --- | --- |
 //! | [`name`] | the name of the package, and which are allowed |
 //! | [`draft`] | all files of a package, from the templates |
+//! | [`project`] | a package or a Go course's folder, as other machines see it |
+//! | [`installer`] | the script with which those machines get the grader and the language |
 //! | [`devcontainer`] | a Linux for students on other systems |
 //! | [`ci`] | files for a course's machines |
 //! | [`bundle`] | the archive from which those machines get the grader |
+//! | [`renewal`] | how those files are written into a folder that has work in it |
+//! | [`earlier`] | which of them an earlier version wrote |
 //! | [`course`] | a new lab, and copies of a course's own labs and tests |
 //! | [`gradescope`] | the archive for Gradescope |
 //! | [`cluster`] | files for several machines that share the work of one command |
@@ -24,9 +28,13 @@ pub(crate) mod cluster;
 pub(crate) mod course;
 pub(crate) mod devcontainer;
 pub(crate) mod draft;
+mod earlier;
 pub(crate) mod folder;
 pub(crate) mod gradescope;
+pub(crate) mod installer;
 pub(crate) mod link;
 pub(crate) mod lock;
 pub(crate) mod name;
+pub(crate) mod project;
+pub(crate) mod renewal;
 pub(crate) mod template;

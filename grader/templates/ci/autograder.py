@@ -9,7 +9,6 @@ from pathlib import Path
 
 # Seconds for this script. Classroom 50 ends the job after 15 minutes, and then has no result.
 TIME = 12 * 60
-RUST = "{{ rust_version }}"
 
 start = time.monotonic()
 here = Path(__file__).resolve().parent
@@ -19,28 +18,28 @@ result = submission / "result.json"
 os.chdir(here)
 
 
-def build_grader() -> Path:
-    """Builds the grader from the sources beside this script, and returns its path."""
-    if shutil.which("rustup"):
-        parts = ["--profile", "minimal", "--component", "clippy", "--component", "rustfmt"]
-        subprocess.run(["rustup", "toolchain", "install", RUST, *parts], check=True)
-        os.environ["RUSTUP_TOOLCHAIN"] = RUST
+def install_grader() -> Path:
+    """Runs the script beside this one, and returns the path of the grader."""
     toolkit = here / "toolkit"
-    toolkit.mkdir(exist_ok=True)
-    subprocess.run(["tar", "xzf", "toolkit.tar.gz", "-C", toolkit], check=True)
-    subprocess.run(["bash", toolkit / "grader/build/all.sh", "{{ part }}"], check=True)
+    if subprocess.run(["bash", "install.sh", toolkit, submission], check=False).returncode:
+        sys.exit("error: the grader could not be installed; the lines above say why")
     return toolkit / "target/release/grader"
 
 
 # The student may have committed a result, or a link of that name.
 result.unlink(missing_ok=True)
-grader = shutil.which("grader") or build_grader()
+grader = shutil.which("grader") or install_grader()
 left = int(TIME - (time.monotonic() - start))
 if left < 1:
-    sys.exit("error: no time is left after building the grader; use an image that has it")
+    sys.exit("error: no time is left after installing the grader; use an image that has it")
 command = [grader, "run", "--config", "grader.toml", "--submission", submission]
 command += ["--session-time", str(left), "--classroom50", result]
-code = subprocess.run(command, check=False).returncode
+environment = dict(os.environ)
+if (here / "course").is_dir():
+    # A course in Go brings its tests and their modules, and nothing else is downloaded.
+    command += ["--tests", "course"]
+    environment.update(GOPROXY=(here / "modules").as_uri(), GONOPROXY="none", GOSUMDB="off")
+code = subprocess.run(command, check=False, env=environment).returncode
 print(f"the grader ended with code {code}")
 # After any code but 0, Classroom 50 discards the result and records an error. That is right only if
 # there is no result: the machine or the settings are at fault.

@@ -1,5 +1,5 @@
 # Grades every push, and pull requests from forks, whose pushes are elsewhere. The grader comes
-# from ci/grader.tar.gz, and is kept until that changes.
+# from the files in ci/, and is kept until they change.
 name: grade
 on: [push, pull_request, workflow_dispatch]
 permissions:
@@ -25,7 +25,7 @@ jobs:
 {{ setup }}
       - name: Grade
         run: >-
-          ~/toolkit/target/release/grader run --suite {{ suites | join(",") }} --count 20
+          ~/toolkit/target/release/grader run {{ options }}
           --github --json report.json --html report.html
       - uses: actions/upload-artifact@v7
         if: always()

@@ -1,15 +1,11 @@
-  image: rust:{{ rust_version }}
+  image: {{ image }}
   variables:
     CARGO_HOME: $CI_PROJECT_DIR/.ci-cache/cargo
   cache:
     key:
-      files: [ci/grader.tar.gz]
+      files: [ci/grader.tar.gz, {{ script }}]
     paths: [.ci-cache]
     # Also when tests fail.
     when: always
   before_script:
-    - mkdir -p .ci-cache/toolkit
-    - tar xzf ci/grader.tar.gz -C .ci-cache/toolkit
-    - >-
-      test -x .ci-cache/toolkit/target/release/grader ||
-      bash .ci-cache/toolkit/grader/build/all.sh {{ part }}
+    - bash {{ script }} "$CI_PROJECT_DIR/.ci-cache/toolkit"

@@ -1,13 +1,7 @@
-# Linux with Rust and the grader, for macOS and Windows.
-FROM rust:{{ rust_version }}
-RUN rustup component add clippy rustfmt
-{% if packages %}
-RUN apt-get update && apt-get install -y --no-install-recommends {{ packages }}
-{% endif %}
-{% if install %}
-RUN {{ install }}
-{% endif %}
-ADD toolkit.tar.gz /tmp/toolkit/
-RUN cargo install --path /tmp/toolkit/grader && rm -rf /tmp/toolkit
-# Compiles the suites now, so that the first `grader run` takes seconds.
-RUN cd "$(mktemp -d)" && grader list
+# Linux with the grader and the lab's language, for macOS and Windows.
+FROM {{ image }}
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates git less procps
+COPY install.sh toolkit.tar.gz /tmp/grader/
+# On Windows, git may have changed the script's line ends.
+RUN sed -i 's/\r$//' /tmp/grader/install.sh && bash /tmp/grader/install.sh /opt/toolkit
+RUN ln -s /opt/toolkit/target/release/grader /usr/local/bin

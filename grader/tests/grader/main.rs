@@ -30,6 +30,7 @@ mod repeats;
 mod replay;
 mod run;
 mod select;
+mod setup;
 mod shards;
 mod signals;
 mod style;

@@ -50,7 +50,9 @@ created the package `my-raft`; start with its README.md, then see what is left t
         str![[r#"
 .devcontainer/Dockerfile
 .devcontainer/devcontainer.json
+.devcontainer/install.sh
 .devcontainer/toolkit.tar.gz
+.devcontainer/written.toml
 .gitignore
 Cargo.lock
 Cargo.toml
@@ -131,7 +133,7 @@ fn files_for_a_courses_machines() {
     let dir = TestDir::new();
     dir.bare("new bank my-bank --ci github,gitlab --ci gradescope").assert().success();
     let read = |file: &str| fs::read_to_string(dir.path("my-bank").join(file)).expect("a file");
-    assert!(read(".github/workflows/grade.yml").contains("${{ hashFiles('ci/grader.tar.gz') }}"));
+    assert!(read(".github/workflows/grade.yml").contains("hashFiles('ci/grader.tar.gz', 'ci/"));
     assert!(read(".gitlab-ci.yml").contains("grader run --suite bank --count 20"));
     assert!(dir.path("my-bank/ci/grader.tar.gz").is_file());
     let zip = fs::File::open(dir.path("my-bank/autograder.zip")).expect("a file");
@@ -148,6 +150,7 @@ fn files_for_a_courses_machines() {
     let expected = [
         ("setup.sh", true),
         ("run_autograder", true),
+        ("install.sh", true),
         ("grader.toml", false),
         ("toolkit.tar.gz", false),
     ];
@@ -181,7 +184,7 @@ error: invalid value 'jenkins' for '--ci <WHERE>': expected one of github, gitla
         dir.bare("new raft full"),
         2,
         str![[r#"
-error: full is not empty; name a new folder
+error: full is not empty; name a new folder, or add CI files with `grader setup`
 
 "#]],
     );

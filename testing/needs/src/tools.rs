@@ -63,9 +63,10 @@ pub(crate) const ALL: [Tool; 7] = [
     Tool {
         name: "schemas",
         variable: "LAB_SCHEMAS",
-        described: "`pip install check-jsonschema kubernetes-validate`",
+        described: "shellcheck, and `pip install check-jsonschema kubernetes-validate`",
         machine: ANY,
-        installed: "command -v check-jsonschema && command -v kubernetes-validate",
+        installed: "command -v shellcheck && command -v check-jsonschema && \
+                    command -v kubernetes-validate",
     },
     Tool {
         name: "slurm",

@@ -21,8 +21,12 @@ struct Field {
 
 /// A table of the keys at the top of the file, and one for each table in it.
 pub(crate) fn describe() -> String {
-    let sources =
-        ["grader/src/settings.rs", "grader/src/settings/tables.rs", "backends/go/src/settings.rs"];
+    let sources = [
+        "grader/src/settings.rs",
+        "grader/src/settings/tables.rs",
+        "grader/src/settings/download.rs",
+        "backends/go/src/settings.rs",
+    ];
     let source = sources.map(|file| fs::read_to_string(root().join(file)).expect("the source"));
     let source = source.concat().replace("pub(crate) ", "pub ");
     let structs = structs(&source);
@@ -81,7 +85,7 @@ fn structs(source: &str) -> BTreeMap<&str, Vec<Field>> {
             && let Some((key, kind)) = field.strip_suffix(',').and_then(|it| it.split_once(": "))
         {
             let field = Field {
-                key: key.replace('_', "-"),
+                key: if key == "x86_64" { key.to_owned() } else { key.replace('_', "-") },
                 kind: kind.to_owned(),
                 words: take(&mut words).join(" "),
                 has_default: take(&mut has_default) || kind.starts_with("Option<"),

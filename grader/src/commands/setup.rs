@@ -1,0 +1,126 @@
+//! `grader setup`.
+
+use std::fmt::Write;
+
+use protocol::harmless;
+
+use super::go;
+use crate::build::prebuilt::BuildFor;
+use crate::build::rust::RustBuilder;
+use crate::cli::{Ci, SetupArgs};
+use crate::exit::{PASSED, Result, Stop};
+use crate::lab::Labs;
+use crate::plan::Base;
+use crate::scaffold::ci;
+use crate::scaffold::draft::File;
+use crate::scaffold::installer::Installer;
+use crate::scaffold::project::{Kind, Project};
+use crate::scaffold::renewal::{Change, Record};
+use crate::signals::Interrupt;
+use crate::terminal::Screen;
+use crate::workers::environment::{Builder, Environment};
+use crate::{build, machine, proof};
+
+/// Adds or renews the files for other machines in a folder that is there.
+pub(crate) fn setup(args: SetupArgs, base: &Base) -> Result<u8> {
+    let SetupArgs { path, ci: named, lab } = args;
+    let record = Record::read(&path)?;
+    if record.has_settings && base.settings.file.is_none() {
+        return Err(Stop::usage(format!(
+            "the files in {} were made with a course's settings; name them with --config FILE",
+            path.display()
+        )));
+    }
+    let lab = lab.or_else(|| record.lab.clone());
+    let project = Project::read(&path, lab.as_deref().map(Labs::named).transpose()?)?;
+    let is_wanted = |it: &Ci| named.contains(it) || record.has(*it, &path);
+    let services: Vec<Ci> = Ci::all().filter(is_wanted).collect();
+
+    let installer = Installer::new(&project, &base.settings)?;
+    let files = ci::files(&installer, &services, &graded_by(&project, &services, base)?)?;
+    let new = Record::of(&files, &base.settings, lab);
+    let changes = record.renew(&path, &files, &new, &installer)?;
+
+    let mut text = told(&files, &changes);
+    for path in record.left_over(&path, &new) {
+        let _ = writeln!(text, "unused   {}; you can delete it", harmless::line(path));
+    }
+    for note in notes(&project, &installer, &services) {
+        let _ = writeln!(text, "note: {note}");
+    }
+    Screen::Stdout.print(&text)?;
+    Ok(PASSED)
+}
+
+/// The files by which `services` grade `project`. What is wrong with the course's own tests and
+/// limits shows now, and not at the first student's submission.
+pub(super) fn graded_by(project: &Project, services: &[Ci], base: &Base) -> Result<Vec<File>> {
+    if project.kind == Kind::GoCourse && services.iter().any(|it| it.is_autograder()) {
+        let tests = base.settings.go.tests.as_deref().ok_or_else(|| {
+            Stop::usage(
+                "an autograder needs the course's tests; name their folder with `tests` in [go] \
+                 of a grader.toml, and that file with --config",
+            )
+        })?;
+        return Ok(go::checked(tests, base)?.0);
+    }
+    if project.kind == Kind::GoCourse || services.is_empty() {
+        return Ok(Vec::new());
+    }
+    if let Some(settings) = ci::own_settings(project, &base.settings)? {
+        machine::check()?;
+        let interrupt = &Interrupt::listen()?;
+        build::with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
+            let builder = Builder::Rust(RustBuilder { shows: false, ..*builder });
+            let catalogue = builder.suites()?;
+            let environment = Environment { base, builder, interrupt };
+            proof::autograder::check(&environment, &catalogue, &settings).map(drop)
+        })?;
+    }
+    ci::graded_by(project, &base.settings)
+}
+
+/// A line for each file that was written or kept.
+fn told(files: &[File], changes: &[Change]) -> String {
+    let mut text = String::new();
+    for (file, change) in files.iter().zip(changes) {
+        let path = harmless::line(&file.path);
+        // Writing to a string cannot fail.
+        let _ = match change {
+            Change::None => continue,
+            Change::Added => writeln!(text, "added    {path}"),
+            Change::Renewed => writeln!(text, "renewed  {path}"),
+            Change::Kept => writeln!(text, "kept     {path} with your changes"),
+            Change::Beside(new) => {
+                writeln!(
+                    text,
+                    "kept     {path}, which is yours; the new one is {}",
+                    harmless::line(new)
+                )
+            }
+        };
+    }
+    if text.is_empty() { "all files are up to date\n".to_owned() } else { text }
+}
+
+/// What the files cannot do by themselves.
+fn notes(project: &Project, installer: &Installer<'_>, services: &[Ci]) -> Vec<String> {
+    let mut notes = Vec::new();
+    if matches!(project.kind, Kind::Servers(_, None)) {
+        notes
+            .push("nothing installs your language; add that before each call of install.sh".into());
+    }
+    let (packaged, all) =
+        (installer.processors(), [("x86_64", "x86-64"), ("aarch64", "ARM64 (Macs)")]);
+    let others: Vec<_> = all.iter().filter(|it| !packaged.contains(&it.0)).map(|it| it.1).collect();
+    if !others.is_empty() {
+        let others = others.join(" and ");
+        notes.push(format!("on {others}, the grader is compiled; [download] can name a package"));
+    }
+    if services.iter().any(|it| it.is_autograder()) {
+        notes.push(
+            "an autograder has the hidden tests; move it out before students get this".into(),
+        );
+    }
+    notes
+}

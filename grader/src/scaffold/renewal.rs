@@ -1,0 +1,175 @@
+//! Writes the files for other machines into a folder that has work in it.
+//!
+//! A record in the folder has the checksum of each file as it was written. A file that still has
+//! it is replaced. Any other is somebody's work: it stays, and the new one is put beside it.
+
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use super::draft::File;
+use super::earlier::Earlier;
+use super::installer::Installer;
+use super::{ci, folder};
+use crate::cli::Ci;
+use crate::exit::{Result, Stop, WRITE_FAILED};
+use crate::files::{self, Links, SETTINGS_CAP};
+use crate::settings::{self, Settings};
+
+/// Where the record is. Graders take that folder for clutter, so it is no part of a submission.
+const RECORD: &str = ".devcontainer/written.toml";
+
+/// Bytes that a file of ours may have.
+pub(super) const CAP: u64 = 256 << 20;
+
+/// What was written into a folder.
+#[derive(Debug, Default, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case", default)]
+pub(crate) struct Record {
+    /// The lab, if somebody named it.
+    pub(crate) lab: Option<String>,
+    /// Whether a course's settings went into the files.
+    pub(crate) has_settings: bool,
+    /// The checksum of each file, by its path.
+    files: BTreeMap<String, String>,
+}
+
+/// What happens to one file.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Change {
+    /// It is there as it would be written.
+    None,
+    /// It was not there.
+    Added,
+    /// An earlier one of ours is replaced.
+    Renewed,
+    /// Somebody has changed it, and we have no newer one.
+    Kept,
+    /// Somebody has changed or written it, and the new one has this path.
+    Beside(String),
+}
+
+impl Record {
+    /// The record of `files`, which were made with `settings`.
+    pub(crate) fn of(files: &[File], settings: &Settings, lab: Option<String>) -> Self {
+        let has_settings = super::course::has_own_tests(settings)
+            || settings.build.changes_judge()
+            || settings.download.each().next().is_some()
+            || settings.go.tests.is_some();
+        let files = files.iter().map(|file| (file.path.clone(), checksum(&file.contents)));
+        Self { lab, has_settings, files: files.collect() }
+    }
+
+    /// The record in `folder`; an empty one if there is none.
+    pub(crate) fn read(folder: &Path) -> Result<Self> {
+        let file = folder.join(RECORD);
+        if file.symlink_metadata().is_err() {
+            return Ok(Self::default());
+        }
+        let wrong = |why| Stop::usage(format!("{}{why}; restore it or delete it", file.display()));
+        let bytes = files::bytes(&file, SETTINGS_CAP, Links::Followed);
+        let bytes = bytes.map_err(|why| wrong(format!(" {why}")))?;
+        settings::parse(&files::decoded(&bytes).0).map_err(|why| wrong(format!("{why:#}")))
+    }
+
+    /// The record as a file of the folder.
+    pub(crate) fn file(&self) -> File {
+        let head = "# By these checksums, `grader setup` knows which files nobody has changed.\n";
+        File::new(RECORD, head.to_owned() + &toml::to_string(self).expect("texts are always TOML"))
+    }
+
+    /// Whether `folder` has our files for `service`.
+    pub(crate) fn has(&self, service: Ci, folder: &Path) -> bool {
+        let Some(there) = read(folder, service.file()) else { return false };
+        // Without a record, a file of ours is one that names an archive of the toolkit.
+        let names = |archive: &str| there.windows(archive.len()).any(|it| it == archive.as_bytes());
+        self.files.contains_key(service.file()) || names(ci::ARCHIVE) || names("toolkit.tar.gz")
+    }
+
+    /// Writes `files` and their record `new` into `folder`, whose record this is. Returns what has
+    /// happened to each file.
+    pub(crate) fn renew(
+        &self,
+        folder: &Path,
+        files: &[File],
+        new: &Self,
+        installer: &Installer<'_>,
+    ) -> Result<Vec<Change>> {
+        // A record says all that there is to know.
+        let earlier = if self.files.is_empty() {
+            Earlier::read(folder, installer)
+        } else {
+            Earlier::default()
+        };
+        let changes: Vec<_> = files.iter().map(|it| self.change(folder, it, &earlier)).collect();
+        let write = |file: &File| {
+            folder::write(folder, file).map_err(|error| {
+                let place = folder.join(&file.path);
+                Stop::new(WRITE_FAILED, format!("cannot write {}: {error}", place.display()))
+            })
+        };
+        for (file, change) in files.iter().zip(&changes) {
+            match change {
+                Change::None | Change::Kept => {}
+                Change::Added | Change::Renewed => write(file)?,
+                Change::Beside(path) => write(&File { path: path.clone(), ..file.clone() })?,
+            }
+        }
+        write(&new.file())?;
+        Ok(changes)
+    }
+
+    /// The files of ours in `folder` that the record `new` does not have.
+    pub(crate) fn left_over(&self, folder: &Path, new: &Self) -> Vec<&str> {
+        let is_left = |path: &&str| !new.files.contains_key(*path) && folder.join(path).exists();
+        self.files.keys().map(String::as_str).filter(is_left).collect()
+    }
+
+    fn change(&self, folder: &Path, file: &File, earlier: &Earlier) -> Change {
+        let is_free = |path: &str| folder.join(path).symlink_metadata().is_err();
+        let sum_at = |path: &str| read(folder, path).map(|there| checksum(&there));
+        let (new, recorded) = (checksum(&file.contents), self.files.get(&file.path));
+        let is_ours =
+            |path: &str| sum_at(path).is_some_and(|it| it == new || Some(&it) == recorded);
+        let is_earlier = || read(folder, &file.path).is_some_and(|there| earlier.wrote(&there));
+        if is_free(&file.path) {
+            Change::Added
+        } else if sum_at(&file.path).as_ref() == Some(&new) {
+            Change::None
+        } else if is_ours(&file.path) || is_earlier() {
+            Change::Renewed
+        } else if recorded == Some(&new) {
+            Change::Kept
+        } else {
+            let mut beside = format!("{}.new", file.path);
+            while !is_free(&beside) && !is_ours(&beside) {
+                beside.push_str(".new");
+            }
+            Change::Beside(beside)
+        }
+    }
+}
+
+/// The contents of a file. A link is somebody's own arrangement, so it is not followed.
+pub(super) fn read(folder: &Path, path: &str) -> Option<Vec<u8>> {
+    files::bytes(&folder.join(path), CAP, Links::Refused).ok()
+}
+
+/// The SHA-256 of `contents`. Of a text, it ignores what git and editors change by themselves: the
+/// byte order mark and the ends of lines.
+pub(super) fn checksum(contents: &[u8]) -> String {
+    let sum = match str::from_utf8(contents) {
+        Ok(text) => {
+            let lines = text.trim_start_matches('\u{feff}').trim_end().lines().map(str::trim_end);
+            Sha256::digest(lines.collect::<Vec<_>>().join("\n"))
+        }
+        Err(_) => Sha256::digest(contents),
+    };
+    sum.iter().fold(String::new(), |mut text, byte| {
+        let _ = write!(text, "{byte:02x}");
+        text
+    })
+}

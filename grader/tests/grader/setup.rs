@@ -1,0 +1,179 @@
+//! `grader setup`: the files for other machines are added and renewed, and nobody's work is lost.
+
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::path::Path;
+
+use snapbox::str;
+
+use crate::{TestDir, read};
+
+/// What `grader WORDS` prints when it ends with `code`, without the notes.
+fn said(dir: &TestDir, words: &str, code: i32) -> String {
+    let done = dir.bare(words).assert().code(code);
+    let all = [&done.get_output().stdout[..], &done.get_output().stderr].concat();
+    let all = String::from_utf8(all).expect("a text");
+    all.split_inclusive('\n').filter(|line| !line.starts_with("note: ")).collect()
+}
+
+fn edit(dir: &TestDir, file: &str, old: &str, new: &str) -> String {
+    let text = read(&dir.path(file));
+    assert!(text.contains(old), "{text}");
+    dir.write(file, &text.replace(old, new));
+    text.replace(old, new)
+}
+
+#[test]
+fn a_package_gets_the_files_that_a_new_one_has() {
+    let kinds = ["raft", "kv", "all", "bank", "kv --language go", "raft --language java"];
+    let dir = TestDir::new();
+    for kind in kinds {
+        said(&dir, &format!("new {kind} lab --ci gitlab"), 0);
+        // The record has the checksum of each file.
+        let record = read(&dir.path("lab/.devcontainer/written.toml"));
+        for folder in ["lab/.devcontainer", "lab/ci"] {
+            fs::remove_dir_all(dir.path(folder)).expect("removed");
+        }
+        fs::remove_file(dir.path("lab/.gitlab-ci.yml")).expect("removed");
+        said(&dir, "setup lab --ci gitlab", 0);
+        assert_eq!(read(&dir.path("lab/.devcontainer/written.toml")), record, "{kind}");
+        assert!(dir.path("lab/ci/grader.tar.gz").is_file());
+        fs::remove_dir_all(dir.path("lab")).expect("removed");
+    }
+}
+
+#[test]
+fn only_what_nobody_has_changed_is_replaced() {
+    let dir = TestDir::new();
+    said(&dir, "new raft lab --ci github,classroom50", 0);
+    assert_eq!(said(&dir, "setup lab", 0), "all files are up to date\n");
+    let workflow = edit(&dir, "lab/.github/workflows/grade.yml", "--count 20", "--count 50");
+    let image = edit(&dir, "lab/.devcontainer/Dockerfile", " less ", " less vim ");
+    dir.write("lab/.gitlab-ci.yml", "mine: {}\n");
+    // As git checks them out on Windows.
+    for file in ["lab/classroom50/grader.toml", "lab/.devcontainer/written.toml"] {
+        edit(&dir, file, "\n", "\r\n");
+    }
+    snapbox::assert_data_eq!(
+        said(&dir, "setup lab --lab kv --ci gitlab", 0),
+        str![[r#"
+kept     .devcontainer/Dockerfile with your changes
+kept     .github/workflows/grade.yml, which is yours; the new one is .github/workflows/grade.yml.new
+kept     .gitlab-ci.yml, which is yours; the new one is .gitlab-ci.yml.new
+renewed  classroom50/grader.toml
+
+"#]]
+    );
+    assert_eq!(read(&dir.path("lab/.github/workflows/grade.yml")), workflow);
+    assert_eq!(read(&dir.path("lab/.devcontainer/Dockerfile")), image);
+    assert_eq!(read(&dir.path("lab/.gitlab-ci.yml")), "mine: {}\n");
+    assert!(read(&dir.path("lab/.gitlab-ci.yml.new")).contains(",snapshots,kv --count"));
+
+    // The lab is remembered, and a merge that was begun in the new file is work, too.
+    let begun = edit(&dir, "lab/.gitlab-ci.yml.new", "1 hour", "2 hours");
+    assert!(!said(&dir, "setup lab", 0).contains("new"));
+    let told = said(&dir, "setup lab --lab raft", 0);
+    assert!(told.contains("grade.yml.new\n") && told.contains("-ci.yml.new.new\n"), "{told}");
+    assert_eq!(read(&dir.path("lab/.gitlab-ci.yml.new")), begun);
+}
+
+#[test]
+fn nothing_is_written_through_a_link() {
+    let dir = TestDir::new();
+    said(&dir, "new raft lab", 0);
+    symlink(dir.write("shared.yml", "ours"), dir.path("lab/.gitlab-ci.yml")).expect("linked");
+    assert!(said(&dir, "setup lab --ci gitlab", 0).contains(".gitlab-ci.yml.new"));
+    assert_eq!(read(&dir.path("shared.yml")), "ours");
+}
+
+#[test]
+fn files_without_a_record_are_known_by_the_templates_in_their_archive() {
+    let dir = TestDir::new();
+    said(&dir, "new raft lab --language python", 0);
+    fs::remove_dir_all(dir.path("lab/.devcontainer")).expect("removed");
+    let templates = [
+        ("devcontainer/Dockerfile", "FROM rust:{{ rust_version }}\nRUN get {{ packages }}\n"),
+        ("devcontainer/devcontainer.json", "{ \"name\": \"{{ name }}\" }\n"),
+        ("ci/gitlab.yml", "grade:\n{{ setup }}\n  script: grader run {{ suites[0] }}\n"),
+        ("ci/gitlab-grader.yml", "  before: ci/grader.tar.gz {{ part }}\n"),
+        ("ci/setup.sh", "grader new {{ lab }}\n"),
+    ];
+    for (path, text) in templates {
+        dir.write(&format!("grader/templates/{path}"), text);
+    }
+    dir.write("lab/.devcontainer/Dockerfile", "FROM rust:1.95\nRUN get python3\n");
+    dir.write("lab/.devcontainer/devcontainer.json", "{ \"name\": \"my own\" }\n");
+    let pipeline = "grade:\n  before: ci/grader.tar.gz nothing\n  script: grader run part1\n";
+    dir.write("lab/.gitlab-ci.yml", pipeline);
+    dir.write("setup.sh", "grader new raft\n");
+    let pack = "tar czf toolkit.tar.gz grader && cp toolkit.tar.gz lab/.devcontainer && \
+                python3 -m zipfile -c lab/autograder.zip setup.sh toolkit.tar.gz";
+    assert!(dir.process(Path::new("sh")).args(["-c", pack]).status().expect("a shell").success());
+    snapbox::assert_data_eq!(
+        said(&dir, "setup lab", 0),
+        str![[r#"
+kept     .devcontainer/devcontainer.json, which is yours; the new one is .devcontainer/devcontainer.json.new
+renewed  .devcontainer/Dockerfile
+added    .devcontainer/install.sh
+renewed  .devcontainer/toolkit.tar.gz
+renewed  .gitlab-ci.yml
+added    ci/install.sh
+added    ci/grader.tar.gz
+renewed  autograder.zip
+
+"#]]
+    );
+}
+
+#[test]
+fn a_course_in_go_gets_them_too() {
+    let dir = TestDir::new();
+    dir.write("course/src/go.mod", "module lab");
+    dir.write("course/src/raft/raft_test.go", "package raft");
+    said(&dir, "setup course --ci github", 0);
+    let read = |file: &str| read(&dir.path("course").join(file));
+    assert!(read(".github/workflows/grade.yml").contains("grader run --count 5\n"));
+    assert!(read(".devcontainer/install.sh").contains(" go install\n"));
+    assert!(read(".devcontainer/README.md").contains("seccomp=unconfined"));
+    assert!(read(".devcontainer/devcontainer.json").contains("seccomp=unconfined"));
+    assert!(said(&dir, "setup course --ci gradescope", 2).contains("needs the course's tests"));
+}
+
+#[test]
+fn what_cannot_be_right_is_refused_and_changes_nothing() {
+    let dir = TestDir::new();
+    let download = |url: &str, sum: &str| {
+        dir.write("course.toml", &format!("[download.aarch64]\nurl = '{url}'\nsha256 = '{sum}'"));
+    };
+    let sum = "ab".repeat(32);
+    download("https://127.0.0.1/any.tar.gz", &format!("sha256:{sum}"));
+    said(&dir, "new raft lab --config course.toml", 0);
+    let before = read(&dir.path("lab/.devcontainer/install.sh"));
+    assert!(before.contains(&format!("any.tar.gz {sum} ")), "{before}");
+
+    let mut all = said(&dir, "setup lab", 2);
+    let old = "https://127.0.0.1/grader-0.9.0-aarch64-linux.tar.gz";
+    for (url, sum) in [(old, &*sum), ("/home/me/a", &sum), ("https://127.0.0.1", "ab")] {
+        download(url, sum);
+        all += &said(&dir, "setup lab --config course.toml", 2);
+    }
+    all += &said(&dir, "setup nowhere", 2);
+    all += &said(&dir, "setup pids", 2);
+    dir.write("lab/src/lib.rs", "// .raft::<Server>()");
+    dir.write("none.toml", "");
+    all += &said(&dir, "setup lab --config none.toml", 2);
+    snapbox::assert_data_eq!(
+        all,
+        str![[r#"
+error: the files in lab were made with a course's settings; name them with --config FILE
+error: `aarch64` in [download] names grader-0.9.0-aarch64-linux; give the address and the checksum of grader-[..]-aarch64-linux.tar.gz
+error: course.toml:2: expected an address that begins with https://, in `url = '/home/me/a'`
+error: course.toml:3: expected the 64 digits that `sha256sum` prints, in `sha256 = 'ab'`
+error: there is no folder nowhere; `grader new` creates a package
+error: pids has no Cargo.toml, no node.toml and no tests in Go; name the folder of a package or of a course in Go
+error: which lab is in lab? name it, as in --lab raft
+
+"#]]
+    );
+    assert_eq!(read(&dir.path("lab/.devcontainer/install.sh")), before);
+}
