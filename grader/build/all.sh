@@ -25,8 +25,8 @@ finish() {
     rm -r "$empty"
 }
 
-# A packaged grader sends itself along. It does not start on another kind of processor.
-if bin/grader --version 2>/dev/null; then
+# A packaged grader sends itself along.
+if bash grader/build/starts.sh bin/grader; then
     case ${1-} in
     nothing | command) ;;
     node) build --package submission-deps --package node --package shared-features ;;

@@ -84,9 +84,10 @@ impl Record {
     /// Whether `folder` has our files for `service`.
     pub(crate) fn has(&self, service: Ci, folder: &Path) -> bool {
         let Some(there) = read(folder, service.file()) else { return false };
-        // Without a record, a file of ours is one that names an archive of the toolkit.
-        let names = |archive: &str| there.windows(archive.len()).any(|it| it == archive.as_bytes());
-        self.files.contains_key(service.file()) || names(ci::ARCHIVE) || names("toolkit.tar.gz")
+        // Without a record, a file of ours is one that names what we put beside it.
+        let names = |file: &str| there.windows(file.len()).any(|it| it == file.as_bytes());
+        self.files.contains_key(service.file())
+            || [ci::ARCHIVE, "toolkit.tar.gz", "def install_grader"].into_iter().any(names)
     }
 
     /// Writes `files` and their record `new` into `folder`, whose record this is. Returns what has

@@ -7,7 +7,8 @@
         uses: actions/cache/restore@v6
         with:
           path: ${{ env.KEPT }}
-          key: grader-${{ runner.arch }}-${{ hashFiles('ci/grader.tar.gz', '{% endraw %}{{ script }}') }}
+          key: grader-${{ runner.arch }}-${{ hashFiles('ci/grader.tar.gz', 'ci/install*.sh') }}
+{% endraw %}
       - name: Install the grader
         run: bash {{ script }} ~/toolkit
 {% raw %}

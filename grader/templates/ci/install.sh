@@ -41,6 +41,8 @@ has() {
         printf '%s\n' "$2" "${BASH_REMATCH[0]}" | sort --check=quiet --version-sort
 }
 
+starts() { bash "$toolkit/grader/build/starts.sh" "$1"; }
+
 add_rust() {
     local rust={{ rust_version }}
     command -v cc >/dev/null || add ca-certificates gcc libc6-dev
@@ -76,8 +78,8 @@ download() {
     [[ $found == "$2 "* ]] || fail "$1 has the checksum ${found%% *}, not $2; $remedy"
     tar xzf "$package" -C "$scratch" --strip-components=1 --no-same-owner ||
         fail "$1 is no package; $remedy"
-    found=$("$scratch/grader" --version 2>/dev/null) ||
-        fail "$1 has no command for $(uname -m); $remedy"
+    starts "$scratch/grader" || fail "$1 has no command for $(uname -m); $remedy"
+    found=$("$scratch/grader" --version)
     [[ $found == "grader {{ version }}" ]] ||
         fail "$1 has $found, but the lab needs grader {{ version }}; $remedy"
     install -D "$scratch/grader" "$toolkit/bin/grader"
@@ -114,7 +116,7 @@ if [[ ! -x $grader || $(cat "$toolkit/installed" 2>/dev/null) != "$mark" ]]; the
 {% endfor %}
     esac
 {% endif %}
-    if ! "$toolkit/bin/grader" --version >/dev/null 2>&1; then
+    if ! starts "$toolkit/bin/grader"; then
         echo "note: no packaged grader for $(uname -m) came along; compiling it takes minutes"
         touch "$toolkit/compiled"
     fi

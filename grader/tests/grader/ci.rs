@@ -42,7 +42,7 @@ const MACHINE: [(&str, &str); 8] = [
 ];
 
 /// Programs that the scripts need on every machine.
-const COMMON: &str = "bash cat comm cp cut dirname gzip install mkdir mktemp mv printf sh \
+const COMMON: &str = "bash cat cmp comm cp cut dirname gzip install mkdir mktemp mv printf sh \
                       sha256sum sort tar test touch uname";
 
 fn program(dir: &TestDir, folder: &str, name: &str, script: &str) {
@@ -126,6 +126,23 @@ fn an_autograder_is_set_up_where_rust_is_old_and_its_installer_no_package() {
     let config = read(&dir.path("autograder/toolkit/.cargo/config.toml"));
     assert!(config.contains("reports = { opt-level = 2 }"), "{config}");
     assert_eq!(read(&dir.path("autograder/source/tests.txt")), "part1/election\n");
+}
+
+#[test]
+fn a_command_for_another_processor_is_not_used_although_it_starts() {
+    let dir = machine();
+    let starts = || {
+        let mut check = dir.process(Path::new("/bin/bash"));
+        check.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/build/starts.sh")).arg(crate::program());
+        check.env("PATH", dir.path("bin")).status().expect("a shell").success()
+    };
+    assert!(starts());
+    // The machine's own programs are now for another processor than the command.
+    let mut header = fs::read("/bin/sh").expect("a shell");
+    header[18] ^= 1;
+    fs::remove_file(dir.path("bin/sh")).expect("the link is removed");
+    fs::write(dir.write_program("bin/sh", ""), header).expect("written");
+    assert!(!starts());
 }
 
 /// Puts a package on the machine's server whose command prints `version`. Returns its checksum.
