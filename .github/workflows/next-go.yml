@@ -1,4 +1,4 @@
-# Our changes to Go's runtime on the next version of Go; see .ci/next-go.
+# Our tests of Go on each later version that is supported; see .ci/next-go.
 name: next-go
 on:
   schedule:
@@ -9,7 +9,7 @@ permissions:
 jobs:
   next-go:
     runs-on: ubuntu-latest
-    timeout-minutes: 40
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
       - run: .ci/next-go

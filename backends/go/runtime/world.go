@@ -145,10 +145,16 @@ func isRoot() bool {
 	return self == &sim.processes[0]
 }
 
+// ownerOf finds the index of a process in an event. The field's type depends on the processor and
+// on the version of Go.
+func ownerOf(event *epollEvent) *byte {
+	return (*byte)(unsafe.Pointer(&event.Data))
+}
+
 // sharePoller lets all processes see when this one's sockets and pipes are ready.
 func sharePoller(poller int32) {
 	event := epollEvent{Events: 1 /* EPOLLIN */}
-	event.Data[0] = byte(self.index())
+	*ownerOf(&event) = byte(self.index())
 	call(sysEpollCtl, pollFile, 1 /* EPOLL_CTL_ADD */, uintptr(poller), address(&event))
 }
 
@@ -229,7 +235,7 @@ func handOn() {
 		var events [mostProcesses]epollEvent
 		count, err := call(sysEpollWait, pollFile, address(&events), mostProcesses, 0)
 		for i := uintptr(0); err == 0 && i < count; i++ {
-			sim.processes[events[i].Data[0]].hasInput = true
+			sim.processes[*ownerOf(&events[i])].hasInput = true
 		}
 	}
 	next, wake := drawProcess()

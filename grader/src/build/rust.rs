@@ -54,6 +54,8 @@ pub(crate) struct RustBuilder<'a> {
     pub(crate) shows: bool,
     /// Whether to compile for a debugger: with variables, and without optimization.
     pub(crate) for_debugger: bool,
+    /// The toolchain that the settings name for Go.
+    pub(crate) go: Option<&'a Path>,
 }
 
 /// The parts that a program is made of.
@@ -100,7 +102,8 @@ impl<'a> RustBuilder<'a> {
     pub(crate) fn quiet(artifacts: &'a Artifacts<'a>, base: &'a Base) -> Self {
         let Artifacts { toolkit, settings, interrupt, .. } = *artifacts;
         let (sandbox, for_debugger) = (&base.sandbox, base.for_debugger);
-        Self { toolkit, artifacts, sandbox, settings, interrupt, shows: false, for_debugger }
+        let go = base.settings.go.toolchain.as_deref();
+        Self { toolkit, artifacts, sandbox, settings, interrupt, shows: false, for_debugger, go }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Servers in other languages: from the submission's folder to a command that starts them.
 
 use std::collections::BTreeMap;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ use confine::place::{is_public, open_folder};
 use confine::protection::Kind;
 use confine::walk::Walk;
 use confine::{Job, Protection, Rules, Sandbox, children};
-use go_labs::build::library;
+use go_labs::build::{library, servers as go};
 use protocol::{
     Catalogue, Clock, EXAMPLES, GREETING, NodeCommand, Request, SuiteInfo, SuiteKind, harmless,
 };
@@ -30,7 +30,9 @@ use crate::lab::{Lab, Labs};
 use crate::machine;
 use crate::package::SERVERS;
 use crate::plan::command::Servers;
-use crate::plan::command::program::{Resolved, resolved};
+use crate::plan::command::program::{
+    Resolved, resolved, resolved_in, search_path, split, usual_name,
+};
 use crate::plan::submission::Source;
 use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
@@ -189,30 +191,37 @@ fn build(
 ) -> Result<()> {
     let RustBuilder { sandbox, interrupt, .. } = *builder;
     let [place, temp] = [PLACE, TEMP].map(|name| stage.join(name));
-    let Resolved { command, reads, .. } =
-        resolved(text, &place, true, sandbox).map_err(|why| wrong(servers, why))?;
+    let uses_go = uses_go(text, &place);
+    let path = &search_path(if uses_go { go::commands(builder.go)? } else { None });
+    let resolved = |text| resolved_in(path, text, &place, true, sandbox);
+    let Resolved { command, mut reads, .. } = resolved(text).map_err(|why| wrong(servers, why))?;
+    // A path that a submission names does not count: this one compiles the library for all.
+    let go = uses_go.then(|| resolved("go").ok()).flatten();
+    let go = go.filter(|go| go.command.program.is_absolute()).map(|go| {
+        reads.extend(go.reads);
+        go.command.program
+    });
+    let newer = go.as_ref().and_then(|go| go::fit(&place, go));
     // A submission's own: one that others use, too, could bring them what it likes. What another
     // user has left there, a job of root's cannot use.
     let own = format!("cache-{:016x}", xxh3_64(servers.folder.as_os_str().as_encoded_bytes()));
     let cache = kept.filter(|_| !sandbox.has_ids()).map(|kept| kept.join(own));
     let cache = cache.unwrap_or_else(|| temp.clone());
     // In a cache that a build has used, links could lead our copy anywhere.
-    if let Some(go) = go_for(&command, sandbox).filter(|_| !cache.exists()) {
+    if let Some(go) = go.filter(|_| !cache.exists()) {
         library::fill(&cache, &go, &builder.toolkit.target().join("grader"), sandbox, interrupt)?;
     }
     let folders = [Some(&*temp), Some(&*cache), kept];
     folders.into_iter().flatten().try_for_each(fs::create_dir_all).map_err(no_room)?;
     touch(&cache);
-    Build { text, command: &command, reads: &reads, cache: &cache, temp: &temp }
-        .run(sandbox, interrupt)
+    let build = Build { text, command: &command, reads: &reads, path, cache: &cache, temp: &temp };
+    build.run(sandbox, interrupt).map_err(|stop| stop.with_notes(newer.as_slice()))
 }
 
-/// The machine's `go`, if the build `command` is likely to call it. A path that a submission names
-/// does not count: this one compiles the library for all.
-fn go_for(command: &NodeCommand, sandbox: &Sandbox) -> Option<PathBuf> {
-    let uses_go = command.program.ends_with("go") || command.folder.join("go.mod").is_file();
-    let go = uses_go.then(|| resolved("go", &command.folder, true, sandbox))?.ok()?;
-    Some(go.command.program).filter(|program| program.is_absolute())
+/// Whether the command `text`, which builds the submission in `folder`, is likely to call `go`.
+fn uses_go(text: &str, folder: &Path) -> bool {
+    let program = split(text, true).ok().and_then(|words| usual_name(words.first()?));
+    program == Some("go") || folder.join("go.mod").is_file()
 }
 
 /// Says what this machine lacks to keep servers from each other, if it lacks anything.
@@ -233,6 +242,8 @@ struct Build<'a> {
     text: &'a str,
     command: &'a NodeCommand,
     reads: &'a [PathBuf],
+    /// The value of `PATH`.
+    path: &'a OsStr,
     cache: &'a Path,
     temp: &'a Path,
 }
@@ -276,14 +287,14 @@ impl Build<'_> {
     }
 
     fn rules(&self) -> Rules {
-        let Self { command, reads, cache, temp, .. } = *self;
+        let Self { command, reads, path, cache, temp, .. } = *self;
         let mut rules = Rules::of_system();
         rules.execute.extend(reads.iter().cloned());
         rules.write.extend([&*command.folder, cache, temp].map(Path::to_owned));
         rules.processes = true;
         rules.limits = TOOL_LIMITS;
         rules.folder = Some(command.folder.clone());
-        rules.environment = environment(cache, temp);
+        rules.environment = environment(path, cache, temp);
         rules
     }
 }
@@ -296,13 +307,12 @@ fn give(job: &Job, folder: &Path) -> io::Result<()> {
 }
 
 /// Nothing is fetched, sources are in UTF-8, and whatever a tool keeps for itself goes to `cache`.
-fn environment(cache: &Path, temp: &Path) -> Vec<(OsString, OsString)> {
+fn environment(path: &OsStr, cache: &Path, temp: &Path) -> Vec<(OsString, OsString)> {
     let words = [("LANG", "C.UTF-8")].into_iter().chain(library::VARIABLES);
     let folders = ["HOME", "GOCACHE", "GOPATH", "XDG_CACHE_HOME"];
-    let path = std::env::var_os("PATH").unwrap_or_default();
     let words = words.map(|(name, value)| (name, OsString::from(value)));
     let folders = folders.map(|name| (name, cache.into()));
-    let all = words.chain(folders).chain([("PATH", path), ("TMPDIR", temp.into())]);
+    let all = words.chain(folders).chain([("PATH", path.into()), ("TMPDIR", temp.into())]);
     all.map(|(name, value)| (name.into(), value)).collect()
 }
 

@@ -22,8 +22,12 @@ pub(crate) struct GoArgs {
 /// `grader go`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum GoCommand {
-    /// Download Go with pip, for `grader` alone (60 MB; 230 MB on the disk)
-    Install,
+    /// Download a Go that fits, and print its folder (60 MB; 230 MB on the disk)
+    Install {
+        /// One of the supported versions, such as 1.27
+        #[arg(default_value = go_labs::build::install::VERSION)]
+        version: String,
+    },
     /// Make autograder.zip for Gradescope from the course's tests and the settings in grader.toml
     Gradescope(GradescopeArgs),
 }

@@ -15,12 +15,11 @@ use crate::signals::Interrupt;
 use crate::terminal::{self, Activity, Screen};
 use crate::workers::environment::{Builder, Environment};
 
-/// Installs Go and says where it is.
-pub(crate) fn install() -> Result<u8> {
-    let place = install::install(&Interrupt::listen()?)?;
-    let place = place.display();
-    let told = format!("Go is in {place}; `grader` uses it unless PATH has Go 1.25 or later\n");
-    Screen::Stdout.print(&told)?;
+/// Installs Go. Standard output has nothing but its folder, for scripts.
+pub(crate) fn install(version: &str) -> Result<u8> {
+    let place = install::install_version(version, &Interrupt::listen()?)?;
+    terminal::tell("`grader` uses this Go unless PATH has one that fits, or one is named:\n");
+    Screen::Stdout.print(&format!("{}\n", place.display()))?;
     Ok(PASSED)
 }
 

@@ -68,7 +68,7 @@ pub(crate) fn carry_out(cli: Cli) -> Result<u8> {
         Command::Docs(args) => docs::docs(&args, &base),
         Command::TestProgram(args) => test_program::test_program(&args, base),
         Command::Doctor => doctor::doctor(&base),
-        Command::Go(GoCommand::Install) => go::install(),
+        Command::Go(GoCommand::Install { version }) => go::install(&version),
         Command::Go(GoCommand::Gradescope(args)) => go::gradescope(&args, &base),
         Command::Completions(_) | Command::Man(_) | Command::Linearizable(_) => {
             unreachable!("they need no settings")

@@ -3,6 +3,7 @@
 
 #![allow(clippy::disallowed_types, reason = "the tests of the grader live outside every world")]
 
+mod assembly;
 mod bugs;
 mod class;
 mod clock;

@@ -74,7 +74,8 @@ pub fn advice(language: &str) -> String {
         "java" => ("a JDK for Java 17 or later", "`java` and `javac`"),
         other => (other, "it"),
     };
-    format!("install {what} and have {programs} in PATH")
+    let other = if language == "go" { ", or run `grader go install`" } else { "" };
+    format!("install {what} and have {programs} in PATH{other}")
 }
 
 #[cfg(test)]

@@ -53,6 +53,12 @@ pub(super) fn are_of_a_skeleton(lines: &[String]) -> bool {
     !errors.is_empty() && errors.iter().all(is_unfinished)
 }
 
+/// Whether the `lines` say that a module which `lab` requires refuses this version of Go.
+pub(super) fn need_newer_go(lines: &[String], lab: &Lab) -> bool {
+    let refuses = |line: &String| line.starts_with("go: ") && line.contains(" requires go >= ");
+    lab.settings.requires_any() && lines.iter().any(refuses)
+}
+
 /// Whether the course's own files cannot work, whatever students write: why. The `lines` are the
 /// errors of `lab`, which has nothing else.
 pub(super) fn of_course(lines: &[String], lab: &Lab, course: &Course) -> Option<String> {

@@ -12,6 +12,7 @@ use tempfile::TempDir;
 
 use super::command::Go;
 use super::stage::{HARNESS, SOURCES};
+use super::versions::Release;
 use super::{GoBuilder, errors};
 use crate::cache::OTHER_BUILDS;
 use crate::cache::{PROGRAM, keep};
@@ -121,9 +122,14 @@ impl GoBuilder<'_> {
             let why = CompileError::Errors(errors::read(&answer.errors)).told().0;
             Err(machine::fault("the judge of labs in Go does not build", why))
         };
+        let is_tested = Release::called(&self.toolchain.version).is_some();
+        let advised = |stop: Stop| {
+            let is_in_doubt = !is_tested && self.interrupt.signal().is_none();
+            if is_in_doubt { stop.with_remedy(self.toolchain.remedy()) } else { stop }
+        };
         // Go keeps what it compiles.
         if self.runtime.is_some() {
-            build(self.on_runtime(folder, folder)?, HARNESS)?;
+            build(self.on_runtime(folder, folder)?, HARNESS).map_err(advised)?;
         }
         if self.race {
             // Not the judge, but a whole program, to see whether there is a C compiler.
@@ -134,7 +140,7 @@ impl GoBuilder<'_> {
                 },
             )?;
         }
-        build(output().into(), "./judge")?;
+        build(output().into(), "./judge").map_err(advised)?;
         Ok(stage)
     }
 
@@ -155,7 +161,7 @@ impl GoBuilder<'_> {
 }
 
 /// Writes the sources of the judge to `stage`.
-fn write(stage: &Path) -> std::io::Result<()> {
+pub(super) fn write(stage: &Path) -> std::io::Result<()> {
     let sources = stage.join(SOURCES).join(HARNESS);
     std::fs::create_dir_all(sources.join("judge"))?;
     std::fs::create_dir_all(sources.join("std"))?;

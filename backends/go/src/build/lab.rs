@@ -26,6 +26,14 @@ pub(super) struct File {
     pub(super) is_ours: bool,
 }
 
+/// The files of a lab for Go's assembler, by paths like those of its Go files.
+#[derive(Debug, Default)]
+pub(super) struct Assembly {
+    pub(super) files: BTreeMap<PathBuf, File>,
+    /// The submission's files that the course lacks, or has with another text.
+    pub(super) own: Vec<PathBuf>,
+}
+
 /// A program or a plugin that tests need.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Wanted {
@@ -93,6 +101,8 @@ pub(super) struct Lab {
     pub(super) data: Data,
     /// Files that packages take into the program, by paths like those of `files`.
     pub(super) embedded: BTreeMap<PathBuf, Vec<u8>>,
+    /// The assembly of its packages.
+    pub(super) assembly: Assembly,
     /// Whether the course has a source of the package, no test, that the submission has, too, and
     /// another one.
     pub(super) is_replaced: bool,
@@ -231,6 +241,9 @@ impl Lab {
         for (path, file) in self.files.iter().filter(|(_, file)| !file.is_ours) {
             add(hash, path, file.text.as_bytes());
         }
+        for path in &self.assembly.own {
+            add(hash, path, self.assembly.files[path].text.as_bytes());
+        }
         for (path, bytes) in
             self.data.files.iter().filter(|_| !self.has_course).chain(&self.embedded)
         {
@@ -243,7 +256,7 @@ impl Lab {
         add(hash, package.as_ref(), self.settings.content().as_bytes());
         add(hash, Path::new(""), self.local.as_bytes());
         let closure = self.closure(package);
-        for (path, file) in &self.files {
+        for (path, file) in self.files.iter().chain(&self.assembly.files) {
             if path.parent().and_then(Path::to_str).is_some_and(|folder| closure.contains(folder)) {
                 add(hash, path, file.text.as_bytes());
                 hash.update([u8::from(file.is_ours)]);

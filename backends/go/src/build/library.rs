@@ -89,7 +89,7 @@ impl GoBuilder<'_> {
 
     /// The folder of the library. It appears whole, and never changes.
     fn library(&self, activity: &mut Activity) -> Result<PathBuf> {
-        let Toolchain { version, root } = &self.toolchain;
+        let Toolchain { version, root, .. } = &self.toolchain;
         let key = format!("{version} {} {VARIABLES:?} {PACKAGES}", root.display());
         let name = format!("library-{}", short_name(Sha256::new_with_prefix(key)));
         let folder = self.programs()?.join(name);

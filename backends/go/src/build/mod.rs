@@ -7,7 +7,9 @@
 //! | module | what |
 //! | --- | --- |
 //! | `toolchain` | finds Go |
-//! | `install` | downloads it |
+//! | `versions` | the versions that are supported |
+//! | `install` | downloads one |
+//! | `servers` | the Go that builds a server |
 //! | `lab` | the files that a package is built from, the course's among them |
 //! | `reader` | finds these files, and says which of two counts |
 //! | `module` | its `go.mod` |
@@ -70,12 +72,14 @@ mod refusals;
 mod runtime;
 mod sample;
 mod script;
+pub mod servers;
 mod shapes;
 mod spins;
 mod stage;
 mod suites;
 pub mod toolchain;
 pub mod variables;
+mod versions;
 
 use std::ffi::OsString;
 use std::fmt::Write;
@@ -185,7 +189,10 @@ impl<'a> GoBuilder<'a> {
         if !is_free && !has_course {
             lab.notes.extend(refusals::warning(&lab));
         }
-        let refusals = if !is_free && has_course { refusals::of(&lab) } else { Vec::new() };
+        let mut refusals = if !is_free && has_course { refusals::of(&lab) } else { Vec::new() };
+        if !self.base.allow_unsafe {
+            refusals.extend(refusals::of_assembly(&lab));
+        }
         if !refusals.is_empty() {
             return Err(refused(&name, folder, &refusals).with_remedy(refusals::REMEDY));
         }
@@ -363,8 +370,13 @@ impl<'a> GoBuilder<'a> {
         if answer.is_ok {
             return Ok(stage);
         }
+        let newer = lab.settings.language().and_then(|it| self.toolchain.remark_on_newer(&it));
+        if let Some(newer) = newer.as_ref().filter(|_| errors::need_newer_go(&answer.errors, lab)) {
+            return Err(machine::fault("the lab's modules need a newer Go", newer));
+        }
         let diagnosis = errors::read(&errors::plain(&answer.errors, lab.has_course));
         let stop = does_not_build(folder, CompileError::Errors(diagnosis)).with_notes(&lab.notes);
+        let stop = stop.with_notes(newer.as_slice());
         Err(Stop { on_files: lab.on_files.clone().into(), ..stop })
     }
 }

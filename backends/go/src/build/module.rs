@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use super::imports::{beside, plain};
 use super::stage::HARNESS;
+use super::toolchain::{dotted, numbers};
 
 /// The module's file, and the one with the checksums of its dependencies.
 pub(super) const MODULE: &str = "go.mod";
@@ -99,18 +100,21 @@ impl Module {
         self.local.iter().enumerate().map(|(at, folder)| (&**folder, format!("../module-{at}")))
     }
 
-    /// The `go.mod` of the module `name` for the toolchain of this `version`. Without
+    /// The version of Go that it asks for.
+    pub(super) fn language(&self) -> Option<Vec<u32>> {
+        self.first_words("go").next().map(numbers).filter(|said| said.len() > 1)
+    }
+
+    /// The `go.mod` of the module `name` for a toolchain of the version `own`. Without
     /// `dependencies`, `go` need not know the modules that it names.
     ///
     /// It names no path of the machine. `go` writes each `replace` into the executable, where its
     /// length would move addresses, and with them the order of maps.
-    pub(super) fn text(&self, name: &str, version: &str, dependencies: bool) -> String {
-        let own = numbers(version.split_once("go").map_or("", |(_, numbers)| numbers));
-        let said = self.first_words("go").next().map(numbers).filter(|said| said.len() > 1);
+    pub(super) fn text(&self, name: &str, own: &[u32], dependencies: bool) -> String {
+        let said = self.language();
         // No other toolchain is fetched, and most labs need nothing of a newer one.
-        let language = said.as_ref().map_or(&own, |said| said.min(&own));
-        let language: Vec<_> = language.iter().map(u32::to_string).collect();
-        let mut text = format!("module {name:?}\ngo {}\n", language.join("."));
+        let language = said.as_deref().map_or(own, |said| said.min(own));
+        let mut text = format!("module {name:?}\ngo {}\n", dotted(language));
         if said.is_none() && self.first_words("godebug").next().is_none() {
             // The defaults of `go test` for a lab that names no version.
             text += "godebug default=go1.20\n";
@@ -130,12 +134,6 @@ impl Module {
     pub(super) fn content(&self) -> String {
         format!("{:?}{}", self.directives, self.sums)
     }
-}
-
-/// The 1, 25 and 5 of `1.25.5`, and the 1 and 26 of `1.26rc1`.
-fn numbers(version: &str) -> Vec<u32> {
-    let mut parts = version.split(|letter: char| letter != '.' && !letter.is_ascii_digit());
-    parts.next().unwrap_or_default().split('.').take(3).map_while(|it| it.parse().ok()).collect()
 }
 
 /// The words of a line, without their quotation marks and without a comment.
@@ -168,7 +166,7 @@ mod tests {
     use super::*;
 
     fn staged(text: &str) -> String {
-        let text = Module::read(text).text("lab", "go1.25.5", true);
+        let text = Module::read(text).text("lab", &[1, 25, 5], true);
         let ours = "require graderharness v0.0.0\nreplace graderharness => ../harness\n";
         text.strip_prefix("module \"lab\"\n")
             .and_then(|it| it.strip_suffix(ours))

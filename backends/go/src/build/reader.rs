@@ -1,5 +1,6 @@
 //! Finds the files of a lab, and says which counts: the course's or the submission's.
 
+mod assembly;
 mod layout;
 mod programs;
 
@@ -14,7 +15,7 @@ use sha2::{Digest, Sha256};
 use super::data::{self, Data};
 use super::home::Home;
 use super::imports::{UNNAMED, beside, import_path, plain};
-use super::lab::{self, Executable, File, Generated, Lab, name};
+use super::lab::{self, Assembly, Executable, File, Generated, Lab, name};
 use super::module::{MODULE, Module, SUMS};
 use super::script;
 use crate::cache::short_name;
@@ -112,6 +113,7 @@ impl Lab {
             places: reader.places,
             data,
             embedded: reader.embedded,
+            assembly: reader.assembly,
             is_replaced,
             has_course: package.course.is_some(),
             notes,
@@ -137,6 +139,7 @@ struct Reader<'a> {
     files: BTreeMap<PathBuf, File>,
     places: BTreeMap<PathBuf, PathBuf>,
     embedded: BTreeMap<PathBuf, Vec<u8>>,
+    assembly: Assembly,
     /// Files for which there was no room.
     not_embedded: Vec<String>,
     bytes: usize,
@@ -164,6 +167,7 @@ impl<'a> Reader<'a> {
             files: BTreeMap::new(),
             places: BTreeMap::new(),
             embedded: BTreeMap::new(),
+            assembly: Assembly::default(),
             not_embedded: Vec::new(),
             bytes: 0,
             changed: BTreeSet::new(),
@@ -235,8 +239,14 @@ impl<'a> Reader<'a> {
             if self.places.insert(path.clone().into(), folder.clone()).is_some() {
                 continue;
             }
-            let files = files.unwrap_or_else(|| self.files_of(&folder));
+            let mut files = files.unwrap_or_else(|| self.files_of(&folder));
             self.take_embedded(&folder, &path, &files);
+            // A program that is one file, and a script's tests, only borrow their folder.
+            let has_assembly = path == self.path_of(&folder) && self.take_assembly(&folder, &path);
+            if has_assembly && folder.starts_with("vendor") {
+                // Such a package has megabytes of sources for other systems.
+                files.retain(|file, _| is_built(file, ""));
+            }
             for (file, mut found) in files {
                 let imports = GoFile::read(&found.text).imports;
                 // From the last one, so that the places of the others stay right.
@@ -379,9 +389,14 @@ impl<'a> Reader<'a> {
         files
     }
 
-    /// The submission's Go files in a folder of the lab, by their names. A link may not lead out of
-    /// the lab.
+    /// The submission's Go files in a folder of the lab, by their names.
     fn own_files(&self, folder: &Path) -> BTreeMap<PathBuf, String> {
+        self.own_files_that(folder, is_source)
+    }
+
+    /// The submission's files in a folder of the lab that `count`. A link may not lead out of the
+    /// lab.
+    fn own_files_that(&self, folder: &Path, count: fn(&Path) -> bool) -> BTreeMap<PathBuf, String> {
         let GoPackage { folder: package, root, .. } = self.package;
         let (place, within) = match root {
             _ if folder == self.inside => (package.clone(), package),
@@ -392,7 +407,7 @@ impl<'a> Reader<'a> {
             return BTreeMap::new();
         }
         let entries = walk::entries(place).take(MAX_FILES);
-        let sources = entries.filter(|entry| is_source(&entry.relative));
+        let sources = entries.filter(|entry| count(&entry.relative));
         let text = |file: &Path| files::text(file, MAX_BYTES as u64, Links::Refused).ok();
         sources.filter_map(|entry| Some((entry.relative, text(&entry.path)?))).collect()
     }

@@ -5,6 +5,7 @@
 
 use std::path::{Path, PathBuf};
 
+use super::imports::VENDOR;
 use super::lab::{File, Lab};
 use super::stage::HARNESS;
 use crate::plan::is_test;
@@ -16,7 +17,7 @@ pub(super) const REMEDY: &str =
     "a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml";
 
 /// Packages that lead around the language, or to the grader.
-const PACKAGES: [&str; 5] = ["C", "plugin", "syscall", "unsafe", HARNESS];
+const PACKAGES: [&str; 6] = ["C", "golang.org/x/sys/unix", "plugin", "syscall", "unsafe", HARNESS];
 
 /// Functions of other packages that do: one treats memory as whatever one likes, one writes all of
 /// it to a file, the others run tests that somebody made up.
@@ -69,6 +70,28 @@ pub(super) fn of(lab: &Lab) -> Vec<Refusal> {
     of_files(lab, lab.files.iter().filter(|(_, file)| !file.is_ours))
 }
 
+/// The submission's assembly, which can do all that `unsafe` can. Without a course to compare with,
+/// a package in `vendor` counts as handed out.
+pub(super) fn of_assembly(lab: &Lab) -> Vec<Refusal> {
+    let refusal = |path: &PathBuf| {
+        let is_vendored = path.to_str().is_some_and(|path| unvendored(lab, path).is_some());
+        let why = if lab.assembly.files[path].is_ours {
+            "changes the course's assembly; restore the file that was handed out"
+        } else if lab.has_course || !is_vendored {
+            "is assembly that the course did not hand out; delete it, and write that in Go"
+        } else {
+            return None;
+        };
+        Some(Refusal { file: lab.shown(path), line: None, why: why.to_owned() })
+    };
+    lab.assembly.own.iter().filter_map(refusal).collect()
+}
+
+/// The path by which people import what is staged as `path`, if that lies in `vendor`.
+fn unvendored<'a>(lab: &Lab, path: &'a str) -> Option<&'a str> {
+    path.strip_prefix(&format!("{}/{VENDOR}/", lab.module))
+}
+
 fn of_files<'a>(lab: &Lab, theirs: impl Iterator<Item = (&'a PathBuf, &'a File)>) -> Vec<Refusal> {
     let mut refusals = Vec::new();
     for (path, File { text, .. }) in theirs {
@@ -80,8 +103,9 @@ fn of_files<'a>(lab: &Lab, theirs: impl Iterator<Item = (&'a PathBuf, &'a File)>
             if package == "plugin" && Lab::is_program(path) {
                 continue;
             }
+            let package = unvendored(lab, package).unwrap_or(package);
             // An escaped letter would make it another package than it seems to be.
-            if PACKAGES.contains(&&**package) || package.contains('\\') {
+            if PACKAGES.contains(&package) || package.contains('\\') {
                 refuse(*line, format!("imports `{package}`, which a submission may not use"));
             }
         }
@@ -118,7 +142,16 @@ pub(super) fn warning(lab: &Lab) -> Option<String> {
             && !GoFile::read(&file.text).imports.iter().any(|it| it.text == "testing")
             && !is_test(path)
     };
-    let refusals = of_files(lab, lab.files.iter().filter(is_theirs));
+    let mut refusals = of_files(lab, lab.files.iter().filter(is_theirs));
+    // `go mod vendor` puts nothing there but modules that `go.mod` requires.
+    let is_added = |path: &&PathBuf| {
+        let import = path.to_str().and_then(|path| unvendored(lab, path));
+        lab.settings.name().is_some() && !import.is_some_and(|it| lab.settings.requires(it))
+    };
+    refusals.extend(lab.assembly.own.iter().filter(is_added).map(|path| {
+        let why = "is assembly of a module that go.mod does not require".to_owned();
+        Refusal { file: lab.shown(path), line: None, why }
+    }));
     let (first, others) = refusals.split_first()?;
     let more =
         if others.is_empty() { String::new() } else { format!(" (and {} more)", others.len()) };

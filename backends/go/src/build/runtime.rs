@@ -8,7 +8,6 @@ use std::ffi::OsString;
 use std::fmt::Display;
 use std::fs;
 use std::io;
-use std::ops::RangeInclusive;
 use std::path::Path;
 
 use anyhow::{Context, ensure};
@@ -17,13 +16,11 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 
 use super::toolchain::Toolchain;
+use super::versions::{RELEASES, supported};
 use crate::exit::{MACHINE, Result, Stop};
 use crate::settings::GoClock;
 
-/// The versions that the changes were made for, 1.25 to 1.27, and the machines.
-const MINORS: RangeInclusive<u32> = 25..=27;
-/// The versions on which CI runs the tests of the clock.
-const TRIED: RangeInclusive<u32> = 25..=26;
+/// Whether the changes were made for this machine.
 const FITS_MACHINE: bool =
     cfg!(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")));
 
@@ -98,24 +95,28 @@ impl Runtime {
     /// # Errors
     /// When the changes are wanted and do not fit.
     pub(super) fn of(toolchain: &Toolchain, clock: Option<GoClock>) -> Result<Option<Self>> {
-        let fits = fits(toolchain);
+        let is_made_for = is_made_for(toolchain);
         match clock {
-            Some(GoClock::Synctest) => return Ok(None),
-            None if !fits => return Ok(None),
-            Some(GoClock::Seeded) if !fits => {
-                return Err(misfit(toolchain, "which it was not made for"));
+            Some(GoClock::Synctest) => Ok(None),
+            None if !is_made_for => Ok(None),
+            Some(GoClock::Seeded) if !is_made_for => {
+                Err(misfit(toolchain, "which it was not made for"))
             }
-            _ => {}
+            _ => Self::changed(toolchain, ARCH).map(Some).map_err(|why| misfit(toolchain, why)),
         }
+    }
+
+    /// The changed runtime of `toolchain` for the processor that Go calls `arch`.
+    fn changed(toolchain: &Toolchain, arch: &str) -> anyhow::Result<Self> {
         let source = toolchain.root.join("src");
         let read =
             |file: &str| fs::read_to_string(source.join(file)).with_context(|| file.to_owned());
-        let mut files = changed(CHANGES, read).map_err(|why| misfit(toolchain, why))?;
+        let mut files = changed(&CHANGES.replace("ARCH.", &format!("{arch}.")), read)?;
         let calls = if toolchain.minor() == Some(25) { CALLS_1_25 } else { CALLS_NOW };
         for (file, text) in ADDED.into_iter().chain([(CALLS, calls)]) {
             files.insert(file.to_owned(), text.to_owned());
         }
-        Ok(Some(Self { files }))
+        Ok(Self { files })
     }
 
     /// Adds to a hash all that it consists of.
@@ -161,20 +162,29 @@ impl Runtime {
     }
 }
 
-/// Whether the changes were made for `toolchain` and this machine.
+/// Whether the changes were made for the version of `toolchain`, and for this machine.
+fn is_made_for(toolchain: &Toolchain) -> bool {
+    RELEASES.iter().any(|release| toolchain.minor() == Some(release.minor())) && FITS_MACHINE
+}
+
+/// Whether `toolchain` is a release of a supported version: no release candidate, for example.
+fn is_supported(toolchain: &Toolchain) -> bool {
+    RELEASES.iter().any(|it| toolchain.version.starts_with(&format!("go1.{}.", it.minor())))
+}
+
+/// Whether `toolchain` is known: it is supported, and the changes fit its sources.
 pub(super) fn fits(toolchain: &Toolchain) -> bool {
-    toolchain.minor().is_some_and(|minor| MINORS.contains(&minor)) && FITS_MACHINE
+    is_supported(toolchain) && FITS_MACHINE && Runtime::changed(toolchain, ARCH).is_ok()
 }
 
 /// Why runs with `toolchain` do not have the changed runtime, and the remedy.
 pub(super) fn why_unseeded(toolchain: &Toolchain, race: bool) -> String {
     if race {
         "runs with --race are not recorded; also run without it".to_owned()
-    } else if fits(toolchain) {
+    } else if is_made_for(toolchain) {
         "runs on `clock = \"synctest\"` are not recorded; take that out of [go]".to_owned()
     } else if FITS_MACHINE {
-        let version = &toolchain.version;
-        format!("runs with {version} are not recorded; `grader go install` brings a Go that fits")
+        format!("runs with {} are not recorded; {}", toolchain.version, toolchain.remedy())
     } else {
         "runs are recorded only on Linux, on x86-64 and ARM64".to_owned()
     }
@@ -183,24 +193,19 @@ pub(super) fn why_unseeded(toolchain: &Toolchain, race: bool) -> String {
 /// A remark for reports if `grader` is not tested with `toolchain`. Runs have the changed runtime
 /// if `is_seeded`.
 pub(super) fn remark_on_untried(toolchain: &Toolchain, is_seeded: bool) -> Option<String> {
-    let is_tried = toolchain.minor().is_some_and(|minor| TRIED.contains(&minor));
-    let (version, first, last) = (&toolchain.version, TRIED.start(), TRIED.end());
-    let clock = if is_seeded { "" } else { ", and a seed does not fix a run" };
-    (!is_tried).then(|| {
-        format!(
-            "this grader is not tested with {version}{clock}; it is with Go 1.{first} to 1.{last}"
-        )
+    let clock = if is_seeded { "" } else { ", so the clock is synctest and no seed fixes a run" };
+    (!is_supported(toolchain)).then(|| {
+        let (version, known, remedy) = (&toolchain.version, supported(), toolchain.remedy());
+        format!("this grader is tested with {known}, not {version}{clock}; {remedy}")
     })
 }
 
 /// The end of a command whose toolchain has another runtime.
 fn misfit(toolchain: &Toolchain, why: impl Display) -> Stop {
-    let version = &toolchain.version;
+    let (version, remedy) = (&toolchain.version, toolchain.remedy());
     let message = format!(
-        "the clock with seeds does not fit {version}: {why:#}; use Go 1.{} to 1.{}, or set \
-         `clock = \"synctest\"` in [go]",
-        MINORS.start(),
-        MINORS.end()
+        "the clock with seeds does not fit {version}: {why:#}; {remedy}, or set \
+         `clock = \"synctest\"` in [go]"
     );
     Stop::new(MACHINE, message)
 }
@@ -216,7 +221,6 @@ fn changed(
     let Changes { change } = toml::from_str(changes).expect("our own file");
     let mut files = BTreeMap::new();
     for Change { file, why, old, new } in change {
-        let file = file.replace("ARCH", ARCH);
         let text = match files.remove(&file) {
             Some(text) => text,
             None => read(&file)?,
@@ -232,6 +236,9 @@ fn changed(
 }
 
 #[cfg(test)]
+mod everywhere;
+
+#[cfg(test)]
 mod tests {
     use anyhow::bail;
 
@@ -241,7 +248,7 @@ mod tests {
                        [[change]]\nfile = 'a.go'\nwhy = 'two'\nold = 'yz'\nnew = 'w'\n";
 
     fn toolchain(version: &str) -> Toolchain {
-        Toolchain { version: version.to_owned(), root: "/nowhere".into() }
+        Toolchain { version: version.to_owned(), root: "/nowhere".into(), is_named: false }
     }
 
     #[test]
@@ -267,7 +274,7 @@ mod tests {
         for version in ["go1.25.99", "go1.28.1"] {
             let stop = Runtime::of(&toolchain(version), seeded).expect_err("does not fit");
             assert_eq!(stop.code, MACHINE);
-            for words in [version, "use Go 1.25 to 1.27", "`clock = \"synctest\"`"] {
+            for words in [version, "`grader go install`", "`clock = \"synctest\"`"] {
                 assert!(stop.message.contains(words), "{}", stop.message);
             }
         }
@@ -275,9 +282,10 @@ mod tests {
 
     #[test]
     fn a_version_that_was_never_tried_is_named() {
-        assert_eq!(remark_on_untried(&toolchain("go1.26.6"), true), None);
+        assert_eq!(remark_on_untried(&toolchain("go1.27.3"), true), None);
+        assert!(remark_on_untried(&toolchain("go1.27rc1"), true).is_some());
         let remark = remark_on_untried(&toolchain("go1.28.1"), false).expect("a remark");
-        assert!(remark.contains("go1.28.1, and a seed does not fix a run"), "{remark}");
+        assert!(remark.contains("go1.28.1, so the clock is synctest"), "{remark}");
     }
 
     #[test]

@@ -51,6 +51,9 @@ pub(super) fn write(
             write(path, bytes)?;
         }
     }
+    for (path, file) in &lab.assembly.files {
+        write(path, file.text.as_bytes())?;
+    }
     let mut entry = None;
     let texts = lab.files.iter().map(|(path, file)| (&**path, &*file.text));
     let (tested, calls) = (Path::new(&lab.graded), &builder.base.settings.calls);
@@ -85,7 +88,7 @@ pub(super) fn write_module(
     judge: &Path,
     dependencies: bool,
 ) -> io::Result<()> {
-    let (version, harness) = (&builder.toolchain.version, judge.join(SOURCES).join(HARNESS));
+    let (version, harness) = (&builder.toolchain.numbers(), judge.join(SOURCES).join(HARNESS));
     let sources = stage.join(SOURCES);
     fs::create_dir_all(&sources)?;
     for (folder, link) in lab.settings.links().chain([(&*harness, HARNESS_LINK.to_owned())]) {

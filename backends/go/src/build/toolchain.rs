@@ -6,6 +6,7 @@ use std::process::Command;
 use anyhow::bail;
 use protocol::{cut, harmless};
 
+use super::versions::RELEASES;
 use super::{install, runtime};
 use crate::exit::{MACHINE, Result, Stop};
 use crate::settings::GoSettings;
@@ -13,10 +14,8 @@ use crate::settings::GoSettings;
 /// Names a toolchain; it wins over the settings file.
 const VARIABLE: &str = "GRADER_GO";
 
-/// The first version whose library has a virtual clock, and how to get one.
+/// The first version whose library has a virtual clock.
 const LEAST_MINOR: u32 = 25;
-const ADVICE: &str = "labs in Go need Go 1.25 or later: `grader go install` downloads it; or name \
-                      yours with GRADER_GO";
 
 /// A Go toolchain.
 #[derive(Debug, PartialEq, Eq)]
@@ -25,35 +24,32 @@ pub(super) struct Toolchain {
     pub(super) version: String,
     /// The toolchain's folder (`GOROOT`).
     pub(super) root: PathBuf,
+    /// Whether `GRADER_GO` or the settings name it.
+    pub(super) is_named: bool,
 }
 
 impl Toolchain {
-    /// The one that `GRADER_GO` names, or else `named`, or else the one in `PATH`, or else the one
-    /// that `grader go install` has brought. That also wins over one in `PATH` which the clock with
-    /// seeds does not fit. To name it is to give the path of the command `go`, or of its folder.
+    /// The one that is [`named`], or else the one in `PATH`. In place of one there that is
+    /// missing or not known, it is the one that `grader go install` has brought.
     ///
     /// # Errors
     /// When there is none, or it is too old.
-    pub(super) fn find(named: Option<&Path>) -> Result<Self> {
-        let variable = std::env::var_os(VARIABLE).filter(|value| !value.is_empty());
-        let named = variable.map(PathBuf::from).or_else(|| named.map(Path::to_owned));
-        match named {
-            Some(folder) if folder.is_dir() => Self::ask(&folder.join("bin/go")),
-            Some(program) => Self::ask(&program),
-            None => {
-                let in_path = Self::ask("go".as_ref());
-                let installed = install::place().map(|place| place.join("bin/go"));
-                let is_needed =
-                    |go: &PathBuf| go.is_file() && !in_path.as_ref().is_ok_and(runtime::fits);
-                installed.filter(is_needed).map_or(in_path, |go| Self::ask(&go))
-            }
+    pub(super) fn find(setting: Option<&Path>) -> Result<Self> {
+        if let Some(program) = named(setting) {
+            return Self::ask(&program, true);
         }
+        let in_path = Self::ask("go".as_ref(), false);
+        let installed = install::installed().filter(|_| !in_path.as_ref().is_ok_and(runtime::fits));
+        installed.map_or(in_path, |go| Self::ask(&go, false))
     }
 
     /// Asks the command `program` which toolchain it is.
-    fn ask(program: &Path) -> Result<Self> {
-        Self::read(&Self::answer(program)?)
-            .map_err(|why| Stop::new(MACHINE, format!("{} {why:#}; {ADVICE}", program.display())))
+    fn ask(program: &Path, is_named: bool) -> Result<Self> {
+        let advice = format!("labs in Go need Go 1.{LEAST_MINOR} or later: {}", remedy(is_named));
+        let answer = Self::answer(program).map_err(|stop| stop.with_remedy(&advice))?;
+        let toolchain = Self::read(&answer)
+            .map_err(|why| Stop::new(MACHINE, format!("{} {why:#}; {advice}", program.display())));
+        Ok(Self { is_named, ..toolchain? })
     }
 
     /// Like [`ask`](Self::ask), but a version that is too old for labs will do.
@@ -64,14 +60,15 @@ impl Toolchain {
     /// The answer of `go env`: version and folder, a line each.
     fn answer(program: &Path) -> Result<String> {
         // From the root, since a `go.mod` around the current folder could ask for another version.
+        // The user's `GOROOT` may be that of another toolchain.
         let answer = Command::new(program)
+            .env_remove("GOROOT")
             .args(["env", "GOVERSION", "GOROOT"])
             .env("GOTOOLCHAIN", "local")
             .current_dir("/")
             .output();
-        let missing = |why: String| {
-            Stop::new(MACHINE, format!("cannot run {}: {why}; {ADVICE}", program.display()))
-        };
+        let missing =
+            |why: String| Stop::new(MACHINE, format!("cannot run {}: {why}", program.display()));
         let answer = answer.map_err(|error| missing(error.to_string()))?;
         if !answer.status.success() {
             let said = String::from_utf8_lossy(&answer.stderr);
@@ -82,7 +79,7 @@ impl Toolchain {
 
     fn split(answer: &str) -> Self {
         let (version, root) = answer.trim().split_once('\n').unwrap_or_default();
-        Self { version: version.to_owned(), root: root.into() }
+        Self { version: version.to_owned(), root: root.into(), is_named: false }
     }
 
     /// Reads that answer, which must name a version for labs.
@@ -104,6 +101,58 @@ impl Toolchain {
     pub(super) fn program(&self) -> PathBuf {
         self.root.join("bin/go")
     }
+
+    /// The 1, 25 and 5 of `go1.25.5`.
+    pub(super) fn numbers(&self) -> Vec<u32> {
+        numbers(self.version.split_once("go").map_or("", |(_, numbers)| numbers))
+    }
+
+    /// The step that gets a known Go used in place of this one.
+    pub(super) fn remedy(&self) -> &'static str {
+        remedy(self.is_named || runtime::fits(self))
+    }
+
+    /// A remark for a failed build whose `go.mod` asks for the version `wanted`, if that is newer.
+    pub(super) fn remark_on_newer(&self, wanted: &[u32]) -> Option<String> {
+        let minor = *wanted.get(1).filter(|_| *wanted > *self.numbers())?;
+        let newer = RELEASES.iter().rfind(|it| it.minor() <= minor);
+        let newer = newer.filter(|it| numbers(it.version) > self.numbers());
+        let remedy = newer.map_or_else(String::new, |it| {
+            format!("; `export {VARIABLE}=$(grader go install {})` uses a newer one", it.version)
+        });
+        let (wanted, version) = (dotted(wanted), &self.version);
+        Some(format!("go.mod asks for Go {wanted}, but this is built with {version}{remedy}"))
+    }
+}
+
+/// The command `go` that `GRADER_GO` names, or else the `setting`: by its path, or by its folder.
+pub(super) fn named(setting: Option<&Path>) -> Option<PathBuf> {
+    let variable = std::env::var_os(VARIABLE).filter(|value| !value.is_empty());
+    let named = variable.map(PathBuf::from).or_else(|| setting.map(Path::to_owned))?;
+    let program = if named.is_dir() { named.join("bin/go") } else { named };
+    // It is started in another folder. A bare name is looked up in `PATH`.
+    let is_path = program.components().count() > 1;
+    Some(std::path::absolute(&program).ok().filter(|_| is_path).unwrap_or(program))
+}
+
+/// The step that gets a known Go used. One that `is_preferred` wins over an installed one.
+fn remedy(is_preferred: bool) -> &'static str {
+    if is_preferred {
+        "`export GRADER_GO=$(grader go install)` gets a known Go used"
+    } else {
+        "`grader go install` gets a known Go used"
+    }
+}
+
+/// The 1, 25 and 5 of `1.25.5`, and the 1 and 26 of `1.26rc1`.
+pub(super) fn numbers(version: &str) -> Vec<u32> {
+    let mut parts = version.split(|letter: char| letter != '.' && !letter.is_ascii_digit());
+    parts.next().unwrap_or_default().split('.').take(3).map_while(|it| it.parse().ok()).collect()
+}
+
+/// The version with these `numbers`.
+pub(super) fn dotted(numbers: &[u32]) -> String {
+    numbers.iter().map(u32::to_string).collect::<Vec<_>>().join(".")
 }
 
 /// The version that labs in Go are built with, and where it is.
@@ -111,7 +160,7 @@ impl Toolchain {
 /// # Errors
 /// When there is none, or it is too old.
 pub fn found(settings: &GoSettings) -> Result<String> {
-    let Toolchain { version, root } = Toolchain::find(settings.toolchain.as_deref())?;
+    let Toolchain { version, root, .. } = Toolchain::find(settings.toolchain.as_deref())?;
     Ok(format!("{version} in {}", root.display()))
 }
 
@@ -128,7 +177,11 @@ mod tests {
     #[test]
     fn a_toolchain_with_a_virtual_clock_will_do() {
         for version in ["go1.25.5", "go1.26rc1", "devel go1.27-1a2b3c Mon"] {
-            let toolchain = Toolchain { version: version.to_owned(), root: "/opt/my go".into() };
+            let toolchain = Toolchain {
+                version: version.to_owned(),
+                root: "/opt/my go".into(),
+                is_named: false,
+            };
             let answer = format!("{version}\n/opt/my go\n");
             assert_eq!(Toolchain::read(&answer).expect(version), toolchain);
         }

@@ -1,6 +1,7 @@
 //! Finds the program that a command starts here, whatever the student's machine calls it.
 
 use std::env;
+use std::ffi::{OsStr, OsString};
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
@@ -44,13 +45,30 @@ pub(crate) fn resolved(
     is_own: bool,
     sandbox: &Sandbox,
 ) -> anyhow::Result<Resolved> {
+    resolved_in(&search_path(None), text, folder, is_own, sandbox)
+}
+
+/// The value of `PATH`, with the folder `first` before all others.
+pub(crate) fn search_path(first: Option<PathBuf>) -> OsString {
+    let path = env::var_os("PATH").unwrap_or_default();
+    env::join_paths(first.into_iter().chain(env::split_paths(&path))).unwrap_or(path)
+}
+
+/// Like [`resolved`], with `path` in place of `PATH`.
+pub(crate) fn resolved_in(
+    path: &OsStr,
+    text: &str,
+    folder: &Path,
+    is_own: bool,
+    sandbox: &Sandbox,
+) -> anyhow::Result<Resolved> {
     let mut words = split(text, is_own)?;
     let first = words.first().context("expected a command, as in 'python3 raft.py'")?;
     let interpreter = python_of(first, folder)?;
     let is_own = is_own || !interpreter.is_empty();
     words.splice(..0, interpreter);
     let named = words.remove(0);
-    let mut found = candidates(&named, folder);
+    let mut found = candidates(path, &named, folder);
     if is_own && named.contains('/') && usual_name(&named).is_some() {
         // No installation may be read on a submission's word, so such a path would not start.
         let is_open = |path: &PathBuf| SYSTEM.iter().any(|top| path.starts_with(top));
@@ -59,7 +77,7 @@ pub(crate) fn resolved(
     }
     let own = found.len();
     let usual = usual_name(&named).filter(|usual| *usual != named);
-    found.extend(usual.iter().flat_map(|usual| candidates(usual, folder)));
+    found.extend(usual.iter().flat_map(|usual| candidates(path, usual, folder)));
     let mut found: Vec<(usize, PathBuf)> = found.into_iter().enumerate().collect();
     // Where there is a `python` beside `python3`, it may be Python 2.
     let is_doubtful = |at: usize| at < own && named == "python";
@@ -155,13 +173,12 @@ fn python_of(program: &str, folder: &Path) -> anyhow::Result<Vec<String>> {
     Ok(Vec::new())
 }
 
-/// The files that `program` may stand for, the first in `PATH` first.
-fn candidates(program: &str, folder: &Path) -> Vec<PathBuf> {
+/// The files that `program` may stand for, the first in `path` first.
+fn candidates(path: &OsStr, program: &str, folder: &Path) -> Vec<PathBuf> {
     let mut found: Vec<PathBuf> = if program.contains('/') {
         vec![folder.join(program)]
     } else {
-        let path = env::var_os("PATH").unwrap_or_default();
-        env::split_paths(&path).map(|folder| folder.join(program)).collect()
+        env::split_paths(path).map(|folder| folder.join(program)).collect()
     };
     found.retain(|file| file.is_file());
     found
@@ -170,7 +187,7 @@ fn candidates(program: &str, folder: &Path) -> Vec<PathBuf> {
 /// Whether this machine has a program called `name`, other than a version manager's stand-in.
 pub(crate) fn is_installed(name: &str) -> bool {
     let is_shim = |file: &PathBuf| file.parent().is_some_and(|folder| folder.ends_with(SHIMS));
-    !candidates(name, Path::new("/")).iter().all(is_shim)
+    !candidates(&search_path(None), name, Path::new("/")).iter().all(is_shim)
 }
 
 /// The name in `PATH` of the tool that `program` means: `python3` for `.venv/bin/python`.

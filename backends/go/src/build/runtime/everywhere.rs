@@ -1,0 +1,41 @@
+//! Compiles our Go code with each supported Go for each processor. `.ci/go-versions` runs it.
+
+use std::process::Command;
+
+use super::{RELEASES, Runtime, Toolchain};
+use crate::build::stage::{HARNESS, SOURCES};
+use crate::build::{install, judge, library};
+
+#[test]
+#[ignore = "needs each supported Go: .ci/go-versions"]
+fn the_runtime_and_the_judge_compile() {
+    let mut errors = Vec::new();
+    for release in &RELEASES {
+        let go = install::place(release).expect("a home").join("bin/go");
+        let toolchain = Toolchain::of_any_version(&go).expect("it is installed");
+        for arch in ["amd64", "arm64"] {
+            let said = compile(&toolchain, arch).err();
+            errors.extend(said.map(|why| format!("{} for {arch}: {why:#}", toolchain.version)));
+        }
+    }
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
+}
+
+fn compile(toolchain: &Toolchain, arch: &str) -> anyhow::Result<()> {
+    let stage = tempfile::tempdir()?;
+    let stage = stage.path();
+    let runtime = Runtime::changed(toolchain, arch)?;
+    runtime.write(stage)?;
+    judge::write(stage)?;
+    let changed = runtime.files.keys().filter_map(|file| Some(file.rsplit_once('/')?.0));
+    let mut go = Command::new(toolchain.program());
+    go.arg("build").args(runtime.arguments(toolchain, stage, stage)?);
+    go.args(changed).arg("./...").current_dir(stage.join(SOURCES).join(HARNESS));
+    go.envs(library::VARIABLES).envs([("GOARCH", arch), ("CGO_ENABLED", "0")]);
+    if let Some(words) = std::env::var_os("XFLAGS") {
+        go.env("GOFLAGS", words);
+    }
+    let answer = go.env_remove("GOROOT").output()?;
+    anyhow::ensure!(answer.status.success(), "{}", String::from_utf8_lossy(&answer.stderr));
+    Ok(())
+}
