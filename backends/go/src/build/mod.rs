@@ -189,12 +189,13 @@ impl<'a> GoBuilder<'a> {
         if !is_free && !has_course {
             lab.notes.extend(refusals::warning(&lab));
         }
-        let mut refusals = if !is_free && has_course { refusals::of(&lab) } else { Vec::new() };
-        if !self.base.allow_unsafe {
-            refusals.extend(refusals::of_assembly(&lab));
-        }
+        let refusals = if !is_free && has_course { refusals::of(&lab) } else { Vec::new() };
         if !refusals.is_empty() {
             return Err(refused(&name, folder, &refusals).with_remedy(refusals::REMEDY));
+        }
+        let assembly = refusals::of_assembly(&lab);
+        if !assembly.is_empty() && !self.base.allow_unsafe {
+            return Err(refused(&name, folder, &assembly));
         }
         let mut activity = self.activity(&name);
         let start = Instant::now();

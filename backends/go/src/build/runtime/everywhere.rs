@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use super::{RELEASES, Runtime, Toolchain};
+use super::{ARCH, RELEASES, Runtime, Toolchain};
 use crate::build::stage::{HARNESS, SOURCES};
 use crate::build::{install, judge, library};
 
@@ -28,12 +28,16 @@ fn compile(toolchain: &Toolchain, arch: &str) -> anyhow::Result<()> {
     runtime.write(stage)?;
     judge::write(stage)?;
     let changed = runtime.files.keys().filter_map(|file| Some(file.rsplit_once('/')?.0));
+    // This one is the same on all processors, and its imports would take most of the time. The
+    // tests of each version compile it.
+    let changed = changed.filter(|package| *package != "net/rpc");
     let mut go = Command::new(toolchain.program());
     go.arg("build").args(runtime.arguments(toolchain, stage, stage)?);
-    go.args(changed).arg("./...").current_dir(stage.join(SOURCES).join(HARNESS));
+    go.args(changed).arg(".").current_dir(stage.join(SOURCES).join(HARNESS));
     go.envs(library::VARIABLES).envs([("GOARCH", arch), ("CGO_ENABLED", "0")]);
-    if let Some(words) = std::env::var_os("XFLAGS") {
-        go.env("GOFLAGS", words);
+    // The tests have compiled one already. Unoptimized, the others take a quarter less time.
+    if toolchain.version != format!("go{}", install::VERSION) || arch != ARCH {
+        go.env("GOFLAGS", "-trimpath '-gcflags=all=-dwarf=false -N -l -B' -buildvcs=false");
     }
     let answer = go.env_remove("GOROOT").output()?;
     anyhow::ensure!(answer.status.success(), "{}", String::from_utf8_lossy(&answer.stderr));
