@@ -21,9 +21,9 @@ fn path(dir: &TestDir, folder: &str) -> String {
     format!("{}:{}", dir.path(folder).display(), std::env::var("PATH").expect("a path"))
 }
 
-/// The folder of the machine's Go.
-fn root() -> String {
-    printed(Command::new("go").args(["env", "GOROOT"]))
+/// The value that the machine's Go has for `variable`.
+pub(super) fn go_env(variable: &str) -> String {
+    printed(Command::new("go").args(["env", variable]))
 }
 
 fn printed(command: Command) -> String {
@@ -96,7 +96,7 @@ fn the_step_that_the_message_names_gets_a_known_go_used() {
         let said = complaint(run());
         assert!(said.contains(version) && said.contains("`grader go install` gets"), "{said}");
     }
-    let place = printed(install(&dir, &format!(r#"ln -s '{}' "$target/go""#, root())));
+    let place = printed(install(&dir, &format!(r#"ln -s '{}' "$target/go""#, go_env("GOROOT"))));
     for version in unknown {
         other_go(&dir, version, "/nowhere");
         run().env("GOROOT", "/nowhere").assert().success();

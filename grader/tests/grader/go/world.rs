@@ -129,14 +129,16 @@ fn old_timers_go_to_the_real_clock_and_their_time_is_not_simulated() {
         let said = said(&dir, "run -S mine/timers --json report.json", 0);
         (said, read_json(&dir.path("report.json")))
     };
-    let (said, report) = run();
-    assert!(said.contains("pass  go/stale 1 of 1 (on the real clock)"), "{said}");
-    assert!(report.to_string().contains("go.mod before 1.23"), "{said}");
-    let test = tests(&report)["go/stale"];
-    assert_eq!((&test["real_clock_runs"], &test["virtual_s"]), (&1.into(), &Value::Null));
-    assert_eq!(report["totals"]["virtual_s"], 0.0);
-
-    dir.write("mine/go.mod", "module lab\n\ngo 1.23\n");
+    // Since Go 1.27, every module has the new timers.
+    if super::install::go_env("GOVERSION").as_str() < "go1.27" {
+        let (said, report) = run();
+        assert!(said.contains("pass  go/stale 1 of 1 (on the real clock)"), "{said}");
+        assert!(report.to_string().contains("go.mod before 1.23"), "{said}");
+        let test = tests(&report)["go/stale"];
+        assert_eq!((&test["real_clock_runs"], &test["virtual_s"]), (&1.into(), &Value::Null));
+        assert_eq!(report["totals"]["virtual_s"], 0.0);
+        dir.write("mine/go.mod", "module lab\n\ngo 1.23\n");
+    }
     let (said, report) = run();
     assert!(!said.contains("real clock"), "{said}");
     assert_eq!(report["totals"]["virtual_s"], 0.001);
