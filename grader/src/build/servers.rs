@@ -308,7 +308,9 @@ fn give(job: &Job, folder: &Path) -> io::Result<()> {
 
 /// Nothing is fetched, sources are in UTF-8, and whatever a tool keeps for itself goes to `cache`.
 fn environment(path: &OsStr, cache: &Path, temp: &Path) -> Vec<(OsString, OsString)> {
-    let words = [("LANG", "C.UTF-8")].into_iter().chain(library::VARIABLES);
+    // Otherwise `go` starts its telemetry in a new session, and complains that this is refused.
+    let words = [("LANG", "C.UTF-8"), ("GO_TELEMETRY_CHILD", "2")];
+    let words = words.into_iter().chain(library::VARIABLES);
     let folders = ["HOME", "GOCACHE", "GOPATH", "XDG_CACHE_HOME"];
     let words = words.map(|(name, value)| (name, OsString::from(value)));
     let folders = folders.map(|name| (name, cache.into()));

@@ -1,14 +1,12 @@
 //! The labs of `fixtures/go` with the mistakes of `fixtures/go-faults.toml`.
 
 use std::path::Path;
-use std::sync::mpsc;
-use std::thread;
 
 use needs::needs;
 use serde::Deserialize;
 
-use super::{FLAKY, TESTS_FAILED, dir, grader, target};
-use crate::{TestDir, fixture, program, read, read_json};
+use super::{FLAKY, TESTS_FAILED, dir, grader};
+use crate::{TestDir, fixture, read, read_json};
 
 #[derive(Deserialize)]
 struct Faults {
@@ -29,17 +27,13 @@ struct Fault {
 }
 
 impl Fault {
-    /// Makes the change.
-    fn make(&self, dir: &TestDir) {
+    /// Makes the change and returns the folder of the package.
+    fn make(&self, dir: &TestDir) -> String {
         let file = Path::new("lab").join(&self.file);
         let text = read(&dir.path(&file.to_string_lossy()));
         assert!(text.contains(&self.old), "{}: {} has changed", self.name, self.file);
         dir.write(&file.to_string_lossy(), &text.replacen(&self.old, &self.new, 1));
-    }
-
-    /// The folder of the package.
-    fn package(&self) -> String {
-        format!("lab/{}", self.file.rsplit_once('/').expect("a folder").0)
+        file.parent().expect("a folder").to_string_lossy().into_owned()
     }
 }
 
@@ -64,8 +58,7 @@ fn correct_labs_pass() {
 fn the_tests_of_a_course_catch_the_mistakes_of_students() {
     for fault in faults() {
         let dir = dir();
-        fault.make(&dir);
-        let package = fault.package();
+        let package = fault.make(&dir);
         let words =
             format!("run -S {package} --test {} --count 30 --seed 1 --failfast", fault.test);
         let ended = grader(&dir, &words).assert();
@@ -85,40 +78,27 @@ fn the_tests_of_a_course_catch_the_mistakes_of_students() {
 #[ignore = "slow"]
 fn both_clocks_fail_as_often() {
     let runs = std::env::var("LAB_CLOCK_RUNS").unwrap_or_else(|_| "40".to_owned());
-    let words = |fault: &Fault, more: &str| {
-        let (package, test) = (fault.package(), &fault.test);
-        format!("run -S {package} {test} --count {runs} --time-limit 30 {more}")
-    };
-    // Builds and simulated runs get only the time in which the real runs sleep.
-    let simulate = |fault: Fault| {
+    for fault in faults() {
         let dir = dir();
-        fault.make(&dir);
-        let mut nice = dir.process("nice".as_ref());
-        nice.args(["-n", "19"]).arg(program()).env("CARGO_TARGET_DIR", target());
-        let simulated = words(&fault, "--json sim.json --seed 1");
-        nice.args(simulated.split_whitespace()).output().expect("it runs");
-        (fault, dir)
-    };
-    let mut faults = faults();
-    faults.sort_by_key(|fault| fault.simulated_percent.is_some());
-    let (sender, simulated) = mpsc::channel();
-    thread::scope(|scope| {
-        scope.spawn(move || faults.into_iter().all(|fault| sender.send(simulate(fault)).is_ok()));
-        for (fault, dir) in simulated {
-            eprintln!("{}", fault.name);
-            if let Some([least, most]) = fault.simulated_percent {
-                let test = &read_json(&dir.path("sim.json"))["suites"][0]["tests"][0];
-                let count = |key: &str| test[key].as_u64().expect(key);
-                let percent = 100 * count("failed") / count("runs");
-                assert!((least..=most).contains(&percent), "{percent} % fail");
-                continue;
-            }
-            let _ =
-                grader(&dir, &words(&fault, "--json real.json --clock real --jobs 40")).assert();
-            // No seed fixes real runs, so only a difference that chance hardly ever makes counts.
-            for reports in ["sim.json real.json", "real.json sim.json"] {
-                grader(&dir, &format!("compare {reports} --alpha 0.00001")).assert().success();
-            }
+        let package = fault.make(&dir);
+        let run = |words: &str| {
+            let test = &fault.test;
+            let words = format!("run -S {package} {test} --count {runs} --time-limit 30 {words}");
+            let _ = grader(&dir, &words).assert();
+        };
+        eprintln!("{}", fault.name);
+        run("--json sim.json --seed 1");
+        if let Some([least, most]) = fault.simulated_percent {
+            let test = &read_json(&dir.path("sim.json"))["suites"][0]["tests"][0];
+            let count = |key: &str| test[key].as_u64().expect(key);
+            let percent = 100 * count("failed") / count("runs");
+            assert!((least..=most).contains(&percent), "{percent} % fail");
+            continue;
         }
-    });
+        run("--json real.json --clock real --jobs 40");
+        // No seed fixes the real runs, so only a difference that chance hardly ever makes counts.
+        for reports in ["sim.json real.json", "real.json sim.json"] {
+            grader(&dir, &format!("compare {reports} --alpha 0.00001")).assert().success();
+        }
+    }
 }
