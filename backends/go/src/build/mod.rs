@@ -85,7 +85,7 @@ use std::ffi::OsString;
 use std::fmt::Write;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, Once, PoisonError};
 use std::time::Instant;
 
 use backend::work;
@@ -106,7 +106,7 @@ use crate::refusal::refused;
 use crate::settings::Base;
 use crate::settings::{Disputes, GoClock, Violations};
 use crate::signals::Interrupt;
-use crate::terminal::Activity;
+use crate::terminal::{self, Activity};
 use lab::Lab;
 use network::Network;
 use runtime::Runtime;
@@ -262,8 +262,13 @@ impl<'a> GoBuilder<'a> {
         Ok(start.elapsed().as_secs_f64())
     }
 
-    /// The suites of the course's own tests.
+    /// The suites of the course's own tests. The staff gets a warning if Go is not a tested one,
+    /// since they do not read each student's report.
     pub fn suites(&self, course: &Course) -> Result<Catalogue> {
+        static WARNED: Once = Once::new();
+        if let Some(remark) = runtime::remark_on_untried(&self.toolchain, self.runtime.is_some()) {
+            WARNED.call_once(|| terminal::warn(&remark));
+        }
         course.each().iter().try_for_each(|lab| self.check_course(lab, &mut Activity::unseen()))?;
         if course.labs.is_empty() {
             self.catalogue(&lab_of(course)?)
