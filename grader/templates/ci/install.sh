@@ -138,10 +138,10 @@ if $is_new; then bash "$toolkit/grader/build/all.sh" {{ part }}; fi
 {% if go %}
 
 # Every machine gets the same Go, since a seed gives another run with another version.
-if [[ $(GOTOOLCHAIN=local go version 2>/dev/null) != "go version {{ go }} "* ]]; then
+if [[ $(GOTOOLCHAIN=local go version 2>/dev/null) != "go version go{{ go }} "* ]]; then
     as_root sh -c 'python3 -m pip --version >/dev/null 2>&1' || add ca-certificates python3-pip
-    as_root env XDG_DATA_HOME=/usr/local/share "$grader" go install
-    as_root ln -sf /usr/local/share/grader/{{ go }}/bin/{go,gofmt} /usr/local/bin
+    go=$(as_root env XDG_DATA_HOME=/usr/local/share "$grader" go install)
+    as_root ln -sf "$go"/bin/{go,gofmt} /usr/local/bin
 fi
 {% endif %}
 {% if go_tests %}

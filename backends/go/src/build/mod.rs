@@ -7,7 +7,9 @@
 //! | module | what |
 //! | --- | --- |
 //! | `toolchain` | finds Go |
-//! | `install` | downloads it |
+//! | `versions` | the versions that are supported |
+//! | `install` | downloads one |
+//! | `servers` | the Go that builds a server |
 //! | `lab` | the files that a package is built from, the course's among them |
 //! | `reader` | finds these files, and says which of two counts |
 //! | `module` | its `go.mod` |
@@ -70,18 +72,20 @@ mod refusals;
 mod runtime;
 mod sample;
 mod script;
+pub mod servers;
 mod shapes;
 mod spins;
 mod stage;
 mod suites;
 pub mod toolchain;
 pub mod variables;
+mod versions;
 
 use std::ffi::OsString;
 use std::fmt::Write;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, Once, PoisonError};
 use std::time::Instant;
 
 use backend::work;
@@ -102,7 +106,7 @@ use crate::refusal::refused;
 use crate::settings::Base;
 use crate::settings::{Disputes, GoClock, Violations};
 use crate::signals::Interrupt;
-use crate::terminal::Activity;
+use crate::terminal::{self, Activity};
 use lab::Lab;
 use network::Network;
 use runtime::Runtime;
@@ -189,6 +193,10 @@ impl<'a> GoBuilder<'a> {
         if !refusals.is_empty() {
             return Err(refused(&name, folder, &refusals).with_remedy(refusals::REMEDY));
         }
+        let assembly = refusals::of_assembly(&lab);
+        if !assembly.is_empty() && !self.base.allow_unsafe {
+            return Err(refused(&name, folder, &assembly));
+        }
         let mut activity = self.activity(&name);
         let start = Instant::now();
         if let Some(course) = package.course.as_ref().filter(|_| lab.is_replaced) {
@@ -254,8 +262,13 @@ impl<'a> GoBuilder<'a> {
         Ok(start.elapsed().as_secs_f64())
     }
 
-    /// The suites of the course's own tests.
+    /// The suites of the course's own tests. The staff gets a warning if Go is not a tested one,
+    /// since they do not read each student's report.
     pub fn suites(&self, course: &Course) -> Result<Catalogue> {
+        static WARNED: Once = Once::new();
+        if let Some(remark) = runtime::remark_on_untried(&self.toolchain, self.runtime.is_some()) {
+            WARNED.call_once(|| terminal::warn(&remark));
+        }
         course.each().iter().try_for_each(|lab| self.check_course(lab, &mut Activity::unseen()))?;
         if course.labs.is_empty() {
             self.catalogue(&lab_of(course)?)
@@ -363,8 +376,13 @@ impl<'a> GoBuilder<'a> {
         if answer.is_ok {
             return Ok(stage);
         }
+        let newer = lab.settings.language().and_then(|it| self.toolchain.remark_on_newer(&it));
+        if let Some(newer) = newer.as_ref().filter(|_| errors::need_newer_go(&answer.errors, lab)) {
+            return Err(machine::fault("the lab's modules need a newer Go", newer));
+        }
         let diagnosis = errors::read(&errors::plain(&answer.errors, lab.has_course));
         let stop = does_not_build(folder, CompileError::Errors(diagnosis)).with_notes(&lab.notes);
+        let stop = stop.with_notes(newer.as_slice());
         Err(Stop { on_files: lab.on_files.clone().into(), ..stop })
     }
 }
