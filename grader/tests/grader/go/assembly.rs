@@ -48,6 +48,8 @@ fn the_courses_builds_in_a_students_own_run_and_in_the_graded_one() {
     let dir = handed_out();
     // This student's git has changed the ends of lines.
     dir.write(&format!("ann/{PACKAGE}/seven.h"), "#define SEVEN $7\r\n");
+    // A listing of the compiler is clutter, whatever it is called.
+    dir.write("ann/days/days.s", "0x0000 00000 (days.go:2) TEXT lab/days.Week(SB), LEAF, $0-0\n");
     for words in ["-S ann/days", "-S ann/days --tests course"] {
         let report = reported(&dir, words, 0);
         assert!(!report["notes"].to_string().contains("assembly"), "{report:#}");
@@ -65,7 +67,7 @@ fn a_students_is_refused_by_its_name() {
         assert_refused(&dir, "--tests course", &format!("{PACKAGE}/{file}: {why}"));
     }
     let dir = handed_out();
-    dir.write("ann/days/fast_amd64.s", "// mine\n");
+    dir.write("ann/days/fast_amd64.s", "TEXT ·fast(SB),$0\nRET\n");
     for words in ["", "--tests course"] {
         assert_refused(&dir, words, &format!("fast_amd64.s: {added} delete it"));
     }

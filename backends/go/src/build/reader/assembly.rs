@@ -18,6 +18,11 @@ impl Reader<'_> {
         let mut own = self.own_files_that(folder, is_for_assembler);
         // Git may have changed the ends of lines.
         own.retain(|file, text| ours.get(file).is_none_or(|our| our.lines().ne(text.lines())));
+        // Go's assembly has this dot in each name. A saved listing of the compiler has none.
+        let is_vendored = folder.starts_with("vendor");
+        own.retain(|file, text| {
+            is_vendored || ours.contains_key(file) || !is_assembly(file) || text.contains('·')
+        });
         if !ours.keys().chain(own.keys()).any(|file| is_assembly(file)) {
             return false;
         }
