@@ -18,7 +18,8 @@ pub(super) fn sources(path: &str) -> File {
 
 /// Like [`sources`], with this command if it is packaged or static, and so made for other machines.
 pub(super) fn with_command(path: &str) -> File {
-    if !cfg!(target_feature = "crt-static") && !packaged::is_present() {
+    if packaged::warn_if_lost() || !(cfg!(target_feature = "crt-static") || packaged::is_present())
+    {
         return sources(path);
     }
     match fs::read("/proc/self/exe").and_then(|command| archive(Some(command))) {
