@@ -18,13 +18,13 @@ jobs:
       matrix:
         job: [quick, slow]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: .ci/run ${{ matrix.job }}
   book:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: cargo install mdbook@0.5.4 --locked --no-default-features --features search --debug
       - run: mdbook build
       - uses: actions/upload-artifact@v7

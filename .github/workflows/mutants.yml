@@ -15,7 +15,7 @@ jobs:
       matrix:
         shard: ["0/4", "1/4", "2/4", "3/4"]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: .ci/mutants --in-place --shard ${{ matrix.shard }}
       - name: what survived
         if: always()
