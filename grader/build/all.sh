@@ -21,7 +21,7 @@ build() {
 finish() {
     local grader=$PWD/target/release/grader empty
     empty=$(mktemp -d)
-    (cd "$empty" && "$grader" list >/dev/null)
+    (cd "$empty" && "$grader" list --quiet >/dev/null)
     rm -r "$empty"
 }
 

@@ -13,7 +13,7 @@ use crate::{cli, terminal};
 
 /// Whether this command is packaged or static, and so made for other machines.
 pub(super) fn is_portable() -> bool {
-    cfg!(target_feature = "crt-static") || packaged::is_present()
+    !packaged::warn_if_lost() && (cfg!(target_feature = "crt-static") || packaged::is_present())
 }
 
 /// The toolkit's sources and their commit.
