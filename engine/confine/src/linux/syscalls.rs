@@ -198,6 +198,8 @@ const COMPUTING: &[c_long] = &[
     libc::SYS_rt_sigreturn,
     libc::SYS_sigaltstack,
     libc::SYS_tgkill,
+    // Only in place of `pause`, which ARM64 lacks.
+    libc::SYS_ppoll,
     // What is the same at any time.
     libc::SYS_getcwd,
     libc::SYS_getpid,
@@ -361,6 +363,8 @@ pub(super) fn conditions(caller: &Caller) -> Conditions {
         let operation = WHICH_FUTEX & !libc::FUTEX_PRIVATE_FLAG;
         let until = |wait| all([masked(1, operation, wait), Argument(3, Qword, Ne, 0)]);
         calls.entry(libc::SYS_futex).or_default().extend(WAITS.map(until));
+        let (with_files, with_time) = (is_not(1, 0), Argument(2, Qword, Ne, 0));
+        calls.insert(libc::SYS_ppoll, vec![all([with_files]), all([with_time])]);
         // The rest depends on how much memory others use.
         let advice = [libc::MADV_DONTNEED as u64, MADV_GUARD_INSTALL];
         calls.insert(libc::SYS_madvise, vec![all(advice.map(|it| is_not(2, it)))]);

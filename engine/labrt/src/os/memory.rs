@@ -32,6 +32,11 @@ unsafe impl Stack for ThreadStack {
 }
 
 impl ThreadStack {
+    /// Addresses of its guard page.
+    pub(crate) fn guard(&self) -> Range<usize> {
+        self.limit().get()..self.limit().get() + page_bytes()
+    }
+
     /// Maps one stack of `bytes`.
     pub(crate) fn new(bytes: usize) -> io::Result<Self> {
         DefaultStack::new(bytes).map(Self::Own)
@@ -39,8 +44,7 @@ impl ThreadStack {
 
     /// Maps up to `count` stacks of `bytes` in one area.
     pub(crate) fn area(count: usize, bytes: usize) -> Vec<Self> {
-        // SAFETY: it takes and returns numbers.
-        let page = unsafe { libc::sysconf(libc::_SC_PAGESIZE) } as usize;
+        let page = page_bytes();
         let size = page + bytes.next_multiple_of(page);
         let (access, kind) =
             (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
@@ -62,6 +66,12 @@ impl ThreadStack {
         };
         (0..count).map_while(stack).collect()
     }
+}
+
+/// The size of a page: 4 KiB on x86-64, and 4, 16 or 64 KiB on ARM64.
+fn page_bytes() -> usize {
+    // SAFETY: it takes and returns numbers.
+    unsafe { libc::sysconf(libc::_SC_PAGESIZE) as usize }
 }
 
 /// Makes guard pages without splitting a mapping, which keeps a fork cheap. Linux 6.13 has it.

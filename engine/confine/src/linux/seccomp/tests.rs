@@ -108,7 +108,6 @@ fn a_guest_has_no_clock_no_file_and_no_second_thread() {
         libc::SYS_getrusage,
         libc::SYS_clock_nanosleep,
         libc::SYS_nanosleep,
-        libc::SYS_ppoll,
         libc::SYS_setitimer,
         libc::SYS_timerfd_create,
         // What is there to read can be seen only by reading it, and reading waits.
@@ -123,6 +122,11 @@ fn a_guest_has_no_clock_no_file_and_no_second_thread() {
         libc::SYS_prctl,
     ] {
         assert_eq!(answer(&guest, call, &[]), REFUSE, "{call}");
+    }
+    // The C library of ARM64 spells `pause` so.
+    assert_eq!(answer(&guest, libc::SYS_ppoll, &[0, 0, 0]), ALLOW);
+    for with_file_or_time in [[0x1000, 1, 0], [0, 0, 0x1000], [0, 0, 1 << 32]] {
+        assert_eq!(answer(&guest, libc::SYS_ppoll, &with_file_or_time), REFUSE);
     }
     let wait = |operation: i32, time| {
         answer(&guest, libc::SYS_futex, &[0x1000, operation as u64, 0, time])
