@@ -1,0 +1,12 @@
+//! A server overflows its stack. The guard below a stack is one page.
+
+use std::hint::black_box;
+
+#[allow(unconditional_recursion)]
+fn descend(depth: u64) -> u64 {
+    black_box(descend(black_box(depth + 1)))
+}
+
+pub fn submission() -> contracts::Submission {
+    contracts::Submission::new("overflows").raft_from(|_| unreachable!("{}", descend(0)))
+}
