@@ -9,6 +9,8 @@ Runs = dict[tuple[str, int], dict[str, Any]]
 
 # The kind of failure of each faulty submission. The others must pass.
 FAULTS = {"overflows": "stack-overflow", "loops": "endless-loop"}
+# Seeds of labs in Go give other runs on each processor (docs/go-clock.md).
+MAY_DIFFER = {"go"}
 
 
 def read(part: Path) -> Runs:
@@ -38,8 +40,8 @@ def compare(name: str, ours: Runs, theirs: Runs) -> bool:
     right = [key for key in ours if is_right(name, ours[key]) and is_right(name, theirs[key])]
     same = [key for key in ours if trace_hash(ours[key]) == trace_hash(theirs[key])]
     hashes = "" if name in FAULTS else f", {len(same)} with the trace hash of x86-64"
-    print(f"{name}: {len(ours)} runs, {len(right)} with the right verdict{hashes}")
-    return len(right) == len(same) == len(ours)
+    print(f"{name}: {len(right)} of {len(ours)} runs with the right verdict{hashes}")
+    return len(right) == len(ours) and (len(same) == len(ours) or name in MAY_DIFFER)
 
 
 def main() -> None:
