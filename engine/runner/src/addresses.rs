@@ -7,9 +7,6 @@ use std::fmt;
 
 use nix::errno::Errno;
 
-/// The option without which Docker refuses.
-const UNCONFINED: &str = "--security-opt seccomp=unconfined";
-
 /// Why addresses stay random. Its text is for a report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StayRandom {
@@ -23,9 +20,7 @@ impl fmt::Display for StayRandom {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("addresses stay random: ")?;
         match self {
-            Self::Refused(error) => {
-                write!(f, "the kernel answered {error} (Docker needs {UNCONFINED})")
-            }
+            Self::Refused(error) => write!(f, "the kernel answered {error}"),
             Self::NotOnThisPlatform => f.write_str("only Linux lets a process switch that off"),
         }
     }

@@ -218,9 +218,10 @@ fn network(base: &Base) -> Finding {
 fn clock() -> Finding {
     match runner::addresses::fix() {
         Ok(()) => Fine("a run on the simulated clock repeats exactly".to_owned()),
-        Err(why) => {
-            Lacking(format!("{why}; a replay may differ where a hash depends on addresses"))
-        }
+        Err(why) => Lacking(format!(
+            "{why}; a replay may differ where a hash depends on addresses (in Docker, add \
+                 --security-opt seccomp=unconfined)"
+        )),
     }
 }
 

@@ -18,7 +18,7 @@ use crate::plan::select::Selection;
 use crate::plan::submission::{self, Source};
 use crate::settings::{BuildSettings, FILE};
 use crate::signals::Interrupt;
-use crate::terminal::{self, Screen};
+use crate::terminal::{self, Detail, Screen};
 
 /// Shows the suites and their tests, with the limits that are in force.
 pub(crate) fn list(args: ListArgs, base: &Base) -> Result<u8> {
@@ -63,7 +63,10 @@ fn source(args: &SubmissionArgs, base: &Base) -> Result<Option<Source>> {
     intake::source(args, base).map(Some).or_else(|stop| {
         let is_missing = !is_named && stop.defect() == Some(Defect::NoPackage);
         if is_missing && (folder.join(FILE).is_file() || submission::is_absent(&folder)) {
-            terminal::tell("note: there is no submission in this folder; name one with -S DIR\n");
+            if base.detail != Detail::Failures {
+                let note = "there is no submission in this folder; name one with -S DIR";
+                terminal::tell(&format!("note: {note}\n"));
+            }
             return Ok(None);
         }
         Err(stop)

@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use protocol::harmless;
+use reports::units;
 
 use super::go;
 use crate::build::prebuilt::BuildFor;
@@ -37,13 +38,21 @@ pub(crate) fn setup(args: SetupArgs, base: &Base) -> Result<u8> {
     let services: Vec<Ci> = Ci::all().filter(is_wanted).collect();
 
     let installer = Installer::new(&project, &base.settings)?;
-    let files = ci::files(&installer, &services, &graded_by(&project, &services, base)?)?;
+    // A workflow may have been renamed, and still use the folder `ci`.
+    let has_other = path.join(ci::ARCHIVE).exists() && services.iter().all(|it| it.is_autograder());
+    let proved: Vec<Ci> = services.iter().copied().chain(has_other.then_some(Ci::GitHub)).collect();
+    let graded_by = graded_by(&project, &proved, base)?;
+    let mut files = ci::files(&installer, &services, &graded_by)?;
+    if has_other {
+        files.extend(ci::for_workflows(&installer, &graded_by));
+    }
     let new = Record::of(&files, &base.settings, lab);
+    let stale = record.remove_stale(&path, &new)?;
     let changes = record.renew(&path, &files, &new, &installer)?;
 
-    let mut text = told(&files, &changes);
-    for path in record.left_over(&path, &new) {
-        let _ = writeln!(text, "unused   {}; you can delete it", harmless::line(path));
+    let mut text = told(&files, &changes, &stale);
+    if has_other {
+        text.push_str("note: ci/ is renewed, but no workflow: none has the usual name\n");
     }
     for note in notes(&project, &installer, &services) {
         let _ = writeln!(text, "note: {note}");
@@ -64,7 +73,9 @@ pub(super) fn graded_by(project: &Project, services: &[Ci], base: &Base) -> Resu
         })?;
         return Ok(go::checked(tests, base)?.0);
     }
-    if project.kind == Kind::GoCourse || services.is_empty() {
+    let is_graded = services.iter().any(|it| it.is_autograder())
+        || (!services.is_empty() && base.settings.build.has_course());
+    if project.kind == Kind::GoCourse || !is_graded {
         return Ok(Vec::new());
     }
     if let Some(settings) = ci::own_settings(project, &base.settings)? {
@@ -80,27 +91,39 @@ pub(super) fn graded_by(project: &Project, services: &[Ci], base: &Base) -> Resu
     ci::graded_by(project, &base.settings)
 }
 
-/// A line for each file that was written or kept.
-fn told(files: &[File], changes: &[Change]) -> String {
-    let mut text = String::new();
-    for (file, change) in files.iter().zip(changes) {
-        let path = harmless::line(&file.path);
-        // Writing to a string cannot fail.
-        let _ = match change {
+/// A line for each file that was written, kept or removed. A course's tests may be hundreds of
+/// files, so those that were written are only counted.
+fn told(files: &[File], changes: &[Change], stale: &[(&str, bool)]) -> String {
+    let (mut lines, mut copies) = (Vec::new(), 0);
+    for (File { path, .. }, change) in files.iter().zip(changes) {
+        lines.push(match change {
             Change::None => continue,
-            Change::Added => writeln!(text, "added    {path}"),
-            Change::Renewed => writeln!(text, "renewed  {path}"),
-            Change::Kept => writeln!(text, "kept     {path} with your changes"),
-            Change::Beside(new) => {
-                writeln!(
-                    text,
-                    "kept     {path}, which is yours; the new one is {}",
-                    harmless::line(new)
-                )
+            Change::Added | Change::Renewed if path.matches('/').count() > 2 => {
+                copies += 1;
+                continue;
             }
-        };
+            Change::Added => format!("added    {path}"),
+            Change::Renewed => format!("renewed  {path}"),
+            Change::Kept => format!("kept     {path} with your changes"),
+            Change::Beside(new) | Change::Pending(new) => {
+                format!("kept     {path}, which is yours; the new one is {new}")
+            }
+        });
     }
-    if text.is_empty() { "all files are up to date\n".to_owned() } else { text }
+    if copies > 0 {
+        lines.push(format!("copied   {} of the course's tests", units::plural(copies, "file")));
+    }
+    lines.extend(stale.iter().map(|(path, is_gone)| {
+        if *is_gone {
+            format!("removed  {path}")
+        } else {
+            format!("kept     {path}, which the course has dropped; it counts until you delete it")
+        }
+    }));
+    if lines.is_empty() {
+        lines.push("all files are up to date".to_owned());
+    }
+    lines.iter().flat_map(|line| [harmless::line(line).to_string(), "\n".to_owned()]).collect()
 }
 
 /// What the files cannot do by themselves.
@@ -118,9 +141,7 @@ fn notes(project: &Project, installer: &Installer<'_>, services: &[Ci]) -> Vec<S
         notes.push(format!("on {others}, the grader is compiled; [download] can name a package"));
     }
     if services.iter().any(|it| it.is_autograder()) {
-        notes.push(
-            "an autograder has the hidden tests; move it out before students get this".into(),
-        );
+        notes.push("an autograder has your points and tests; keep it from students".into());
     }
     notes
 }

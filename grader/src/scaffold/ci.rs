@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use minijinja::{Value, context};
-use reports::{replay, units};
+use reports::units;
 
 use super::draft::File;
 use super::installer::Installer;
@@ -15,7 +15,13 @@ use crate::exit::{Result, Stop};
 use crate::settings::{FILE, ProofSettings, Settings};
 
 /// Where the workflows of GitHub and GitLab look for the toolkit.
-pub(super) const ARCHIVE: &str = "ci/grader.tar.gz";
+pub(crate) const ARCHIVE: &str = "ci/grader.tar.gz";
+
+/// The script beside it. Many repositories have a `ci/install.sh` of their own.
+const SCRIPT: &str = "ci/install-grader.sh";
+
+/// The folders with copies of the course's tests, in which every file counts.
+pub(super) const COPIES: [&str; 2] = ["classroom50/", "ci/course/"];
 
 /// The beginning of a job on GitHub, and on GitLab: it has the grader afterwards.
 pub(super) const GITHUB: &str = include_str!("../../templates/ci/github-grader.yml");
@@ -78,11 +84,11 @@ pub(crate) fn graded_by(project: &Project, settings: &Settings) -> Result<Vec<Fi
     course::for_autograder(usual, settings)
 }
 
-/// The settings by which services grade `project`. `None` where the course has neither tests nor a
-/// reference of its own, so that nothing can be wrong with them.
+/// The settings by which services grade `project`. `None` where the course has neither settings for
+/// grades nor a reference of its own, so that nothing can be wrong with them.
 pub(crate) fn own_settings(project: &Project, settings: &Settings) -> Result<Option<Settings>> {
     let ProofSettings { reference, starter, .. } = &settings.proof;
-    if !course::has_own_tests(settings) && reference.is_none() && starter.is_none() {
+    if course::carried(settings)?.is_none() && reference.is_none() && starter.is_none() {
         return Ok(None);
     }
     let files = graded_by(project, settings)?;
@@ -127,27 +133,29 @@ pub(crate) fn of_service(
     Ok(files)
 }
 
-fn workflow(path: &str, text: &str, installer: &Installer<'_>, graded_by: &[File]) -> Vec<File> {
-    let Installer { project, settings, .. } = installer;
-    let script = "ci/install.sh";
-    let mut files = installation(installer, script).to_vec();
-    let mut options = String::new();
-    let (suites, count) = match project.kind {
-        // Such a course has many labs, and its tests take longer than ours.
-        Kind::GoCourse => (settings.suite.iter().map(String::as_str).collect(), "--count 5"),
-        _ => (project.suites(), "--count 20"),
-    };
-    if project.kind != Kind::GoCourse && settings.build.has_course() {
-        options.push_str("--config ci/course/grader.toml ");
+/// The folder `ci`, which the workflows of both services use.
+pub(crate) fn for_workflows(installer: &Installer<'_>, graded_by: &[File]) -> Vec<File> {
+    let mut files = installation(installer, SCRIPT).to_vec();
+    if has_course(installer) {
         files.extend(within("ci/course", graded_by));
     }
-    if !suites.is_empty() {
-        let suites: Vec<String> = suites.iter().map(|id| replay::line([id])).collect();
-        options.extend(["--suite ", &suites.join(","), " "]);
-    }
-    let values = context! { script, options => options + count, ..installer.values() };
-    files.insert(0, File::new(path, render(text, values)));
     files
+}
+
+/// Whether the workflows need the course's settings and labs.
+fn has_course(Installer { project, settings, .. }: &Installer<'_>) -> bool {
+    project.kind != Kind::GoCourse && settings.build.has_course()
+}
+
+fn workflow(path: &str, text: &str, installer: &Installer<'_>, graded_by: &[File]) -> Vec<File> {
+    let config = if has_course(installer) { "--config ci/course/grader.toml " } else { "" };
+    let options = match installer.project.kind {
+        // The student's own tests are run. They are many, and take longer than ours.
+        Kind::GoCourse => "--count 5".to_owned(),
+        _ => format!("{config}--suite {} --count 20", installer.project.suites().join(",")),
+    };
+    let values = context! { script => SCRIPT, options, ..installer.values() };
+    [vec![File::new(path, render(text, values))], for_workflows(installer, graded_by)].concat()
 }
 
 /// The packaged command is too large for this platform, so the archive has only sources.

@@ -83,7 +83,7 @@ const CAP: u64 = 1 << 20;
 const ARCHIVE_FILE: &str = "grader.tar.gz";
 
 /// The script that installs the grader on GitHub and GitLab. A package's own may lie beside it.
-const SCRIPT: &str = "ci/install-all.sh";
+const SCRIPT: &str = "ci/install-grader-all.sh";
 
 /// How the shards of a command leave their parts, and where the whole goes.
 struct Parts {

@@ -13,7 +13,8 @@ use super::{name, template};
 use crate::exit::{Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::lab::{self, Labs, course, is_name};
-use crate::settings::{FILE, Settings};
+use crate::package::around;
+use crate::settings::{self, FILE, Settings};
 
 macro_rules! templates {
     ($($path:literal),* $(,)?) => {
@@ -71,22 +72,31 @@ pub(crate) fn for_students(labs: Labs) -> Result<Vec<File>> {
 const CARRIED: &str = "build clock count explore hidden late limits points policy results seed \
                        session-time suite suite-time-limit suites test tests";
 
-/// The settings file of an autograder, which begins with `usual`, and the labs that it names. Where
-/// the course has tests of its own, its settings come along.
-pub(super) fn for_autograder(usual: String, settings: &Settings) -> Result<Vec<File>> {
-    let Some(file) = settings.file.as_ref().filter(|_| has_own_tests(settings)) else {
-        return Ok(vec![File::new(FILE, usual)]);
-    };
+/// The keys of the course's settings that an autograder gets; `None` if there are none. A file that
+/// was merely found in a package is a student's.
+pub(super) fn carried(settings: &Settings) -> Result<Option<Table>> {
+    let is_courses =
+        |file: &&settings::File| file.is_named || file.path.parent().and_then(around).is_none();
+    let Some(file) = settings.file.as_ref().filter(is_courses) else { return Ok(None) };
     let wrong = |why: String| Stop::usage(format!("{} {why}", file.path.display()));
-    let text = files::text(&file.path, SETTINGS_CAP, Links::Followed);
-    let own = text.map_err(|why| wrong(why.to_string()))?.parse::<Table>();
-    let own = own.map_err(|why| wrong(format!("is not TOML: {}", why.message())))?;
-    let mut all: Table = usual.parse().expect("a tested template");
+    let bytes = files::bytes(&file.path, SETTINGS_CAP, Links::Followed);
+    let text = files::decoded(&bytes.map_err(|why| wrong(why.to_string()))?).0;
+    let own = text.replace("\r\n", "\n").replace('\r', "\n").parse::<Table>();
+    let mut own = own.map_err(|why| wrong(format!("is not TOML: {}", why.message())))?;
+    own.retain(|key, _| CARRIED.split(' ').any(|it| it == key));
     if settings.suite.is_empty() && may_have_new_suites(settings) {
         let example = r#"`suite = ["part2", "regressions"]`"#;
         return Err(wrong(format!("adds tests, so name the suites that are graded: {example}")));
     }
-    all.extend(own.into_iter().filter(|(key, _)| CARRIED.split(' ').any(|it| it == key)));
+    Ok(Some(own).filter(|own| !own.is_empty() || has_own_tests(settings)))
+}
+
+/// The settings file of an autograder, and the labs that it names. The course's settings win over
+/// the `usual` ones.
+pub(super) fn for_autograder(usual: String, settings: &Settings) -> Result<Vec<File>> {
+    let Some(own) = carried(settings)? else { return Ok(vec![File::new(FILE, usual)]) };
+    let mut all: Table = usual.parse().expect("a tested template");
+    all.extend(own);
     let (mut files, mut places) = (Vec::new(), Vec::new());
     for folder in &settings.build.labs {
         let place = format!(

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::path::Component::Normal;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
@@ -13,7 +14,7 @@ use sha2::{Digest, Sha256};
 use super::draft::File;
 use super::earlier::Earlier;
 use super::installer::Installer;
-use super::{ci, folder};
+use super::{ci, course, folder};
 use crate::cli::Ci;
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::files::{self, Links, SETTINGS_CAP};
@@ -48,6 +49,8 @@ pub(crate) enum Change {
     Renewed,
     /// Somebody has changed it, and we have no newer one.
     Kept,
+    /// The same, and the one at this path is still to be merged.
+    Pending(String),
     /// Somebody has changed or written it, and the new one has this path.
     Beside(String),
 }
@@ -55,7 +58,11 @@ pub(crate) enum Change {
 impl Record {
     /// The record of `files`, which were made with `settings`.
     pub(crate) fn of(files: &[File], settings: &Settings, lab: Option<String>) -> Self {
-        let has_settings = super::course::has_own_tests(settings)
+        let is_autograder =
+            |file: &File| Ci::all().any(|it| it.is_autograder() && it.file() == file.path);
+        let has_grades = course::carried(settings).is_ok_and(|own| own.is_some());
+        let has_settings = course::has_own_tests(settings)
+            || (has_grades && files.iter().any(is_autograder))
             || settings.build.changes_judge()
             || settings.download.each().next().is_some()
             || settings.go.tests.is_some();
@@ -114,7 +121,7 @@ impl Record {
         };
         for (file, change) in files.iter().zip(&changes) {
             match change {
-                Change::None | Change::Kept => {}
+                Change::None | Change::Kept | Change::Pending(_) => {}
                 Change::Added | Change::Renewed => write(file)?,
                 Change::Beside(path) => write(&File { path: path.clone(), ..file.clone() })?,
             }
@@ -123,10 +130,27 @@ impl Record {
         Ok(changes)
     }
 
-    /// The files of ours in `folder` that the record `new` does not have.
-    pub(crate) fn left_over(&self, folder: &Path, new: &Self) -> Vec<&str> {
-        let is_left = |path: &&str| !new.files.contains_key(*path) && folder.join(path).exists();
-        self.files.keys().map(String::as_str).filter(is_left).collect()
+    /// Removes the copies of tests that the course has dropped or renamed, since they would still
+    /// be compiled. Returns their paths, each with whether it is gone: a changed one stays.
+    pub(crate) fn remove_stale(&self, folder: &Path, new: &Self) -> Result<Vec<(&str, bool)>> {
+        let is_stale = |path: &str| {
+            let is_renewed = |top: &&str| new.files.keys().any(|it| it.starts_with(top));
+            let is_plain = Path::new(path).components().all(|it| matches!(it, Normal(_)));
+            let is_copy = ci::COPIES.into_iter().filter(is_renewed).any(|it| path.starts_with(it));
+            is_copy && is_plain && !new.files.contains_key(path)
+        };
+        let mut stale = Vec::new();
+        for (path, sum) in self.files.iter().filter(|(path, _)| is_stale(path)) {
+            let Some(there) = read(folder, path) else { continue };
+            let (place, is_ours) = (folder.join(path), checksum(&there) == *sum);
+            if is_ours {
+                std::fs::remove_file(&place).map_err(|error| {
+                    Stop::new(WRITE_FAILED, format!("cannot remove {}: {error}", place.display()))
+                })?;
+            }
+            stale.push((path.as_str(), is_ours));
+        }
+        Ok(stale)
     }
 
     fn change(&self, folder: &Path, file: &File, earlier: &Earlier) -> Change {
@@ -142,8 +166,9 @@ impl Record {
             Change::None
         } else if is_ours(&file.path) || is_earlier() {
             Change::Renewed
-        } else if recorded == Some(&new) {
-            Change::Kept
+        } else if recorded == Some(&new) || earlier.wrote(&file.contents) {
+            let beside = format!("{}.new", file.path);
+            if is_free(&beside) { Change::Kept } else { Change::Pending(beside) }
         } else {
             let mut beside = format!("{}.new", file.path);
             while !is_free(&beside) && !is_ours(&beside) {

@@ -59,7 +59,7 @@ fn address<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
     let url = String::deserialize(from)?.trim().replace(' ', "%20");
     let is_web = url.starts_with("https://") || url.starts_with("http://");
     if !is_web || url.contains(char::is_control) {
-        return Err(de::Error::custom("expected an address that begins with https://"));
+        return Err(de::Error::custom("expected an address that begins with https:// or http://"));
     }
     Ok(url)
 }

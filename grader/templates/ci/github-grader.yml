@@ -7,7 +7,7 @@
         uses: actions/cache/restore@v6
         with:
           path: ${{ env.KEPT }}
-          key: grader-${{ runner.arch }}-${{ hashFiles('ci/grader.tar.gz', 'ci/install*.sh') }}
+          key: ${{ runner.arch }}-${{ hashFiles('ci/grader.tar.gz', 'ci/install-grader*.sh') }}
 {% endraw %}
       - name: Install the grader
         run: bash {{ script }} ~/toolkit

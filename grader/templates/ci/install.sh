@@ -4,13 +4,20 @@
 # Installs grader {{ version }} as FOLDER/target/release/grader.
 # It adds what the lab needs to a Debian or an Ubuntu, so it is meant for containers and CI.
 # `grader setup` renews this file. Put steps of your own where it is called.
+# The next line starts it again without Windows's line ends, and so must end in a comment.
+[[ -v BASH_EXECUTION_STRING ]] || exec bash -c "$(tr -d '\r' <"$0")" "$0" "$@" #
 set -euo pipefail
 
-archive=$(dirname "$0")/{{ archive }}
-toolkit=${1:?name the folder for the grader}
+archive=$(realpath "$(dirname "$0")")/{{ archive }}
+toolkit=$(realpath -m "${1:?name the folder for the grader}")
+{% if copy %}
+repository=$(realpath "${2:?name the repository of the student}")
+{% endif %}
 grader=$toolkit/target/release/grader
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
+# No file of the lab may choose settings or a toolchain.
+cd "$scratch"
 
 fail() {
     echo "error: $*" >&2
@@ -27,11 +34,10 @@ as_root() {
     fi
 }
 
-# Installs Debian's packages. Their lists would stay in an image, so they are removed.
+# Installs Debian's packages.
 add() {
     as_root apt-get update -qq || fail "apt-get cannot reach its servers; check the network"
-    DEBIAN_FRONTEND=noninteractive as_root apt-get install -y -qq --no-install-recommends "$@" &&
-        as_root apt-get clean && as_root rm -rf /var/lib/apt/lists/*
+    DEBIAN_FRONTEND=noninteractive as_root apt-get install -y -qq --no-install-recommends "$@"
 }
 
 # Whether the program $1 is there in the version $2 or a later one.
@@ -92,14 +98,14 @@ has {{ debian.program }} {{ debian.oldest }} || add {{ debian.packages }}
 
 # CI keeps the folder from one job to the next. The mark says what was installed in it.
 [[ -f $archive ]] || fail "there is no $archive; \`grader setup\` writes it again"
-mark=$(cat "$0" "$archive" | sha256sum)
+mark=$(cat - "$archive" <<<"$BASH_EXECUTION_STRING" | sha256sum)
 is_new=false
 if [[ ! -x $grader || $(cat "$toolkit/installed" 2>/dev/null) != "$mark" ]]; then
     is_new=true
 {% if copy %}
     # This platform has no room for the packaged command, but the student's repository has it.
     # The checksum shows that it is the course's.
-    for copy in "$2"/{.devcontainer/toolkit,ci/grader}.tar.gz; do
+    for copy in "$repository"/{.devcontainer/toolkit,ci/grader}.tar.gz; do
         if [[ -f $copy && $(sha256sum <"$copy") == "{{ copy }} "* ]]; then
             archive=$copy
         fi

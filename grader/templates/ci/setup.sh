@@ -5,6 +5,9 @@ set -euo pipefail
 root=${AUTOGRADER_ROOT:-/autograder}
 grader=$root/toolkit/target/release/grader
 bash "$root/source/install.sh" "$root/toolkit"
+# What apt has downloaded would stay in the image.
+apt-get clean
+rm -rf /var/lib/apt/lists/*
 
 # Whether it works here shows now, and not with the first submission.
 {% if go_tests %}
@@ -12,7 +15,7 @@ cd "$root/source/check"
 "$grader" run --config grader.toml
 {% else %}
 warm=$(mktemp -d)
-(cd "$warm" && "$grader" list --config "$root/source/grader.toml" >/dev/null)
+(cd "$warm" && "$grader" list --quiet --config "$root/source/grader.toml" >/dev/null)
 {% if starter %}
 cd "$root/source"
 "$grader" new {{ starter }} "$warm/warm"

@@ -43,7 +43,7 @@ const MACHINE: [(&str, &str); 8] = [
 
 /// Programs that the scripts need on every machine.
 const COMMON: &str = "bash cat cmp comm cp cut dirname gzip install mkdir mktemp mv printf sh \
-                      sha256sum sort tar test touch uname";
+                      realpath sha256sum sort tar test touch tr uname";
 
 fn program(dir: &TestDir, folder: &str, name: &str, script: &str) {
     let script = format!("#!/bin/sh\necho \"{name} $*\" >> \"${{CALLS:-/dev/null}}\"\n{script}\n");
@@ -188,6 +188,8 @@ fn servers_get_no_rust_where_the_course_names_a_package() {
 
     name_package(&dir, &publish(&dir, &version).to_uppercase());
     assert!(read(&dir.path("mine/.devcontainer/Dockerfile")).contains("FROM debian:"));
+    // As git checks it out on Windows.
+    dir.write(script, &read(&dir.path(script)).replace('\n', "\r\n"));
     let calls = calls_of(&dir, script);
     assert!(calls.contains("/a&b/$(exit)/it's/") && calls.contains("s python3\n"), "{calls}");
     assert!(!calls.contains("cargo") && !calls.contains("rust"), "{calls}");
@@ -203,7 +205,7 @@ fn the_grader_is_kept_before_anything_is_graded() {
     let read = |file: &str| read(&dir.path("mine").join(file));
     let workflow = read(".github/workflows/grade.yml");
     let place = |words: &str| workflow.find(words).unwrap_or_else(|| panic!("{words}: {workflow}"));
-    assert!(place("bash ci/install.sh") < place("actions/cache/save@"));
+    assert!(place("bash ci/install-grader.sh") < place("actions/cache/save@"));
     assert!(place("actions/cache/save@") < place("grader run "));
     // GitLab keeps things when a job ends.
     assert!(read(".gitlab-ci.yml").contains("when: always"));

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use snapbox::str;
 
+use crate::toolkit::{dir_with_toolkit, variables};
 use crate::{TestDir, read};
 
 /// What `grader WORDS` prints when it ends with `code`, without the notes.
@@ -71,10 +72,38 @@ renewed  classroom50/grader.toml
 
     // The lab is remembered, and a merge that was begun in the new file is work, too.
     let begun = edit(&dir, "lab/.gitlab-ci.yml.new", "1 hour", "2 hours");
-    assert!(!said(&dir, "setup lab", 0).contains("new"));
+    let told = said(&dir, "setup lab", 0);
+    assert!(told.contains("-ci.yml.new\n") && !told.contains("renewed"), "{told}");
     let told = said(&dir, "setup lab --lab raft", 0);
     assert!(told.contains("grade.yml.new\n") && told.contains("-ci.yml.new.new\n"), "{told}");
     assert_eq!(read(&dir.path("lab/.gitlab-ci.yml.new")), begun);
+}
+
+#[test]
+fn the_folder_of_a_renamed_workflow_is_renewed() {
+    let dir = TestDir::new();
+    said(&dir, "new raft lab --ci gitlab", 0);
+    fs::rename(dir.path("lab/.gitlab-ci.yml"), dir.path("lab/lab3.yml")).expect("renamed");
+    fs::remove_file(dir.path("lab/ci/install-grader.sh")).expect("removed");
+    assert_eq!(said(&dir, "setup lab", 0), "added    ci/install-grader.sh\n");
+}
+
+#[test]
+fn an_autograder_gets_the_courses_points_and_not_a_students_settings() {
+    let dir = dir_with_toolkit();
+    said(&dir, "new raft lab", 0);
+    let setup = |words: &str| dir.bare(words).envs(variables(&dir));
+    let settings = || read(&dir.path("lab/classroom50/grader.toml"));
+    dir.write("lab/grader.toml", "count = 7");
+    setup("setup --ci classroom50").current_dir(dir.path("lab")).assert().success();
+    assert!(settings().contains("count = 20"), "{}", settings());
+
+    dir.write("course.toml", "suite = ['s']\nhidden = ['^s/']\n[points.suites]\ns = 40");
+    setup("setup lab --config course.toml").assert().success();
+    assert!(["s = 40", "^s/"].iter().all(|it| settings().contains(it)), "{}", settings());
+    setup("setup lab").assert().code(2);
+    dir.write("course.toml", "suite = ['s']\n[points.suites]\nmistyped = 40");
+    setup("setup lab --config course.toml").assert().code(2);
 }
 
 #[test]
@@ -117,7 +146,7 @@ renewed  .devcontainer/Dockerfile
 added    .devcontainer/install.sh
 renewed  .devcontainer/toolkit.tar.gz
 renewed  .gitlab-ci.yml
-added    ci/install.sh
+added    ci/install-grader.sh
 added    ci/grader.tar.gz
 renewed  autograder.zip
 
@@ -167,7 +196,7 @@ fn what_cannot_be_right_is_refused_and_changes_nothing() {
         str![[r#"
 error: the files in lab were made with a course's settings; name them with --config FILE
 error: `aarch64` in [download] names grader-0.9.0-aarch64-linux; give the address and the checksum of grader-[..]-aarch64-linux.tar.gz
-error: course.toml:2: expected an address that begins with https://, in `url = '/home/me/a'`
+error: course.toml:2: expected an address that begins with https:// or http://, in `url = '/home/me/a'`
 error: course.toml:3: expected the 64 digits that `sha256sum` prints, in `sha256 = 'ab'`
 error: there is no folder nowhere; `grader new` creates a package
 error: pids has no Cargo.toml, no node.toml and no tests in Go; name the folder of a package or of a course in Go

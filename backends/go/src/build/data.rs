@@ -17,6 +17,9 @@ use crate::plan::is_source;
 /// The folder that Go leaves to tests, whatever is in it.
 const TESTDATA: &str = "testdata";
 
+/// The large files that `grader setup` puts into a course's folder. No test reads them.
+const OF_GRADER: [&str; 3] = ["ci/grader.tar.gz", "autograder.zip", "classroom50"];
+
 /// Most files, and most bytes of all of them: each run gets its own.
 const MAX_FILES: usize = 1000;
 pub(super) const MAX_BYTES: u64 = 16 << 20;
@@ -79,7 +82,9 @@ impl Data {
     /// test may read a file that is clutter elsewhere, such as a log, so only hidden ones stay out.
     fn take(&mut self, folder: &Path, seen_as: &Path, room: u64, takes: &dyn Fn(&Entry) -> bool) {
         let takes = |entry: &Entry| {
-            (entry.kind.is_dir() || entry.kind.is_file()) && !entry.is_hidden() && takes(entry)
+            let is_graders = OF_GRADER.iter().any(|it| entry.path.ends_with(it));
+            let is_plain = entry.kind.is_dir() || entry.kind.is_file();
+            is_plain && !entry.is_hidden() && !is_graders && takes(entry)
         };
         let mut rules = Rules::default();
         (rules.takes, rules.prefers) = (&takes, &|path: &Path| path.starts_with(TESTDATA));

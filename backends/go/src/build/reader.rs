@@ -377,7 +377,8 @@ impl<'a> Reader<'a> {
                 !is_written && !ours.is_empty()
             };
             if let Some(our) = ours.get(&file) {
-                self.changed.extend((*our != text).then_some(shown));
+                // Git may have changed the ends of lines.
+                self.changed.extend(our.lines().ne(text.lines()).then_some(shown));
             } else if is_left_out {
                 self.left_out.insert(shown);
             } else {

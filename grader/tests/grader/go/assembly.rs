@@ -48,11 +48,13 @@ fn the_courses_builds_in_a_students_own_run_and_in_the_graded_one() {
     let dir = handed_out();
     // This student's git has changed the ends of lines.
     dir.write(&format!("ann/{PACKAGE}/seven.h"), "#define SEVEN $7\r\n");
+    dir.write("ann/days/days_test.go", &TEST.replace('\n', "\r\n"));
     // A listing of the compiler is clutter, whatever it is called.
     dir.write("ann/days/days.s", "0x0000 00000 (days.go:2) TEXT lab/days.Week(SB), LEAF, $0-0\n");
     for words in ["-S ann/days", "-S ann/days --tests course"] {
         let report = reported(&dir, words, 0);
-        assert!(!report["notes"].to_string().contains("assembly"), "{report:#}");
+        let notes = report["notes"].to_string();
+        assert!(!notes.contains("assembly") && !notes.contains("changed"), "{report:#}");
     }
 }
 

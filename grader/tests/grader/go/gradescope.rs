@@ -9,7 +9,7 @@ use serde_json::Value;
 use snapbox::cmd::Command;
 
 use super::class::class;
-use super::{copy, fixture, grader, target};
+use super::{copy, dir, fixture, grader, target};
 use crate::{TestDir, program, read, read_json};
 
 /// Unpacks the archive that is made with `words`, as Gradescope does, with our grader in place of
@@ -105,4 +105,21 @@ fn what_cannot_work_there_is_refused_here() {
     refused("fail-fast = true\n[go]\ntests = 'course'\n", "leave out --failfast");
     copy(&fixture("go"), &dir.path("whole"));
     refused("[go]\ntests = 'whole'\npackage = 'raft'\n", "also has what students write");
+}
+
+#[needs(go)]
+#[test]
+fn a_renamed_test_leaves_no_copy_in_the_autograder() {
+    let dir = dir();
+    let test = "package days\nimport \"testing\"\nfunc TestWeek(t *testing.T) {}\n";
+    for folder in ["course", "starter"] {
+        dir.write(&format!("{folder}/go.mod"), "module lab\n");
+        dir.write(&format!("{folder}/days/old_test.go"), test);
+    }
+    dir.write("grader.toml", "[go]\ntests = 'course'\n");
+    grader(&dir, "setup starter --ci classroom50").assert().success();
+    fs::rename(dir.path("course/days/old_test.go"), dir.path("course/days/new_test.go"))
+        .expect("renamed");
+    grader(&dir, "setup starter").assert().success();
+    assert_eq!(crate::files(&dir.path("starter/classroom50/course/days")), ["new_test.go"]);
 }

@@ -120,7 +120,7 @@ impl Reader<'_> {
         if is_file {
             let own = self.own_files(folder).remove(&name(&source));
             for file in files.values_mut() {
-                if own.as_ref().is_some_and(|own| *own != file.text) {
+                if own.as_ref().is_some_and(|own| own.lines().ne(file.text.lines())) {
                     self.changed.insert(source.display().to_string());
                 }
                 // A file that `go build` is given by name counts whatever its constraints say.
