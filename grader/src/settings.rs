@@ -161,6 +161,10 @@ pub(crate) struct File {
     pub(crate) path: PathBuf,
     /// Whether somebody named it; else it was found from the current folder upwards.
     pub(crate) is_named: bool,
+    /// The profile that was chosen.
+    pub(crate) profile: Option<String>,
+    /// Its text, with that profile applied.
+    pub(crate) text: String,
 }
 
 impl Settings {
@@ -217,20 +221,21 @@ impl Settings {
         let links = if package.is_some() { Links::Refused } else { Links::Followed };
         let bytes = files::bytes(path, SETTINGS_CAP, links)
             .map_err(|why| Stop::usage(format!("the settings file {shown} {why}")))?;
-        let text = files::decoded(&bytes).0.replace("\r\n", "\n").replace('\r', "\n");
+        let mut text = files::decoded(&bytes).0.replace("\r\n", "\n").replace('\r', "\n");
         let mut settings: Self =
             parse(&text).map_err(|wrong| Stop::usage(format!("{shown}{wrong:#}")))?;
         if let Some(package) = package {
             own::check(&text, path, package)?;
         }
         if let Some(name) = profile {
-            settings = profile::with(name, &text, path)?;
+            (settings, text) = profile::with(name, &text, path)?;
         }
         // With the dot, the file `-` is none of those that stand for standard output.
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
         settings.anchor(folder.unwrap_or(Path::new(".")));
         settings.gather().map_err(|why| Stop::usage(format!("{shown}: {why}")))?;
-        settings.file = Some(File { path: absolute(path), is_named });
+        let profile = profile.map(str::to_owned);
+        settings.file = Some(File { path: absolute(path), is_named, profile, text });
         Ok(settings)
     }
 

@@ -26,10 +26,14 @@ use crate::{build, machine, proof};
 pub(crate) fn setup(args: SetupArgs, base: &Base) -> Result<u8> {
     let SetupArgs { path, ci: named, lab } = args;
     let record = Record::read(&path)?;
-    if record.has_settings && base.settings.file.is_none() {
+    let file = base.settings.file.as_ref();
+    let profile = record.profile.as_deref().filter(|_| file.is_none_or(|it| it.profile.is_none()));
+    if profile.is_some() || (record.has_settings && file.is_none()) {
+        let profile = profile.map(|it| format!(" --profile {}", harmless::line(it)));
         return Err(Stop::usage(format!(
-            "the files in {} were made with a course's settings; name them with --config FILE",
-            path.display()
+            "the files in {} were made with a course's settings; name them with --config FILE{}",
+            path.display(),
+            profile.unwrap_or_default()
         )));
     }
     let lab = lab.or_else(|| record.lab.clone());

@@ -11,7 +11,6 @@ use toml::Table;
 use super::draft::File;
 use super::{name, template};
 use crate::exit::{Result, Stop};
-use crate::files::{self, Links, SETTINGS_CAP};
 use crate::lab::{self, Labs, course, is_name};
 use crate::package::around;
 use crate::settings::{self, FILE, Settings};
@@ -79,9 +78,7 @@ pub(super) fn carried(settings: &Settings) -> Result<Option<Table>> {
         |file: &&settings::File| file.is_named || file.path.parent().and_then(around).is_none();
     let Some(file) = settings.file.as_ref().filter(is_courses) else { return Ok(None) };
     let wrong = |why: String| Stop::usage(format!("{} {why}", file.path.display()));
-    let bytes = files::bytes(&file.path, SETTINGS_CAP, Links::Followed);
-    let text = files::decoded(&bytes.map_err(|why| wrong(why.to_string()))?).0;
-    let own = text.replace("\r\n", "\n").replace('\r', "\n").parse::<Table>();
+    let own = file.text.parse::<Table>();
     let mut own = own.map_err(|why| wrong(format!("is not TOML: {}", why.message())))?;
     own.retain(|key, _| CARRIED.split(' ').any(|it| it == key));
     if settings.suite.is_empty() && may_have_new_suites(settings) {
@@ -115,16 +112,13 @@ pub(super) fn for_autograder(usual: String, settings: &Settings) -> Result<Vec<F
 /// The settings, tests and modules with which an autograder grades a `course` in Go.
 ///
 /// # Errors
-/// When a file of the course or the settings cannot be read.
+/// When a file of the course cannot be read.
 pub(crate) fn for_go(
     course: &Course,
     carried: Carried,
     settings: &Settings,
 ) -> io::Result<Vec<File>> {
-    let own = match &settings.file {
-        Some(file) => std::fs::read(&file.path)?,
-        None => b"count = 20\n".to_vec(),
-    };
+    let own = settings.file.as_ref().map_or("count = 20\n", |file| &file.text);
     let mut files = vec![File::new(FILE, own)];
     let top = if carried.beside.is_empty() { "course" } else { "course/src" };
     for (folder, more) in [("course", carried.beside), ("modules", carried.modules)] {

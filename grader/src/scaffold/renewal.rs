@@ -34,6 +34,8 @@ pub(crate) struct Record {
     pub(crate) lab: Option<String>,
     /// Whether a course's settings went into the files.
     pub(crate) has_settings: bool,
+    /// The profile of those settings, if one was chosen.
+    pub(crate) profile: Option<String>,
     /// The checksum of each file, by its path.
     files: BTreeMap<String, String>,
 }
@@ -67,7 +69,9 @@ impl Record {
             || settings.download.each().next().is_some()
             || settings.go.tests.is_some();
         let files = files.iter().map(|file| (file.path.clone(), checksum(&file.contents)));
-        Self { lab, has_settings, files: files.collect() }
+        let profile = settings.file.as_ref().and_then(|it| it.profile.clone());
+        let profile = profile.filter(|_| has_settings);
+        Self { lab, has_settings, profile, files: files.collect() }
     }
 
     /// The record in `folder`; an empty one if there is none.

@@ -16,12 +16,12 @@ const REFUSED: &[&str] = &["build", "labs", KEY];
 /// Keys of one suite or test that a profile may not set.
 const REFUSED_INSIDE: &[&str] = &["limits", "scenario"];
 
-/// The settings in `text` with those of the profile `name`. `text` was read as [`Settings`] before,
-/// so its values are valid.
+/// The settings in `text` with those of the profile `name`, and a text that has only these. `text`
+/// was read as [`Settings`] before, so its values are valid.
 ///
 /// # Errors
 /// When the file has no such profile, or one sets what it may not. They name `file`.
-pub(super) fn with(name: &str, text: &str, file: &Path) -> Result<Settings> {
+pub(super) fn with(name: &str, text: &str, file: &Path) -> Result<(Settings, String)> {
     let wrong = |why: String| Stop::usage(format!("{}: {why}", file.display()));
     let mut all: Table = text.parse().map_err(|error: toml::de::Error| wrong(error.to_string()))?;
     let mut profiles = match all.remove(KEY) {
@@ -46,7 +46,8 @@ pub(super) fn with(name: &str, text: &str, file: &Path) -> Result<Settings> {
         return Err(wrong(format!("the profile `{name}` sets `{key}`, which no profile may set")));
     }
     merge(&mut all, chosen);
-    all.try_into().map_err(|error| wrong(error.message().to_owned()))
+    let text = all.to_string();
+    Ok((all.try_into().map_err(|error| wrong(error.message().to_owned()))?, text))
 }
 
 /// Puts `from` over `into`, key by key, also inside of tables.
@@ -81,7 +82,7 @@ mod tests {
     ";
 
     fn chosen(name: &str) -> Result<Settings> {
-        with(name, FILE, Path::new("grader.toml"))
+        with(name, FILE, Path::new("grader.toml")).map(|(settings, _)| settings)
     }
 
     #[test]

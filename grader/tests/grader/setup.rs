@@ -102,8 +102,12 @@ fn an_autograder_gets_the_courses_points_and_not_a_students_settings() {
     setup("setup lab --config course.toml").assert().success();
     assert!(["s = 40", "^s/"].iter().all(|it| settings().contains(it)), "{}", settings());
     setup("setup lab").assert().code(2);
-    dir.write("course.toml", "suite = ['s']\n[points.suites]\nmistyped = 40");
+    dir.write("course.toml", "suite = ['s']\n[profile.exam.points.suites]\ns = 50");
+    setup("setup lab --config course.toml --profile exam").assert().success();
     setup("setup lab --config course.toml").assert().code(2);
+    assert!(settings().contains("s = 50"), "{}", settings());
+    dir.write("course.toml", "suite = ['s']\n[profile.exam.points.suites]\nmistyped = 40");
+    setup("setup lab --config course.toml --profile exam").assert().code(2);
 }
 
 #[test]

@@ -111,7 +111,7 @@ fn what_cannot_work_there_is_refused_here() {
 #[test]
 fn a_renamed_test_leaves_no_copy_in_the_autograder() {
     let dir = dir();
-    let test = "package days\nimport \"testing\"\nfunc TestWeek(t *testing.T) {}\n";
+    let test = "package days\nimport \"testing\"\nfunc TestWeek(t *testing.T) { Week() }\n";
     for folder in ["course", "starter"] {
         dir.write(&format!("{folder}/go.mod"), "module lab\n");
         dir.write(&format!("{folder}/days/old_test.go"), test);
