@@ -26,7 +26,8 @@ use crate::{build, machine, proof};
 pub(crate) fn setup(args: SetupArgs, base: &Base) -> Result<u8> {
     let SetupArgs { path, ci: named, lab } = args;
     let record = Record::read(&path)?;
-    let file = base.settings.file.as_ref();
+    // A file that was merely found may be a student's, or that of another course.
+    let file = base.settings.file.as_ref().filter(|file| file.is_named);
     let profile = record.profile.as_deref().filter(|_| file.is_none_or(|it| it.profile.is_none()));
     if profile.is_some() || (record.has_settings && file.is_none()) {
         let profile = profile.map(|it| format!(" --profile {}", harmless::line(it)));
@@ -50,8 +51,8 @@ pub(crate) fn setup(args: SetupArgs, base: &Base) -> Result<u8> {
     if has_other {
         files.extend(ci::for_workflows(&installer, &graded_by));
     }
-    let new = Record::of(&files, &base.settings, lab);
-    let stale = record.remove_stale(&path, &new)?;
+    let mut new = Record::of(&files, &base.settings, lab);
+    let stale = record.remove_stale(&path, &mut new)?;
     let changes = record.renew(&path, &files, &new, &installer)?;
 
     let mut text = told(&files, &changes, &stale);

@@ -149,10 +149,15 @@ fn has_course(Installer { project, settings, .. }: &Installer<'_>) -> bool {
 
 fn workflow(path: &str, text: &str, installer: &Installer<'_>, graded_by: &[File]) -> Vec<File> {
     let config = if has_course(installer) { "--config ci/course/grader.toml " } else { "" };
+    let mut suites = installer.project.suites();
+    let is_graded = |id: &&str| installer.settings.suite.iter().any(|named| named == id);
+    if suites.iter().any(is_graded) {
+        suites.retain(is_graded);
+    }
     let options = match installer.project.kind {
         // The student's own tests are run. They are many, and take longer than ours.
         Kind::GoCourse => "--count 5".to_owned(),
-        _ => format!("{config}--suite {} --count 20", installer.project.suites().join(",")),
+        _ => format!("{config}--suite {} --count 20", suites.join(",")),
     };
     let values = context! { script => SCRIPT, options, ..installer.values() };
     [vec![File::new(path, render(text, values))], for_workflows(installer, graded_by)].concat()

@@ -109,6 +109,9 @@ pub(super) fn for_autograder(usual: String, settings: &Settings) -> Result<Vec<F
     Ok(files)
 }
 
+/// Keys of a course's settings that, like those of reports, mean something only on its machine.
+const LOCAL: [&str; 5] = ["class", "download", "history", "logs", "profile"];
+
 /// The settings, tests and modules with which an autograder grades a `course` in Go.
 ///
 /// # Errors
@@ -118,8 +121,11 @@ pub(crate) fn for_go(
     carried: Carried,
     settings: &Settings,
 ) -> io::Result<Vec<File>> {
-    let own = settings.file.as_ref().map_or("count = 20\n", |file| &file.text);
-    let mut files = vec![File::new(FILE, own)];
+    let own = settings.file.as_ref().map_or("count = 20", |file| &file.text);
+    let mut own: Table = own.parse().map_err(io::Error::other)?;
+    let is_report = |key: &str| reports::format::ALL.iter().any(|format| format.name == key);
+    own.retain(|key, _| !is_report(key) && !LOCAL.contains(&key));
+    let mut files = vec![File::new(FILE, own.to_string())];
     let top = if carried.beside.is_empty() { "course" } else { "course/src" };
     for (folder, more) in [("course", carried.beside), ("modules", carried.modules)] {
         let file =

@@ -6,6 +6,7 @@ use super::draft::File;
 use super::installer::Installer;
 use super::project::Kind;
 use super::template::render;
+use crate::lab::Labs;
 
 /// The section of a package's README.
 pub(super) const README: &str = include_str!("../../templates/devcontainer/README.md");
@@ -17,7 +18,8 @@ pub(super) const ARCHIVE: &str = ".devcontainer/toolkit.tar.gz";
 pub(super) fn files(installer: &Installer<'_>) -> Vec<File> {
     let settings = include_str!("../../templates/devcontainer/devcontainer.json");
     let image = include_str!("../../templates/devcontainer/Dockerfile");
-    let name = serde_json::Value::from(&*installer.project.name).to_string();
+    // Not the folder's name, which differs from clone to clone.
+    let name = installer.project.labs().map_or("lab", Labs::name);
     let values = context! { name, ..installer.values() };
     let text = |template| render(template, values.clone());
     let mut files = vec![

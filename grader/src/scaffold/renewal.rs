@@ -135,8 +135,9 @@ impl Record {
     }
 
     /// Removes the copies of tests that the course has dropped or renamed, since they would still
-    /// be compiled. Returns their paths, each with whether it is gone: a changed one stays.
-    pub(crate) fn remove_stale(&self, folder: &Path, new: &Self) -> Result<Vec<(&str, bool)>> {
+    /// be compiled. Returns their paths, each with whether it is gone. A changed one stays, also in
+    /// the record `new`, so that it is named again.
+    pub(crate) fn remove_stale(&self, folder: &Path, new: &mut Self) -> Result<Vec<(&str, bool)>> {
         let is_stale = |path: &str| {
             let is_renewed = |top: &&str| new.files.keys().any(|it| it.starts_with(top));
             let is_plain = Path::new(path).components().all(|it| matches!(it, Normal(_)));
@@ -144,13 +145,16 @@ impl Record {
             is_copy && is_plain && !new.files.contains_key(path)
         };
         let mut stale = Vec::new();
-        for (path, sum) in self.files.iter().filter(|(path, _)| is_stale(path)) {
+        let dropped: Vec<_> = self.files.iter().filter(|(path, _)| is_stale(path)).collect();
+        for (path, sum) in dropped {
             let Some(there) = read(folder, path) else { continue };
             let (place, is_ours) = (folder.join(path), checksum(&there) == *sum);
             if is_ours {
                 std::fs::remove_file(&place).map_err(|error| {
                     Stop::new(WRITE_FAILED, format!("cannot remove {}: {error}", place.display()))
                 })?;
+            } else {
+                new.files.insert(path.clone(), sum.clone());
             }
             stale.push((path.as_str(), is_ours));
         }

@@ -162,7 +162,7 @@ fn name_package(dir: &TestDir, checksum: &str) {
         "grader.toml",
         &format!("[download.{processor}]\nurl = {url:?}\nsha256 = {checksum:?}"),
     );
-    dir.bare("setup mine").assert().success();
+    dir.bare("setup mine --config grader.toml").assert().success();
 }
 
 #[test]

@@ -89,6 +89,14 @@ fn the_folder_of_a_renamed_workflow_is_renewed() {
 }
 
 #[test]
+fn a_workflow_runs_the_suites_that_the_course_grades() {
+    let dir = TestDir::new();
+    dir.write("grader.toml", "suite = ['part2', 'part1']");
+    said(&dir, "new raft lab --ci gitlab", 0);
+    assert!(read(&dir.path("lab/.gitlab-ci.yml")).contains(" --suite part1,part2 --count"));
+}
+
+#[test]
 fn an_autograder_gets_the_courses_points_and_not_a_students_settings() {
     let dir = dir_with_toolkit();
     said(&dir, "new raft lab", 0);
@@ -101,7 +109,7 @@ fn an_autograder_gets_the_courses_points_and_not_a_students_settings() {
     dir.write("course.toml", "suite = ['s']\nhidden = ['^s/']\n[points.suites]\ns = 40");
     setup("setup lab --config course.toml").assert().success();
     assert!(["s = 40", "^s/"].iter().all(|it| settings().contains(it)), "{}", settings());
-    setup("setup lab").assert().code(2);
+    setup("setup").current_dir(dir.path("lab")).assert().code(2);
     dir.write("course.toml", "suite = ['s']\n[profile.exam.points.suites]\ns = 50");
     setup("setup lab --config course.toml --profile exam").assert().success();
     setup("setup lab --config course.toml").assert().code(2);

@@ -116,10 +116,21 @@ fn a_renamed_test_leaves_no_copy_in_the_autograder() {
         dir.write(&format!("{folder}/go.mod"), "module lab\n");
         dir.write(&format!("{folder}/days/old_test.go"), test);
     }
-    dir.write("grader.toml", "[go]\ntests = 'course'\n");
+    dir.write("grader.toml", "html = 'last.html'\n[go]\ntests = 'course'\n");
     grader(&dir, "setup starter --ci classroom50").assert().success();
+    assert!(!read(&dir.path("starter/classroom50/grader.toml")).contains("html"));
     fs::rename(dir.path("course/days/old_test.go"), dir.path("course/days/new_test.go"))
         .expect("renamed");
-    grader(&dir, "setup starter").assert().success();
+    let renew = || grader(&dir, "setup starter --config grader.toml").assert().success();
+    renew();
     assert_eq!(crate::files(&dir.path("starter/classroom50/course/days")), ["new_test.go"]);
+
+    // A copy that somebody has changed stays, and is named each time.
+    dir.write("starter/classroom50/course/days/new_test.go", "// mine");
+    fs::rename(dir.path("course/days/new_test.go"), dir.path("course/days/last_test.go"))
+        .expect("renamed");
+    for _ in 0..2 {
+        let said = String::from_utf8_lossy(&renew().get_output().stdout).into_owned();
+        assert!(said.contains("new_test.go, which the course has dropped"), "{said}");
+    }
 }
