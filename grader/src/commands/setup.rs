@@ -28,7 +28,10 @@ pub(crate) fn setup(args: SetupArgs, base: &Base) -> Result<u8> {
     let record = Record::read(&path)?;
     // A file that was merely found may be a student's, or that of another course.
     let file = base.settings.file.as_ref().filter(|file| file.is_named);
-    let profile = record.profile.as_deref().filter(|_| file.is_none_or(|it| it.profile.is_none()));
+    let is_forgotten = |name: &&str| {
+        file.is_none_or(|it| it.profile.is_none() && base.settings.profile.contains_key(*name))
+    };
+    let profile = record.profile.as_deref().filter(is_forgotten);
     if profile.is_some() || (record.has_settings && file.is_none()) {
         let profile = profile.map(|it| format!(" --profile {}", harmless::line(it)));
         return Err(Stop::usage(format!(
@@ -51,15 +54,15 @@ pub(crate) fn setup(args: SetupArgs, base: &Base) -> Result<u8> {
     if has_other {
         files.extend(ci::for_workflows(&installer, &graded_by));
     }
-    let mut new = Record::of(&files, &base.settings, lab);
-    let stale = record.remove_stale(&path, &mut new)?;
+    let new = Record::of(&files, &base.settings, lab);
+    let stale = record.remove_stale(&path, &new)?;
     let changes = record.renew(&path, &files, &new, &installer)?;
 
     let mut text = told(&files, &changes, &stale);
     if has_other {
         text.push_str("note: ci/ is renewed, but no workflow: none has the usual name\n");
     }
-    for note in notes(&project, &installer, &services) {
+    for note in notes(&project, &installer, &services, base) {
         let _ = writeln!(text, "note: {note}");
     }
     Screen::Stdout.print(&text)?;
@@ -98,7 +101,7 @@ pub(super) fn graded_by(project: &Project, services: &[Ci], base: &Base) -> Resu
 
 /// A line for each file that was written, kept or removed. A course's tests may be hundreds of
 /// files, so those that were written are only counted.
-fn told(files: &[File], changes: &[Change], stale: &[(&str, bool)]) -> String {
+fn told(files: &[File], changes: &[Change], stale: &[(&str, Option<String>)]) -> String {
     let (mut lines, mut copies) = (Vec::new(), 0);
     for (File { path, .. }, change) in files.iter().zip(changes) {
         lines.push(match change {
@@ -118,12 +121,9 @@ fn told(files: &[File], changes: &[Change], stale: &[(&str, bool)]) -> String {
     if copies > 0 {
         lines.push(format!("copied   {} of the course's tests", units::plural(copies, "file")));
     }
-    lines.extend(stale.iter().map(|(path, is_gone)| {
-        if *is_gone {
-            format!("removed  {path}")
-        } else {
-            format!("kept     {path}, which the course has dropped; it counts until you delete it")
-        }
+    lines.extend(stale.iter().map(|(path, kept)| match kept {
+        None => format!("removed  {path}"),
+        Some(kept) => format!("renamed  {path} to {kept}: the course has dropped it"),
     }));
     if lines.is_empty() {
         lines.push("all files are up to date".to_owned());
@@ -132,7 +132,12 @@ fn told(files: &[File], changes: &[Change], stale: &[(&str, bool)]) -> String {
 }
 
 /// What the files cannot do by themselves.
-fn notes(project: &Project, installer: &Installer<'_>, services: &[Ci]) -> Vec<String> {
+fn notes(
+    project: &Project,
+    installer: &Installer<'_>,
+    services: &[Ci],
+    base: &Base,
+) -> Vec<String> {
     let mut notes = Vec::new();
     if matches!(project.kind, Kind::Servers(_, None)) {
         notes
@@ -147,6 +152,9 @@ fn notes(project: &Project, installer: &Installer<'_>, services: &[Ci]) -> Vec<S
     }
     if services.iter().any(|it| it.is_autograder()) {
         notes.push("an autograder has your points and tests; keep it from students".into());
+        if base.settings.class.explore.is_some() {
+            notes.push("an autograder ignores `explore` in [class]; set it at the top".into());
+        }
     }
     notes
 }

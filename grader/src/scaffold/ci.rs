@@ -117,6 +117,7 @@ pub(crate) fn of_service(
     installer: &Installer<'_>,
     graded_by: &[File],
 ) -> Result<Vec<File>> {
+    let with_starter = || course::with_starter(graded_by, installer.settings);
     let files = match service {
         Ci::GitHub => {
             let text = with_grader(include_str!("../../templates/ci/github.yml"), GITHUB);
@@ -126,8 +127,10 @@ pub(crate) fn of_service(
             let text = with_grader(include_str!("../../templates/ci/gitlab.yml"), GITLAB);
             workflow(service.file(), &text, installer, graded_by)
         }
-        Ci::Gradescope => vec![File::new(service.file(), gradescope::zip(installer, graded_by))],
-        Ci::Classroom50 => classroom50(installer, graded_by),
+        Ci::Gradescope => {
+            vec![File::new(service.file(), gradescope::zip(installer, &with_starter()))]
+        }
+        Ci::Classroom50 => classroom50(installer, &with_starter()),
     };
     service.check_size(&files)?;
     Ok(files)

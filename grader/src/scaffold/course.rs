@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use backend::work::{Files, Rules};
 use go_labs::build::carried::Carried;
 use go_labs::plan::course::Course;
 use minijinja::context;
@@ -137,6 +138,24 @@ pub(crate) fn for_go(
         files.push(File::new(path, std::fs::read(course.folder.join(&file))?));
     }
     Ok(files)
+}
+
+/// The files `graded_by` with the course's starter, over which an autograder lays single files.
+pub(super) fn with_starter(graded_by: &[File], settings: &Settings) -> Vec<File> {
+    let mut files = graded_by.to_vec();
+    let Some(folder) = &settings.starter else { return files };
+    for file in files.iter_mut().filter(|file| file.path == FILE) {
+        let mut all: Table = String::from_utf8_lossy(&file.contents).parse().expect("our own");
+        all.insert("starter".to_owned(), "starter".into());
+        file.contents = all.to_string().into_bytes();
+    }
+    // The starter may be the folder that the autograder is written to.
+    let ours = ["ci", "classroom50", "autograder.zip", "autograder.zip.new"];
+    let given = Files::read(folder, Rules::default()).taken.into_iter();
+    let given = given.filter(|(path, _)| !ours.iter().any(|it| path.starts_with(it)));
+    files
+        .extend(given.map(|(path, it)| File::new(format!("starter/{}", path.display()), it.bytes)));
+    files
 }
 
 /// Whether the course has labs of its own, or settings for single suites or tests.

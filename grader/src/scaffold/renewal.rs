@@ -60,11 +60,11 @@ pub(crate) enum Change {
 impl Record {
     /// The record of `files`, which were made with `settings`.
     pub(crate) fn of(files: &[File], settings: &Settings, lab: Option<String>) -> Self {
-        let is_autograder =
-            |file: &File| Ci::all().any(|it| it.is_autograder() && it.file() == file.path);
-        let has_grades = course::carried(settings).is_ok_and(|own| own.is_some());
+        let is_service = |file: &File| Ci::all().any(|it| it.file() == file.path);
+        let has_grades =
+            settings.starter.is_some() || course::carried(settings).is_ok_and(|own| own.is_some());
         let has_settings = course::has_own_tests(settings)
-            || (has_grades && files.iter().any(is_autograder))
+            || (has_grades && files.iter().any(is_service))
             || settings.build.changes_judge()
             || settings.download.each().next().is_some()
             || settings.go.tests.is_some();
@@ -135,9 +135,13 @@ impl Record {
     }
 
     /// Removes the copies of tests that the course has dropped or renamed, since they would still
-    /// be compiled. Returns their paths, each with whether it is gone. A changed one stays, also in
-    /// the record `new`, so that it is named again.
-    pub(crate) fn remove_stale(&self, folder: &Path, new: &mut Self) -> Result<Vec<(&str, bool)>> {
+    /// be compiled. Returns their paths. One that somebody has changed is only renamed, and comes
+    /// with its new path.
+    pub(crate) fn remove_stale(
+        &self,
+        folder: &Path,
+        new: &Self,
+    ) -> Result<Vec<(&str, Option<String>)>> {
         let is_stale = |path: &str| {
             let is_renewed = |top: &&str| new.files.keys().any(|it| it.starts_with(top));
             let is_plain = Path::new(path).components().all(|it| matches!(it, Normal(_)));
@@ -145,18 +149,24 @@ impl Record {
             is_copy && is_plain && !new.files.contains_key(path)
         };
         let mut stale = Vec::new();
-        let dropped: Vec<_> = self.files.iter().filter(|(path, _)| is_stale(path)).collect();
-        for (path, sum) in dropped {
+        for (path, sum) in self.files.iter().filter(|(path, _)| is_stale(path)) {
             let Some(there) = read(folder, path) else { continue };
-            let (place, is_ours) = (folder.join(path), checksum(&there) == *sum);
-            if is_ours {
-                std::fs::remove_file(&place).map_err(|error| {
-                    Stop::new(WRITE_FAILED, format!("cannot remove {}: {error}", place.display()))
-                })?;
-            } else {
-                new.files.insert(path.clone(), sum.clone());
-            }
-            stale.push((path.as_str(), is_ours));
+            let kept = (checksum(&there) != *sum).then(|| {
+                let mut kept = format!("{path}.dropped");
+                while folder.join(&kept).symlink_metadata().is_ok() {
+                    kept.push_str(".dropped");
+                }
+                kept
+            });
+            let place = folder.join(path);
+            let done = match &kept {
+                Some(kept) => std::fs::rename(&place, folder.join(kept)),
+                None => std::fs::remove_file(&place),
+            };
+            done.map_err(|error| {
+                Stop::new(WRITE_FAILED, format!("cannot remove {}: {error}", place.display()))
+            })?;
+            stale.push((path.as_str(), kept));
         }
         Ok(stale)
     }

@@ -97,6 +97,18 @@ fn a_workflow_runs_the_suites_that_the_course_grades() {
 }
 
 #[test]
+fn an_autograder_gets_the_courses_starter() {
+    let dir = TestDir::new();
+    said(&dir, "new raft lab --language python", 0);
+    dir.write("lab/util.py", "SEVEN = 7");
+    dir.write("course.toml", "starter = 'lab'");
+    said(&dir, "setup lab --ci classroom50 --config course.toml", 0);
+    assert_eq!(read(&dir.path("lab/classroom50/starter/util.py")), "SEVEN = 7");
+    assert!(read(&dir.path("lab/classroom50/grader.toml")).contains("starter = \"starter\""));
+    assert_eq!(said(&dir, "setup lab --config course.toml", 0), "all files are up to date\n");
+}
+
+#[test]
 fn an_autograder_gets_the_courses_points_and_not_a_students_settings() {
     let dir = dir_with_toolkit();
     said(&dir, "new raft lab", 0);

@@ -125,12 +125,11 @@ fn a_renamed_test_leaves_no_copy_in_the_autograder() {
     renew();
     assert_eq!(crate::files(&dir.path("starter/classroom50/course/days")), ["new_test.go"]);
 
-    // A copy that somebody has changed stays, and is named each time.
+    // A copy that somebody has changed is not lost.
     dir.write("starter/classroom50/course/days/new_test.go", "// mine");
     fs::rename(dir.path("course/days/new_test.go"), dir.path("course/days/last_test.go"))
         .expect("renamed");
-    for _ in 0..2 {
-        let said = String::from_utf8_lossy(&renew().get_output().stdout).into_owned();
-        assert!(said.contains("new_test.go, which the course has dropped"), "{said}");
-    }
+    renew();
+    let copies = dir.path("starter/classroom50/course/days");
+    assert_eq!(crate::files(&copies), ["last_test.go", "new_test.go.dropped"]);
 }
