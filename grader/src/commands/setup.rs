@@ -128,7 +128,7 @@ fn told(files: &[File], changes: &[Change], stale: &[(&str, Option<String>)]) ->
     if lines.is_empty() {
         lines.push("all files are up to date".to_owned());
     }
-    lines.iter().flat_map(|line| [harmless::line(line).to_string(), "\n".to_owned()]).collect()
+    lines.iter().map(|line| harmless::line(line) + "\n").collect()
 }
 
 /// What the files cannot do by themselves.

@@ -58,6 +58,7 @@ fn only_what_nobody_has_changed_is_replaced() {
     snapbox::assert_data_eq!(
         said(&dir, "setup lab --lab kv --ci gitlab", 0),
         str![[r#"
+renewed  .devcontainer/devcontainer.json
 kept     .devcontainer/Dockerfile with your changes
 kept     .github/workflows/grade.yml, which is yours; the new one is .github/workflows/grade.yml.new
 kept     .gitlab-ci.yml, which is yours; the new one is .gitlab-ci.yml.new
