@@ -131,7 +131,7 @@ fn told(files: &[File], changes: &[Change], stale: &[(&str, Option<String>)]) ->
     lines.iter().map(|line| harmless::line(line) + "\n").collect()
 }
 
-/// What the files cannot do by themselves.
+/// Returns the steps that are left to the instructor.
 fn notes(
     project: &Project,
     installer: &Installer<'_>,

@@ -11,10 +11,10 @@ use crate::lab::Labs;
 /// The section of a package's README.
 pub(super) const README: &str = include_str!("../../templates/devcontainer/README.md");
 
-/// Where its archive of the toolkit is.
+/// The path of the dev container's archive of the toolkit.
 pub(super) const ARCHIVE: &str = ".devcontainer/toolkit.tar.gz";
 
-/// Its files. The image is made from them alone, so nothing has to be published.
+/// The dev container's files. The image is made from them alone, so nothing has to be published.
 pub(super) fn files(installer: &Installer<'_>) -> Vec<File> {
     let settings = include_str!("../../templates/devcontainer/devcontainer.json");
     let image = include_str!("../../templates/devcontainer/Dockerfile");

@@ -18,7 +18,7 @@ use crate::settings::{DownloadSettings, Settings};
 /// Writes the script and the archive for one project.
 #[derive(Debug)]
 pub(crate) struct Installer<'a> {
-    /// What the machines are for.
+    /// The project that the machines build and test.
     pub(super) project: &'a Project,
     /// The course's settings.
     pub(super) settings: &'a Settings,
@@ -45,7 +45,7 @@ impl<'a> Installer<'a> {
         Ok(Self { project, settings, part, archive: OnceCell::new() })
     }
 
-    /// The same, for machines that may have to build anything.
+    /// Turns this into an installer for machines that may have to build anything.
     pub(super) fn for_all(self) -> Self {
         Self { part: "all", ..self }
     }

@@ -13,7 +13,7 @@ use crate::package::Package;
 use crate::plan::command::Servers;
 use crate::plan::submission::GoPackage;
 
-/// What students work on.
+/// The package or the course's folder that students work in.
 #[derive(Debug)]
 pub(crate) struct Project {
     /// Name of the package or its folder.
@@ -69,7 +69,7 @@ impl Project {
         Ok(Self { name, kind })
     }
 
-    /// Its labs; a course in Go has none of ours.
+    /// The project's labs; a course in Go has none of ours.
     pub(crate) fn labs(&self) -> Option<Labs> {
         match self.kind {
             Kind::Rust(labs) | Kind::Servers(labs, _) => Some(labs),

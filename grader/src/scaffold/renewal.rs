@@ -26,7 +26,7 @@ const RECORD: &str = ".devcontainer/written.toml";
 /// Bytes that a file of ours may have.
 pub(super) const CAP: u64 = 256 << 20;
 
-/// What was written into a folder.
+/// The record of the files that were written into a folder.
 #[derive(Debug, Default, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case", default)]
 pub(crate) struct Record {
@@ -40,7 +40,7 @@ pub(crate) struct Record {
     files: BTreeMap<String, String>,
 }
 
-/// What happens to one file.
+/// The effect of a renewal on one file.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Change {
     /// It is there as it would be written.
@@ -51,7 +51,7 @@ pub(crate) enum Change {
     Renewed,
     /// Somebody has changed it, and we have no newer one.
     Kept,
-    /// The same, and the one at this path is still to be merged.
+    /// Somebody has changed it, and the new one at this path is still to be merged.
     Pending(String),
     /// Somebody has changed or written it, and the new one has this path.
     Beside(String),
