@@ -102,6 +102,14 @@ impl Rules {
     pub fn for_fork_server(mut self) -> Self {
         // Rights can only shrink, and each fork has another entry there.
         self.read.push("/proc".into());
+        self.for_forks_without_entry()
+    }
+
+    /// Like [`for_fork_server`](Self::for_fork_server), for forks that keep the server's access to
+    /// files, and so cannot read their own entry in `/proc`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn for_forks_without_entry(self) -> Self {
         Self { processes: true, limits: Limits { cpu_s: None, ..self.limits }, ..self }
     }
 

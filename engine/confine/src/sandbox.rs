@@ -229,21 +229,35 @@ impl Job {
         (surrounded(Command::new(program), rules), self.order(program, rules))
     }
 
+    /// The order for a fork of a server that has [the files](Rules::for_forks_without_entry) of
+    /// `rules` already.
+    #[doc(hidden)]
+    pub fn order_without_files(&self, rules: &Rules) -> Option<String> {
+        let Rules { processes, sockets, network, modes, own_modes, limits, .. } = *rules;
+        let rules =
+            Rules { processes, sockets, network, modes, own_modes, limits, ..Rules::default() };
+        self.order_of(rules, false)
+    }
+
     /// The order to confine `program`; none where nothing is confined.
     fn order(&self, program: &Path, rules: &Rules) -> Option<String> {
+        let mut rules = rules.clone();
+        rules.execute.push(program.to_owned());
+        self.order_of(rules, true)
+    }
+
+    fn order_of(&self, mut rules: Rules, has_files: bool) -> Option<String> {
         if !self.sandbox.launches() {
             return None;
         }
         let Inner { found, .. } = &*self.sandbox.0;
-        let mut rules = rules.clone();
-        rules.execute.push(program.to_owned());
         let foreign = if self.id.is_some() { 0 } else { found.processes + others() };
         rules.limits = rules.limits.beside(foreign);
         let order = Order {
             token: self.token.clone(),
             parent: std::process::id(),
             id: self.id.as_ref().map(UserId::id),
-            landlock: uses_landlock(found, &rules),
+            landlock: has_files && uses_landlock(found, &rules),
             seccomp: found.seccomp.is_ok(),
             own_network: found.network.is_ok(),
             rules,
@@ -281,7 +295,9 @@ fn surrounded(mut command: Command, rules: &Rules) -> Command {
 fn others() -> u64 {
     /// For each core, several times what the jobs of any suite have.
     const PER_CORE: u64 = 1_000;
-    PER_CORE * std::thread::available_parallelism().map_or(1, |cores| cores.get() as u64)
+    static CORES: std::sync::LazyLock<usize> =
+        std::sync::LazyLock::new(|| std::thread::available_parallelism().map_or(1, usize::from));
+    PER_CORE * *CORES as u64
 }
 
 impl Limits {

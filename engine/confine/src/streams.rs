@@ -43,5 +43,8 @@ pub fn receive(from: &UnixStream, message: &mut [u8]) -> io::Result<Option<[Owne
         RecvAncillaryMessage::ScmRights(descriptors) => Some(descriptors),
         _ => None,
     });
-    Ok(descriptors.flatten().collect::<Vec<_>>().try_into().ok())
+    // Without the heap, which a fork server may have lent to a run.
+    let mut descriptors = descriptors.flatten();
+    let mut three = || Some([descriptors.next()?, descriptors.next()?, descriptors.next()?]);
+    Ok(three())
 }

@@ -5,24 +5,20 @@
 
 pub(crate) mod nodes;
 pub(crate) mod round_trip;
+mod suites;
 
 use std::collections::BTreeMap;
-use std::convert::identity;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
-use labkit::Context;
 use labrpc::{Network, Server, Service};
 use labrt::thread;
 use labrt::world::{self, Config, End, Stats};
 use node::log;
 use node::private::PrivateOutput;
-use node::program::NODE;
 
-use crate::nodes::Nodes;
-use crate::work::Work;
-use crate::{Harness, full_id, once, outcome};
+use crate::{Harness, once};
 
 /// The role of the process from which nodes are split off that are measured, whatever the
 /// submission.
@@ -50,9 +46,9 @@ pub(crate) struct Args {
 pub(crate) fn main(harness: Harness, args: &Args) -> io::Result<ExitCode> {
     let output = PrivateOutput::take()?;
     once::log(0);
+    let seeds = (0..args.repeat).map(|i| args.seed.wrapping_add(i.into()));
     let median = |measure: &dyn Fn(u64) -> io::Result<f64>| {
-        let seeds = (0..args.repeat).map(|i| args.seed.wrapping_add(i.into()));
-        seeds.map(measure).collect::<io::Result<_>>().map(median)
+        seeds.clone().map(measure).collect::<io::Result<_>>().map(median)
     };
     let program = args.node.clone().map_or_else(std::env::current_exe, Ok)?;
     // The real clock first: the other worlds leave their threads behind.
@@ -70,12 +66,10 @@ pub(crate) fn main(harness: Harness, args: &Args) -> io::Result<ExitCode> {
         ("node_life_us".to_owned(), median(&nodes::life_us)?),
     ]);
     for suite in &args.suite {
-        // Virtual seconds over wall seconds of all its tests.
-        let speedup = median(&|seed| suite_speedup((harness, &program), suite, seed, identity))?;
-        figures.insert(format!("speedup_{suite}"), speedup);
-        // By how many percent the checkers that watch every run lengthen it.
-        let percent = median(&|seed| checkers_cost((harness, &program), suite, seed))?;
-        figures.insert(format!("checkers_percent_{suite}"), percent);
+        let found = suites::measure(harness, &program, suite, seeds.clone())?;
+        figures.insert(format!("speedup_{suite}"), found.speedup);
+        figures.insert(format!("checkers_percent_{suite}"), found.checkers_percent);
+        figures.insert(format!("checkers_noise_{suite}"), found.noise_percent);
     }
     output.write((serde_json::to_string(&figures)? + "\n").as_bytes())?;
     Ok(ExitCode::SUCCESS)
@@ -136,51 +130,4 @@ fn measured<E: std::fmt::Debug + Send + 'static>(
 
 fn wall_ns(stats: &Stats) -> f64 {
     stats.wall.as_secs_f64() * 1e9
-}
-
-/// The suites, and the program with the submission.
-type Measured<'a> = (Harness, &'a Path);
-
-/// By how many percent the checkers lengthen a suite. Both are measured one right after the other
-/// and in processor time, so that a machine that is slow or busy for a while does not count for one
-/// of them.
-fn checkers_cost(of: Measured<'_>, id: &str, seed: u64) -> io::Result<f64> {
-    let cost_s = |adapt| {
-        let before = once::cpu_s();
-        suite_speedup(of, id, seed, adapt)?;
-        io::Result::Ok(once::cpu_s() - before)
-    };
-    let without = cost_s(Context::without_checkers)?;
-    let with = cost_s(identity)?;
-    Ok((with / without - 1.0) * 100.0)
-}
-
-/// Virtual seconds over wall seconds of one iteration of a suite, each test in a world of its own
-/// and in a context changed by `adapt`.
-fn suite_speedup(
-    (harness, program): Measured<'_>,
-    id: &str,
-    seed: u64,
-    adapt: fn(Context) -> Context,
-) -> io::Result<f64> {
-    let (mut virtual_s, mut wall_s) = (0.0, 0.0);
-    for (suite, test) in harness.tests().filter(|(suite, _)| suite.id == id) {
-        let nodes = suite.has_nodes().then(|| Nodes::measured(program, NODE, seed)).transpose()?;
-        let submission = once::submission(harness, nodes.clone());
-        let (outcome, _) =
-            once::in_world(Config::sim(seed), submission, Work::Test(suite, test), adapt);
-        virtual_s += outcome.stats.time.as_secs_f64();
-        wall_s += outcome.stats.wall.as_secs_f64();
-        if let Some(nodes) = nodes {
-            nodes.stop();
-        }
-        if let Some(failure) = outcome::failure(outcome.end) {
-            let test = full_id(suite, test);
-            return Err(io::Error::other(format!("{test}, seed {seed}: {failure}")));
-        }
-    }
-    if wall_s == 0.0 {
-        return Err(io::Error::other(format!("there is no suite `{id}`")));
-    }
-    Ok(virtual_s / wall_s)
 }

@@ -84,6 +84,9 @@ pub trait Contract: Sized + 'static {
     /// run. Then the calls of all those threads overlap, and no time passes meanwhile. Set it for a
     /// lab that tests locking. The default is `false`.
     const GATHERS_CALLS: bool = false;
+    /// Whether a test of the toolkit checks the encoding of its types, so that no run has to.
+    #[doc(hidden)]
+    const IS_ENCODING_TESTED: bool = false;
 
     /// What an object is made from at each start, such as its number or its role.
     type Init: Message;

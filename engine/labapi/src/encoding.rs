@@ -25,19 +25,22 @@ const CAUSES: &str = "serde's `untagged`, `tag`, `flatten`, `skip_serializing_if
 
 /// Ends the run as the course's mistake if one of the types of `C` does not survive.
 pub(crate) fn check<C: Contract>() {
-    fn check_type<T: Message>() {
-        if search(trial::<T>).is_none() {
-            refuse(type_name::<T>());
-        }
-    }
     thread_local!(static CHECKED: RefCell<Vec<TypeId>> = RefCell::default());
-    if !CHECKED.with_borrow(|all| all.contains(&TypeId::of::<C>())) {
-        check_type::<C::Init>();
-        check_type::<C::Call>();
-        check_type::<C::Answer>();
-        check_type::<C::Event>();
+    if !C::IS_ENCODING_TESTED && !CHECKED.with_borrow(|all| all.contains(&TypeId::of::<C>())) {
+        if let Some(name) = faulty_type::<C>() {
+            refuse(name);
+        }
         CHECKED.with_borrow_mut(|all| all.push(TypeId::of::<C>()));
     }
+}
+
+/// Returns the name of the first type of `C` that does not survive its encoding.
+#[doc(hidden)]
+pub fn faulty_type<C: Contract>() -> Option<&'static str> {
+    fn name<T: Message>() -> Option<&'static str> {
+        search(trial::<T>).is_none().then(type_name::<T>)
+    }
+    name::<C::Init>().or_else(name::<C::Call>).or_else(name::<C::Answer>).or_else(name::<C::Event>)
 }
 
 /// Encodes a value that the test has made. If it does not survive, that is the course's mistake.

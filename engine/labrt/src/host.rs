@@ -27,6 +27,7 @@
 //! assert_eq!(outcome.returned().unwrap().as_secs(), 2);
 //! ```
 
+use std::ops::Range;
 use std::panic::Location;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -54,6 +55,19 @@ pub fn start_guests<T>(start: impl FnOnce() -> T) -> T {
 pub fn prepare_memory(threads: usize) {
     crate::os::memory::grow_heap_in_steps();
     crate::sim::coroutine::prepare_stacks(threads);
+}
+
+/// Prepares stacks for so many further `threads`, and returns their addresses.
+#[doc(hidden)]
+pub fn prepare_stacks(threads: usize) -> Range<usize> {
+    crate::sim::coroutine::prepare_stacks(threads)
+}
+
+/// Prepares the OS thread of a world after [`prepare_memory`], with a heap of about `bytes`, and
+/// at most 3 MiB. The process has one thread again afterwards.
+#[doc(hidden)]
+pub fn prepare_thread(bytes: usize) {
+    crate::os::memory::prepare_thread(bytes);
 }
 
 /// Does `work` while nothing else in the world moves and no time passes on its clock. In there the

@@ -10,6 +10,8 @@
 
 use std::cell::Cell;
 use std::fmt::{self, Write};
+use std::io::IoSlice;
+use std::time::Duration;
 
 use protocol::trace::log::{self, Target};
 use tracing_core::field::{Field, Visit};
@@ -99,7 +101,8 @@ thread_local! {
     /// formatted, from an argument that logs or that lets another lab thread run, finds none and
     /// makes its own.
     static LAB: Cell<Option<String>> = const { Cell::new(None) };
-    /// The buffer of the last line of ours; nothing comes between its taking and its return.
+    /// The buffer of our own lines, and of the head of each line. Nothing comes between its taking
+    /// and its return.
     static NETWORK: Cell<Option<String>> = const { Cell::new(None) };
 }
 
@@ -130,13 +133,16 @@ impl Log {
     /// `virtual seconds  thread  LEVEL target: message field=value`
     fn lab_line(&self, event: &Event<'_>, seen: bool) {
         let mut line = take(&LAB);
-        let target = start(&mut line, event);
-        event.record(&mut Fields(&mut line));
-        let level = event.metadata().level();
+        // Formatting an argument can take time.
+        let time = labrt::world::elapsed();
+        add_text(&mut line, event);
         labapi::logged::count();
-        (self.listener)(severity(*level), &line[target..]);
+        (self.listener)(severity(*event.metadata().level()), &line);
         if seen {
-            write_line(&mut line);
+            let mut head = take(&NETWORK);
+            add_head(&mut head, time, event);
+            write_line(&head, &line);
+            put_back(&NETWORK, head);
         }
         put_back(&LAB, line);
     }
@@ -145,9 +151,9 @@ impl Log {
 /// The same for a line of ours, which is to be seen.
 fn network_line(event: &Event<'_>) {
     let mut line = take(&NETWORK);
-    start(&mut line, event);
-    event.record(&mut Fields(&mut line));
-    write_line(&mut line);
+    add_head(&mut line, labrt::world::elapsed(), event);
+    add_text(&mut line, event);
+    write_line(&line, "");
     put_back(&NETWORK, line);
 }
 
@@ -161,32 +167,33 @@ fn severity(level: Level) -> log::Level {
     }
 }
 
-/// Writes the beginning of a line: the world's time and the thread's label, read without allocating
-/// and without a point of choice. Returns where the target begins.
-fn start(line: &mut String, event: &Event<'_>) -> usize {
+/// Adds the head of a line: the time, the thread's label and the level. It neither allocates nor
+/// has a point of choice.
+fn add_head(line: &mut String, time: Duration, event: &Event<'_>) {
     const LABEL_WIDTH: usize = 20;
-    let time = labrt::world::elapsed();
     let (time_s, rest_us) = (time.as_secs(), time.subsec_micros());
-    let metadata = event.metadata();
-    let (level, target) = (metadata.level().as_str(), metadata.target());
     let _ = write!(line, "{time_s:5}.{rest_us:06} ");
     let label = line.len();
     let _ = labrt::thread::write_label(line);
     let width = LABEL_WIDTH.saturating_sub(line.len() - label);
-    let _ = write!(line, "{:width$} {level:<5} ", "");
-    let place = line.len();
-    let _ = write!(line, "{}", Target(target));
-    place
+    let _ = write!(line, "{:width$} {:<5} ", "", event.metadata().level().as_str());
+}
+
+/// Adds `target: message field=value`.
+fn add_text(line: &mut String, event: &Event<'_>) {
+    let _ = write!(line, "{}", Target(event.metadata().target()));
+    event.record(&mut Fields(line));
 }
 
 struct Fields<'a>(&'a mut String);
 
 impl Fields<'_> {
     fn add(&mut self, field: &Field, value: fmt::Arguments<'_>) {
-        let _ = match field.name() {
-            "message" => write!(self.0, " {value}"),
-            name => write!(self.0, " {name}={value}"),
-        };
+        self.0.push(' ');
+        if field.name() != "message" {
+            self.0.extend([field.name(), "="]);
+        }
+        let _ = self.0.write_fmt(value);
     }
 }
 
@@ -201,12 +208,12 @@ impl Visit for Fields<'_> {
 }
 
 /// Not through std's handle: that has a lock, which another lab thread may hold.
-fn write_line(line: &mut String) {
-    line.push('\n');
-    let mut rest = line.as_bytes();
+fn write_line(head: &str, text: &str) {
+    let mut parts = [head, text, "\n"].map(|part| IoSlice::new(part.as_bytes()));
+    let mut rest = &mut parts[..];
     while !rest.is_empty() {
-        match rustix::io::write(rustix::stdio::stderr(), rest) {
-            Ok(written) => rest = &rest[written..],
+        match rustix::io::writev(rustix::stdio::stderr(), rest) {
+            Ok(written) => IoSlice::advance_slices(&mut rest, written),
             Err(rustix::io::Errno::INTR) => {}
             // Nobody reads the log; that is no reason to end a run.
             Err(_) => return,

@@ -60,8 +60,7 @@ impl Spawner {
         if clock == Clock::Real {
             return Self::of(&mut template);
         }
-        // What the kernel tells the C library there shows whether others had the processor.
-        template.env(SIMULATED, "").env("GLIBC_TUNABLES", "glibc.pthread.rseq=0");
+        template.env(SIMULATED, "").env("GLIBC_TUNABLES", protocol::GLIBC_TUNABLES);
         let seal: Seal = serde_json::from_str(&program.seal)?;
         let mut start = || Self::of(&mut template);
         let template = if seal.calls { host::start_guests(start) } else { start() };

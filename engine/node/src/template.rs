@@ -10,6 +10,11 @@
 
 #![allow(unsafe_code, reason = "a process is split in two")]
 
+#[cfg(target_os = "linux")]
+mod reuse;
+#[cfg(target_os = "linux")]
+mod snapshot;
+
 use std::error::Error;
 use std::fs::File;
 use std::io::{self, Write};
@@ -24,6 +29,8 @@ use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
 use rustix::stdio::{dup2_stderr, dup2_stdin, dup2_stdout};
 
 use crate::{debugger, private};
+#[cfg(target_os = "linux")]
+pub use reuse::serve_in_own_memory;
 
 /// The exit status of a life that has not come as far as the submission's code, as in a shell.
 pub(crate) const NOT_STARTED: i32 = 126;

@@ -27,7 +27,9 @@ const LIGHT: usize = 2;
 
 /// Cores of this machine, as far as this process may use them.
 pub fn cores() -> usize {
-    std::thread::available_parallelism().map_or(1, usize::from)
+    // Each question reads several files.
+    static CORES: OnceLock<usize> = OnceLock::new();
+    *CORES.get_or_init(|| std::thread::available_parallelism().map_or(1, usize::from))
 }
 
 /// How much of the machine a run takes.

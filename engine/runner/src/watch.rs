@@ -3,14 +3,16 @@
 //! The end of the process is what counts, not the end of its pipes: a grandchild may hold those
 //! open for ever, and the process may close them early.
 
-use std::io::{self, PipeReader, Read};
+use std::io::{self, PipeReader};
 use std::os::fd::{AsFd, OwnedFd};
 use std::process::ExitStatus;
 use std::time::Duration;
 
 use protocol::{MAX_RECORD_BYTES, harmless};
+use rustix::buffer::spare_capacity;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
+use rustix::io::Errno;
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, waitid};
 
 use crate::live::Live;
@@ -209,7 +211,7 @@ impl Pipe {
         let open = pipe.filter(|pipe| {
             fcntl_getfl(pipe).and_then(|flags| fcntl_setfl(pipe, flags | OFlags::NONBLOCK)).is_ok()
         });
-        Self { open, buffer: vec![0; Self::PIECE_BYTES] }
+        Self { open, buffer: Vec::with_capacity(Self::PIECE_BYTES) }
     }
 
     fn fd(&self) -> Option<std::os::fd::BorrowedFd<'_>> {
@@ -219,13 +221,13 @@ impl Pipe {
     /// Hands up to `pieces` pieces of what is there to `keep`.
     fn read(&mut self, pieces: usize, keep: &mut impl FnMut(&[u8])) {
         for _ in 0..pieces {
-            let Some(pipe) = &mut self.open else { return };
-            match pipe.read(&mut self.buffer) {
-                Ok(0) => self.open = None,
-                Ok(n) => keep(&self.buffer[..n]),
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(error) if error.kind() == io::ErrorKind::WouldBlock => return,
-                Err(_) => self.open = None,
+            let Some(pipe) = &self.open else { return };
+            self.buffer.clear();
+            match rustix::io::read(pipe, spare_capacity(&mut self.buffer)) {
+                Ok(1..) => keep(&self.buffer),
+                Err(Errno::INTR) => {}
+                Err(Errno::AGAIN) => return,
+                Ok(0) | Err(_) => self.open = None,
             }
         }
     }

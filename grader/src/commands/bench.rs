@@ -15,6 +15,7 @@ use protocol::Isolation;
 use reports::model::Totals;
 use reports::units::plural;
 use reports::{Shard, Writer};
+use runner::fork_server::ForkServers;
 use runner::shares::Shares;
 use scenario::{Millis, Options};
 
@@ -63,7 +64,9 @@ node_life_us <= 500 microseconds to start and end such a process
 speedup_part2 >= 600 virtual seconds per wall second of part2, with its servers in processes
 speedup_4b >= 300 the same for 4b
 checkers_percent_part2 <= 25 per cent by which the checkers slow part2 down
-checkers_percent_4b <= 25 the same for 4b
+checkers_noise_part2 = - the same calculation for runs that do not differ: the machine's noise
+checkers_percent_4b <= 25 per cent by which the checkers slow 4b down
+checkers_noise_4b = - the noise in that figure
 runs_per_s_part2 >= 150 runs of part2's tests a second, isolated, all cores
 runs_per_s_part2_shared >= 600 the same with one process for each run
 explore_runs_per_s >= 100 explored runs a second, 5 servers and 10 virtual seconds each, all \
@@ -118,6 +121,8 @@ fn measure(
     interrupt: &Interrupt,
 ) -> Result<Figures> {
     let mut harness = build::harness_for(source, Needs::all(Isolation::None), base, interrupt)?;
+    // As for a person's own code. The measurement of the runtime runs it unconfined, too.
+    harness.program.fork_servers = ForkServers::for_own_code();
     let mapreduce = mapreduce.map_or_else(|| build::mapreduce(base, interrupt), Ok)?;
     let mut figures = inside(&harness, interrupt)?;
     let runs = Runs { suite: Some(SUITE), count: COUNT, jobs: Jobs::new(None)? };

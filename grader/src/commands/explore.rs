@@ -8,6 +8,7 @@ use reports::exploration::{self, Conclusion, Exploration, Violation};
 use reports::terms::Terms;
 use reports::units::plural;
 use reports::{Shard, Writer};
+use runner::fork_server::ForkServers;
 use runner::shares::Shares;
 use scenario::Scenario;
 
@@ -34,12 +35,16 @@ use crate::terminal::{self, Progress, Screen};
 fn harness(plan: &ExplorePlan, base: &Base, interrupt: &Interrupt) -> Result<Harness> {
     let (needs, lab) = (build::Needs::all(plan.isolation), plan.search.lab);
     let selection = Selection::of(lab.name);
-    let harness = build::harness_with(&plan.source, needs, &selection, base, interrupt, |all| {
-        all.suites.iter().any(|suite| lab.has(suite))
-    })?;
+    let mut harness =
+        build::harness_with(&plan.source, needs, &selection, base, interrupt, |all| {
+            all.suites.iter().any(|suite| lab.has(suite))
+        })?;
     build::exploration::check(lab, &harness.catalogue)?;
     if (plan.isolation, harness.isolation) == (Isolation::Auto, Some(Isolation::Full)) {
         terminal::tell("note: --isolation none explores faster, after one build of the suites\n");
+    }
+    if plan.is_own {
+        harness.program.fork_servers = ForkServers::for_own_code();
     }
     // An exploration has no tests, and so no first runs.
     let isolation = harness.isolation.map(|isolation| isolation.of_run(false, Clock::Sim));

@@ -9,6 +9,7 @@ use reports::part::{self, Head, Part};
 use reports::terminal::summary::Layout;
 use reports::units::{clocks, count, plural};
 use reports::{Report, Shard, TestVerdict, Writer};
+use runner::fork_server::ForkServers;
 use runner::shares::Shares;
 
 use super::next_step;
@@ -96,6 +97,9 @@ impl Call<'_> {
         // The runs of a shard are given points when they are merged.
         let is_graded = outputs.gives_points() || plan.part.is_some();
         let mut harness = self.build(is_graded, &interrupt)?;
+        if plan.tests.world.is_trusted {
+            harness.program.fork_servers = ForkServers::for_own_code();
+        }
         let is_for_points = is_graded || plan.marking.is_set;
         if is_for_points || plan.tests.world.is_strict() {
             harness = harness.checking_determinism();

@@ -110,6 +110,8 @@ pub(crate) struct ExplorePlan {
     pub(crate) source: Source,
     /// Whether servers have processes of their own.
     pub(crate) isolation: Isolation,
+    /// Whether the code is the caller's own, and the result is for nobody else.
+    pub(crate) is_own: bool,
     /// Which runs are made.
     pub(crate) search: Search,
     /// The test whose failing scenario is searched; none where scenarios are drawn.
@@ -188,6 +190,7 @@ impl ExplorePlan {
         Ok(Self {
             source,
             isolation,
+            is_own,
             search,
             test: args.test,
             jobs: Jobs::new(args.batch.jobs.or(settings.jobs))?,

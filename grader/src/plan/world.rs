@@ -18,6 +18,8 @@ pub(crate) struct World {
     pub(crate) isolation: Isolation,
     /// The isolation that was asked for.
     asked: Isolation,
+    /// Whether the code is the caller's own, and the result is no grade.
+    pub(crate) is_trusted: bool,
     /// Verbosity of the logs.
     pub(crate) vlevel: u8,
     /// Limits for each run.
@@ -31,6 +33,7 @@ impl World {
         Self {
             isolation: isolation::resolve(asked, false),
             asked,
+            is_trusted: false,
             clock: args.clock.or(settings.clock).unwrap_or(Clock::Sim),
             policy: args.policy.or(settings.policy).unwrap_or_default(),
             vlevel: args.vlevel.or(settings.vlevel).unwrap_or(0),
@@ -51,5 +54,6 @@ impl World {
     /// Says that the code is the caller's own, and that the result is no grade.
     pub(crate) fn trust(&mut self) {
         self.isolation = isolation::resolve(self.asked, true);
+        self.is_trusted = true;
     }
 }

@@ -43,17 +43,15 @@ impl ThreadStack {
     }
 
     /// Maps up to `count` stacks of `bytes` in one area.
-    pub(crate) fn area(count: usize, bytes: usize) -> Vec<Self> {
+    pub(crate) fn area(count: usize, bytes: usize) -> impl Iterator<Item = Self> {
         let page = page_bytes();
         let size = page + bytes.next_multiple_of(page);
         let (access, kind) =
             (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
         // SAFETY: the kernel chooses a free place.
         let area = unsafe { libc::mmap(std::ptr::null_mut(), count * size, access, kind, -1, 0) };
-        if area == libc::MAP_FAILED {
-            return Vec::new();
-        }
-        let stack = |number: usize| {
+        let count = if area == libc::MAP_FAILED { 0 } else { count };
+        let stack = move |number: usize| {
             let bottom = area.wrapping_byte_add(number * size);
             // SAFETY: the page is of the new area, which nobody uses yet.
             let is_guarded = unsafe {
@@ -64,7 +62,7 @@ impl ThreadStack {
             let start = StackPointer::new(bottom.expose_provenance()).filter(|_| is_guarded)?;
             Some(Self::Prepared(start..start.checked_add(size)?))
         };
-        (0..count).map_while(stack).collect()
+        (0..count).map_while(stack)
     }
 }
 
@@ -84,6 +82,13 @@ fn is_unreadable(address: *const libc::c_char) -> bool {
     // SAFETY: only the kernel reads there, and it checks the address.
     let failed = unsafe { libc::access(address, libc::F_OK) } != 0;
     failed && io::Error::last_os_error().raw_os_error() == Some(libc::EFAULT)
+}
+
+/// Starts and ends a thread, whose stack and heap the C library keeps for the next one. That heap
+/// has room for `bytes`, which must be fewer than the threshold for mappings below.
+pub(crate) fn prepare_thread(bytes: usize) {
+    let grow = move || drop(std::hint::black_box(Vec::<u8>::with_capacity(bytes)));
+    let _ = std::thread::Builder::new().spawn(grow).map(std::thread::JoinHandle::join);
 }
 
 /// Lets the heap grow in large steps. A thread's heap would take one `mprotect` for each page.

@@ -34,6 +34,7 @@ pub struct Server;
 
 impl Contract for Server {
     const KIND: &'static str = "raft";
+    const IS_ENCODING_TESTED: bool = true;
     const DESCRIBED: Filter = needs_description;
     type Init = ServerId;
     type Call = Call;
@@ -57,6 +58,7 @@ pub struct Internals;
 
 impl Contract for Internals {
     const KIND: &'static str = "raft-internals";
+    const IS_ENCODING_TESTED: bool = true;
     type Init = State;
     type Call = Call;
     type Answer = Answer;
@@ -224,5 +226,16 @@ impl ToldLog {
         let kept = self.entries.partition_point(|(since, _)| *since <= known);
         state.log.drain(..kept);
         Answer::State { version: self.version, kept, state }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_types_of_the_contracts_survive_their_encoding() {
+        assert_eq!(labapi::faulty_type::<Server>(), None);
+        assert_eq!(labapi::faulty_type::<Internals>(), None);
     }
 }

@@ -1,0 +1,91 @@
+//! A fork server whose runs use its memory, one after the other.
+//!
+//! A fork gets each page by a fault and gives it back at its end, which is a third of a short run.
+//! Here a run is still a process, with its own threads, descriptors, limits and confinement, but it
+//! shares the server's address space. The server puts that back before each run.
+//!
+//! Unsound code in a run could change the server, and so gain its rights. So this is only for a
+//! person's own code.
+
+use std::ffi::{c_int, c_void};
+use std::os::fd::{AsRawFd, IntoRawFd, RawFd};
+use std::os::unix::net::UnixStream;
+
+use labrt::exit_now;
+
+use super::snapshot::{Snapshot, map_far_away};
+
+/// The stack of a run's first thread, which is as large as a program's usually is.
+const STACK_BYTES: usize = 8 << 20;
+
+/// Further lab threads whose stacks stay from run to run. What they held cannot be read in safe
+/// Rust, so they are not cleared, just as between the threads of one run.
+const THREADS: usize = 1024;
+
+/// What a new process needs. It lies on the server's stack, which no run changes.
+struct Start<'a> {
+    streams: [RawFd; 3],
+    control: RawFd,
+    run: &'a dyn Fn(),
+}
+
+/// Like [`fork_runs`](super::fork_runs), but each process calls `run`, which must end it. This
+/// returns only if the system does not support it, before it has taken an order.
+#[doc(hidden)]
+pub fn serve_in_own_memory(control: &UnixStream, run: &dyn Fn()) {
+    // A huge page would have to be put back as a whole.
+    let _ = rustix::thread::disable_transparent_huge_pages(true);
+    let Some(stack) = map_far_away(STACK_BYTES) else { return };
+    let stack = stack.wrapping_add(STACK_BYTES).cast();
+    let take = || Snapshot::take(labrt::host::prepare_stacks(THREADS));
+    let Some(mut snapshot) = shares_memory(stack).then(take).flatten() else { return };
+
+    // While a run lasts, the C library's memory is the run's. So the server calls only the kernel.
+    let mut start = Start { streams: [0; 3], control: control.as_raw_fd(), run };
+    while let Ok(Some(streams)) = confine::streams::receive(control, &mut [0]) {
+        // SAFETY: the grader has waited for the last run's end before it asks for another.
+        if unsafe { snapshot.restore() }.is_none() {
+            break;
+        }
+        start.streams = streams.map(IntoRawFd::into_raw_fd);
+        let flags = libc::CLONE_VM | libc::CLONE_PARENT | libc::SIGCHLD;
+        // SAFETY: the stack is the run's alone, and `start` stays as it is until the next order.
+        let id = unsafe { libc::clone(begin, stack, flags, (&raw mut start).cast()) };
+        for stream in start.streams {
+            // SAFETY: the descriptor is ours, and the run has its own.
+            unsafe { rustix::io::close(stream) };
+        }
+        if rustix::io::write(control, &id.to_le_bytes()).is_err() {
+            break;
+        }
+    }
+    exit_now(0)
+}
+
+/// Whether a process can share our memory. Emulators refuse that.
+fn shares_memory(stack: *mut c_void) -> bool {
+    extern "C" fn end(_: *mut c_void) -> c_int {
+        0
+    }
+    // SAFETY: the process touches nothing but the stack, which is free until it has ended.
+    unsafe {
+        let id = libc::clone(end, stack, libc::CLONE_VM | libc::SIGCHLD, std::ptr::null_mut());
+        id > 0 && libc::waitpid(id, std::ptr::null_mut(), 0) == id
+    }
+}
+
+/// The first function of a run's process.
+extern "C" fn begin(start: *mut c_void) -> c_int {
+    // SAFETY: the server has passed a `Start`, and leaves it alone while this process lasts.
+    let Start { streams, control, run } = unsafe { &*start.cast::<Start<'_>>() };
+    for (standard, stream) in (0..).zip(*streams) {
+        // SAFETY: no value owns the stream, and the standard ones are meant to be replaced.
+        if unsafe { libc::dup2(stream, standard) < 0 || libc::close(stream) < 0 } {
+            return super::NOT_STARTED;
+        }
+    }
+    // SAFETY: its owner is on the server's stack, where this process never goes.
+    unsafe { libc::close(*control) };
+    run();
+    super::NOT_STARTED
+}
