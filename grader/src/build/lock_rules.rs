@@ -1,6 +1,7 @@
 //! Which labs care about locks that the runtime does not see, and what is searched for each.
 
 use protocol::Locks;
+use ra_ap_rustc_lexer::{FrontmatterAllowed, TokenKind, tokenize};
 
 use super::Harness;
 use super::code::Code;
@@ -66,19 +67,61 @@ impl LockSearch {
     }
 }
 
-/// Whether `text` names a package of locks, or a module `sync` other than in a harmless way.
+/// Whether the code in `text` names a package of locks, or a module `sync` other than in a harmless
+/// way.
 fn may_name_a_lock(text: &str) -> bool {
-    const HARMLESS: [&str; 5] = ["Arc", "Weak", "{Arc, Weak}", "OnceLock", "atomic"];
-    let is_harmless = |(at, word): (usize, &str)| {
-        let (before, after) = (&text[..at], &text[at + word.len()..]);
-        let item = after.strip_prefix("::").unwrap_or_default();
-        before.ends_with(char::is_alphanumeric)
-            || after.starts_with(char::is_alphanumeric)
-            || before.ends_with("labrt::")
-            || HARMLESS.iter().any(|name| item.starts_with(name))
+    let words = words(text);
+    // Of each brace that is open, whether it follows `labrt::`.
+    let mut braces = Vec::new();
+    words.iter().enumerate().any(|(at, word)| {
+        let (is_ours, after) = (words[..at].ends_with(&["labrt", ":", ":"]), &words[at + 1..]);
+        match *word {
+            "{" => braces.push(is_ours),
+            "}" => drop(braces.pop()),
+            "parking_lot" | "lock_api" => return true,
+            "spin" => return after.starts_with(&[":", ":"]),
+            "sync" => return !(is_ours || braces.last() == Some(&true) || are_no_locks(after)),
+            _ => {}
+        }
+        false
+    })
+}
+
+/// Whether the words `after` a module `sync` name only items of it that are no locks.
+fn are_no_locks(after: &[&str]) -> bool {
+    let is_harmless = |name: &str| ["Arc", "Weak", "OnceLock", "atomic"].contains(&name);
+    match after {
+        [":", ":", "{", group @ ..] => {
+            let (mut depth, mut is_first) = (1, true);
+            for &word in group {
+                if depth == 1 && is_first && word != "}" && !is_harmless(word) {
+                    return false;
+                }
+                depth += i32::from(word == "{") - i32::from(word == "}");
+                is_first = word == ",";
+                if depth == 0 {
+                    break;
+                }
+            }
+            true
+        }
+        [":", ":", name, ..] => is_harmless(name),
+        _ => false,
+    }
+}
+
+/// The tokens of `text`, without space and comments.
+fn words(mut text: &str) -> Vec<&str> {
+    use TokenKind::{BlockComment, LineComment, Whitespace};
+
+    let tokens = tokenize(text, FrontmatterAllowed::No);
+    let word = |token: ra_ap_rustc_lexer::Token| {
+        let word;
+        (word, text) = text.split_at(token.len as usize);
+        let is_code = !matches!(token.kind, BlockComment { .. } | LineComment { .. } | Whitespace);
+        is_code.then(|| word.trim_start_matches("r#"))
     };
-    ["parking_lot", "lock_api", "spin::"].iter().any(|package| text.contains(package))
-        || !text.match_indices("sync").all(is_harmless)
+    tokens.filter_map(word).collect()
 }
 
 /// Whether one of these locks costs points.
@@ -113,10 +156,20 @@ mod tests {
             "use std::sync as s;",
             "of!(sync Mutex);",
             "use parking_lot::RwLock;",
+            "use std::sync::{atomic::{AtomicBool, Ordering}, RwLock};",
+            "use std::sync::{self, Arc};",
+            "use {labrt::{time}, std::r#sync::Mutex};",
+            "let url = \"http://a\"; std::sync::Mutex::new(url)",
         ] {
             assert!(may_name_a_lock(text), "{text}");
         }
-        let usual = "use std::sync::{Arc, Weak}; use labrt::sync::Mutex; // asynchronous";
-        assert!(!may_name_a_lock(usual));
+        for text in [
+            "use std::sync::{Arc, Weak}; use labrt::sync::Mutex; // asynchronous",
+            "use labrt::{sync::{Condvar, Mutex}, thread};",
+            "use std::{fmt, sync::{atomic::{AtomicBool, Ordering}, Arc,}};",
+            "/// Keeps the logs in sync.\nfn sync_log() { debug!(\"out of sync\"); }",
+        ] {
+            assert!(!may_name_a_lock(text), "{text}");
+        }
     }
 }

@@ -14,6 +14,7 @@
 //! | `allowed` | whether it may have a dependency, and what it can write instead |
 //! | [`sources`] | the files of a submission that are taken |
 //! | [`rust`] | compiles a submission in Rust, links it, and keeps the program |
+//! | `incremental` | keeps the compiler's work on a person's own package |
 //! | `rustc` | one call of the compiler |
 //! | [`rustdoc`] | the documentation of the toolkit's crates |
 //! | `code` | references in compiled code, and where they were written |
@@ -39,6 +40,7 @@ mod course;
 pub(crate) mod exploration;
 mod extra_libraries;
 pub(crate) mod features;
+mod incremental;
 mod libraries;
 mod list;
 pub(crate) mod lock_rules;

@@ -21,6 +21,7 @@ use sha2::{Digest, Sha256};
 use super::artifacts::Artifacts;
 use super::cache::{PROGRAM, keep, prune, short_name, touch};
 use super::code::Code;
+use super::incremental::{CACHE, Workshop};
 use super::lock_rules::LockSearch;
 use super::manifest::{Manifest, Refusal};
 use super::prebuilt::{CONTRACTS, Prebuilt};
@@ -70,6 +71,8 @@ struct Parts<'a> {
     uses: Vec<(String, PathBuf)>,
     /// The submission's library, where it is there already.
     library: Option<PathBuf>,
+    /// The folder in which the sources are compiled [incrementally](super::incremental), if any.
+    workshop: Option<PathBuf>,
 }
 
 /// The programs of a submission.
@@ -130,7 +133,8 @@ impl RustBuilder<'_> {
         };
         let uses = uses(&sources, prebuilt).map_err(refused)?;
         let name = sources.manifest.name.clone();
-        let parts = Parts { prebuilt, name, sources: Some(sources), uses, library: None };
+        let workshop = self.workshop_of(package, &sources, &prebuilt.library_folder);
+        let parts = Parts { prebuilt, name, sources: Some(sources), uses, library: None, workshop };
         self.make_all(&parts, isolation)
             .map_err(|why| why.stop(|error| does_not_build(package, &error)))
     }
@@ -150,7 +154,8 @@ impl RustBuilder<'_> {
         let prebuilt = self.artifacts.node_side()?;
         let uses = uses(&sources, prebuilt)
             .map_err(|refusals| broken(CompileError::Other(refusals[0].to_string())))?;
-        Ok(Parts { prebuilt, name: "nothing".into(), sources: Some(sources), uses, library: None })
+        let (name, sources) = ("nothing".into(), Some(sources));
+        Ok(Parts { prebuilt, name, sources, uses, library: None, workshop: None })
     }
 
     /// Compiles, links and starts a submission that implements nothing. It is never taken from the
@@ -178,6 +183,7 @@ impl RustBuilder<'_> {
             sources: None,
             uses: Vec::new(),
             library: Some(library),
+            workshop: None,
         };
         let broken = |error: CompileError| {
             let (why, details) = error.told();
@@ -238,6 +244,9 @@ impl RustBuilder<'_> {
         if self.for_debugger {
             add(FOR_DEBUGGER.concat().as_bytes());
         }
+        if parts.workshop.is_some() {
+            add(CACHE.as_bytes());
+        }
         // What a compiler that is not confined has read, a confined one might not have.
         add(self.sandbox.mode().to_string().as_bytes());
         add(parts.prebuilt.compiler.sysroot.as_os_str().as_encoded_bytes());
@@ -284,18 +293,37 @@ impl Stage<'_> {
 
     fn build(&self) -> Result<(), NotBuilt> {
         let mut activity = self.activity();
+        let Some(Ok(workshop)) = self.parts.workshop.as_deref().map(Workshop::enter) else {
+            return self.build_in(None, &mut activity);
+        };
+        match self.build_in(Some(workshop.folder), &mut activity) {
+            // The earlier work may be damaged, or the file system unfit for it.
+            Err(NotBuilt::Source(error)) if !names_a_line(&error) => {
+                workshop.forget();
+                self.build_in(None, &mut activity)
+            }
+            built => built,
+        }
+    }
+
+    /// Builds the program, and compiles in the `workshop` if there is one.
+    fn build_in(&self, workshop: Option<&Path>, activity: &mut Activity) -> Result<(), NotBuilt> {
         let failed = |error: io::Error| {
             let here = self.here.display();
             machine::fault(format_args!("cannot write the sources to {here}"), error)
         };
-        self.write_sources().map_err(failed)?;
+        let place = workshop.unwrap_or(self.here);
+        self.write_sources(place).map_err(failed)?;
         let (library, locks) = match (&self.parts.sources, &self.parts.library) {
             (Some(sources), _) => {
                 activity.at("compiling");
                 // A debugged run gets the locks of the usual program.
                 let search = LockSearch::of(sources).filter(|_| !self.builder.for_debugger);
-                self.compile(sources, search.is_some())?;
-                let library = library_file(self.here, &sources.manifest.crate_name);
+                self.compile(sources, workshop, search.is_some())?;
+                let [made, library] =
+                    [place, self.here].map(|it| library_file(it, &sources.manifest.crate_name));
+                std::fs::rename(made, &library)
+                    .map_err(|error| machine::fault("cannot move a library", error))?;
                 (library, search.map(|search| self.locks(&search)).transpose()?.unwrap_or_default())
             }
             // What is ours takes none.
@@ -305,12 +333,13 @@ impl Stage<'_> {
         activity.at("linking");
         // A linker takes a text for a script of its own, which may put anything into the program.
         // So while it works, nothing that the submission's author wrote is within its reach.
-        std::fs::remove_dir_all(self.here.join(SOURCE)).map_err(failed)?;
+        std::fs::remove_dir_all(place.join(SOURCE)).map_err(failed)?;
         let found = serde_json::to_vec(&locks).map_err(|error| failed(error.into()))?;
         std::fs::write(self.here.join(LOCKS), found).map_err(failed)?;
         self.link(&library, ("node", &self.parts.prebuilt.node))?;
-        self.write_sources().map_err(failed)?;
-        Ok(())
+        self.write_sources(self.here).map_err(failed)?;
+        // The debugging information names the place in which they were compiled.
+        Ok(workshop.map_or(Ok(()), |it| self.write_sources(it)).map_err(failed)?)
     }
 
     /// Links the library of the program `node` with the judge's, `harness`.
@@ -330,9 +359,9 @@ impl Stage<'_> {
         self.link(&here, ("harness", harness))
     }
 
-    /// Writes the submission's sources.
-    fn write_sources(&self) -> io::Result<()> {
-        let source = self.here.join(SOURCE);
+    /// Writes the submission's sources into `place`.
+    fn write_sources(&self, place: &Path) -> io::Result<()> {
+        let source = place.join(SOURCE);
         std::fs::create_dir(&source)?;
         match &self.parts.sources {
             Some(sources) => sources.write(&source),
@@ -341,13 +370,25 @@ impl Stage<'_> {
     }
 
     /// Compiles the submission's library, and if it `is_searched` also to the text of its code.
-    fn compile(&self, sources: &Sources, is_searched: bool) -> Result<(), NotBuilt> {
+    fn compile(
+        &self,
+        sources: &Sources,
+        workshop: Option<&Path>,
+        is_searched: bool,
+    ) -> Result<(), NotBuilt> {
+        let place = workshop.unwrap_or(self.here);
         let Parts { uses, prebuilt, .. } = self.parts;
         let mut arguments = rustc::messages();
         arguments.extend(library_arguments(sources, uses, prebuilt, self.builder.settings));
         arguments.extend(option("--emit", "link"));
-        arguments.extend(option("--out-dir", self.here));
-        arguments.extend(as_if_in(self.here, self.folder));
+        arguments.extend(option("--out-dir", place));
+        if workshop.is_some() {
+            arguments.extend(option("-C", in_folder("incremental", &place.join(CACHE))));
+            // An edit costs the units that it touches.
+            arguments.extend(option("-C", "codegen-units=256"));
+        } else {
+            arguments.extend(as_if_in(self.here, self.folder));
+        }
         if self.builder.for_debugger {
             arguments.extend(FOR_DEBUGGER.into_iter().flat_map(|flag| option("-C", flag)));
         }
@@ -359,7 +400,8 @@ impl Stage<'_> {
             arguments.extend(option("--emit", in_folder("llvm-ir", &self.here.join(CODE))));
         }
         let call = Call {
-            folder: &self.here.join(SOURCE),
+            folder: &place.join(SOURCE),
+            output: place,
             libraries: &self.parts.prebuilt.library_folder,
             variables: &variables(&sources.manifest),
             ..self.call(arguments)
@@ -424,6 +466,11 @@ impl Stage<'_> {
             variables: &[],
         }
     }
+}
+
+/// Whether the compiler blames a line of a source.
+fn names_a_line(error: &CompileError) -> bool {
+    matches!(error, CompileError::Errors(it) if !it.mistakes_in(Path::new("")).is_empty())
 }
 
 /// The libraries that `sources` uses: name in the source, file.

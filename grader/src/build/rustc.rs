@@ -7,12 +7,15 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
+use confine::files::Links;
 use confine::place::is_public;
+use confine::walk::{self, Walk};
 use confine::{Job, Limits, Mode, Rules, Sandbox};
 use protocol::{cut, harmless};
 
 pub(super) use super::diagnosis::CompileError;
 use super::diagnosis::{Diagnosis, Diagnostic};
+use super::incremental::CACHE;
 use super::prebuilt::Compiler;
 use crate::exit::{Result, Stop};
 use crate::machine;
@@ -158,12 +161,18 @@ impl Call<'_> {
         let needs: [&Path; 3] = [&self.compiler.sysroot, self.libraries, self.output];
         let is_reached = self.sandbox.has_ids()
             && needs.into_iter().all(|folder| self.sandbox.is_open(folder))
-            && [self.libraries, self.output].into_iter().all(is_public);
+            && is_public(self.libraries)
+            && walk::entries(self.output).all(|it| it.name() == CACHE || is_public(&it.path));
         if !is_reached {
             return self.sandbox.own_job();
         }
         let job = self.sandbox.job()?;
         job.give(self.output)?;
+        // An earlier call may have had another id.
+        let earlier = Walk::new(self.output, Links::Refused).flatten();
+        for entry in earlier.filter(|it| it.relative.starts_with(CACHE) && !it.kind.is_symlink()) {
+            job.give(&entry.path)?;
+        }
         Ok(job)
     }
 

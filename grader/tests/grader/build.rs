@@ -8,8 +8,8 @@ use snapbox::cmd::Command;
 use snapbox::data::Inline;
 use snapbox::str;
 
-use crate::TestDir;
 use crate::toolkit::{dir_with_toolkit, grader, library, write_submission};
+use crate::{TestDir, incremental};
 
 /// A folder with a toolkit, and with `lib` as the submission `mine`.
 fn dir(lib: &str) -> TestDir {
@@ -32,7 +32,6 @@ fn the_submission_is_the_named_one_or_the_one_here() {
     };
     assert_eq!(submission(grader(&dir, "list --json -S mine")), "my own");
     assert_eq!(submission(grader(&dir, "list --json -S mine/Cargo.toml")), "my own");
-    assert_eq!(submission(grader(&dir, "list --json").current_dir(dir.path("mine"))), "my own");
     assert_eq!(submission(grader(&dir, "list --json --reference")), "model");
     let root = dir.path("toolkit");
     assert_eq!(submission(grader(&dir, "list --json").current_dir(&root)), "model");
@@ -49,12 +48,14 @@ fn the_submission_is_the_named_one_or_the_one_here() {
         programs[0].starts_with("mine-") && programs[1].starts_with("reference-"),
         "{programs:?}"
     );
+    assert_eq!(submission(grader(&dir, "list --json").current_dir(dir.path("mine"))), "my own");
+    assert_eq!(crate::files(&dir.path("mine")).len(), 2);
 }
 
 /// As in the images of containers. Root's own toolchain lies below a closed folder.
 #[test]
 fn a_compiler_that_every_user_reaches_builds_a_submission() {
-    let dir = dir(MINE);
+    let dir = incremental::dir();
     // It is large, and linked where that can be done.
     let script = "all=$(rustc --print sysroot) && mkdir rust && \
                   { cp -Rl $all/bin $all/lib rust || cp -R $all/bin $all/lib rust; }";
@@ -62,7 +63,13 @@ fn a_compiler_that_every_user_reaches_builds_a_submission() {
     let copied = shell.args(["-c", script]).current_dir(dir.path("")).status();
     assert!(copied.expect("a shell").success());
     let path = format!("{}:/usr/bin:/bin", dir.path("rust/bin").display());
-    grader(&dir, "list -S mine").env("PATH", path).assert().success();
+    grader(&dir, "list -S mine").env("PATH", &path).assert().success();
+    // Each call of the compiler may have another user id.
+    for name in ["\"one\"", "\"two\""] {
+        incremental::edit(&dir, name);
+        incremental::own(&dir, "list").env("PATH", &path).assert().success();
+    }
+    assert!(incremental::has_reused_work(&dir));
 }
 
 #[test]

@@ -15,6 +15,7 @@ mod explore;
 mod go;
 mod gradescope;
 mod history;
+mod incremental;
 mod intake;
 mod isolation;
 mod linearizable;
