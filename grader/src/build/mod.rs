@@ -13,7 +13,8 @@
 //! | [`manifest`] | reads a submission's `Cargo.toml` |
 //! | `allowed` | whether it may have a dependency, and what it can write instead |
 //! | [`sources`] | the files of a submission that are taken |
-//! | [`rust`] | compiles a submission in Rust, links it, and keeps the program |
+//! | [`rust`] | builds the programs of a submission in Rust, and keeps them |
+//! | `stage` | compiles and links one of them |
 //! | `incremental` | keeps the compiler's work on a person's own package |
 //! | `rustc` | one call of the compiler |
 //! | [`rustdoc`] | the documentation of the toolkit's crates |
@@ -54,6 +55,7 @@ mod rustc;
 pub(crate) mod rustdoc;
 pub(crate) mod servers;
 pub(crate) mod sources;
+mod stage;
 mod style_check;
 pub(crate) mod trial;
 mod typos;
