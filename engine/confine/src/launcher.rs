@@ -61,6 +61,18 @@ pub fn obey_in_fork(order: &str) {
     }
 }
 
+/// Like [`obey`], for a fork server whose forks only take on limits, which is faster. It can then
+/// start a process only as its own sibling, which the standard library has no function for.
+#[doc(hidden)]
+pub fn obey_for_forks(order: &str) {
+    obey(order);
+    let order = read(order.as_bytes());
+    #[cfg(target_os = "linux")]
+    if let Err(why) = crate::linux::keep_to_siblings(&order) {
+        refuse(&order, &why);
+    }
+}
+
 fn read(order: &[u8]) -> Order {
     serde_json::from_slice(order).unwrap_or_else(|error| {
         eprintln!("no order to confine a program: {error}");

@@ -105,8 +105,9 @@ impl Rules {
         self.for_forks_without_entry()
     }
 
-    /// Like [`for_fork_server`](Self::for_fork_server), for forks that keep the server's access to
-    /// files, and so cannot read their own entry in `/proc`.
+    /// Like [`for_fork_server`](Self::for_fork_server), for a server that
+    /// [confines its forks in advance](crate::obey_for_forks). They cannot read their own entry in
+    /// `/proc`.
     #[doc(hidden)]
     #[must_use]
     pub fn for_forks_without_entry(self) -> Self {

@@ -229,14 +229,10 @@ impl Job {
         (surrounded(Command::new(program), rules), self.order(program, rules))
     }
 
-    /// The order for a fork of a server that has [the files](Rules::for_forks_without_entry) of
-    /// `rules` already.
+    /// The order for a fork that has all else from [its server](crate::obey_for_forks).
     #[doc(hidden)]
-    pub fn order_without_files(&self, rules: &Rules) -> Option<String> {
-        let Rules { processes, sockets, network, modes, own_modes, limits, .. } = *rules;
-        let rules =
-            Rules { processes, sockets, network, modes, own_modes, limits, ..Rules::default() };
-        self.order_of(rules, false)
+    pub fn order_of_limits(&self, limits: Limits) -> Option<String> {
+        self.order_of(Rules { limits, ..Rules::default() }, false)
     }
 
     /// The order to confine `program`; none where nothing is confined.
@@ -246,7 +242,7 @@ impl Job {
         self.order_of(rules, true)
     }
 
-    fn order_of(&self, mut rules: Rules, has_files: bool) -> Option<String> {
+    fn order_of(&self, mut rules: Rules, is_whole: bool) -> Option<String> {
         if !self.sandbox.launches() {
             return None;
         }
@@ -257,8 +253,8 @@ impl Job {
             token: self.token.clone(),
             parent: std::process::id(),
             id: self.id.as_ref().map(UserId::id),
-            landlock: has_files && uses_landlock(found, &rules),
-            seccomp: found.seccomp.is_ok(),
+            landlock: is_whole && uses_landlock(found, &rules),
+            seccomp: is_whole && found.seccomp.is_ok(),
             own_network: found.network.is_ok(),
             rules,
         };

@@ -71,6 +71,7 @@ impl<T> Lock<T> {
     /// Takes the lock if it is free; `None` if it is held. Use it in a
     /// [monitor](crate::Context::set_monitor): a run may end while one of its threads holds the
     /// lock.
+    #[inline]
     pub fn try_lock(&self) -> Option<MutexGuard<'_, T>> {
         self.0.try_lock().ok()
     }

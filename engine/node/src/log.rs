@@ -202,6 +202,10 @@ impl Visit for Fields<'_> {
         self.add(field, format_args!("{value}"));
     }
 
+    fn record_u64(&mut self, field: &Field, value: u64) {
+        self.add(field, format_args!("{value}"));
+    }
+
     fn record_debug(&mut self, field: &Field, value: &dyn fmt::Debug) {
         self.add(field, format_args!("{value:?}"));
     }

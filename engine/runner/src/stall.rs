@@ -67,9 +67,17 @@ pub(crate) fn contention() -> f64 {
         let stat = fs::read_to_string("/proc/stat").unwrap_or_default();
         stat.lines().filter(|line| line.starts_with("cpu")).skip(1).count()
     });
+    /// The last answer and its time. Short runs ask hundreds of times a second.
+    static LAST: Mutex<Option<(Instant, f64)>> = Mutex::new(None);
+    let mut last = LAST.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some((_, answer)) = last.filter(|(at, _)| at.elapsed() < BEAT) {
+        return answer;
+    }
     let load = fs::read_to_string("/proc/loadavg").unwrap_or_default();
     let runnable = load.split([' ', '/']).nth(3).and_then(|field| field.parse::<f64>().ok());
     // The thread that asks is one of them.
     let others = runnable.filter(|_| *PROCESSORS > 0).map(|runnable| (runnable - 1.0).max(1.0));
-    others.map_or(0.0, |others| (1.0 - *PROCESSORS as f64 / others).max(0.0))
+    let answer = others.map_or(0.0, |others| (1.0 - *PROCESSORS as f64 / others).max(0.0));
+    *last = Some((Instant::now(), answer));
+    answer
 }

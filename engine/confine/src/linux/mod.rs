@@ -74,9 +74,14 @@ pub(crate) fn confine_fork(order: &Order) -> Result<(), Error> {
         landlock::enforce(landlock::prepare(&order.rules, entry_of(order))?)?;
     }
     if order.seccomp && !order.rules.processes {
-        seccomp::enforce_on_fork(&Caller::new(order))?;
+        seccomp::add(syscalls::of_fork(&Caller::new(order)))?;
     }
     Ok(())
+}
+
+/// Keeps a fork server and its forks from starting children.
+pub(crate) fn keep_to_siblings(order: &Order) -> Result<(), Error> {
+    if order.seccomp { seccomp::add(syscalls::of_children()) } else { Ok(()) }
 }
 
 fn entry_of(order: &Order) -> &'static [&'static str] {

@@ -95,9 +95,9 @@ pub(super) fn enforce(caller: &Caller) -> Result<(), Error> {
     Ok(())
 }
 
-/// Adds to the filters of a fork server what its fork `caller` may not do.
-pub(super) fn enforce_on_fork(caller: &Caller) -> Result<(), Error> {
-    let filter = by_arguments(syscalls::of_fork(caller)).map_err(|it| Error::Seccomp(it.into()))?;
+/// Adds a filter that refuses these calls, too.
+pub(super) fn add(refused: syscalls::Conditions) -> Result<(), Error> {
+    let filter = by_arguments(refused).map_err(|it| Error::Seccomp(it.into()))?;
     apply_filter(&filter).map_err(|error| Error::Seccomp(error.into()))
 }
 

@@ -381,6 +381,13 @@ pub(super) fn of_fork(caller: &Caller) -> Conditions {
     calls
 }
 
+/// The calls that start a child or signal a process. Threads and siblings can still be started.
+pub(super) fn of_children() -> Conditions {
+    let child = all([masked(0, libc::CLONE_THREAD | libc::CLONE_PARENT, 0)]);
+    let always = FORKS.iter().chain(&[libc::SYS_kill]).map(|call| (*call, Vec::new()));
+    always.chain([(libc::SYS_clone, vec![child])]).collect()
+}
+
 /// Those that a process may make for itself only.
 fn for_others(caller: &Caller) -> Conditions {
     let of_other = || vec![all([is_not(0, 0)])];

@@ -145,6 +145,9 @@ const SUITES: &[Suite] = &[
                 eprintln!("grandchild {}", child.map_err(failure)?.id());
                 Ok(())
             }),
+            test("leaves-traces", crate::reuse::leaves_traces),
+            test("counts-faults", crate::reuse::counts_faults),
+            test("fills-stacks", crate::reuse::fills_stacks),
             test("draws", |ctx| Err(Failure::check(draws(ctx)))),
         ],
         ..raft_suite::DEFAULT

@@ -15,6 +15,7 @@ mod determinism;
 mod fixtures;
 mod nodes;
 mod processes;
+mod reuse;
 mod verdicts;
 
 use std::process::ExitCode;
@@ -40,6 +41,7 @@ fn main() -> ExitCode {
     trials.extend(verdicts::trials());
     trials.extend(commands::trials());
     trials.extend(determinism::trials());
+    trials.extend(reuse::trials());
     let mut arguments = Arguments::from_args();
     arguments.test_threads = arguments.test_threads.or(Some(runner::shares::PER_CORE));
     libtest_mimic::run(&arguments, trials).exit_code()

@@ -1,8 +1,8 @@
 //! A fork server whose runs use its memory, one after the other.
 //!
 //! A fork gets each page by a fault and gives it back at its end, which is a third of a short run.
-//! Here a run is still a process, with its own threads, descriptors, limits and confinement, but it
-//! shares the server's address space. The server puts that back before each run.
+//! Here a run is still a process, with its own threads, descriptors and limits, but it shares the
+//! server's address space. The server puts that back before each run.
 //!
 //! Unsound code in a run could change the server, and so gain its rights. So this is only for a
 //! person's own code.
@@ -37,8 +37,8 @@ pub fn serve_in_own_memory(control: &UnixStream, run: &dyn Fn()) {
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     let Some(stack) = map_far_away(STACK_BYTES) else { return };
     let stack = stack.wrapping_add(STACK_BYTES).cast();
-    let take = || Snapshot::take(labrt::host::prepare_stacks(THREADS));
-    let Some(mut snapshot) = shares_memory(stack).then(take).flatten() else { return };
+    let stacks = labrt::host::prepare_stacks(THREADS);
+    let Some(mut snapshot) = Snapshot::take(stacks) else { return };
 
     // While a run lasts, the C library's memory is the run's. So the server calls only the kernel.
     let mut start = Start { streams: [0; 3], control: control.as_raw_fd(), run };
@@ -48,9 +48,13 @@ pub fn serve_in_own_memory(control: &UnixStream, run: &dyn Fn()) {
             break;
         }
         start.streams = streams.map(IntoRawFd::into_raw_fd);
-        let flags = libc::CLONE_VM | libc::CLONE_PARENT | libc::SIGCHLD;
-        // SAFETY: the stack is the run's alone, and `start` stays as it is until the next order.
-        let id = unsafe { libc::clone(begin, stack, flags, (&raw mut start).cast()) };
+        let mut clone = |memory| {
+            let flags = memory | libc::CLONE_PARENT | libc::SIGCHLD;
+            // SAFETY: the stack is the run's alone, and `start` stays until the next order.
+            unsafe { libc::clone(begin, stack, flags, (&raw mut start).cast()) }
+        };
+        // Emulators cannot share memory between processes, and make a copy.
+        let id = Some(clone(libc::CLONE_VM)).filter(|&id| id > 0).unwrap_or_else(|| clone(0));
         for stream in start.streams {
             // SAFETY: the descriptor is ours, and the run has its own.
             unsafe { rustix::io::close(stream) };
@@ -60,18 +64,6 @@ pub fn serve_in_own_memory(control: &UnixStream, run: &dyn Fn()) {
         }
     }
     exit_now(0)
-}
-
-/// Whether a process can share our memory. Emulators refuse that.
-fn shares_memory(stack: *mut c_void) -> bool {
-    extern "C" fn end(_: *mut c_void) -> c_int {
-        0
-    }
-    // SAFETY: the process touches nothing but the stack, which is free until it has ended.
-    unsafe {
-        let id = libc::clone(end, stack, libc::CLONE_VM | libc::SIGCHLD, std::ptr::null_mut());
-        id > 0 && libc::waitpid(id, std::ptr::null_mut(), 0) == id
-    }
 }
 
 /// The first function of a run's process.

@@ -1,0 +1,120 @@
+"""Compares the processor time of two versions: speed_bench.py OLD NEW [ROW ...]
+
+OLD and NEW are clones of this repository. The row `first` needs clones in which nothing was built,
+and leaves what the other rows need. A shared machine changes its speed from minute to minute, so
+both versions work at the same time, and the faster one goes on until both are done.
+"""
+
+import itertools
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from statistics import mean
+
+MAIN_JOB = ["run", "--suite", "part2", "--count", "50", "--failfast", "--seed", "1"]
+ROUNDS = 5
+# A line of the reference Raft, before which the row `edit` adds one.
+EDITED = "        self.observe_term(args.term);\n"
+
+# Does a row's work once, and returns its seconds of processor time.
+Work = Callable[[], float]
+
+
+def cpu_s(folder: Path, *command: str | Path) -> float:
+    """Runs `command`, and returns the processor time of it and its descendants."""
+    # Where CI is set, every run is isolated.
+    variables = {name: value for name, value in os.environ.items() if name != "CI"}
+    with tempfile.TemporaryFile() as output:
+        child = subprocess.Popen(command, cwd=folder, env=variables, stdout=output, stderr=output)
+        _, status, usage = os.wait4(child.pid, 0)
+        if status != 0:
+            output.seek(0)
+            sys.exit(f"{command} failed in {folder}:\n{output.read().decode()[-2000:]}")
+    return usage.ru_utime + usage.ru_stime
+
+
+def grader(clone: Path, *words: str) -> Work:
+    return lambda: cpu_s(clone, clone / "target/release/grader", *words)
+
+
+def after_edit(clone: Path, scratch: Path) -> Work:
+    """A student's package with the reference Raft, in which each call changes one function."""
+    command, package = clone / "target/release/grader", Path(tempfile.mkdtemp(dir=scratch)) / "mine"
+    cpu_s(clone, command, "new", "raft", package, "--toolkit", clone)
+    shutil.rmtree(package / "src")
+    shutil.copytree(clone / "raft/src", package / "src")
+    file = package / "src/vote.rs"
+    text, numbers = file.read_text(), itertools.count(time.time_ns())
+    if EDITED not in text:
+        sys.exit(f"{file} lacks the line that is to be edited")
+
+    def work() -> float:
+        line = f"        assert!(args.term != {next(numbers)});\n"
+        file.write_text(text.replace(EDITED, line + EDITED))
+        return cpu_s(package, command, *MAIN_JOB, "--toolkit", clone)
+
+    return work
+
+
+def first_command(clone: Path, _: Path) -> Work:
+    if (clone / "target").exists():
+        sys.exit(f"{clone} has been built in; take a fresh clone, or leave out the row `first`")
+    return lambda: cpu_s(clone, "cargo", "run", "--release", "--", *MAIN_JOB)
+
+
+def in_language(name: str) -> Callable[[Path, Path], Work]:
+    words = ["run", "-S", f"sdk/{name}", "part2", "--count", "5", "--seed", "1"]
+    return lambda clone, _: grader(clone, *words)
+
+
+ROWS: dict[str, Callable[[Path, Path], Work]] = {
+    "first": first_command,
+    "main": lambda clone, _: grader(clone, *MAIN_JOB),
+    "isolated": lambda clone, _: grader(clone, *MAIN_JOB, "--isolation", "full"),
+    "edit": after_edit,
+    "python": in_language("python"),
+    "java": in_language("java"),
+}
+
+
+def side_by_side(works: list[Work], rounds: int) -> list[float]:
+    """Returns the mean time of each work, after all have been done at least `rounds` times."""
+    times: list[list[float]] = [[] for _ in works]
+
+    def repeat(work: Work, own: list[float]) -> None:
+        try:
+            while min(map(len, times)) < rounds and (rounds > 1 or not own):
+                own.append(work())
+        except BaseException:
+            # The other one would wait for ever.
+            own.extend([0.0] * rounds)
+            raise
+
+    with ThreadPoolExecutor(len(works)) as pool:
+        list(pool.map(repeat, works, times))
+    return [mean(own) for own in times]
+
+
+def main() -> None:
+    if len(sys.argv) < 3 or not set(sys.argv[3:]) <= set(ROWS):
+        sys.exit(f"usage: speed_bench.py OLD NEW [{' '.join(ROWS)}]")
+    clones = [Path(name).resolve() for name in sys.argv[1:3]]
+    print(f"{'row':10}{'old, s':>9}{'new, s':>9}{'ratio':>7}")
+    with tempfile.TemporaryDirectory() as scratch:
+        for row in sys.argv[3:] or ROWS:
+            works = [ROWS[row](clone, Path(scratch)) for clone in clones]
+            # Except in the first row, this round only builds what the later ones find.
+            old, new = side_by_side(works, 1)
+            if row != "first":
+                old, new = side_by_side(works, ROUNDS)
+            print(f"{row:10}{old:9.2f}{new:9.2f}{new / old:7.2f}", flush=True)
+
+
+if __name__ == "__main__":
+    main()
