@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import json
-
 from lab_server import Server, run
 from raft import Raft
 
@@ -17,6 +15,13 @@ PAUSE = 100
 class KvServer(Raft):
     """A Raft that is its own state machine."""
 
+    def __init__(self) -> None:
+        super().__init__()
+        # Loading it takes half as long as the rest of a start, and only this class needs it.
+        import json
+
+        self.dumps, self.loads = json.dumps, json.loads
+
     def on_begin(self, saved: dict) -> None:
         self.values: dict[str, str] = {}
         #: The duplicate table: the latest request of each client that has taken effect.
@@ -28,7 +33,7 @@ class KvServer(Raft):
         return self.execute(args) if method == EXECUTE else super().on_message(method, args)
 
     async def execute(self, request: dict) -> dict:
-        started = self.on_start(json.dumps(request))
+        started = self.on_start(self.dumps(request))
         if started is None:
             return {"done": False}
         await self.until(lambda: self.committed >= started[0], PATIENCE)
@@ -42,17 +47,17 @@ class KvServer(Raft):
         return request["sequence"] <= self.latest.get(request["client"], 0)
 
     def apply(self, index: int, command: str) -> None:
-        request = json.loads(command)
+        request = self.loads(command)
         if not self.has_applied(request):
             self.latest[request["client"]] = request["sequence"]
             if request["op"] != "get":
                 before = self.values.get(request["key"], "") if request["op"] == "append" else ""
                 self.values[request["key"]] = before + request["value"]
         if self.snapshot_every and index - self.base >= self.snapshot_every:
-            self.on_snapshot(index, json.dumps([self.values, self.latest]))
+            self.on_snapshot(index, self.dumps([self.values, self.latest]))
 
     def restore(self, index: int, data: str) -> None:
-        self.values, self.latest = json.loads(data)
+        self.values, self.latest = self.loads(data)
 
 
 class KvClient(Server):

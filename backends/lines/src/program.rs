@@ -27,6 +27,8 @@ use super::sources::{Language, Sources};
 const MOST_BYTES: u64 = 64 << 20;
 /// A line that comes in pieces is parsed before its end only up to this many bytes.
 const SHORT_LINE: usize = 4096;
+/// The most common line, as our libraries write it.
+const DONE: &[u8] = b"{\"type\":\"done\"}\n";
 /// The most actions that answer one event.
 const MOST_ACTIONS: usize = 100_000;
 /// Wall time for the answer to one event.
@@ -196,6 +198,9 @@ impl Program {
         loop {
             self.read_line(left)?;
             let line = &self.answer[start..];
+            if line == DONE {
+                return Ok(Action::Done);
+            }
             let error = match serde_json::from_slice(line) {
                 Ok(action) => return Ok(action),
                 Err(error) => error,

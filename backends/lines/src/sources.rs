@@ -57,7 +57,8 @@ pub(super) struct SourceLine {
 impl Sources {
     pub(super) fn read(folder: &Path) -> Self {
         let is_own = |entry: &Entry| {
-            let is_foreign = entry.name() == "vendor" || entry.path.join("pyvenv.cfg").exists();
+            let is_foreign = ["vendor", "__pycache__"].iter().any(|name| entry.name() == *name)
+                || entry.path.join("pyvenv.cfg").exists();
             !entry.is_hidden() && !is_foreign && entry.depth() < MOST_DEPTH
         };
         let entries = Walk::new(folder, Links::Refused).limit(MOST_ENTRIES).entering(is_own);

@@ -26,6 +26,7 @@
 //! | `style_check` | runs the toolchain's formatter and linter, for the suite `style` |
 //! | `list` | asks a program for its suites and tests |
 //! | [`servers`] | servers in other languages: builds them, and talks to one |
+//! | `starts` | lets those in Python and Java start faster |
 //! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
 //! | `typos` | tells a mistyped name from one of a lab that is not built |
 
@@ -52,6 +53,7 @@ mod rustc;
 pub(crate) mod rustdoc;
 pub(crate) mod servers;
 pub(crate) mod sources;
+mod starts;
 mod style_check;
 pub(crate) mod trial;
 mod typos;
@@ -365,7 +367,7 @@ impl RustBuilder<'_> {
         catalogue.submission = harmless::line(&name.to_string_lossy());
         let program = Program::confined(placed.path(), self.sandbox);
         let program = Program { sources: reads, command: Some(command), ..program };
-        let harness = Harness {
+        let mut harness = Harness {
             notes: servers::not_apart(self.sandbox).into_iter().chain(notes.clone()).collect(),
             subjects: notes.iter().map(|note| Note::new(note, Subject::Files)).collect(),
             toolkit_time: self.artifacts.time(),
@@ -378,6 +380,7 @@ impl RustBuilder<'_> {
         };
         servers::greet(&harness, servers, self.interrupt)
             .map_err(|it| servers::noted(it, &notes))?;
+        starts::shorten(&mut harness, servers, kept.as_deref(), self)?;
         changed(harness, self.settings)
     }
 

@@ -143,7 +143,7 @@ pub(super) fn noted(stop: Stop, notes: &[String]) -> Stop {
 }
 
 /// All files in `folder`, which a build has left.
-fn all_in(folder: &Path) -> Result<Files> {
+pub(super) fn all_in(folder: &Path) -> Result<Files> {
     // A build may have put a link in the place of its folder.
     if folder.is_symlink() {
         return Err(Stop::does_not_build(format!("{} {}", folder.display(), Unreadable::Link)));
@@ -368,14 +368,28 @@ pub(crate) fn examples(lab: &Lab, builder: &RustBuilder<'_>) -> Result<Vec<Strin
 /// When we are interrupted, or it could not be played.
 pub(crate) fn converse(
     program: &Program,
+    asked: (&str, &str),
+    trace: Option<PathBuf>,
+    interrupt: &Interrupt,
+) -> Result<RunResult> {
+    converse_within(&allowance(), program, asked, trace, interrupt)
+}
+
+/// The limits of a conversation.
+pub(super) fn allowance() -> Allowance {
+    Allowance { nodes: true, ..Allowance::for_test(Clock::Sim, CONVERSATION_S) }
+}
+
+/// Like [`converse`], with other limits.
+pub(super) fn converse_within(
+    allowance: &Allowance,
+    program: &Program,
     (purpose, test): (&str, &str),
     trace: Option<PathBuf>,
     interrupt: &Interrupt,
 ) -> Result<RunResult> {
     let request = Request { trace, ..super::request(&format!("{purpose}:{test}"))? };
-    let allowance = Allowance::for_test(Clock::Sim, CONVERSATION_S);
-    let allowance = Allowance { nodes: true, ..allowance };
-    let result = run_once(program, &request, &allowance, interrupt.cancel());
+    let result = run_once(program, &request, allowance, interrupt.cancel());
     match &result.ending {
         Ending::Cancelled => Err(interrupt.stop()),
         Ending::Failed(failure) if failure.kind.says_nothing() => {
@@ -385,10 +399,19 @@ pub(crate) fn converse(
     }
 }
 
+/// Whether the grader has said this line of a conversation; only its lines begin with the time.
+pub(crate) fn is_event(line: &str) -> bool {
+    line.starts_with("{\"now\":")
+}
+
+/// The first test that a conversation with `servers` can be made of.
+pub(super) fn first_test<'a>(servers: &Servers, catalogue: &'a Catalogue) -> Option<&'a str> {
+    servers.implements.iter().flat_map(|kind| tests_of(kind, catalogue)).next()
+}
+
 /// Makes sure that the command of `servers` starts one: that it answers the first event.
 pub(super) fn greet(harness: &Harness, servers: &Servers, interrupt: &Interrupt) -> Result<()> {
-    let mut tests = servers.implements.iter().flat_map(|kind| tests_of(kind, &harness.catalogue));
-    let Some(test) = tests.next() else { return Ok(()) };
+    let Some(test) = first_test(servers, &harness.catalogue) else { return Ok(()) };
     let result = converse(&harness.program(), (GREETING, test), None, interrupt)?;
     let Some(failure) = result.failure() else { return Ok(()) };
     let text = harmless::line(&servers.command);

@@ -7,7 +7,8 @@ use reports::terminal::{Options, labelled};
 use reports::units::plural;
 use runner::RunResult;
 
-use crate::build::{self, servers};
+use crate::build;
+use crate::build::servers::{self, is_event};
 use crate::cli::CheckArgs;
 use crate::exit::{NO_TESTS, PASSED, Result, Stop, TESTS_FAILED};
 use crate::intake;
@@ -82,11 +83,6 @@ fn account(command: &str, failure: &Failure, result: &RunResult) -> String {
     let details = failure.details.iter().map(indented);
     let all = [first].into_iter().chain(details).chain([heading.to_owned()]);
     all.chain(printed.iter().map(indented)).collect()
-}
-
-/// Whether the grader has said this line; only its lines begin with the time.
-fn is_event(line: &str) -> bool {
-    line.starts_with("{\"now\":")
 }
 
 /// A line of the conversation, with its speaker.

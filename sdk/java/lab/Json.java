@@ -11,13 +11,21 @@ import java.util.TreeMap;
 public final class Json {
     /** The most values inside each other. The grader reads a few more. */
     private static final int DEEPEST = 100;
-    private static final String DIGITS = "0123456789";
+    /** A double holds each whole number of so many digits exactly. */
+    private static final int EXACT = 15;
 
     private final String text;
+    /**
+     * The text and a zero, at which each loop ends. A server is too young for compiled code, and
+     * reads an array much faster than a string.
+     */
+    private final char[] chars;
     private int at;
 
     private Json(String text) {
         this.text = text;
+        chars = new char[text.length() + 1];
+        text.getChars(0, text.length(), chars, 0);
     }
 
     /** A value as JSON. {@link Node} says which values have that. */
@@ -40,7 +48,7 @@ public final class Json {
     static Object read(String text) {
         var json = new Json(text);
         var value = json.value(0);
-        json.skipSpace();
+        json.next();
         if (json.at < text.length()) {
             throw json.wrong("nothing more");
         }
@@ -51,8 +59,7 @@ public final class Json {
         if (depth > DEEPEST) {
             throw wrong("at most " + DEEPEST + " values inside each other");
         }
-        skipSpace();
-        return switch (at < text.length() ? text.charAt(at) : ' ') {
+        return switch (next()) {
             case '{' -> map(depth);
             case '[' -> list(depth);
             case '"' -> string();
@@ -65,37 +72,51 @@ public final class Json {
 
     private Map<String, Object> map(int depth) {
         var map = new HashMap<String, Object>();
-        expect("{");
-        if (!skip("}")) {
+        expect('{');
+        if (!skip('}')) {
             do {
                 var name = string();
-                expect(":");
+                expect(':');
                 map.put(name, value(depth + 1));
-            } while (skip(","));
-            expect("}");
+            } while (skip(','));
+            expect('}');
         }
         return map;
     }
 
     private List<Object> list(int depth) {
         var list = new ArrayList<>();
-        expect("[");
-        if (!skip("]")) {
+        expect('[');
+        if (!skip(']')) {
             do {
                 list.add(value(depth + 1));
-            } while (skip(","));
-            expect("]");
+            } while (skip(','));
+            expect(']');
         }
         return list;
     }
 
     private String string() {
-        expect("\"");
-        var string = new StringBuilder();
+        expect('"');
+        int start = at;
+        at = endOfPlain(chars, at);
+        var plain = text.substring(start, at);
+        if (take('"')) {
+            return plain;
+        }
+        var string = new StringBuilder(plain);
         for (char c = character(); c != '"'; c = character()) {
             string.append(c == '\\' ? escaped() : c);
         }
         return string.toString();
+    }
+
+    /** The first index from {@code at} on whose character cannot stand for itself in a string. */
+    private static int endOfPlain(char[] chars, int at) {
+        while (at < chars.length && chars[at] >= ' ' && chars[at] != '"' && chars[at] != '\\') {
+            at++;
+        }
+        return at;
     }
 
     private char escaped() {
@@ -122,10 +143,10 @@ public final class Json {
 
     /** The next character of a string. */
     private char character() {
-        if (at == text.length() || text.charAt(at) < ' ') {
+        if (chars[at] < ' ') {
             throw wrong("the rest of a string");
         }
-        return text.charAt(at++);
+        return chars[at++];
     }
 
     private Object word(String word, Object value) {
@@ -138,17 +159,24 @@ public final class Json {
 
     private Number number() {
         int start = at;
-        take("-");
-        if (!take("0")) {
-            digits();
-        }
+        int sign = take('-') ? -1 : 1;
+        long digits = take('0') ? 0 : digits(0);
         int whole = at;
-        if (take(".")) {
-            digits();
+        if (take('.')) {
+            digits = digits(digits);
         }
-        if (take("eE")) {
-            take("+-");
-            digits();
+        if (take('e') || take('E')) {
+            if (!take('+')) {
+                take('-');
+            }
+            digits(0);
+        } else if (at - start <= EXACT) {
+            double scale = 1;
+            for (int place = whole + 1; place < at; place++) {
+                scale *= 10;
+            }
+            // Both are exact, so their quotient is the nearest double.
+            return at == whole ? (Number) (sign * digits) : (Number) (sign * (digits / scale));
         }
         var number = text.substring(start, at);
         if (at > whole) {
@@ -161,33 +189,42 @@ public final class Json {
         }
     }
 
-    private void digits() {
-        if (!take(DIGITS)) {
+    /** Reads one digit or more, and returns {@code number} with them at its end. */
+    private long digits(long number) {
+        int start = at;
+        while (chars[at] >= '0' && chars[at] <= '9') {
+            number = 10 * number + chars[at++] - '0';
+        }
+        if (at == start) {
             throw wrong("a value");
         }
-        while (take(DIGITS)) {}
+        return number;
     }
 
-    private void skipSpace() {
-        while (take(" \t\r\n")) {}
+    /** Reads any space, and returns the character that follows it. */
+    private char next() {
+        char c = chars[at];
+        while (c <= ' ' && (c == ' ' || c == '\t' || c == '\r' || c == '\n')) {
+            c = chars[++at];
+        }
+        return c;
     }
 
-    /** Whether the next character is one of these, which is then read. */
-    private boolean take(String characters) {
-        boolean isThere = at < text.length() && characters.indexOf(text.charAt(at)) >= 0;
+    /** Whether the next character is this one, which is then read. */
+    private boolean take(char character) {
+        boolean isThere = chars[at] == character;
         at += isThere ? 1 : 0;
         return isThere;
     }
 
-    /** The same after any space. */
-    private boolean skip(String characters) {
-        skipSpace();
-        return take(characters);
+    /** Like {@link #take}, after any space. */
+    private boolean skip(char character) {
+        return next() == character && take(character);
     }
 
-    private void expect(String character) {
+    private void expect(char character) {
         if (!skip(character)) {
-            throw wrong(character);
+            throw wrong(String.valueOf(character));
         }
     }
 
@@ -208,6 +245,8 @@ public final class Json {
         }
         if (value instanceof String string) {
             quote(string, to);
+        } else if (value instanceof Integer || value instanceof Long) {
+            to.append(((Number) value).longValue());
         } else if (value instanceof Enum<?> constant) {
             quote(constant.name(), to);
         } else if (value instanceof Variant variant) {
@@ -226,8 +265,7 @@ public final class Json {
         } else if (value instanceof Record record) {
             char before = '{';
             for (var field : Shape.of(record.getClass()).fields()) {
-                quote(field.name(), to.append(before));
-                write(field.of(record), to.append(':'), depth + 1);
+                write(field.of(record), to.append(before).append(field.label()), depth + 1);
                 before = ',';
             }
             to.append(before == '{' ? "{}" : "}");
@@ -252,9 +290,13 @@ public final class Json {
     }
 
     private static void quote(String string, StringBuilder to) {
+        var chars = string.toCharArray();
+        if (endOfPlain(chars, 0) == chars.length) {
+            to.append('"').append(string).append('"');
+            return;
+        }
         to.append('"');
-        for (int i = 0; i < string.length(); i++) {
-            char c = string.charAt(i);
+        for (char c : chars) {
             if (c == '"' || c == '\\') {
                 to.append('\\').append(c);
             } else if (c < ' ') {

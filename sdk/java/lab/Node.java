@@ -266,8 +266,7 @@ public abstract class Node {
         while (!deferred.isEmpty()) {
             deferred.remove().run();
         }
-        act("done");
-        var answer = actions.toString();
+        var answer = actions.append("{\"type\":\"done\"}\n").toString();
         actions.setLength(0);
         return answer;
     }
@@ -308,7 +307,7 @@ public abstract class Node {
     final void act(String type, Object... fields) {
         actions.append("{\"type\":\"").append(type).append('"');
         for (int i = 0; i < fields.length; i += 2) {
-            actions.append(",\"").append(fields[i]).append("\":");
+            actions.append(",\"").append((String) fields[i]).append("\":");
             Json.write(fields[i + 1], actions);
         }
         actions.append("}\n");

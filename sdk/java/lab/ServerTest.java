@@ -65,6 +65,9 @@ final class ServerTest {
             expect(Json.encode(read(text)), json(text));
         }
         expect(Json.encode("\""), "\"\\\"\"");
+        for (var text : List.of("-0.0", "0.3", "730.277", "9999999.9999999", "730.2769999999999")) {
+            expect(read(text), Double.valueOf(text));
+        }
         expect(read(" [ 1 , 2.5e1 ] "), List.of(1L, 25.0));
         expect(read("'\\b\\f\\n\\r\\t\\/\\\"\\u20aC'"), "\b\f\n\r\t/\"€");
     }

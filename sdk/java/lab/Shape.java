@@ -15,8 +15,8 @@ import java.util.TreeMap;
 record Shape(Constructor<?> constructor, List<Field> fields) {
     private static final Map<Class<?>, Shape> KNOWN = new HashMap<>();
 
-    /** A component, and its name in JSON. */
-    record Field(String name, RecordComponent component) {
+    /** A component, its name in JSON, that name with quotation marks and a colon, and its type. */
+    record Field(String name, String label, Type type, RecordComponent component) {
         Object of(Record record) {
             try {
                 return component.getAccessor().invoke(record);
@@ -47,7 +47,9 @@ record Shape(Constructor<?> constructor, List<Field> fields) {
         for (var component : components) {
             component.getAccessor().setAccessible(true);
             types[fields.size()] = component.getType();
-            fields.add(new Field(inSnakeCase(component.getName()), component));
+            var name = inSnakeCase(component.getName());
+            var label = Json.encode(name).concat(":");
+            fields.add(new Field(name, label, component.getGenericType(), component));
         }
         try {
             var constructor = type.getDeclaredConstructor(types);
@@ -77,6 +79,9 @@ record Shape(Constructor<?> constructor, List<Field> fields) {
     static Object convert(Object value, Type type, Object what) {
         if (value == null && !(type instanceof Class<?> of && of.isPrimitive())) {
             return null;
+        }
+        if (value instanceof Long number && type == int.class && number == number.intValue()) {
+            return number.intValue();
         }
         if (value instanceof Map<?, ?> map && type instanceof Class<?> of && of.isRecord()
                 && of != Variant.class) {
@@ -143,12 +148,12 @@ record Shape(Constructor<?> constructor, List<Field> fields) {
         var arguments = new Object[fields.size()];
         for (int i = 0; i < arguments.length; i++) {
             var field = fields.get(i);
-            if (!values.containsKey(field.name)) {
+            var value = values.get(field.name);
+            if (value == null && !values.containsKey(field.name)) {
                 throw new IllegalArgumentException(
                         field + ": there is no " + field.name + " in " + values);
             }
-            var type = field.component.getGenericType();
-            arguments[i] = convert(values.get(field.name), type, field);
+            arguments[i] = convert(value, field.type, field);
         }
         try {
             return constructor.newInstance(arguments);

@@ -16,7 +16,10 @@ use crate::machine::tools::Tool;
 const SHIMS: &str = "shims";
 
 /// The name of Python that every machine with it has.
-const PYTHON: &str = "python3";
+pub(crate) const PYTHON: &str = "python3";
+
+/// The names of Java's option for the class path.
+pub(crate) const CLASS_PATH: [&str; 3] = ["-cp", "-classpath", "--class-path"];
 
 /// The file that marks a virtual environment of Python.
 pub(super) const VIRTUAL: &str = "pyvenv.cfg";
@@ -123,7 +126,7 @@ pub(crate) fn split(text: &str, is_own: bool) -> anyhow::Result<Vec<String>> {
         bail!("no shell reads the command, so `{first}` sets no variable; write `env` before it");
     }
     for at in 1..words.len() {
-        if is_own && matches!(&*words[at - 1], "-cp" | "-classpath" | "--class-path") {
+        if is_own && CLASS_PATH.contains(&&*words[at - 1]) {
             words[at] = words[at].replace(';', ":").replace('\\', "/");
         }
     }

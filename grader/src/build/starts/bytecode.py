@@ -1,0 +1,59 @@
+"""Compile a server in the current folder, without running any of it.
+
+Arguments: the folder for the products, the server's script or "", the name of the script's
+product, and the modules. A source with an error or a warning is left to each start, which shows it.
+"""
+
+import _ast
+import marshal
+import os
+import sys
+import warnings
+
+# This module has the same names as `importlib.util`, and is loaded already.
+from _frozen_importlib_external import MAGIC_NUMBER, cache_from_source  # type: ignore
+
+
+def parse(text: "bytes | str", file: str) -> _ast.Module:
+    return compile(text, file, "exec", _ast.PyCF_ONLY_AST)  # type: ignore[return-value]
+
+
+def as_script(text: bytes, script: str) -> object:
+    """Python keeps no bytecode for a script. This code runs as if `script` had been started."""
+    file = os.path.join(os.getcwd(), script) if sys.version_info >= (3, 9) else script
+    disguise = (
+        f"__file__ = {file!r}; __import__('sys').argv[0] = {script!r}; "
+        f"__import__('sys').path[0] = {os.path.dirname(os.path.realpath(script))!r}; "
+        "__loader__ = __import__('_frozen_importlib_external').SourceFileLoader(__name__, __file__)"
+    )
+    tree, first = parse(text, file), 0
+    # A docstring and imports from `__future__` must stay at the top.
+    for statement in tree.body:
+        is_text = isinstance(statement, _ast.Expr) and isinstance(statement.value, _ast.Constant)
+        if not is_text and getattr(statement, "module", None) != "__future__":
+            break
+        first += 1
+    tree.body[first:first] = parse(disguise, file).body
+    return compile(tree, file, "exec")
+
+
+def write(source: str, product: str, is_script: bool) -> None:
+    try:
+        with open(source, "rb") as file:
+            text, about = file.read(), os.stat(source)
+        path = os.path.abspath(source)
+        code = as_script(text, source) if is_script else compile(text, path, "exec")
+    except (OSError, SyntaxError, ValueError, RecursionError):
+        return
+    # The header of PEP 552: no flags, and the time and size of the source.
+    header = [(it % 2**32).to_bytes(4, "little") for it in (0, int(about.st_mtime), about.st_size)]
+    os.makedirs(os.path.dirname(product), exist_ok=True)
+    with open(product, "wb") as out:
+        out.write(b"".join([MAGIC_NUMBER, *header, marshal.dumps(code)]))  # type: ignore[arg-type]
+
+
+warnings.simplefilter("error")
+folder, script, main, *modules = sys.argv[1:]
+write(script, os.path.join(folder, main), True)
+for module in modules:
+    write(module, os.path.join(folder, cache_from_source(module)), False)
