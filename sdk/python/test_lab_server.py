@@ -3,6 +3,7 @@
 import json
 import unittest
 
+import lab_server
 from lab_server import Server
 
 
@@ -25,6 +26,21 @@ class Told(Server):
 
 
 class Tests(unittest.TestCase):
+    def test_values_are_written_and_read_as_by_json(self):
+        value = {"a": [1.5, 2**70, None, True, ("ü\n", {3: -0.0})]}
+        text = json.dumps(value, separators=(",", ":"))
+        for wrong, error in ((value, ValueError), (float("nan"), ValueError), ({1}, TypeError)):
+            value["b"] = wrong
+            self.assertRaises(error, lab_server._encode, value)
+            del value["b"]
+            self.assertEqual(lab_server._encode(value), text)
+        self.assertEqual(lab_server._decode(text + "\n"), json.loads(text))
+
+    def test_a_star_imports_json(self):
+        names = {}
+        exec("from lab_server import *", names)
+        self.assertIs(names["json"], json)
+
     def test_a_call_waits_for_its_answer(self):
         async def call(server, peer):
             server.save(str(peer), await server.call(peer, "Raft.Add", peer))

@@ -22,12 +22,16 @@ use runner::Program;
 use super::rust::RustBuilder;
 use super::{Harness, TOOL_LIMITS, servers};
 use crate::exit::Result;
+use crate::lab::RAFT;
 use crate::plan::command::Servers;
 use crate::plan::command::program::{PYTHON, usual_name};
 use crate::process::{self, End};
 
 /// The folder of the copy for what is prepared.
 const FOLDER: &str = ".lab-start";
+
+/// Raft's first test has only an election. This one adds commands.
+const RAFT_COMMANDS: &str = "part2/consensus-with-quorum";
 
 /// Wall time for one step.
 const TIMEOUT: Duration = Duration::from_mins(1);
@@ -38,7 +42,7 @@ struct Start<'a> {
     /// The judge, with the servers' `command`.
     program: &'a Program,
     command: &'a NodeCommand,
-    /// A test that they can run.
+    /// A test that they can run, and that uses much of their code.
     test: &'a str,
     builder: &'a RustBuilder<'a>,
     /// The files that were added to the copy.
@@ -61,10 +65,14 @@ pub(super) fn shorten(
     else {
         return Ok(());
     };
-    // Without a copy they start in the student's own folder.
+    // Without a copy they start in the student's own folder. A debugger needs Python's `site`.
     if copy.is_none() || builder.for_debugger {
         return Ok(());
     }
+    let test = servers::tests_of(RAFT, catalogue)
+        .into_iter()
+        .find(|id| *id == RAFT_COMMANDS && servers.implements.iter().any(|kind| kind == RAFT))
+        .unwrap_or(test);
     let mut start = Start { servers, program, command, test, builder, added: Files::default() };
     let name = command.program.file_name().unwrap_or_default().to_string_lossy();
     let arguments = match usual_name(&name) {
@@ -120,9 +128,10 @@ impl Start<'_> {
     }
 }
 
-/// The files in `folder` with this `ending`.
-fn files_with(ending: &str, folder: &Path) -> Files {
-    let takes = |it: &Entry| it.kind.is_dir() || it.path.extension().is_some_and(|it| it == ending);
+/// The files in `folder` that have this `ending`, or are wanted `too`.
+fn files_in(folder: &Path, ending: &str, too: impl Fn(&Path) -> bool) -> Files {
+    let has_ending = |path: &Path| path.extension().is_some_and(|own| own == ending);
+    let takes = |it: &Entry| it.kind.is_dir() || has_ending(&it.path) || too(&it.path);
     let mut rules = work::Rules::default();
     rules.takes = &takes;
     Files::read(folder, rules)

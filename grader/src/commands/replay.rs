@@ -85,9 +85,9 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
         // time on it, and afterwards whether the debugger has changed it.
         screen.print(&screen.wrapped(&account::preview(&result, args.was)))?;
         base.for_debugger = true;
-        let rebuilt = source.package().map(|_| built(&source, &args, &world, &base, &interrupt));
+        let rebuilt = built(&source, &args, &world, &base, &interrupt)?;
         let run = debug::Run { program: &program, request: &request, allowance: &allowance };
-        let debugged = debugger.run(run, rebuilt.transpose()?.as_ref(), &interrupt)?;
+        let debugged = debugger.run(run, &rebuilt, &interrupt)?;
         changed_by_debugger = account::changed_by_debugger(&result, &debugged);
         result = debugged;
     }

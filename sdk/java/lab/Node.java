@@ -2,13 +2,14 @@ package lab;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.BufferedReader;
 import java.io.FileDescriptor;
+import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
-import java.io.InputStreamReader;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -80,6 +81,35 @@ public abstract class Node {
     private record Call<R>(String method, Class<R> type, Consumer<R> then) {
         void end(Object result) {
             then.accept(Shape.as(type, result, method));
+        }
+    }
+
+    /** The lines of standard input. Java's readers take longer to load and to warm up. */
+    private static final class Lines {
+        private final InputStream input = new FileInputStream(FileDescriptor.in);
+        private byte[] bytes = new byte[1 << 13];
+        /** So many bytes were read and not yet returned. */
+        private int length;
+
+        /** The next line; null after the last whole one. */
+        String next() throws IOException {
+            int end = 0;
+            while (end == length || bytes[end] != '\n') {
+                if (end < length) {
+                    end++;
+                    continue;
+                }
+                bytes = length < bytes.length ? bytes : Arrays.copyOf(bytes, 2 * length);
+                int read = input.read(bytes, length, bytes.length - length);
+                if (read < 0) {
+                    return null;
+                }
+                length += read;
+            }
+            var line = new String(bytes, 0, end, UTF_8);
+            length -= end + 1;
+            System.arraycopy(bytes, end + 1, bytes, 0, length);
+            return line;
         }
     }
 
@@ -238,10 +268,10 @@ public abstract class Node {
         System.setOut(System.err);
         // Java 18 and later would make classes for each use of a record, which takes longer.
         System.setProperty("jdk.reflect.useNativeAccessorOnly", "true");
-        try (var answers = new FileOutputStream(FileDescriptor.out);
-                var lines = new BufferedReader(new InputStreamReader(System.in, UTF_8))) {
+        try (var answers = new FileOutputStream(FileDescriptor.out)) {
+            var lines = new Lines();
             Node node = null;
-            for (var line = lines.readLine(); line != null; line = lines.readLine()) {
+            for (var line = lines.next(); line != null; line = lines.next()) {
                 var event = (Map<?, ?>) Json.read(line);
                 node = node == null ? make.apply(event) : node;
                 answers.write(node.answerTo(event).getBytes(UTF_8));

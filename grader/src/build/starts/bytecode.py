@@ -4,14 +4,32 @@ Arguments: the folder for the products, the server's script or "", the name of t
 product, and the modules. A source with an error or a warning is left to each start, which shows it.
 """
 
+import sys
+
+# That is the current folder, where a module may have the name of one of Python's.
+del sys.path[0]
+
 import _ast
 import marshal
 import os
-import sys
 import warnings
 
 # This module has the same names as `importlib.util`, and is loaded already.
 from _frozen_importlib_external import MAGIC_NUMBER, cache_from_source  # type: ignore
+
+#: This code comes before the script's own, and sets what Python sets for a script. Under `-S`, it
+#: adds what `site` has found here, without the search.
+DISGUISE = """
+__file__ = {file!r}
+__loader__ = __import__("_frozen_importlib_external").SourceFileLoader(__name__, __file__)
+import sys as _
+_.argv[0], _.path[0] = {script!r}, {folder!r}
+if _.flags.no_site:
+    _.path[1:], _.prefix, _.exec_prefix = {places!r}
+    import site as _
+    _.setquit(), _.setcopyright(), _.sethelper()
+del _
+"""
 
 
 def parse(text: "bytes | str", file: str) -> _ast.Module:
@@ -21,11 +39,9 @@ def parse(text: "bytes | str", file: str) -> _ast.Module:
 def as_script(text: bytes, script: str) -> object:
     """Python keeps no bytecode for a script. This code runs as if `script` had been started."""
     file = os.path.join(os.getcwd(), script) if sys.version_info >= (3, 9) else script
-    disguise = (
-        f"__file__ = {file!r}; __import__('sys').argv[0] = {script!r}; "
-        f"__import__('sys').path[0] = {os.path.dirname(os.path.realpath(script))!r}; "
-        "__loader__ = __import__('_frozen_importlib_external').SourceFileLoader(__name__, __file__)"
-    )
+    folder = os.path.dirname(os.path.realpath(script))
+    places = sys.path, sys.prefix, sys.exec_prefix
+    disguise = DISGUISE.format(file=file, script=script, folder=folder, places=places)
     tree, first = parse(text, file), 0
     # A docstring and imports from `__future__` must stay at the top.
     for statement in tree.body:
@@ -53,7 +69,7 @@ def write(source: str, product: str, is_script: bool) -> None:
 
 
 warnings.simplefilter("error")
-folder, script, main, *modules = sys.argv[1:]
-write(script, os.path.join(folder, main), True)
+products, script, main, *modules = sys.argv[1:]
+write(script, os.path.join(products, main), True)
 for module in modules:
-    write(module, os.path.join(folder, cache_from_source(module)), False)
+    write(module, os.path.join(products, cache_from_source(module)), False)

@@ -15,21 +15,24 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
-use super::{FOLDER, Start, files_with};
+use super::{FOLDER, Start, files_in};
 use crate::build::cache::touch;
 use crate::build::servers;
 use crate::plan::command::program::CLASS_PATH;
 use crate::trace::TraceFile;
 
 /// Options for a short life. They come first, so the command's own overrule them.
-const OPTIONS: [&str; 5] = [
+const OPTIONS: [&str; 7] = [
     "-XX:-UsePerfData",
+    "-Xms16m",
     // Most methods run too seldom to pay for their compilation, or for a class that reflects them.
     "-XX:CompileThresholdScaling=5",
     "-Dsun.reflect.inflationThreshold=10000",
     // Else each start rewrites all pointers in the archive.
     "-XX:+UnlockDiagnosticVMOptions",
     "-XX:ArchiveRelocationMode=0",
+    // Warnings go to standard output, which belongs to the conversation.
+    "-Xlog:cds*=off",
 ];
 
 /// Beginnings of the options that take no further word, and leave the class path alone.
@@ -47,7 +50,7 @@ pub(super) fn arguments(start: &mut Start<'_>, kept: Option<&Path>) -> Option<Ve
     let folder = start.command.folder.join(class_path.split(':').next()?).canonicalize().ok()?;
     let is_own = folder.starts_with(start.command.folder.canonicalize().ok()?);
     // Only classes from a jar can be archived. All other files are still found in their folder.
-    let jar = jar(&is_own.then(|| files_with("class", &folder))?)?;
+    let jar = jar(&is_own.then(|| files_in(&folder, "class", |_| false))?)?;
     let jar_path = format!("{FOLDER}/classes.jar");
     let class_path = format!("{jar_path}:{class_path}");
     let command = |more: &[&str], class_path: &str, main: &[String]| -> Vec<String> {
@@ -66,7 +69,8 @@ pub(super) fn arguments(start: &mut Start<'_>, kept: Option<&Path>) -> Option<Ve
         let list = format!("{FOLDER}/{LIST}");
         start.add(only(&list, listed.taken.remove(Path::new(LIST))?.bytes))?;
         let mut dumped = start.run(Stdio::null(), |folder| {
-            let list = format!("-XX:SharedClassListFile={list}");
+            // Without Java's own list, a class that the sample misses would load slower than ever.
+            let list = format!("-XX:ExtraSharedClassListFile={list}");
             let archive = format!("-XX:SharedArchiveFile={folder}/{ARCHIVE}");
             command(&["-Xshare:dump", &list, &archive], &jar_path, &[])
         })?;
@@ -75,7 +79,13 @@ pub(super) fn arguments(start: &mut Start<'_>, kept: Option<&Path>) -> Option<Ve
         Some(archive)
     })?;
     start.add(only(&format!("{FOLDER}/{ARCHIVE}"), archive))?;
-    Some(arguments)
+    // Java would pass over an archive that does not fit in silence, and then share no class at all.
+    let check = command(&[&shared, "-Xshare:on"], &class_path, &["-version".into()]);
+    let fits = start.run(Stdio::null(), |_| check).is_some();
+    if let Some(file) = kept.filter(|_| !fits) {
+        let _ = fs::remove_file(file);
+    }
+    fits.then_some(arguments)
 }
 
 /// Splits Java's `arguments` into options, class path, and the main class with what follows it.
@@ -121,7 +131,7 @@ fn only(path: &str, bytes: Vec<u8>) -> Files {
     files
 }
 
-/// A file with the events of the busiest server in a run of the test, whose seed is always the same.
+/// A file with the events of the busiest server in a run of the test, always with the same seed.
 fn sample(start: &Start<'_>) -> Option<fs::File> {
     let trace = TraceFile::temporary().ok()?;
     let allowance = Allowance { cpu: Some(SAMPLE_CPU), ..servers::allowance() };

@@ -1,8 +1,9 @@
 //! Bytecode for a server in Python, which cannot write any itself.
 
+use std::path::Path;
 use std::process::Stdio;
 
-use super::{FOLDER, Start, files_with};
+use super::{FOLDER, Start, files_in};
 use crate::language::reach;
 
 /// Options that change neither bytecode nor `sys.path`.
@@ -10,20 +11,26 @@ const PLAIN: [&str; 2] = ["-u", "-B"];
 
 /// Compiles the sources that the servers import, and their script. Returns Python's arguments.
 pub(super) fn arguments(start: &mut Start<'_>) -> Option<Vec<String>> {
-    let mut arguments = start.command.arguments.clone();
-    let texts = reach::texts(&files_with("py", &start.command.folder).taken);
-    let sources = reach::from_commands(&texts, &start.servers.commands().collect::<Vec<_>>());
-    let first = arguments.iter_mut().find(|word| !PLAIN.contains(&word.as_str()))?;
-    let script = if first.starts_with('-') { "" } else { &**first };
+    let Start { servers, command, program, .. } = *start;
+    let mut arguments = command.arguments.clone();
+    let first = arguments.iter().position(|word| !PLAIN.contains(&word.as_str()))?;
+    let script = Some(&*arguments[first]).filter(|word| !word.starts_with('-')).unwrap_or("");
+    let is_script = |path: &Path| path == command.folder.join(script);
+    let files = files_in(&command.folder, "py", is_script);
+    let texts = reach::texts(&files.taken);
+    let sources = reach::from_commands(&texts, &servers.commands().collect::<Vec<_>>());
     let main = format!("{FOLDER}/main.pyc");
     let made = start.run(Stdio::null(), |folder| {
-        // With these options, no module of the submission can stand in for one of Python's.
-        let words = ["-I", "-S", "-c", include_str!("bytecode.py"), folder, script, &main];
+        let words = ["-c", include_str!("bytecode.py"), folder, script, &main];
         let sources = sources.iter().filter_map(|path| path.to_str());
         words.into_iter().chain(sources).map(str::to_owned).collect()
     })?;
-    if made.taken.keys().any(|path| *path == *main) {
-        *first = main;
+    if made.taken.contains_key(Path::new(&main)) {
+        arguments[first] = main;
+        // An installed package may need the code that `site` runs for it.
+        if servers.machines_packages(&files, &program.sources).is_none() {
+            arguments.insert(0, "-S".into());
+        }
     }
     start.add(made)?;
     Some(arguments)

@@ -109,14 +109,14 @@ impl Debugger {
     }
 
     /// Makes the run of `request` with the terminal in the debugger's hands. `rebuilt` has the
-    /// programs that were compiled for gdb.
+    /// programs that were built for the debugger.
     ///
     /// # Errors
     /// When the debugger cannot start, or its user leaves before the run has ended.
     pub(super) fn run(
         &self,
         Run { program, request, allowance }: Run<'_>,
-        rebuilt: Option<&Harness>,
+        rebuilt: &Harness,
         interrupt: &Interrupt,
     ) -> Result<RunResult> {
         let failed = |error: io::Error| machine::fault("cannot start the debugger", error);
@@ -186,14 +186,13 @@ fn is_python(servers: &Servers) -> bool {
 }
 
 /// `program` without a sandbox, for a debugger that it meets in `folder`.
-fn unconfined(program: &Program, rebuilt: Option<&Harness>, folder: &Path) -> Program {
+fn unconfined(program: &Program, rebuilt: &Harness, folder: &Path) -> Program {
     let mut program = Program { sandbox: Some(Sandbox::off()), ..program.clone() };
     program.fork_servers = runner::fork_server::ForkServers::default();
     program.env.push((MARKER.into(), folder.into()));
-    if let Some(rebuilt) = rebuilt {
-        program.path.clone_from(&rebuilt.program.path);
-        program.joined.clone_from(&rebuilt.program.joined);
-    }
+    program.path.clone_from(&rebuilt.program.path);
+    program.joined.clone_from(&rebuilt.program.joined);
+    program.command.clone_from(&rebuilt.program.command);
     if let Some(judge) = &mut program.judge {
         // gdb needs the submission's code in the process that it attaches to.
         judge.anew = false;
