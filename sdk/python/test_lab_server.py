@@ -34,7 +34,7 @@ class Tests(unittest.TestCase):
             self.assertRaises(error, lab_server._encode, value)
             del value["b"]
             self.assertEqual(lab_server._encode(value), text)
-        self.assertEqual(lab_server._decode(text + "\n"), json.loads(text))
+        self.assertEqual(lab_server._decode(text.encode() + b"\n"), json.loads(text))
 
     def test_a_star_imports_json(self):
         names = {}

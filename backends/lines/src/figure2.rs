@@ -1,6 +1,8 @@
 //! The bodies of Raft's RPCs. Those with exactly the fields of Figure 2 are encoded as in Rust, so
 //! that limits on bytes mean the same in every language.
 
+use std::borrow::Cow;
+
 use raft_api::{
     APPEND_ENTRIES, AppendEntriesArgs, AppendEntriesReply, Command, PRE_VOTE, REQUEST_VOTE,
     RequestVoteArgs, RequestVoteReply,
@@ -49,7 +51,7 @@ pub(super) fn encoded(method: &str, direction: Direction, mut value: Value) -> V
     if wanted > 0
         && has(&value, wanted)
         && entries.all(|entry| has(entry, 2))
-        && let Ok(body) = in_contract(method, direction, value.clone())
+        && let Ok(body) = in_contract(method, direction, &value)
     {
         return body;
     }
@@ -88,6 +90,9 @@ pub(super) fn check(
         Direction::Result if method == PRE_VOTE => return Ok(()),
         Direction::Result => ("answer", "a `reply` whose `result` has"),
     };
+    if in_contract(method, direction, value).is_ok() {
+        return Ok(());
+    }
     let mut value = value.clone();
     if let Some(body) = value.as_object_mut() {
         body.insert(HINT.to_owned(), json!(0));
@@ -95,7 +100,7 @@ pub(super) fn check(
             *entries = json!([]);
         }
     }
-    in_contract(method, direction, value).map(drop).map_err(|why| {
+    in_contract(method, direction, &value).map(drop).map_err(|why| {
         let names: Vec<_> =
             fields(method, direction).iter().copied().filter(|it| *it != HINT).collect();
         let expected = format!("{expected} `{}`", names.join("`, `"));
@@ -104,26 +109,23 @@ pub(super) fn check(
 }
 
 /// Encodes the contract's fields of `value` in the contract's type; nothing for other methods.
-fn in_contract(
-    method: &str,
-    direction: Direction,
-    mut value: Value,
-) -> serde_json::Result<Vec<u8>> {
-    fn of<T: DeserializeOwned + Serialize>(value: Value) -> serde_json::Result<Vec<u8>> {
-        let body: T = serde_json::from_value(value)?;
+fn in_contract(method: &str, direction: Direction, value: &Value) -> serde_json::Result<Vec<u8>> {
+    fn of<T: DeserializeOwned + Serialize>(value: &Value) -> serde_json::Result<Vec<u8>> {
+        let body = T::deserialize(value)?;
         postcard::to_extend(&body, Vec::new()).map_err(serde_json::Error::custom)
     }
     match (method, direction) {
         (REQUEST_VOTE | PRE_VOTE, Direction::Arguments) => of::<RequestVoteArgs>(value),
         (REQUEST_VOTE | PRE_VOTE, Direction::Result) => of::<RequestVoteReply>(value),
         (APPEND_ENTRIES, Direction::Arguments) => {
-            let entries = value.get_mut("entries").and_then(Value::as_array_mut);
-            for entry in entries.into_iter().flatten() {
-                if let Some(command) = entry.get_mut("command") {
-                    *command = json!(to_command(command)?);
+            // A heartbeat needs no copy.
+            let mut plain = Cow::Borrowed(value);
+            for (at, entry) in value["entries"].as_array().into_iter().flatten().enumerate() {
+                if let Some(command) = entry.get("command") {
+                    plain.to_mut()["entries"][at]["command"] = json!(to_command(command)?);
                 }
             }
-            of::<AppendEntriesArgs>(value)
+            of::<AppendEntriesArgs>(&plain)
         }
         (APPEND_ENTRIES, Direction::Result) => of::<AppendEntriesReply>(value),
         _ => Ok(Vec::new()),

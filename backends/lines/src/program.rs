@@ -5,6 +5,7 @@ use std::fmt;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::ops::Range;
+use std::os::fd::AsFd;
 use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 use std::sync::Arc;
@@ -84,6 +85,8 @@ pub(super) struct Program {
     /// The run's processes, and which of them this is.
     lives: Arc<Lives>,
     life: LifeId,
+    /// Wall time for the answer to one event.
+    patience: Duration,
     /// The line of the latest event.
     pub(super) event: Vec<u8>,
     /// The lines of its answer so far, one for each action.
@@ -113,6 +116,7 @@ impl Program {
             sources: OnceCell::new(),
             lives: Arc::clone(lives),
             life: lives.begin(),
+            patience: if protocol::debugging::is_on() { Duration::MAX } else { TIMEOUT },
             event: Vec::new(),
             answer: Vec::new(),
         })
@@ -144,7 +148,9 @@ impl Program {
     /// # Errors
     /// When it ends, takes too long, or says something that is no action.
     pub(super) fn tell(&mut self, event: &Event) -> Result<Vec<Action>, NoAnswer> {
-        let mut line = serde_json::to_vec(event)?;
+        let mut line = std::mem::take(&mut self.event);
+        line.clear();
+        serde_json::to_writer(&mut line, event)?;
         line.push(b'\n');
         self.exchange(line)
     }
@@ -157,7 +163,7 @@ impl Program {
         if self.to.write_all(&self.event).is_err() {
             return Err(self.ended());
         }
-        let mut left = if protocol::debugging::is_on() { Duration::MAX } else { TIMEOUT };
+        let mut left = self.patience;
         let mut actions = Vec::new();
         loop {
             match self.action(&mut left)? {
@@ -254,9 +260,9 @@ impl Program {
     fn wait(&mut self, left: &mut Duration) -> io::Result<bool> {
         while !left.is_zero() {
             let began = Instant::now();
-            let mut pipes = vec![PollFd::new(self.from.get_ref(), PollFlags::IN)];
-            pipes.extend(self.may_print.then(|| PollFd::new(&self.printed, PollFlags::IN)));
-            let ready = look(&mut pipes);
+            let mut pipes = [self.from.get_ref().as_fd(), self.printed.as_fd()]
+                .map(|pipe| PollFd::from_borrowed_fd(pipe, PollFlags::IN));
+            let ready = look(&mut pipes[..=usize::from(self.may_print)]);
             *left = left.saturating_sub(began.elapsed().min(LOOK));
             match ready {
                 Ok(0) | Err(rustix::io::Errno::INTR) => {}

@@ -366,7 +366,10 @@ impl RustBuilder<'_> {
         let name = servers.folder.file_name().unwrap_or(servers.folder.as_os_str());
         catalogue.submission = harmless::line(&name.to_string_lossy());
         let program = Program::confined(placed.path(), self.sandbox);
-        let program = Program { sources: reads, command: Some(command), ..program };
+        // It has no code of the submission, so it needs no launcher.
+        let (path, locks) = (program.path.clone(), protocol::Locks::default());
+        let judge = Some(Judge { path, locks, anew: false, obeys: true });
+        let program = Program { sources: reads, command: Some(command), judge, ..program };
         let mut harness = Harness {
             notes: servers::not_apart(self.sandbox).into_iter().chain(notes.clone()).collect(),
             subjects: notes.iter().map(|note| Note::new(note, Subject::Files)).collect(),

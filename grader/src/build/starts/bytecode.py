@@ -22,12 +22,12 @@ from _frozen_importlib_external import MAGIC_NUMBER, cache_from_source  # type: 
 DISGUISE = """
 __file__ = {file!r}
 __loader__ = __import__("_frozen_importlib_external").SourceFileLoader(__name__, __file__)
-import sys as _
-_.argv[0], _.path[0] = {script!r}, {folder!r}
-if _.flags.no_site:
-    _.path[1:], _.prefix, _.exec_prefix = {places!r}
+if __import__("sys").flags.no_site:
     import site as _
     _.setquit(), _.setcopyright(), _.sethelper()
+    _.sys.path[1:], _.sys.prefix, _.sys.exec_prefix = {places!r}
+import sys as _
+_.argv[0], _.path[0] = {script!r}, {folder!r}
 del _
 """
 
