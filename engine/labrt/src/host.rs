@@ -57,10 +57,16 @@ pub fn prepare_memory(threads: usize) {
     crate::sim::coroutine::prepare_stacks(threads);
 }
 
-/// Prepares stacks for so many further `threads`, and returns their addresses.
+/// Keeps addresses for the stacks of so many further `threads`, after [`prepare_memory`].
 #[doc(hidden)]
-pub fn prepare_stacks(threads: usize) -> Range<usize> {
-    crate::sim::coroutine::prepare_stacks(threads)
+pub fn reserve_stacks(threads: usize) {
+    crate::sim::coroutine::reserve_stacks(threads);
+}
+
+/// Makes the [reserved](reserve_stacks) stacks ready for use, and returns their addresses.
+#[doc(hidden)]
+pub fn open_reserved_stacks() -> Range<usize> {
+    crate::sim::coroutine::open_reserved_stacks()
 }
 
 /// Prepares the OS thread of a world after [`prepare_memory`], with a heap of about `bytes`, and

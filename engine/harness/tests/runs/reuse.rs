@@ -36,14 +36,21 @@ pub(crate) fn leaves_traces(_: &Context) -> Result<(), Failure> {
         BLOCK.set(Box::new(1)).is_ok().to_string(),
         OWN.replace(8).to_string(),
     ];
-    // More threads than any fork finds stacks for.
-    let sleeper = || thread::spawn(|| thread::sleep(Duration::from_secs(1)));
-    (0..200).map(|_| sleeper()).collect::<Vec<_>>().into_iter().for_each(|it| drop(it.join()));
+    // More threads than any run finds stacks for. Some hash maps are seeded by such addresses.
+    let sleeper = || {
+        thread::sleep(Duration::from_secs(1));
+        std::ptr::from_ref(black_box(&Cell::new(0))).addr()
+    };
+    let threads: Vec<_> = (0..1200).map(|_| thread::spawn(sleeper)).collect();
+    found.push(threads.into_iter().map(|it| it.join().unwrap()).sum::<usize>().to_string());
     // Blocks in the prepared heap and beyond it. The last one is a mapping of its own.
     for bytes in [24, 100_000, 2 << 20, 2 << 20, 2 << 20, 9 << 20] {
         let block = black_box(vec![0_u8; bytes].leak());
-        let place = (bytes < 4 << 20).then_some(block.as_ptr());
-        found.push(format!("{place:?} {}", block.iter().step_by(512).all(|&byte| byte == 0)));
+        found.push(format!(
+            "{:p} {}",
+            block.as_ptr(),
+            block.iter().step_by(512).all(|&byte| byte == 0)
+        ));
         block.fill(0xff);
     }
     std::panic::set_hook(Box::new(|_| std::process::abort()));

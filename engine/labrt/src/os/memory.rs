@@ -42,27 +42,85 @@ impl ThreadStack {
         DefaultStack::new(bytes).map(Self::Own)
     }
 
-    /// Maps up to `count` stacks of `bytes` in one area.
-    pub(crate) fn area(count: usize, bytes: usize) -> impl Iterator<Item = Self> {
-        let page = page_bytes();
-        let size = page + bytes.next_multiple_of(page);
-        let (access, kind) =
-            (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
-        // SAFETY: the kernel chooses a free place.
-        let area = unsafe { libc::mmap(std::ptr::null_mut(), count * size, access, kind, -1, 0) };
-        let count = if area == libc::MAP_FAILED { 0 } else { count };
-        let stack = move |number: usize| {
-            let bottom = area.wrapping_byte_add(number * size);
-            // SAFETY: the page is of the new area, which nobody uses yet.
-            let is_guarded = unsafe {
-                libc::madvise(bottom, page, MADV_GUARD_INSTALL) == 0
-                    && *GUARDS_WORK.get_or_init(|| is_unreadable(bottom.cast()))
-                    || libc::mprotect(bottom, page, libc::PROT_NONE) == 0
-            };
-            let start = StackPointer::new(bottom.expose_provenance()).filter(|_| is_guarded)?;
+    /// Maps up to `count` stacks of `bytes` in one area, which is a part of `reserve` if that has
+    /// room.
+    pub(crate) fn area(
+        count: usize,
+        bytes: usize,
+        reserve: &mut Reserve,
+    ) -> impl Iterator<Item = Self> + use<> {
+        let size = with_guard(bytes);
+        let reserved = reserve.take(count * size);
+        let is_open = reserved.is_some() && reserve.is_open;
+        let area = reserved.or_else(|| map(count * size));
+        let area = area.filter(|area| is_open || open(area));
+        let stack = move |bottom: usize| {
+            let start = StackPointer::new(bottom).filter(|_| is_open || guard(bottom))?;
             Some(Self::Prepared(start..start.checked_add(size)?))
         };
-        (0..count).map_while(stack)
+        area.unwrap_or_default().step_by(size).map_while(stack)
+    }
+}
+
+/// Addresses that are kept for stacks. A thread's stack lies at the same place whether they are
+/// [opened](Self::open) in advance or not, and some hash maps take their seed from that place.
+pub(crate) struct Reserve {
+    free: Range<usize>,
+    is_open: bool,
+}
+
+impl Reserve {
+    pub(crate) const NONE: Self = Self { free: 0..0, is_open: false };
+
+    /// Keeps addresses for `count` stacks of `bytes`, or for none if the system refuses.
+    pub(crate) fn new(count: usize, bytes: usize) -> Self {
+        Self { free: map(count * with_guard(bytes)).unwrap_or_default(), is_open: false }
+    }
+
+    /// Makes all its stacks of `bytes` ready for use, and returns their addresses.
+    pub(crate) fn open(&mut self, bytes: usize) -> Range<usize> {
+        let all = self.free.clone();
+        self.is_open = open(&all) && all.clone().step_by(with_guard(bytes)).all(guard);
+        all
+    }
+
+    fn take(&mut self, bytes: usize) -> Option<Range<usize>> {
+        let start = self.free.start;
+        self.free.start = Some(start + bytes).filter(|&end| end <= self.free.end)?;
+        Some(start..self.free.start)
+    }
+}
+
+/// The size of a stack of `bytes` and its guard page.
+fn with_guard(bytes: usize) -> usize {
+    let page = page_bytes();
+    page + bytes.next_multiple_of(page)
+}
+
+/// Takes free addresses, which cannot be used until they are [opened](open).
+fn map(bytes: usize) -> Option<Range<usize>> {
+    let kind = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS;
+    // SAFETY: the kernel chooses a free place.
+    let area = unsafe { libc::mmap(std::ptr::null_mut(), bytes, libc::PROT_NONE, kind, -1, 0) };
+    let start = area.expose_provenance();
+    (area != libc::MAP_FAILED).then(|| start..start + bytes)
+}
+
+/// Lets addresses from [`map`] be read and written.
+fn open(area: &Range<usize>) -> bool {
+    let start = std::ptr::with_exposed_provenance_mut(area.start);
+    // SAFETY: nobody uses the area yet.
+    unsafe { libc::mprotect(start, area.len(), libc::PROT_READ | libc::PROT_WRITE) == 0 }
+}
+
+/// Makes a guard of the page at `address`, which is in an area from [`map`].
+fn guard(address: usize) -> bool {
+    let (bottom, page) = (std::ptr::with_exposed_provenance_mut(address), page_bytes());
+    // SAFETY: nobody uses the page yet.
+    unsafe {
+        libc::madvise(bottom, page, MADV_GUARD_INSTALL) == 0
+            && *GUARDS_WORK.get_or_init(|| is_unreadable(bottom.cast()))
+            || libc::mprotect(bottom, page, libc::PROT_NONE) == 0
     }
 }
 

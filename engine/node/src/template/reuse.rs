@@ -18,10 +18,6 @@ use super::snapshot::{Snapshot, map_far_away};
 /// The stack of a run's first thread, which is as large as a program's usually is.
 const STACK_BYTES: usize = 8 << 20;
 
-/// Further lab threads whose stacks stay from run to run. What they held cannot be read in safe
-/// Rust, so they are not cleared, just as between the threads of one run.
-const THREADS: usize = 1024;
-
 /// What a new process needs. It lies on the server's stack, which no run changes.
 struct Start<'a> {
     streams: [RawFd; 3],
@@ -37,7 +33,8 @@ pub fn serve_in_own_memory(control: &UnixStream, run: &dyn Fn()) {
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     let Some(stack) = map_far_away(STACK_BYTES) else { return };
     let stack = stack.wrapping_add(STACK_BYTES).cast();
-    let stacks = labrt::host::prepare_stacks(THREADS);
+    // Safe Rust cannot read what a stack held, so they are not cleared, just as within one run.
+    let stacks = labrt::host::open_reserved_stacks();
     let Some(mut snapshot) = Snapshot::take(stacks) else { return };
 
     // While a run lasts, the C library's memory is the run's. So the server calls only the kernel.
