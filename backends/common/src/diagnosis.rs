@@ -133,7 +133,11 @@ impl CompileError {
                     }
                     many => format!("{first} (and {} more)", many - 1),
                 };
-                (short, diagnosis.rendered())
+                // The file may well be there, in the folder from which the sources were copied.
+                let is_unread =
+                    first.starts_with("couldn't read") && first.contains("No such file");
+                let why = "; only the package's `.rs` files are compiled, so put its text into one";
+                (short + if is_unread { why } else { "" }, diagnosis.rendered())
             }
         }
     }

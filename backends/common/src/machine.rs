@@ -72,6 +72,10 @@ const ADVICE: &[(&[&str], &str)] = &[
         "free some disk space, or name another folder with CARGO_TARGET_DIR and TMPDIR",
     ),
     (
+        &["cannot run rustc: Permission denied", "cannot run cargo: Permission denied"],
+        "the Rust in PATH belongs to another user; install one for this user (https://rustup.rs)",
+    ),
+    (
         &["Read-only file system", "Permission denied"],
         "let this user write and start programs there, or name another folder with \
          CARGO_TARGET_DIR and TMPDIR",

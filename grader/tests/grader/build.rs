@@ -306,6 +306,14 @@ fn sources_elsewhere_are_out_of_reach() {
     assert!(said.contains("couldn't read"), "{said}");
 }
 
+#[test]
+fn an_included_data_file_is_refused_with_the_reason() {
+    let dir = dir(&format!("pub const DATA: &str = include_str!(\"data.txt\");\n{MINE}"));
+    dir.write("mine/src/data.txt", "1");
+    let said = refused(&dir);
+    assert!(said.contains("only the package's `.rs` files are compiled"), "{said}");
+}
+
 #[needs(landlock)]
 #[test]
 fn the_compiler_is_confined_and_includes_no_other_file() {

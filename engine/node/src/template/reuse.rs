@@ -18,7 +18,7 @@ use super::snapshot::{Snapshot, map_far_away};
 /// The stack of a run's first thread, which is as large as a program's usually is.
 const STACK_BYTES: usize = 8 << 20;
 
-/// What a new process needs. It lies on the server's stack, which no run changes.
+/// The arguments of a new process. They lie on the server's stack, which no run changes.
 struct Start<'a> {
     streams: [RawFd; 3],
     control: RawFd,
@@ -33,7 +33,7 @@ pub fn serve_in_own_memory(control: &UnixStream, run: &dyn Fn()) {
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     let Some(stack) = map_far_away(STACK_BYTES) else { return };
     let stack = stack.wrapping_add(STACK_BYTES).cast();
-    // Safe Rust cannot read what a stack held, so they are not cleared, just as within one run.
+    // Safe Rust cannot read what a stack held, so these are not cleared, as within one run.
     let stacks = labrt::host::open_reserved_stacks();
     let Some(mut snapshot) = Snapshot::take(stacks) else { return };
 
