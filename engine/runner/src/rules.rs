@@ -111,7 +111,7 @@ pub(crate) fn of_run(
     }
     let temp = if rules.temp.is_some() { Some(Path::new(TEMP)) } else { places.scratch };
     rules.environment = environment(program, temp);
-    if clock == Clock::Sim && program.command.is_none() && !allowance.processes {
+    if clock == Clock::Sim && !allowance.processes {
         rules.environment.push(("GLIBC_TUNABLES".into(), protocol::GLIBC_TUNABLES.into()));
     }
     rules
