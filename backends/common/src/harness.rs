@@ -116,8 +116,9 @@ impl Harness {
     /// Returns the command that measures the runtime with this submission: a program and its first
     /// arguments.
     pub fn bench(&self) -> Command {
-        let Program { path, judge, .. } = &self.program;
-        let mut command = Command::new(judge.as_ref().map_or(path, |judge| &judge.path));
+        let Program { path, judge, joined, .. } = &self.program;
+        let judge = joined.as_ref().or(judge.as_ref().map(|judge| &judge.path));
+        let mut command = Command::new(judge.unwrap_or(path));
         command.arg("bench").arg("--node").arg(path);
         command
     }

@@ -66,10 +66,15 @@ pub(crate) fn main(harness: Harness, args: &Args) -> io::Result<ExitCode> {
         ("node_life_us".to_owned(), median(&nodes::life_us)?),
     ]);
     for suite in &args.suite {
-        let found = suites::measure(harness, &program, suite, seeds.clone())?;
-        figures.insert(format!("speedup_{suite}"), found.speedup);
-        figures.insert(format!("checkers_percent_{suite}"), found.checkers_percent);
-        figures.insert(format!("checkers_noise_{suite}"), found.noise_percent);
+        let speedup = median(&|seed| suites::speedup(harness, &program, suite, seed))?;
+        figures.insert(format!("speedup_{suite}"), speedup);
+        match suites::checkers_cost(harness, suite, seeds.clone()) {
+            Ok((percent, noise)) => {
+                figures.insert(format!("checkers_percent_{suite}"), percent);
+                figures.insert(format!("checkers_noise_{suite}"), noise);
+            }
+            Err(why) => eprintln!("note: cannot measure the checkers in one process: {why}"),
+        }
     }
     output.write((serde_json::to_string(&figures)? + "\n").as_bytes())?;
     Ok(ExitCode::SUCCESS)

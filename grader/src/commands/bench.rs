@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use protocol::Isolation;
+use protocol::{Isolation, harmless};
 use reports::model::Totals;
 use reports::units::plural;
 use reports::{Shard, Writer};
@@ -38,7 +38,7 @@ use crate::session::logs::Logs;
 use crate::session::progress;
 use crate::settings::Settings;
 use crate::signals::Interrupt;
-use crate::terminal::{Activity, Progress, ProgressMode, Screen};
+use crate::terminal::{self, Activity, Progress, ProgressMode, Screen};
 
 /// The suite whose speed-up and whole runs are measured.
 const SUITE: &str = "part2";
@@ -63,8 +63,8 @@ rpc_node_round_trips <= 4 that RPC in such round trips
 node_life_us <= 500 microseconds to start and end such a process
 speedup_part2 >= 600 virtual seconds per wall second of part2, with its servers in processes
 speedup_4b >= 300 the same for 4b
-checkers_percent_part2 <= 25 per cent by which the checkers slow part2 down
-checkers_noise_part2 = - the same calculation for runs that do not differ: the machine's noise
+checkers_percent_part2 <= 25 per cent by which the checkers slow part2 down, in one process
+checkers_noise_part2 = - the noise in that figure: the same for runs that do not differ
 checkers_percent_4b <= 25 per cent by which the checkers slow 4b down
 checkers_noise_4b = - the noise in that figure
 runs_per_s_part2 >= 150 runs of part2's tests a second, isolated, all cores
@@ -164,6 +164,9 @@ fn ask(who: &str, command: &mut Command, interrupt: &Interrupt) -> Result<Figure
     let (mut answer, mut last_words) = (String::new(), String::new());
     let end = process::run(command, interrupt, None, |line| match line {
         Line::Out(line) => answer.push_str(&line),
+        Line::Err(line) if line.starts_with("note: ") => {
+            terminal::tell(&(harmless::line(&line) + "\n"));
+        }
         Line::Err(line) => last_words = line,
     });
     match end.map_err(|error| not_measured(who, error.to_string()))? {

@@ -1,15 +1,19 @@
-//! How fast a suite runs, and how much of that its checkers take.
+//! How fast a suite runs, and how much its checkers add to that.
 //!
-//! The checkers' part is smaller than the change in a shared machine's speed from one second to
-//! the next. So each test runs four times in a row with one seed: without, with, with and without
-//! them. A steady change cancels in that order, and the median over the seeds drops sudden ones.
+//! The checkers are measured in one process. Where servers have their own, a look into one takes a
+//! turn, so a run without checkers is another run, and may do far more work.
+//!
+//! A shared machine changes its speed from one second to the next. So each test runs four times in
+//! a row with one seed: without, with, with and without checkers. A steady change cancels in that
+//! order, and the median over the seeds drops sudden ones.
 
 use std::convert::identity;
 use std::io;
 use std::path::Path;
+use std::sync::Arc;
 
 use labkit::{Context, Suite, Test};
-use labrt::world::Config;
+use labrt::world::{Config, Stats};
 use node::program::NODE;
 
 use super::median;
@@ -17,61 +21,63 @@ use crate::nodes::Nodes;
 use crate::work::Work;
 use crate::{Harness, full_id, once, outcome};
 
-/// The figures of a suite, with its servers in processes.
-pub(super) struct Figures {
-    /// Virtual seconds over wall seconds.
-    pub(super) speedup: f64,
-    /// Per cent by which the checkers add to its processor time.
-    pub(super) checkers_percent: f64,
-    /// The same calculation for two pairs of runs that do the same work, so ideally 0.
-    pub(super) noise_percent: f64,
-}
-
-/// The times of one run, in seconds.
-#[derive(Clone, Copy)]
-struct Times {
-    virtual_s: f64,
-    wall_s: f64,
-    cpu_s: f64,
-}
-
-/// Four runs of one test with one seed. The inner two have checkers.
-type Round = [Times; 4];
-
-/// Measures the suite `id`, whose servers are processes of `program`.
-pub(super) fn measure(
-    harness: Harness,
-    program: &Path,
-    id: &str,
-    seeds: impl Iterator<Item = u64> + Clone,
-) -> io::Result<Figures> {
-    let rounds = |test| -> io::Result<Vec<Round>> {
-        let round = |seed| {
-            let with = || run(harness, program, test, seed, identity);
-            let without = || run(harness, program, test, seed, Context::without_checkers);
-            Ok([without()?, with()?, with()?, without()?])
-        };
-        seeds.clone().map(round).collect()
-    };
-    let tests = harness.tests().filter(|(suite, _)| suite.id == id);
-    let tests: Vec<Vec<Round>> = tests.map(rounds).collect::<io::Result<_>>()?;
-    if tests.is_empty() {
+/// Returns virtual seconds over wall seconds of the suite `id`, whose servers are processes of
+/// `program`.
+pub(super) fn speedup(harness: Harness, program: &Path, id: &str, seed: u64) -> io::Result<f64> {
+    let (mut virtual_s, mut wall_s) = (0.0, 0.0);
+    for test in harness.tests().filter(|(suite, _)| suite.id == id) {
+        let nodes = test.0.has_nodes().then(|| Nodes::measured(program, NODE, seed)).transpose()?;
+        let stats = run(harness, nodes.clone(), test, seed, identity);
+        if let Some(nodes) = nodes {
+            nodes.stop();
+        }
+        let stats = stats?;
+        virtual_s += stats.time.as_secs_f64();
+        wall_s += stats.wall.as_secs_f64();
+    }
+    if wall_s == 0.0 {
         return Err(io::Error::other(format!("there is no suite `{id}`")));
     }
-    let sum = |of: fn(&Times) -> f64| -> f64 {
-        tests.iter().flatten().flat_map(|round| &round[1..3]).map(of).sum()
+    Ok(virtual_s / wall_s)
+}
+
+/// The processor seconds of four runs of one test with one seed. The inner two have checkers.
+type Round = [f64; 4];
+
+/// Returns by how many per cent the checkers add to the processor time of the suite `id`, and the
+/// noise: the same figure for two pairs of runs that do the same work.
+///
+/// # Errors
+/// When the submission is not in this program, or its runs are not the same each time.
+pub(super) fn checkers_cost(
+    harness: Harness,
+    id: &str,
+    seeds: impl Iterator<Item = u64> + Clone,
+) -> io::Result<(f64, f64)> {
+    let round = |test, seed| {
+        let timed = |adapt| {
+            let before = once::cpu_s();
+            let steps = run(harness, None, test, seed, adapt)?.steps;
+            io::Result::Ok((steps, once::cpu_s() - before))
+        };
+        let without = Context::without_checkers;
+        let runs = [timed(without)?, timed(identity)?, timed(identity)?, timed(without)?];
+        if runs.iter().any(|(steps, _)| *steps != runs[0].0) {
+            let test = full_id(test.0, test.1);
+            return Err(io::Error::other(format!("{test}, seed {seed}: its runs differ")));
+        }
+        Ok(runs.map(|(_, cpu_s)| cpu_s))
     };
-    Ok(Figures {
-        speedup: sum(|it| it.virtual_s) / sum(|it| it.wall_s),
-        checkers_percent: percent(&tests, [1, 2], [0, 3]),
-        noise_percent: percent(&tests, [0, 2], [1, 3]).abs(),
-    })
+    let rounds = |test| seeds.clone().map(|seed| round(test, seed)).collect();
+    let tests = harness.tests().filter(|(suite, _)| suite.id == id);
+    let tests: Vec<Vec<Round>> = tests.map(rounds).collect::<io::Result<_>>()?;
+    Ok((percent(&tests, [1, 2], [0, 3]), percent(&tests, [0, 2], [1, 3]).abs()))
 }
 
 /// By how many per cent the runs `these` of a round take longer than `those`. Each test counts by
 /// its processor time.
 fn percent(tests: &[Vec<Round>], these: [usize; 2], those: [usize; 2]) -> f64 {
-    let cpu_s = |round: &Round, [a, b]: [usize; 2]| round[a].cpu_s + round[b].cpu_s;
+    let cpu_s = |round: &Round, [a, b]: [usize; 2]| round[a] + round[b];
     let (mut weighted, mut weights) = (0.0, 0.0);
     for rounds in tests {
         let ratio = median(rounds.iter().map(|it| cpu_s(it, these) / cpu_s(it, those)).collect());
@@ -85,25 +91,18 @@ fn percent(tests: &[Vec<Round>], these: [usize; 2], those: [usize; 2]) -> f64 {
 /// Runs a test in a world of its own, and in a context changed by `adapt`.
 fn run(
     harness: Harness,
-    program: &Path,
+    nodes: Option<Arc<Nodes>>,
     (suite, test): (&'static Suite, &'static Test),
     seed: u64,
     adapt: fn(Context) -> Context,
-) -> io::Result<Times> {
-    let before = once::cpu_s();
-    let nodes = suite.has_nodes().then(|| Nodes::measured(program, NODE, seed)).transpose()?;
-    let submission = once::submission(harness, nodes.clone());
-    let (outcome, _) =
-        once::in_world(Config::sim(seed), submission, Work::Test(suite, test), adapt);
-    if let Some(nodes) = nodes {
-        nodes.stop();
-    }
+) -> io::Result<Stats> {
+    let (submission, work) = (once::submission(harness, nodes), Work::Test(suite, test));
+    let (outcome, _) = once::in_world(Config::sim(seed), submission, work, adapt);
     if let Some(failure) = outcome::failure(outcome.end) {
         let test = full_id(suite, test);
         return Err(io::Error::other(format!("{test}, seed {seed}: {failure}")));
     }
-    let [virtual_s, wall_s] = [outcome.stats.time, outcome.stats.wall].map(|it| it.as_secs_f64());
-    Ok(Times { virtual_s, wall_s, cpu_s: once::cpu_s() - before })
+    Ok(outcome.stats)
 }
 
 #[cfg(test)]
@@ -112,11 +111,9 @@ mod tests {
 
     #[test]
     fn neither_a_drift_nor_a_stall_changes_the_cost_of_checkers() {
-        let round =
-            |cpu_s: [f64; 4]| cpu_s.map(|cpu_s| Times { virtual_s: 1.0, wall_s: 1.0, cpu_s });
-        let steady = round([1.0, 1.1, 1.1, 1.0]);
-        let slowing = round([1.0, 1.1 * 1.2, 1.1 * 1.4, 1.6]);
-        let stalled = round([9.0, 1.1, 1.1, 1.0]);
+        let steady = [1.0, 1.1, 1.1, 1.0];
+        let slowing = [1.0, 1.1 * 1.2, 1.1 * 1.4, 1.6];
+        let stalled = [9.0, 1.1, 1.1, 1.0];
         let tests = [vec![slowing, stalled, slowing], vec![stalled, steady, steady]];
         assert!((percent(&tests, [1, 2], [0, 3]) - 10.0).abs() < 1e-9);
     }
