@@ -301,8 +301,8 @@ rpc_node_round_trips           4.00    at most      4   reached       that RPC i
 node_life_us                    900    at most    500   not reached   microseconds to start and end such a process
 speedup_part2                  2100   at least    600   reached       virtual seconds per wall second of part2, with its servers in processes
 speedup_4b                      900   at least    300   reached       the same for 4b
-checkers_percent_part2           12    at most     25   reached       per cent by which the checkers slow part2 down, in one process
-checkers_percent_4b              18    at most     25   reached       per cent by which the checkers slow 4b down
+checkers_percent_part2           12    at most     25   reached       per cent by which the checkers slow a step of part2, in one process
+checkers_percent_4b              18    at most     25   reached       per cent by which the checkers slow a step of 4b
 runs_per_s_part2 [..] at least    150 [..]reached [..] runs of part2's tests a second, isolated, all cores
 runs_per_s_part2_shared [..] at least    600 [..]reached [..] the same with one process for each run
 explore_runs_per_s [..] at least    100 [..]reached [..] explored runs a second, 5 servers and 10 virtual seconds each, all cores

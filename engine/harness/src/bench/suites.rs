@@ -1,7 +1,8 @@
 //! How fast a suite runs, and how much its checkers add to that.
 //!
-//! The checkers are measured in one process. Where servers have their own, a look into one takes a
-//! turn, so a run without checkers is another run, and may do far more work.
+//! A look into a server takes its lock, so a run without checkers is another run, which may do
+//! twice the work or half of it. So the times are compared for equal numbers of steps, and in one
+//! process, where steps cost about the same.
 //!
 //! A shared machine changes its speed from one second to the next. So each test runs four times in
 //! a row with one seed: without, with, with and without checkers. A steady change cancels in that
@@ -41,14 +42,15 @@ pub(super) fn speedup(harness: Harness, program: &Path, id: &str, seed: u64) -> 
     Ok(virtual_s / wall_s)
 }
 
-/// The processor seconds of four runs of one test with one seed. The inner two have checkers.
+/// The processor seconds of four runs of one test with one seed, scaled to the same number of
+/// steps. The inner two have checkers.
 type Round = [f64; 4];
 
 /// Returns by how many per cent the checkers add to the processor time of the suite `id`, and the
 /// noise: the same figure for two pairs of runs that do the same work.
 ///
 /// # Errors
-/// When the submission is not in this program, or its runs are not the same each time.
+/// When the submission is not in this program, or fails a test.
 pub(super) fn checkers_cost(
     harness: Harness,
     id: &str,
@@ -62,11 +64,8 @@ pub(super) fn checkers_cost(
         };
         let without = Context::without_checkers;
         let runs = [timed(without)?, timed(identity)?, timed(identity)?, timed(without)?];
-        if runs.iter().any(|(steps, _)| *steps != runs[0].0) {
-            let test = full_id(test.0, test.1);
-            return Err(io::Error::other(format!("{test}, seed {seed}: its runs differ")));
-        }
-        Ok(runs.map(|(_, cpu_s)| cpu_s))
+        let (usual, _) = runs[1];
+        Ok(runs.map(|(steps, cpu_s)| cpu_s * usual as f64 / steps as f64))
     };
     let rounds = |test| seeds.clone().map(|seed| round(test, seed)).collect();
     let tests = harness.tests().filter(|(suite, _)| suite.id == id);
