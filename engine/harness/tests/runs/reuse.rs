@@ -67,13 +67,16 @@ pub(crate) fn counts_faults(_: &Context) -> Result<(), Failure> {
 
 /// A test whose threads touch 50 MB of their stacks.
 #[expect(clippy::unnecessary_wraps, reason = "it is a test's function")]
+#[expect(clippy::large_stack_arrays, reason = "that is how they touch them")]
 pub(crate) fn fills_stacks(_: &Context) -> Result<(), Failure> {
     let fill = || {
         black_box(&mut [1_u8; 100_000]);
         thread::sleep(Duration::from_secs(1));
     };
     let threads: Vec<_> = (0..500).map(|_| thread::spawn(fill)).collect();
-    threads.into_iter().for_each(|it| drop(it.join()));
+    for thread in threads {
+        thread.join().unwrap();
+    }
     Ok(())
 }
 
