@@ -107,7 +107,7 @@ impl Stage<'_> {
                     .map_err(|error| machine::fault("cannot move a library", error))?;
                 (library, search.map(|search| self.locks(&search)).transpose()?.unwrap_or_default())
             }
-            // What is ours takes none.
+            // The reference solutions use only the runtime's locks, so they are not searched.
             (None, Some(library)) => (library.clone(), Locks::default()),
             (None, None) => unreachable!("a program has sources or a library"),
         };
