@@ -4,6 +4,9 @@
 //! known-good one in the same language builds and runs here, with the same tools and sandbox. The
 //! trial is made after each such failure and never remembered, because a machine can break in the
 //! middle of a class.
+//!
+//! Where no points are given, the trial is made only if a build's error points at the machine. A
+//! class in Go also begins with a trial, on its clock and with its number of jobs.
 
 use std::{fs, io};
 

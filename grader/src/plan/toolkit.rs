@@ -102,7 +102,8 @@ impl Toolkit {
         self.target().join("grader/programs")
     }
 
-    /// Where cargo builds: `CARGO_TARGET_DIR`, or else a folder of the toolkit's own.
+    /// Where cargo builds: `CARGO_TARGET_DIR`, or else a folder of the toolkit's own. Builds also
+    /// respect cargo's setting `build.build-dir`.
     pub(crate) fn target(&self) -> PathBuf {
         match std::env::var_os("CARGO_TARGET_DIR") {
             Some(folder) if !folder.is_empty() => {

@@ -2,6 +2,9 @@
 //!
 //! The run's processes are gone by then, so nothing that they have done or printed has a part in
 //! the result.
+//!
+//! The machine must still be able to open a file and to start [`USUAL_THREADS`] threads. If the run
+//! was refused a process, the machine must be able to start [`GRANTED_THREADS`].
 
 use protocol::{Cause, Clock};
 use runner::{Ending, RunResult};

@@ -1,8 +1,24 @@
 //! Runs a failing seed again before it costs points.
 //!
 //! A seed fixes a run, so a real failure comes back. One that does not came from the machine, or
-//! from a submission that is not deterministic. The [`Cause`] of the first run says how much
-//! evidence the machine's fault takes. No text has a part in this.
+//! from a submission that is not deterministic. The [`Cause`] of the first run decides how often
+//! the seed is retried. It comes from wait statuses and from the grader's own limits, never from
+//! what a submission prints.
+//!
+//! - **A failed check, or a panic in Rust,** always counts. A test's first such seed runs again
+//!   only to tell whether the submission is deterministic. The exception is a Go test that starts
+//!   programs: two passes with the same trace replace its failure.
+//! - **A crash or an exit** counts, unless the seed passes [`PASSES_AFTER_DEATH`] times with the
+//!   same trace before it has failed [`MOST_DEATHS`] times.
+//! - **An exceeded limit** on wall time, memory or disk counts if the next run exceeds one, too.
+//! - **A run that was killed from outside, or was refused a process,** counts as failed if that
+//!   happens in each of up to five tries. On the real clock, only this kind is retried.
+//!
+//! A run is undetermined in these cases:
+//!
+//! - The machine fails its [check](checked) in every try, or once on the real clock.
+//! - The run was killed or refused a process, no seed fixes it, and its retry passes.
+//! - Its retry passes, but its test has used up its replacements: see [`MOST_REPLACED`].
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::thread;
