@@ -1,4 +1,8 @@
 //! Words the failure of a server whose process has ended or hangs, from what it has printed.
+//!
+//! The failure names the error and the student's innermost line. For `sys.exit` in Python, it names
+//! the line of that call. `System.exit`, `os.Exit` and `log.Fatal` print no stack, so the failure
+//! names the exit status and up to three source lines that have such a call.
 
 use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;

@@ -1,5 +1,8 @@
 //! Finds timers whose time looks like a number of seconds.
 //!
+//! If a timer below 1 ms sends messages again and again, the report names that timer. The run goes
+//! on, and passes if its test does.
+//!
 //! A correct server may poll with a very short timer. So a finding explains a failure or replaces
 //! a warning, and never causes a failure.
 

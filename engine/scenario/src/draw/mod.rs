@@ -4,6 +4,10 @@
 //! another hides. So each scenario first draws *which* kinds of faults there are and how often they
 //! come, and which workload; then the events (Groce et al., "Swarm Testing", ISSTA 2012).
 //!
+//! A drawn network has up to 50 ms of latency and may lose 1 to 30 % of the messages. The fault
+//! phase is mostly short, because most bugs show early. About half of the scenarios have optional
+//! faults. If a Raft has snapshots, most scenarios take one every 1 to 12 commands.
+//!
 //! | module | what |
 //! | --- | --- |
 //! | `mix` | which faults, how often; network conditions |

@@ -4,7 +4,8 @@
 //! that goes through it up to an entry of that term. This is found from the acknowledgements alone;
 //! the leader itself counts with what it has sent. If all hold an entry, its term does not matter.
 //! An entry *is committed* once somebody says so, who must be able to: the leader by its commit
-//! index, or a server by applying.
+//! index, or a server by applying. A leader may send an entry before it has stored it, so its own
+//! copy in a majority does not prove that the entry is committed.
 
 use crate::{Command, LogIndex, ServerId, Term};
 use raft_trace::Property::{CommitRule, NoGaps, StateMachineSafety};

@@ -119,7 +119,7 @@ impl Coverage {
             let checks = self.checks[property as usize];
             Watched { property, checks, hidden: entries.or(votes).cloned() }
         };
-        // These are seen too seldom to say of a run that they held.
+        // A report never says that these two properties held, because a run seldom checks them.
         let is_told =
             |of: &Property| !matches!(of, Property::MatchIndex | Property::LeadersAreFollowed);
         Property::ALL.into_iter().filter(is_told).map(watched).collect()

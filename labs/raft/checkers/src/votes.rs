@@ -50,7 +50,8 @@ impl Checkers {
         Ok(())
     }
 
-    /// A Raft may number its servers in a way of its own. Nobody can tell who gets a vote then.
+    /// Stops the checks of votes, because a RequestVote names another server than its sender. A
+    /// Raft may number its servers in its own way, and then we cannot tell who gets a vote.
     fn misnames(&mut self, server: ServerId, args: &RequestVoteArgs) {
         let RequestVoteArgs { term, candidate_id: named, .. } = *args;
         self.misnames_candidates = true;

@@ -31,8 +31,8 @@ const DISTANT: Knobs = Knobs {
 /// A network on which calls to servers that cannot be reached hang for minutes.
 const HANGING: Knobs = Knobs { unreachable_long: waste::HANGS, ..Knobs::comp385() };
 
-/// A cluster whose calls to servers that cannot be reached fail soon, so that nobody waits for
-/// them.
+/// A cluster in which a call to an unreachable server fails within 0.1 s. All tests of this suite
+/// have such calls, except `absent-follower`, `waiting-calls` and `drawn-scenarios`.
 const fn cluster(servers: usize) -> Setup {
     Setup { long_delays: false, ..Setup::comp385(servers) }
 }
