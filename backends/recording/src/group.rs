@@ -1,5 +1,9 @@
 //! One group of Rafts, told to the checkers.
 //!
+//! The checkers allow more here than in Rust. A request may arrive twice, or after its call has
+//! failed. A server may leave out blank entries, go on applying where it stopped before a restart,
+//! and install a snapshot after it has replied.
+//!
 //! No contract binds a Raft in Go, and no harness of ours drives it. So whatever does not fit what
 //! the checkers assume ends the checks of its group, and is no violation.
 

@@ -1,5 +1,19 @@
 //! Infers a dialect from the facts of a run: what `Start` returned, what was applied, who then led,
 //! and the other messages.
+//!
+//! The first few thousand messages of each run decide:
+//!
+//! | what | is known by |
+//! | --- | --- |
+//! | the vote, and a pre-vote | the order in which a server sent them before it led |
+//! | the term, also in the results of `GetState` | the terms in which leaders stood for election |
+//! | an entry's index and term, the first index | the first, empty logs, and `Start`'s results |
+//! | the commit index, and from where it counts | the first heartbeat, and what leaders applied |
+//! | the flag, number or text that says yes | who then led, and what a leader sent next |
+//!
+//! A field with a name of Figure 2 keeps its meaning if its values are of the right sort, so a term
+//! that is off by one is a bug. Any other name is dropped if the values contradict it from the
+//! first message on. A field with an unknown name is read if it fits better than all others.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 

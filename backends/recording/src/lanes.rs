@@ -1,6 +1,7 @@
 //! The number and the name of each server and client in a trace.
 //!
 //! All lives of a server share a lane. The servers of a group stand together, and clients last.
+//! Servers are numbered by their `me` and grouped by their `gid`.
 
 use std::collections::{HashMap, HashSet};
 

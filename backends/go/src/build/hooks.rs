@@ -1,7 +1,21 @@
 //! Puts the hooks of `runtime/record.go` into a lab's functions, so that its runs are recorded.
 //!
-//! The functions are recognised by their shapes, which the manual lists (`docs/go.md`). A
-//! hook stands on the line of its function's brace, so all lines keep their numbers.
+//! The functions are recognised by their signatures:
+//!
+//! | recorded | is found as |
+//! | --- | --- |
+//! | a request and its fate | `Call(method string, args, reply any)`, or the client of `net/rpc` |
+//! | its receiver and its reply | a handler: an exported method such as `Get(args A, reply *R)` |
+//! | a start | a function that makes an object with handlers, or a new process |
+//! | a crash | `Kill`, `Stop`, a copy of the server's storage, or the end of its process |
+//! | what is applied | whatever is received from a channel that the starting function was given |
+//! | what is saved | a method `Save…` or `Write…` that takes only bytes |
+//! | a client's operations | the exported methods of an object that makes calls |
+//! | partitions | the network's `Enable(end, on)` |
+//!
+//! The tester's own handlers get no hooks. They are those in `config.go`, and in files and folders
+//! with `test` in their names. A hook is put on the line of its function's brace, so all lines keep
+//! their numbers.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;

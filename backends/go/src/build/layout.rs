@@ -145,7 +145,8 @@ fn files_of(lab: &Lab, of_course: bool) -> Vec<&Path> {
 }
 
 /// A link that gives the home of `lab` its own name back, if a test goes there by `../NAME`: the
-/// link's place in the run, and the home's.
+/// link's place in the run, and the home's. With the course's tests, only the folder of one of the
+/// course's assignments gets a link, since the name of a student's folder must not change a run.
 fn alias(lab: &Lab) -> Option<(PathBuf, PathBuf)> {
     let own = lab.root.file_name().filter(|_| !lab.has_course);
     let name = lab.home.folder.file_name().or(own)?.to_str()?;

@@ -1,7 +1,8 @@
 //! Code that a submission may not have when the course's tests grade it.
 //!
 //! It shares a process with those tests. What is refused here leads to their memory, or changes
-//! what their words mean. No honest lab needs it.
+//! what their words mean. No honest lab needs it. `testing/forgeries` has attempts to forge a
+//! verdict, and none of them passes.
 
 use std::path::{Path, PathBuf};
 

@@ -1,8 +1,9 @@
 //! Finds the rounds of loops that change nothing, so that the clock can jump over an idle spin.
 //!
-//! Code is *idle* if all it does is read memory, declare variables, take and release locks, and
-//! find that no channel is ready. That is read from the tokens, and whatever is not known to be
-//! idle is not. Reading the time is not. `runtime/spin.go` parks a loop whose rounds are idle.
+//! Code is *idle* if all it does is read memory, declare variables, take and release locks, find
+//! that no channel is ready, and call unexported functions that are idle. That is read from the
+//! tokens, and whatever is not known to be idle is not. Reading the time is not. `runtime/spin.go`
+//! parks a loop whose rounds are idle.
 
 use std::collections::BTreeSet;
 use std::path::Path;

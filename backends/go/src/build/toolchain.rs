@@ -30,7 +30,8 @@ pub(super) struct Toolchain {
 
 impl Toolchain {
     /// The one that is [`named`], or else the one in `PATH`. In place of one there that is
-    /// missing or not known, it is the one that `grader go install` has brought.
+    /// missing or not known, it is the one that `grader go install` has brought. A Go is known if
+    /// it is a supported release and our changes to the runtime fit its sources.
     ///
     /// # Errors
     /// When there is none, or it is too old.

@@ -1,4 +1,7 @@
 //! The assembly of a lab's packages. A course may hand some out, as with `golang.org/x/sys/unix`.
+//!
+//! Raw system calls bypass the simulation: `unix.ClockGettime` and `unix.Getpid` get the machine's
+//! time and ids. A library that only asks about the terminal, as logrus does, is not affected.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
