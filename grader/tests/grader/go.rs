@@ -13,6 +13,7 @@ mod faults;
 mod finding;
 mod forgeries;
 mod gradescope;
+mod guide;
 mod habits;
 mod install;
 mod kv;
