@@ -1,4 +1,8 @@
 //! Exceptions that a course grants or decides for single students: a table with a line for each.
+//!
+//! A line applies to all submissions of its student, but not to a partner. A line that matches no
+//! student, or two, is refused. So is an unknown column that seems meant to change a grade, such as
+//! `Extra days`. Other unknown columns only cause a warning.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

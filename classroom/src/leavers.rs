@@ -2,6 +2,10 @@
 //!
 //! No grade of theirs can be exported, so they have no row and raise no question. But a student
 //! whom a new list only calls differently has not left, and must not get 0 for a missing upload.
+//!
+//! The instructor is still asked who owns such a student's upload if a partner needs it, or if a
+//! student who is new on the list may be the same person. The student's line in the exceptions may
+//! stay or be removed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

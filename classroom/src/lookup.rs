@@ -1,5 +1,8 @@
 //! The rule by which names, logins, ids, addresses and groups are compared: an exact match comes
 //! first, and a looser one counts only if it is unique in both directions.
+//!
+//! A looser match ignores capitals, leading zeros, and a name's punctuation, accents and word
+//! order. For example, `team111` matches neither `Team 1.11` nor `Team 11.1` if the list has both.
 
 use std::collections::{BTreeMap, BTreeSet};
 

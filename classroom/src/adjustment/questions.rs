@@ -1,4 +1,6 @@
 //! Questions about when work was handed in and was due.
+//!
+//! A question about lateness is not asked if late work costs nothing.
 
 use jiff::{Timestamp, Zoned};
 use reports::class::{Question, Topic};

@@ -1,5 +1,10 @@
 //! The lines of work in a repository: the commits that are checked out, the files as they lie, and
 //! other branches and tags.
+//!
+//! Another branch is not offered to the instructor if it was merged in any way, has the same
+//! sources, or has only commits that are too late for any points. A tag on an earlier commit of the
+//! checked-out branch is offered. If a commit was checked out by its id, later commits are offered
+//! only if they are on time.
 
 use super::question::Earlier;
 use super::{Chooser, merged};

@@ -1,4 +1,9 @@
 //! Chooses the commits of each student's repository that are graded.
+//!
+//! If a late merge joins two branches, the last commit before the due time is graded on each of
+//! them. A branch that was squashed, rebased or cherry-picked is treated as merged by the first
+//! commit that has all its changes. Where the working tree is graded instead, the row's `commit`
+//! names `HEAD`.
 
 mod lines;
 mod merged;

@@ -1,5 +1,9 @@
 //! The one question about a repository's [lines of work](super::lines), and how long its answer
 //! holds.
+//!
+//! A branch that the instructor chose is still graded when it gets new commits. The instructor is
+//! asked again only if new work could change the choice, or if the branch is gone. A commit that is
+//! too late for any points changes nothing.
 
 use reports::class::{Question, Topic};
 

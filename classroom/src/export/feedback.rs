@@ -3,6 +3,12 @@
 //! Both importers find the reader by numbers in a file's name. So our names hold those numbers and
 //! nothing that a person chose. A number may stand for a whole group, whose members all get the
 //! file. They get the [group's page](is_shared), and only once all of them are in the export.
+//!
+//! On Canvas, the group's page is also used where members are graded one by one, and for any upload
+//! whose name is not its student's. On Moodle, a group gets no file if its number is also that of a
+//! participant outside the group, because some versions of Moodle would give the file to that
+//! person. Canvas ignores, and lists, feedback on a file that the student's submission no longer
+//! has.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

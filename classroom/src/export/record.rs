@@ -1,5 +1,9 @@
 //! An export is a change to a gradebook. It replaces only the grades that we exported ourselves;
 //! any other may have been given by hand, or for another assignment.
+//!
+//! A later list shows which of our exports was imported. From then on, a grade from an export
+//! before that one is treated like a grade that was given by hand. If a student handed in nothing
+//! and has such a grade, the export leaves the student out and does not ask.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -3,6 +3,10 @@
 //! Beside a student's work, that is a source file in the same language, also in an archive, unless
 //! it is a copy of a tested file, was given to the student, or can be no part of a solution.
 //! Without any submission, it is all but documents.
+//!
+//! Tests, hidden folders and the starter's files are never reported. Neither is a script that uses
+//! none of our libraries and not the protocol, such as one that plots a log. A patch is always
+//! reported, whatever its language.
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;

@@ -1,4 +1,9 @@
 //! The questions that hold a row back: those about its upload, and those that its runs raised.
+//!
+//! If an exception sets a row's `points`, the questions about its files and times are not asked. A
+//! question about lateness is not asked if the tests gave no points. A row with a question about a
+//! missing verdict, or about a failure that the machine may have caused, is tested again in each
+//! call.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;

@@ -1,4 +1,9 @@
 //! Decides by the grades of a row's alternatives whether a question about them matters.
+//!
+//! An alternative is graded only if it could change the grade. So a row that has all the points
+//! that its time allows needs no further run, unless nothing says which work is the latest. If an
+//! alternative could change the grade and was not graded, because the row has too many, the
+//! instructor is asked.
 
 use classroom::adjustment::Rules;
 use classroom::alternatives::{Alternative, Standing};

@@ -1,4 +1,7 @@
 //! The files that students begin with: the course's own, or those that `grader new` writes.
+//!
+//! A starter is still untouched if only its comments differ, as they do between versions. An
+//! untouched starter in Go is recognised only if the course's folder has its files.
 
 use std::collections::BTreeMap;
 use std::fs;

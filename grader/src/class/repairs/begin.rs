@@ -1,5 +1,9 @@
 //! The ways in which a repair begins: with `--repair`, as a folder that the instructor has made,
 //! or as an edit of an unpacked folder.
+//!
+//! An edit in `OUT/submissions` becomes a repair in the next call. If it cannot, for example
+//! because the student has a repair already, it is moved to `OUT/edits` and is not graded. A change
+//! to clutter is not an edit.
 
 use std::path::{Path, PathBuf};
 

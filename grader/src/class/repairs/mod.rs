@@ -1,6 +1,11 @@
 //! Repairs. A repair is the instructor's edited copy of an upload, in `OUT/repairs/ID`. It counts
 //! in place of that upload, and with its time, for as long as the upload is unchanged.
 //!
+//! A repair answers the open questions about which of the upload's files are graded. A commit that
+//! is too late for any points does not end it. If the student hands in other work, that work is
+//! graded and the instructor is asked. The answer `repair` then keeps the repair with the time of
+//! the earlier upload, unless an exception has a `submitted` time.
+//!
 //! | module | what |
 //! | --- | --- |
 //! | `store` | the folders, and the upload that each rests on |
