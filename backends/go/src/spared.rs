@@ -2,8 +2,8 @@
 //! `runtime/course.go` has it. They tell a race in the course's files from a student's.
 //!
 //! A race is the course's if none of these runs fails in the same way, and each failure either is a
-//! crash at a place in the course's files, or comes six times in 200 ordinary runs. The runs take
-//! their time from the budget of the second opinion.
+//! crash or a runtime error at a place in the course's files, or comes six times in 200 ordinary
+//! runs. The runs take their time from the budget of the second opinion.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -1,7 +1,7 @@
 //! Finds timers whose time looks like a number of seconds.
 //!
-//! If a timer below 1 ms sends messages again and again, the report names that timer. The run goes
-//! on, and passes if its test does.
+//! A run with such a timer goes on, and passes if its test does. The report names the timer if the
+//! run has a busy wait, or if the run fails and the timer sends messages again and again.
 //!
 //! A correct server may poll with a very short timer. So a finding explains a failure or replaces
 //! a warning, and never causes a failure.

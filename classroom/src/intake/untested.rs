@@ -4,9 +4,10 @@
 //! it is a copy of a tested file, was given to the student, or can be no part of a solution.
 //! Without any submission, it is all but documents.
 //!
-//! Tests, hidden folders and the starter's files are never reported. Neither is a script that uses
-//! none of our libraries and not the protocol, such as one that plots a log. A patch is always
-//! reported, whatever its language.
+//! Tests, hidden folders and the starter's files are not reported, unless a file such as
+//! `raft_test.py` resembles the tested `raft.py`. Neither is a script that uses none of our
+//! libraries and not the protocol, such as one that plots a log. A patch is reported whatever the
+//! submission's language is.
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;

@@ -1,9 +1,10 @@
 //! Other versions of tested files, such as `raft_old.py`, and the package with them in place.
 //!
-//! A file is another version of a tested file if it shares half of its lines with that file, or is
-//! named after it. It is tested in a copy of the package, in that file's place. Files that were put
-//! aside in the same way, such as all those in `old/`, are tested together. A single file that is
-//! handed in beside an archive is treated in the same way.
+//! A file is another version of a tested file if it has the same name, or if the two share half of
+//! the shorter file's lines and a fifth of the longer one's. So is a file that is named after the
+//! tested one and may be a solution. It is tested in a copy of the package, in that file's place.
+//! Files that were put aside in the same way, such as all those in `old/`, are tested together. A
+//! single file that is handed in beside an archive is treated in the same way.
 
 use std::collections::BTreeMap;
 use std::fs;

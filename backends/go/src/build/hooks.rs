@@ -13,9 +13,9 @@
 //! | a client's operations | the exported methods of an object that makes calls |
 //! | partitions | the network's `Enable(end, on)` |
 //!
-//! The tester's own handlers get no hooks. They are those in `config.go`, and in files and folders
-//! with `test` in their names. A hook is put on the line of its function's brace, so all lines keep
-//! their numbers.
+//! The tester's own handlers get no hooks. They are those in `config.go`, in a file with `test` in
+//! its name, and in a folder with `test` in its name, unless that is the tested package. A hook is
+//! put on the line of its function's brace, so all lines keep their numbers.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;

@@ -1,8 +1,10 @@
 //! Chooses the files that a run finds around its test. Each run has its own copy, so those of other
 //! folders than the package's are laid out only where its sources may reach them.
 //!
-//! Files in the lab's other folders are copied if a string in the sources names them, or has `..`
-//! in a path. A folder beside `src` is copied if a string names that folder.
+//! The lab's other folders are copied if a path in the sources has `..`, and the lab has a `go.mod`
+//! or the course's tests. Otherwise only the files and folders that a string names are copied, and
+//! only if the sources have `..` or use one of `WAYS`. A folder beside `src` is copied if a path
+//! has `..` and a string names that folder.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
