@@ -10,7 +10,7 @@
 //! that passed also says on standard error what it took: time, servers, RPCs, bytes and commits.
 //!
 //! A test that takes a minute is ignored where no filter is given: students run all others after
-//! each change.
+//! each change. `--include-ignored` runs it too, and so does nextest's `--run-ignored all`.
 //!
 //! No code of the submission runs in this process: it only starts runs and judges them.
 

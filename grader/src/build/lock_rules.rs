@@ -44,7 +44,9 @@ pub(super) struct LockSearch {
 }
 
 impl LockSearch {
-    /// `None` if there is nothing to search, which saves the compiler much time.
+    /// `None` if there is nothing to search, which saves the compiler much time. Sources are
+    /// searched if they mention `bank` or `weather`, or if a Raft or a key/value service may name a
+    /// lock that is not `labrt`'s.
     pub(super) fn of(sources: &Sources) -> Option<Self> {
         let texts = || sources.files.iter().map(|(_, text)| text);
         // No macro can put a name together.

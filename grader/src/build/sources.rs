@@ -1,7 +1,8 @@
 //! The files of a submission that are taken: its manifest, and the Rust sources of its library.
 //!
 //! They are read once, into memory, and never followed out of the package: neither through a
-//! symbolic link nor through anything else that is no file.
+//! symbolic link nor through anything else that is no file. The build works on a copy, and writes
+//! nothing to the submission's folder.
 
 use std::ffi::OsStr;
 use std::fs;

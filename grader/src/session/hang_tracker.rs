@@ -4,6 +4,8 @@
 //! hangs takes seconds, each time, and what it says does not change. So a test of which several
 //! runs hung, and none passed, is given up; and so are all tests of a contract of which many runs
 //! hung and none passed. A submission that hangs in one lab has its points in the others.
+//!
+//! Each shard counts only its own runs, so it gives up on a test by itself.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 

@@ -38,6 +38,8 @@ fn name_fits(stem: &str) -> bool {
         .all(|known| parts.pop_if(|part| known.split(' ').any(|it| it == *part)).is_none_or(is_set))
 }
 
+/// Whether the build tag `tag` is set. `race` and `cgo` never are, even with `--race`, so tests
+/// that need one of them are left out.
 fn is_set(tag: &str) -> bool {
     ["gc", "linux", "unix", ARCHITECTURE].contains(&tag) || tag.starts_with("go1.")
 }

@@ -1,5 +1,7 @@
 //! An archive of the classes and lambdas that a server in Java uses, which the JVM maps into memory
 //! instead of loading, checking and linking them ("class data sharing").
+//!
+//! The starters' commands choose the garbage collector G1, because Java 17 starts fastest with it.
 
 use std::fs;
 use std::io::{Cursor, Seek, Write};

@@ -6,6 +6,8 @@
 //! graded and the instructor is asked. The answer `repair` then keeps the repair with the time of
 //! the earlier upload, unless an exception has a `submitted` time.
 //!
+//! A merge copies the shards' repairs into its own folder, and grades the repairs in that folder.
+//!
 //! | module | what |
 //! | --- | --- |
 //! | `store` | the folders, and the upload that each rests on |

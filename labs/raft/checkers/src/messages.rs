@@ -8,6 +8,7 @@
 //! - A message of the contract's methods that lacks one of its fields is *unreadable*.
 //!
 //! Messages in the contract's own types are decoded directly; all others come as JSON.
+//! Reading never changes a message: its receiver gets it as it was sent.
 
 use std::collections::BTreeMap;
 

@@ -62,7 +62,8 @@ pub(super) fn split(text: &str) -> Parsed<(Vec<Build>, Vec<Test>)> {
 }
 
 /// The statements of the preamble, and then those of each test. A test ends with the last verdict
-/// on any of its names.
+/// on any of its names. The preamble ends with the last `go build` or `cd` before the first result
+/// line.
 fn sections(found: &[Findings]) -> Vec<Range<usize>> {
     let first = found.iter().position(|one| !one.names.is_empty()).unwrap_or(found.len());
     let built = found[..first].iter().rposition(|one| !one.builds.is_empty() || one.moves);
