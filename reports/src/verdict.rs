@@ -19,8 +19,7 @@ pub enum TestVerdict {
     /// The submission leaves out the contract that is tested, or every run reached code that is not
     /// written.
     NotImplemented,
-    /// Nothing can be said: no run was done, or none failed but in some the toolkit itself did.
-    /// Never a pass.
+    /// No run was made, or a run gave no result and the verdict may depend on it. Never a pass.
     Undetermined,
 }
 

@@ -101,7 +101,7 @@ impl EntryAuditor<'_> {
                 }
                 Err(_) if interrupt.signal().is_some() => {}
                 Err(stop) => {
-                    shown.line(&format!("not audited: {}: {}", entry.name(), stop.message));
+                    shown.problem(&format!("not audited: {}: {}", entry.name(), stop.message));
                     findings.trouble.get_or_insert(stop.code);
                 }
             },

@@ -130,7 +130,7 @@ pub(crate) fn grade_all(
             note(trial, std::mem::take(&mut outcomes[at]).into_values().collect(), journal)
         });
         if let (Err(stop), None) = (noted, grader.interrupt.signal()) {
-            shown.line(&format!("not graded: other work of {id}: {}", stop.message));
+            shown.problem(&format!("not graded: other work of {id}: {}", stop.message));
             trouble = Some(CLASS_UNFINISHED);
         }
     });

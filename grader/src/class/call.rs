@@ -362,7 +362,7 @@ fn grade_all(
                     }
                     Err(_) if grader.interrupt.signal().is_some() => {}
                     Err(stop) => {
-                        shown.line(&format!("not graded: {}: {}", job.entry.id, stop.message));
+                        shown.problem(&format!("not graded: {}: {}", job.entry.id, stop.message));
                         let code =
                             if stop.code == WRITE_FAILED { WRITE_FAILED } else { CLASS_UNFINISHED };
                         trouble.get_or_insert(code);

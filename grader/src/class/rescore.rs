@@ -50,7 +50,8 @@ pub(crate) fn all(
         journal.add(done)?;
     }
     if !less_late.is_empty() {
-        terminal::warn(&format!("less late than at the last call: {}", cut(&less_late.join(", "))));
+        let ids = cut(&less_late.join(", "));
+        terminal::warn(&format!("a new time or deadline lowers the late penalty of {ids}"));
     }
     Ok(many)
 }

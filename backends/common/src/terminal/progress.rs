@@ -86,6 +86,11 @@ impl Progress {
         }
     }
 
+    /// Prints a line about a problem, even where no progress is shown.
+    pub fn problem(&self, line: &str) {
+        if self.is_quiet { tell(&format!("{line}\n")) } else { self.line(line) }
+    }
+
     /// Prints a line in place of a bar, if none was printed for a while.
     pub fn heartbeat(&self, line: impl FnOnce() -> String) {
         let last = *self.last_line.lock().unwrap_or_else(PoisonError::into_inner);

@@ -278,7 +278,8 @@ impl<'a> GoBuilder<'a> {
     }
 
     /// Refuses a course's files that make a whole package without a submission, as a handout does
-    /// with its skeleton. They would count in place of what students have written.
+    /// with its skeleton. They would count in place of what students have written. Warns about
+    /// single files that seem to be left over from the skeleton.
     fn check_course(&self, course: &Course, activity: &mut Activity) -> Result<()> {
         let checked = || self.checked.lock().unwrap_or_else(PoisonError::into_inner);
         if checked().contains(&course.package) {
@@ -302,6 +303,13 @@ impl<'a> GoBuilder<'a> {
                 course.folder.display(),
                 course.remedy_for_skeleton(&course.package)
             )));
+        }
+        for file in course.skeletons().keys() {
+            terminal::warn(&format!(
+                "{} asks for code, but replaces each student's file of that name; if students \
+                 write it, take it out of that folder",
+                course.folder.join(file).display()
+            ));
         }
         checked().push(course.package.clone());
         Ok(())

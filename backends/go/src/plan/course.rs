@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use confine::walk::Walk;
+use confine::walk::{self, Walk};
 
 use super::survey::Survey;
 use super::{TEST, is_source, is_test, missing, skeleton, tested_folders};
@@ -144,6 +144,19 @@ impl Course {
         let mut sources = self.sources().unwrap_or_default();
         sources.retain(|file, _| file.parent() == Some(package));
         skeleton::remedy(&sources, &BTreeSet::from([package]))
+    }
+
+    /// The skeletons that were left in the tested package, with their texts, by their places in
+    /// the lab. Each replaces the file in which a student has written the code that it asks for.
+    #[doc(hidden)]
+    pub fn skeletons(&self) -> BTreeMap<PathBuf, String> {
+        let entries = walk::entries(self.folder.join(&self.package));
+        let skeletons = entries.filter(|entry| is_source(&entry.relative)).filter_map(|entry| {
+            let text = crate::files::text(&entry.path, MAX_BYTES, Links::Followed).ok()?;
+            let file = self.package.join(entry.relative);
+            skeleton::asks_for_code(&file, &text).then_some((file, text))
+        });
+        skeletons.collect()
     }
 
     /// All files, relative to the folder.

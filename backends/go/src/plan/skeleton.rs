@@ -1,5 +1,5 @@
 //! Finds the files of an untouched hand-out that students write, to tell the course which to take
-//! out. It is a guess from their comments, and decides nothing.
+//! out. It is a guess from their comments, so it leads to a warning or a question, never to a grade.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -21,19 +21,28 @@ const MAY_ASK: &str = r"\bTODO\b|(?i:not (yet )?implemented|unimplemented)";
 /// Words with which a file says that it is the course's.
 const FORBIDS: &str = r"(?i)use the original|(do not|don't) (change|edit|modify) this file";
 
+fn has_words(text: &str, pattern: &str) -> bool {
+    Regex::new(pattern).expect("valid").is_match(text)
+}
+
+/// Whether students may edit `file`, which has this `text`. A tester or a library is the course's.
+fn is_editable(file: &Path, text: &str) -> bool {
+    let is_tester =
+        is_test(file) || GoFile::read(text).imports.iter().any(|import| import.text == "testing");
+    !is_foreign(file) && !is_tester && !has_words(text, FORBIDS)
+}
+
+/// Whether `file`, which has this `text`, plainly asks students to write code in it.
+pub(super) fn asks_for_code(file: &Path, text: &str) -> bool {
+    has_words(text, ASKS) && is_editable(file, text)
+}
+
 /// Says which of `sources`, Go files by path, to take out. The `tested` packages are complete.
 pub(super) fn remedy(sources: &BTreeMap<PathBuf, String>, tested: &BTreeSet<&Path>) -> String {
-    let [asks, may_ask, forbids] =
-        [ASKS, MAY_ASK, FORBIDS].map(|pattern| Regex::new(pattern).expect("valid"));
     let is_tested = |file: &Path| file.parent().is_some_and(|folder| tested.contains(folder));
-    let is_tester = |file: &Path, text: &str| {
-        is_test(file) || GoFile::read(text).imports.iter().any(|it| it.text == "testing")
-    };
-    let open = sources.iter().filter(|(file, text)| {
-        !is_foreign(file) && !is_tester(file, text) && !forbids.is_match(text)
-    });
+    let open = sources.iter().filter(|(file, text)| is_editable(file, text));
     let (written, mut others): (Vec<_>, Vec<_>) = open.partition(|(file, text)| {
-        asks.is_match(text) || (is_tested(file) && may_ask.is_match(text))
+        has_words(text, ASKS) || (is_tested(file) && has_words(text, MAY_ASK))
     });
     let is_beside = |file: &Path| written.iter().any(|(it, _)| it.parent() == file.parent());
     others.retain(|(file, _)| is_tested(file) && (written.is_empty() || is_beside(file)));

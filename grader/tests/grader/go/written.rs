@@ -3,6 +3,8 @@
 use std::fs;
 
 use needs::needs;
+use reports::class::Class;
+use testkit::exit::CLASS_UNFINISHED;
 
 use super::{USAGE, dir, grader, reported};
 use crate::TestDir;
@@ -75,4 +77,36 @@ fn tests_without_the_packages_that_they_import_are_refused() {
         said.contains("import `lab/raft`, which is not there; name the folder above"),
         "{said}"
     );
+}
+
+#[needs(go)]
+#[test]
+fn a_forgotten_skeleton_costs_no_points_unseen() {
+    let dir = dir();
+    let test = "package calc\nimport \"testing\"\n\
+                func TestSum(t *testing.T) { if One()+Two() != 3 { t.Fail() } }\n";
+    let skeleton = "package calc\n\n// Your code here.\nfunc One() int { return 0 }\n";
+    let solved = "package calc\n\n// Your code here.\nfunc One() int { return 1 }\n";
+    let handed_out = [("go.mod", "module lab\n"), ("calc/calc_test.go", test)];
+    for (folder, one) in [("course", skeleton), ("class/ann", solved), ("class/bob", skeleton)] {
+        write(&dir, folder, &handed_out);
+        write(&dir, folder, &[("calc/one.go", one)]);
+    }
+    for folder in ["class/ann", "class/bob"] {
+        write(&dir, folder, &[("calc/two.go", "package calc\n\nfunc Two() int { return 2 }\n")]);
+    }
+    let ended = grader(&dir, "class class --tests course").assert().code(CLASS_UNFINISHED);
+    let said = String::from_utf8_lossy(&ended.get_output().stderr).into_owned();
+    assert!(said.contains("calc/one.go asks for code, but replaces"), "{said}");
+    // Bob has not touched that file, so his 0 is certain.
+    let class = Class::read(&dir.path("class-grades")).expect("a summary");
+    let [ann, bob] = &class.submissions[..] else { panic!("{class:#?}") };
+    assert!(ann.questions[0].text.contains("one.go"), "{ann:#?}");
+    assert!(bob.questions.is_empty(), "{bob:#?}");
+
+    fs::remove_file(dir.path("course/calc/one.go")).expect("removed");
+    grader(&dir, "class class --tests course --out mended").assert().success();
+    let class = Class::read(&dir.path("mended")).expect("a summary");
+    let points: Vec<f64> = class.submissions.iter().map(|row| row.score.points).collect();
+    assert_eq!(points, [1.0, 0.0]);
 }
