@@ -49,13 +49,6 @@ pub(super) fn of_labs(labs: &[&str]) -> Wanted {
     labs.iter().map(|lab| format!("{HARNESS}/{lab}")).collect()
 }
 
-/// The features for one lab, if possible one that is built.
-pub(super) fn of_any_lab(toolkit: &Toolkit) -> Wanted {
-    let built = fs::read_to_string(toolkit.target().join("grader/features")).unwrap_or_default();
-    let built = built.lines().map(str::to_owned).collect();
-    of_labs(labs_in(Some(&built)).chain(labs_in(None)).next().as_slice())
-}
-
 /// The names of our labs among the features `wanted`; all if that is `None`.
 pub(super) fn labs_in(wanted: Option<&Wanted>) -> impl Iterator<Item = &'static str> {
     let names = Labs::built_in().each().map(|lab| lab.name);

@@ -30,7 +30,6 @@
 //! | [`servers`] | servers in other languages: builds them, and talks to one |
 //! | `starts` | lets those in Python and Java start faster |
 //! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
-//! | `typos` | tells a mistyped name from one of a lab that is not built |
 
 mod allowed;
 pub(crate) mod artifacts;
@@ -60,7 +59,6 @@ mod stage;
 mod starts;
 mod style_check;
 pub(crate) mod trial;
-mod typos;
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -189,7 +187,8 @@ pub(crate) fn harness_with(
     let settings = &base.settings.build;
     let built = match source.package() {
         Some(package) if is_reference(package, base)? => {
-            reference_for(selection, needs, base, interrupt).transpose()
+            let labs = selection.labs().filter(|_| !settings.has_course());
+            labs.map(|labs| reference(Some(&features::of_labs(&labs)), needs, base, interrupt))
         }
         _ => features::wanted(source, settings).map(|wanted| {
             with_builder(BuildFor::One(&wanted), base, interrupt, |builder| {
@@ -203,28 +202,6 @@ pub(crate) fn harness_with(
         // With that code, the course's settings may have named another lab's suite.
         Some(Err(stop)) if stop.code != USAGE => Err(stop),
         _ => harness_for(source, needs, base, interrupt),
-    }
-}
-
-/// Builds the reference solutions of the labs that `selection` names; `None` if all are needed.
-/// For a mistyped name, the labs that are built already give the suggestion.
-fn reference_for(
-    selection: &Selection,
-    needs: Needs<'_>,
-    base: &Base,
-    interrupt: &Interrupt,
-) -> Result<Option<Harness>> {
-    let toolkit = &base.toolkit()?;
-    let build = |wanted: Wanted| reference(Some(&wanted), needs, base, interrupt);
-    match selection.labs() {
-        _ if base.settings.build.has_course() => Ok(None),
-        Some(labs) => build(features::of_labs(&labs)).map(Some),
-        None if typos::are_in_no_lab(&selection.words(), toolkit) => {
-            let harness = build(features::of_any_lab(toolkit))?;
-            // The toolkit's own suites, such as `style`, are in no lab either.
-            Ok(selection.check(&harness.catalogue).is_err().then_some(harness))
-        }
-        None => Ok(None),
     }
 }
 

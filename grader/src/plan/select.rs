@@ -134,21 +134,13 @@ impl Selection {
     /// The names of our labs that have all selected tests. `None` if only a catalogue can tell, as
     /// for a word or a pattern.
     pub(crate) fn labs(&self) -> Option<Vec<&'static str>> {
-        let lab = |name: &String| lab_named(name);
+        let lab = |name: &String| {
+            let suite = name.split('/').next()?.to_ascii_lowercase();
+            let has = |lab: &&Lab| lab.name == suite || lab.starter.suites.contains(&suite);
+            Labs::built_in().each().find(has).map(|lab| lab.name)
+        };
         let names = if self.suites.is_empty() { &self.names } else { &self.suites };
         (!names.is_empty() && !self.explores).then(|| names.iter().map(lab).collect())?
-    }
-
-    /// The names that say nothing of their lab, and the pattern; none unless that is plain text.
-    pub(crate) fn words(&self) -> Vec<&str> {
-        let is_plain =
-            |text: &&str| text.chars().all(|it| it.is_alphanumeric() || "-_/".contains(it));
-        let pattern = self.test.as_ref().map(Regex::as_str);
-        if !pattern.as_ref().is_none_or(is_plain) {
-            return Vec::new();
-        }
-        let names = self.names.iter().chain(&self.suites).map(String::as_str);
-        names.filter(|name| lab_named(name).is_none()).chain(pattern).collect()
     }
 
     /// The ids of the selected suites. What is wrong with the selection shows when it is applied.
@@ -303,13 +295,6 @@ impl Selection {
             format!("no test matches `{regex}`{}; {}", hint(regex.as_str(), names), listed(&ids)),
         )
     }
-}
-
-/// Our lab that has this `name`, or the suite that it begins with.
-fn lab_named(name: &str) -> Option<&'static str> {
-    let suite = name.split('/').next()?.to_ascii_lowercase();
-    let has = |lab: &&Lab| lab.name == suite || lab.starter.suites.contains(&suite);
-    Labs::built_in().each().find(has).map(|lab| lab.name)
 }
 
 /// The lab, the suite's own name and its id, where the id begins with the name of its Go package:
