@@ -193,10 +193,14 @@ fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Resul
 }
 
 /// Shows the open questions without building anything, and returns whether there are any.
+/// It refuses the same rules for late work as grading does.
 pub(crate) fn show_questions(plan: &mut ClassPlan, roster: &mut Roster) -> Result<bool> {
     let grades = journal::peek(&plan.out)?;
     roster.keep_ids(&grades);
     let rules = settle(plan, &mut roster.entries, &grades)?;
+    // The full score is not known before the build, so no exception counts as above it.
+    let warnings = rules.check(&roster.entries, &grades, f64::INFINITY)?;
+    warnings.iter().for_each(|warning| terminal::warn(warning));
     let review = Review::new(plan, &roster.entries, &rules, &grades);
     let row = |entry: &Entry| {
         let done = grades.get(&entry.id).filter(|done| done.digest == entry.digest);

@@ -428,7 +428,9 @@ fn who_is_late_loses_points_unless_the_course_says_otherwise() {
         let said = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
         assert!(said.contains(why), "{said}");
     };
-    refused("", "needs to know when work was handed in: add the column `submitted`");
+    for words in ["--no-run", ""] {
+        refused(words, "needs to know when work was handed in: add the column `submitted`");
+    }
     let times = "id;submitted;due;points;reason\n\
                  ann;2026-03-03 12:00:00 -0500;;;\n\
                  bob;2026-03-03 12:00:00 -0500;2026-03-04T12:00Z;;ill\n\
