@@ -82,7 +82,7 @@ impl EntryAuditor<'_> {
             interrupt,
             shares: &shares,
             time: self.entry_time(),
-            at_once: OVERLAP * workers::at_once(),
+            at_once: OVERLAP * workers::at_once(plan.jobs),
             deadline: None,
         };
         // First those that take longest.

@@ -106,7 +106,7 @@ impl Call<'_> {
             interrupt,
             shares: &Shares::new(plan.tests.jobs.shares()),
             time: plan.submission_time,
-            at_once: workers::at_once(),
+            at_once: workers::at_once(plan.tests.jobs),
             deadline: plan.deadline.map(|time| self.start + time),
         };
         let mut trouble = grade_all(&grader, &waiting, (workers, self.progress), &mut journal);
@@ -437,7 +437,7 @@ fn heading(plan: &ClassPlan, numbers: &Numbers, rescored: u64) -> String {
         ),
     };
     let (count, seed) = (plan.tests.count, Seed(plan.tests.seed));
-    let at_once = workers::at_once();
+    let at_once = workers::at_once(plan.tests.jobs);
     format!(
         "{}{done}; {} of each test, {} at a time, seed {seed}\n{rescored}",
         plural(entries as u64, "submission"),

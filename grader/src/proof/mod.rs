@@ -170,7 +170,7 @@ impl Proof<'_> {
         activity.at("grading its own solutions");
         let interrupt = self.environment.interrupt;
         let shares = &Shares::new(self.tests.jobs.shares());
-        let (time, at_once) = (self.time, workers::at_once());
+        let (time, at_once) = (self.time, workers::at_once(self.tests.jobs));
         let workers = WorkerPool { interrupt, shares, time, at_once, deadline: None };
         let numbered: Vec<_> = controls.iter().enumerate().collect();
         let run = |(number, control): &(usize, &Control), turn: Turn<'_>| {

@@ -12,6 +12,7 @@ use runner::CancelToken;
 use runner::shares::{Holder, Shares};
 
 use crate::exit::{Result, SETUP, Stop};
+use crate::plan::jobs::Jobs;
 use crate::session::deadline::extended;
 use crate::signals::Interrupt;
 
@@ -41,9 +42,10 @@ pub(crate) struct Turn<'a> {
     pub(crate) holder: &'a Holder<'a>,
 }
 
-/// Submissions at a time. One is being built while another runs.
-pub(crate) fn at_once() -> usize {
-    runner::shares::cores().max(2)
+/// The number of submissions at a time. Even a single core gets two, so that one is built while
+/// another runs. `--jobs` lowers the number, since it would not limit the builds otherwise.
+pub(crate) fn at_once(jobs: Jobs) -> usize {
+    runner::shares::cores().max(2).min(jobs.shares())
 }
 
 impl WorkerPool<'_> {

@@ -501,8 +501,9 @@ fn an_exception_goes_by_the_name_in_the_summary_or_by_the_folder() {
 #[test]
 fn some_can_be_graded_alone_and_some_again() {
     let dir = class(&[("ann", "good"), ("bob", "good"), ("cy", "good")]);
-    let said = grade(&dir, "--seed 1 --only ann,cy");
-    assert!(said.starts_with("3 submissions, 1 left for later; "), "{said}");
+    let said = grade(&dir, "--seed 1 --only ann,cy --jobs 1");
+    let heading = "3 submissions, 1 left for later; 4 runs of each test, 1 submission at a time, ";
+    assert!(said.starts_with(heading), "{said}");
     assert_eq!(ids(&journal(&dir)), ["ann", "cy"]);
     // Whatever comes between, who is to be graded again will be.
     grader(&dir, "class class --count 4 --again ann --deadline 0.001").assert().code(124);
