@@ -11,7 +11,7 @@ use crate::build::artifacts::Artifacts;
 use crate::build::prebuilt::BuildFor;
 use crate::build::{features, rustdoc};
 use crate::cli::{DOCUMENTED, DocsArgs};
-use crate::exit::{PASSED, Result, Stop, WRITE_FAILED};
+use crate::exit::{MACHINE, PASSED, Result, Stop, WRITE_FAILED};
 use crate::plan::Base;
 use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
@@ -31,15 +31,26 @@ pub(crate) fn docs(args: &DocsArgs, base: &Base) -> Result<u8> {
     let settings = BuildSettings::default();
     let wanted = features::named_in(&DOCUMENTED.join(" "));
     let artifacts = Artifacts::new(BuildFor::One(&wanted), &toolkit, &settings, &interrupt);
-    let pages = rustdoc::pages(&toolkit, artifacts.both_sides()?, &interrupt)?;
-    let page = args.out.as_ref().unwrap_or(&pages).join(args.name.replace('-', "_"));
-    let page = page.join("index.html");
+    let index = Path::new(&args.name.replace('-', "_")).join("index.html");
+    let libraries = artifacts.both_sides().map_err(|stop| with_prebuilt_page(stop, &index))?;
+    let pages = rustdoc::pages(&toolkit, libraries, &interrupt)?;
+    let page = args.out.as_ref().unwrap_or(&pages).join(index);
     match &args.out {
         Some(out) => copy(&pages, out).map_err(|error| unwritten(out, error))?,
         None => open(&page),
     }
     Screen::Stdout.command(&format!("{}\n", page.display()))?;
     Ok(PASSED)
+}
+
+/// If the machine cannot build the libraries, adds that the release archive has the page `index`.
+fn with_prebuilt_page(stop: Stop, index: &Path) -> Stop {
+    if stop.code != MACHINE {
+        return stop;
+    }
+    let message = format!("cannot build the documentation: {}", stop.message);
+    let remedy = format!("or open api/{} in the release archive", index.display());
+    Stop { message, ..stop }.with_remedy(&remedy)
 }
 
 /// Shows `page` in `$BROWSER`, or else in the desktop's browser if a person is watching.
