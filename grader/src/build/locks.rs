@@ -37,6 +37,7 @@ const CLAIMS: &[(&str, &str)] = &[
     ("fetch_xor", "fetch_xor of an atomic"),
     ("swap", "swap of an atomic"),
     ("try_update", "try_update of an atomic"),
+    ("update", "update of an atomic"),
 ];
 
 /// Packages that take locks for themselves: the runtime is made of them, a channel is, and a
@@ -283,7 +284,7 @@ fn atomic(frame: &Frame<'_>, kind: Kind) -> Option<&'static str> {
     let claim = || CLAIMS.iter().find(|(function, _)| *function == name).map(|(_, name)| *name);
     let holds = || {
         let changes = name.starts_with("fetch_") && name != "fetch_add";
-        changes || matches!(name, "load" | "store" | "update") || claim().is_some()
+        changes || matches!(name, "load" | "store") || claim().is_some()
     };
     let found = match kind {
         Kind::Atomic => claim(),

@@ -169,6 +169,14 @@ const LOCKS: &[(&str, Option<&str>)] = &[
         }",
         Some("src/lib.rs:6: fetch_update of an atomic"),
     ),
+    (
+        "use std::sync::atomic::{AtomicBool, Ordering::AcqRel, Ordering::Acquire};
+        static IS_TAKEN: AtomicBool = AtomicBool::new(false);
+        pub fn weather() {
+            while IS_TAKEN.update(AcqRel, Acquire, |_| true) {}
+        }",
+        Some("src/lib.rs:5: update of an atomic"),
+    ),
     // What has locks of its own is none, and a counter is none.
     (
         "static COUNT: std::sync::atomic::AtomicUsize = std::sync::atomic::AtomicUsize::new(0);
