@@ -124,16 +124,13 @@ fn two_processes_agree_to_the_byte() {
 }
 
 /// A hasher that hashes addresses needs address randomisation to be off.
-#[test]
 #[cfg(target_os = "linux")]
+#[needs::needs(fixed_addresses)]
+#[test]
 fn two_processes_agree_about_addresses_when_these_are_not_randomised() {
     use nix::sys::personality::{self, Persona};
-    let set = personality::get()
-        .and_then(|persona| personality::set(persona | Persona::ADDR_NO_RANDOMIZE));
-    if let Err(error) = set {
-        // Containers may forbid it; then there is nothing to show.
-        println!("address randomisation cannot be switched off here: {error}");
-        return;
-    }
+    personality::get()
+        .and_then(|persona| personality::set(persona | Persona::ADDR_NO_RANDOMIZE))
+        .expect("the machine lets address randomisation be switched off");
     two_processes_agree("two_processes_agree_about_addresses_when_these_are_not_randomised", true);
 }

@@ -23,7 +23,14 @@ pub(crate) struct Tool {
 const ANY: &str = "true";
 const ROOT: &str = "test $(id -u) = 0";
 
-pub(crate) const ALL: [Tool; 7] = [
+pub(crate) const ALL: [Tool; 8] = [
+    Tool {
+        name: "fixed_addresses",
+        variable: "LAB_ADDRESSES",
+        described: "Linux that lets `setarch -R` fix addresses; Docker's default profile does not",
+        machine: "setarch $(uname -m) -R true",
+        installed: ANY,
+    },
     Tool {
         name: "gdb",
         variable: "LAB_GDB",
