@@ -1,5 +1,5 @@
 # For a tag: the command as a static binary and as a container image for each processor, with
-# checksums; see package.yml. Nothing is published before all checks have passed.
+# checksums; see archive.yml. Nothing is published before all checks have passed.
 name: release
 on:
   push:
@@ -20,10 +20,10 @@ jobs:
       - run: .ci/run ${{ matrix.job }}
   arm64:
     uses: ./.github/workflows/arm64.yml
-  package:
-    uses: ./.github/workflows/package.yml
+  archive:
+    uses: ./.github/workflows/archive.yml
   upload:
-    needs: [tests, arm64, package]
+    needs: [tests, arm64, archive]
     runs-on: ubuntu-latest
     timeout-minutes: 20
     permissions:
@@ -31,7 +31,7 @@ jobs:
     steps:
       - uses: actions/download-artifact@v8
         with: {pattern: dist-*, merge-multiple: true, path: dist}
-      - name: attach the packages and the images to the release
+      - name: attach the archives and the images to the release
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}

@@ -2,11 +2,11 @@
 # Builds the command, and what all submissions are linked with, so that grading takes seconds. For
 # machines that keep what was built: it goes to target/release in the toolkit's folder.
 #
-# A packaged command brings its judge, so an argument can narrow what is built for it:
+# A prebuilt grader brings its judge, so an argument can narrow what is built for it:
 #
 #   all.sh node      only what submissions in Rust are linked with
 #   all.sh nothing   for servers in other languages
-#   all.sh command   for a course in Go, which needs no judge, packaged or not
+#   all.sh command   for a course in Go, which needs no judge, prebuilt or not
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -25,7 +25,7 @@ finish() {
     rm -r "$empty"
 }
 
-# A packaged grader sends itself along.
+# A prebuilt grader sends itself along.
 if bash grader/build/starts.sh bin/grader; then
     case ${1-} in
     nothing | command) ;;

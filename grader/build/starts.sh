@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Usage: starts.sh COMMAND
 #
-# Succeeds if the packaged COMMAND is for this processor and starts. To start is not enough: Docker
+# Succeeds if the prebuilt COMMAND is for this processor and starts. To start is not enough: Docker
 # on a Mac emulates a static program of another processor, but not its judge or its sandbox.
 shell=$(command -v sh)
 # An ELF file begins with 4 fixed bytes, and names its processor in bytes 18 and 19.

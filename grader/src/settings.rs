@@ -128,7 +128,7 @@ pub(crate) struct Settings {
     pub(crate) assignment: AssignmentSettings,
     /// Settings for `grader class`.
     pub(crate) class: ClassSettings,
-    /// Where other machines download the packaged command.
+    /// Where other machines download the prebuilt `grader`.
     pub(crate) download: DownloadSettings,
     /// Limits of every test.
     pub(crate) limits: LimitSettings,

@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | [`backends`] | the builder of each kind of submission |
 //! | [`artifacts`] | the judge and the libraries, each built when it is first needed |
-//! | [`packaged`] | the judge that a packaged command brings |
+//! | [`packaged`] | the judge that a prebuilt `grader` brings |
 //! | [`prebuilt`] | the libraries that submissions are linked to, built once by `cargo` |
 //! | [`features`] | the labs and libraries that are built of them |
 //! | `extra_libraries` | libraries that a course adds to them |

@@ -1,4 +1,4 @@
-//! The judge that a packaged command brings along.
+//! The judge that a prebuilt `grader` brings along.
 //!
 //! `.ci/release` appends it to the executable as a zip, so every copy of the command has it. Its
 //! path in the zip names the toolkit that it was built from.
@@ -35,7 +35,7 @@ pub(crate) fn warn_if_lost() -> bool {
         TOLD.call_once(|| {
             terminal::warn(
                 "this command has lost its judge, as after `strip` or `install -s`; copy it from \
-                 its package again with `cp`",
+                 the release archive again with `cp`",
             );
         });
     }
@@ -54,7 +54,7 @@ pub(super) fn judge(toolkit: &Toolkit) -> Option<&'static Path> {
         let archive = archive().ok()?.filter(|_| fits())?;
         let file = toolkit.target().join("grader/packaged").join(embedded::name()).join("judge");
         if let Err(why) = unpack(archive, &file).and_then(|()| start(&file)) {
-            terminal::warn(&format!("the package's judge is not used, so Rust builds one: {why}"));
+            terminal::warn(&format!("the prebuilt judge is not used, so Rust builds one: {why}"));
             return None;
         }
         Some(file)

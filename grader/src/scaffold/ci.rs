@@ -166,7 +166,7 @@ fn workflow(path: &str, text: &str, installer: &Installer<'_>, graded_by: &[File
     [vec![File::new(path, render(text, values))], for_workflows(installer, graded_by)].concat()
 }
 
-/// The packaged command is too large for this platform, so the archive has only sources.
+/// The prebuilt `grader` is too large for this platform, so the archive has only sources.
 fn classroom50(installer: &Installer<'_>, graded_by: &[File]) -> Vec<File> {
     let (sources, of_students) = (bundle::sources(), installer.archive("").contents);
     let copy = (of_students != sources).then(|| renewal::checksum(&of_students));
@@ -191,7 +191,7 @@ mod tests {
     use super::*;
     use crate::lab::Labs;
 
-    /// `.ci/test-package` asserts that the package is smaller.
+    /// `.ci/test-archive` asserts that the release archive is smaller.
     const PACKAGE: usize = 40_000_000;
 
     /// About so many bytes that gzip cannot shrink, since it looks back only 32 KiB.

@@ -32,7 +32,7 @@ impl<'a> Installer<'a> {
     /// The installer for `project`.
     ///
     /// # Errors
-    /// When an address in the settings names a package that cannot be the right one.
+    /// When an address in the settings names a release archive that cannot be the right one.
     pub(crate) fn new(project: &'a Project, settings: &'a Settings) -> Result<Self> {
         settings.download.check().map_err(Stop::usage)?;
         // Only a course's own crates need more than the packaged judge.
@@ -59,7 +59,7 @@ impl<'a> Installer<'a> {
         bundle::is_portable() && !self.downloads().has(std::env::consts::ARCH)
     }
 
-    /// The processors that get a packaged command.
+    /// The processors that get a prebuilt `grader`.
     pub(crate) fn processors(&self) -> Vec<&'static str> {
         let own = self.carries_command().then_some(std::env::consts::ARCH);
         self.downloads().each().map(|(processor, _)| processor).chain(own).collect()

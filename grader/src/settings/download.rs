@@ -1,15 +1,15 @@
-//! `[download]`: where a course keeps the packaged command, so that its starters need no copy.
+//! `[download]`: where a course keeps the release archives, so that its starters need no copy.
 
 use serde::Deserialize;
 use serde::de::{self, Deserializer};
 
-/// Where dev containers, CI jobs and autograders download the packaged command.
+/// Where dev containers, CI jobs and autograders download the prebuilt `grader`.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct DownloadSettings {
-    /// The package for Intel and AMD processors: `{ url = "https://…", sha256 = "…" }`.
+    /// Release archive for Intel and AMD: `{ url = "https://…", sha256 = "…" }`.
     pub(crate) x86_64: Option<Download>,
-    /// The package for ARM64, as in a Mac, in the same form.
+    /// The same for ARM64, as in a Mac.
     pub(crate) aarch64: Option<Download>,
 }
 
@@ -26,13 +26,13 @@ pub(crate) struct Download {
 }
 
 impl DownloadSettings {
-    /// Each package with its processor, as `uname -m` names it.
+    /// Each release archive with its processor, as `uname -m` names it.
     pub(crate) fn each(&self) -> impl Iterator<Item = (&'static str, &Download)> {
         let all = [("x86_64", &self.x86_64), ("aarch64", &self.aarch64)].into_iter();
         all.filter_map(|(processor, download)| Some((processor, download.as_ref()?)))
     }
 
-    /// Whether there is a package for `processor`.
+    /// Whether there is a release archive for `processor`.
     pub(crate) fn has(&self, processor: &str) -> bool {
         self.each().any(|(named, _)| named == processor)
     }

@@ -73,17 +73,17 @@ add_rust() {
 }
 {% if downloads %}
 
-# Takes the command from the package at the address $1, which has the checksum $2.
+# Takes the prebuilt grader from the release archive at the address $1, which has the checksum $2.
 download() {
-    local package=$scratch/package.tar.gz found
+    local release=$scratch/release.tar.gz found
     local remedy="the course must correct [download] in its settings and run \`grader setup\`"
     command -v curl >/dev/null || add ca-certificates curl
-    curl --globoff --fail --silent --show-error --location --retry 3 --output "$package" "$1" ||
+    curl --globoff --fail --silent --show-error --location --retry 3 --output "$release" "$1" ||
         fail "cannot download $1; check the network, or else $remedy"
-    found=$(sha256sum <"$package")
+    found=$(sha256sum <"$release")
     [[ $found == "$2 "* ]] || fail "$1 has the checksum ${found%% *}, not $2; $remedy"
-    tar xzf "$package" -C "$scratch" --strip-components=1 --no-same-owner ||
-        fail "$1 is no package; $remedy"
+    tar xzf "$release" -C "$scratch" --strip-components=1 --no-same-owner ||
+        fail "$1 is not a release archive; $remedy"
     starts "$scratch/grader" || fail "$1 has no command for $(uname -m); $remedy"
     found=$("$scratch/grader" --version)
     [[ $found == "grader {{ version }}" ]] ||
@@ -103,7 +103,7 @@ is_new=false
 if [[ ! -x $grader || $(cat "$toolkit/installed" 2>/dev/null) != "$mark" ]]; then
     is_new=true
 {% if copy %}
-    # This platform has no room for the packaged command, but the student's repository has it.
+    # This platform has no room for the prebuilt grader, but the student's repository has it.
     # The checksum shows that it is the course's.
     for copy in "$repository"/{.devcontainer/toolkit,ci/grader}.tar.gz; do
         if [[ -f $copy && $(sha256sum <"$copy") == "{{ copy }} "* ]]; then
@@ -123,7 +123,7 @@ if [[ ! -x $grader || $(cat "$toolkit/installed" 2>/dev/null) != "$mark" ]]; the
     esac
 {% endif %}
     if ! starts "$toolkit/bin/grader"; then
-        echo "note: no packaged grader for $(uname -m) came along; compiling it takes minutes"
+        echo "note: there is no prebuilt grader for $(uname -m); compiling it takes minutes"
         touch "$toolkit/compiled"
     fi
 {% if optimized %}
@@ -137,7 +137,7 @@ add_rust
 {% elif go_tests %}
 if $is_new && [[ -e $toolkit/compiled ]]; then add_rust; fi
 {% else %}
-# A grader that is not packaged asks cargo for its judge in each call.
+# A grader that is not prebuilt asks cargo for its judge in each call.
 if [[ -e $toolkit/compiled ]]; then add_rust; fi
 {% endif %}
 if $is_new; then bash "$toolkit/grader/build/all.sh" {{ part }}; fi

@@ -1,6 +1,6 @@
-# Builds and tries the package and the image for each processor. A release calls it. It also runs
-# weekly, since a new Rust appears without a commit.
-name: package
+# Builds and tries the release archive and the image for each processor. A release calls it. It also
+# runs weekly, since a new Rust appears without a commit.
+name: archive
 on:
   schedule:
     - cron: "7 3 * * 0"
@@ -9,7 +9,7 @@ on:
 permissions:
   contents: read
 jobs:
-  package:
+  archive:
     strategy:
       fail-fast: false
       matrix:
@@ -30,7 +30,7 @@ jobs:
           rustup toolchain install "$rust" --profile minimal --component clippy,rustfmt
           echo "RUSTUP_TOOLCHAIN=$rust" >>"$GITHUB_ENV"
       # A judge that is linked to the runner's C library would not start on older systems.
-      - name: build the package on Debian 12
+      - name: build the release archive on Debian 12
         run: |
           docker run --rm --volume "$PWD:/clone" --workdir /clone \
             "rust:$RUSTUP_TOOLCHAIN-bookworm" sh -ec '
@@ -38,7 +38,7 @@ jobs:
               git config --global safe.directory /clone
               .ci/release
               chown -R --reference=. dist target'
-      - run: .ci/test-package dist/grader-*-linux.tar.gz
+      - run: .ci/test-archive dist/grader-*-linux.tar.gz
       - run: .ci/newest-rust dist/grader-*-linux.tar.gz
       - name: execute the dev containers, workflows and autograders
         run: |
