@@ -72,8 +72,9 @@ pub(crate) fn version() -> String {
 #[derive(Debug, Parser)]
 #[command(name = "grader", version = version(), max_term_width = 100)]
 #[command(
-    after_help = "`grader help COMMAND` lists a command's options. Exit codes, settings and \
-                  examples are in toolkit/docs/grader.md of each package that `grader new` made."
+    after_help = "`grader help COMMAND` lists a command's options. The manual is in docs/ of the \
+                  release archive, and in toolkit/docs/ of a starter in Rust. Begin with \
+                  student.md, student-go.md or instructor.md. Exit codes are in grader.md."
 )]
 pub(crate) struct Cli {
     /// The command.

@@ -11,6 +11,10 @@ use crate::lab::Labs;
 /// The section of a package's README.
 pub(super) const README: &str = include_str!("../../templates/devcontainer/README.md");
 
+/// The end of that section for a course in Go, whose own README does not know `grader`.
+const GUIDE_FOR_GO: &str =
+    "\nThe guide for students is `/opt/toolkit/docs/student-go.md` in the container.\n";
+
 /// The path of the dev container's archive of the toolkit.
 pub(super) const ARCHIVE: &str = ".devcontainer/toolkit.tar.gz";
 
@@ -29,7 +33,7 @@ pub(super) fn files(installer: &Installer<'_>) -> Vec<File> {
         installer.archive(ARCHIVE),
     ];
     if installer.project.kind == Kind::GoCourse {
-        files.push(File::new(".devcontainer/README.md", text(README)));
+        files.push(File::new(".devcontainer/README.md", text(README) + GUIDE_FOR_GO));
     }
     files
 }

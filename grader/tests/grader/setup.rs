@@ -189,6 +189,7 @@ fn a_course_in_go_gets_them_too() {
     assert!(read(".github/workflows/grade.yml").contains("grader run --count 5\n"));
     assert!(read(".devcontainer/install.sh").contains(" go install)\n"));
     assert!(read(".devcontainer/README.md").contains("seccomp=unconfined"));
+    assert!(read(".devcontainer/README.md").contains("/opt/toolkit/docs/student-go.md"));
     assert!(read(".devcontainer/devcontainer.json").contains("seccomp=unconfined"));
     assert!(said(&dir, "setup course --ci gradescope", 2).contains("needs the course's tests"));
 }
