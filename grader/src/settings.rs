@@ -108,23 +108,23 @@ pub(crate) struct Settings {
     /// See `--session-time`.
     #[serde(deserialize_with = "text")]
     pub(crate) session_time: Option<Span>,
-    /// Code and crates that a submission may be built from.
+    /// What a submission may use.
     pub(crate) build: BuildSettings,
     /// Labs in Go.
     pub(crate) go: GoSettings,
-    /// Tests whose results students do not see: regular expressions for their full ids.
+    /// Regular expressions for the full ids of tests whose results students do not see.
     pub(crate) hidden: Vec<String>,
     /// How points are given.
     pub(crate) points: PointSettings,
-    /// The solutions by which the course proves itself before it grades.
+    /// Your own solutions, which `grader` tries before it grades students.
     pub(crate) proof: ProofSettings,
-    /// When the work of a class is due, and what it costs to be late.
+    /// The deadline, and the penalty for late work.
     pub(crate) late: LateSettings,
     /// How Gradescope shows results.
     pub(crate) results: ResultSettings,
-    /// Rules for keeping sessions.
+    /// How long past sessions are kept.
     pub(crate) history: HistorySettings,
-    /// The assignment, for Classroom 50.
+    /// Values for Classroom 50's result file. Its runner's variables win over them.
     pub(crate) assignment: AssignmentSettings,
     /// Settings for `grader class`.
     pub(crate) class: ClassSettings,
@@ -132,11 +132,11 @@ pub(crate) struct Settings {
     pub(crate) download: DownloadSettings,
     /// Limits of every test.
     pub(crate) limits: LimitSettings,
-    /// Limits of one suite, by its id.
+    /// Settings for one suite.
     pub(crate) suites: BTreeMap<String, SuiteSettings>,
-    /// One test, by its full id in quotation marks.
+    /// Settings for one test. Put its full id in quotation marks.
     pub(crate) tests: BTreeMap<String, TestSettings>,
-    /// Settings for `--profile`, by the profile's name.
+    /// Settings that `--profile NAME` selects.
     pub(crate) profile: BTreeMap<String, Settings>,
     /// The file that all of this stands in, if there is one.
     #[serde(skip)]

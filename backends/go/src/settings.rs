@@ -28,37 +28,35 @@ pub struct Base {
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct GoSettings {
-    /// The toolchain: the command `go`, or its folder (`GOROOT`). `GRADER_GO` wins over it; without
-    /// either, `go` is looked up in `PATH`.
+    /// The command `go`, or its folder (`GOROOT`). `GRADER_GO` wins over it. Default: the `go` in
+    /// `PATH`.
     pub toolchain: Option<PathBuf>,
-    /// See `--tests`; with it, `grader class` takes submissions in Go.
+    /// See `--tests`; `grader class` needs it for Go.
     pub tests: Option<PathBuf>,
-    /// Folder in `tests` of the package that is graded alone: `raft`. Without it, all labs are.
+    /// Grade only this package in `tests`: `raft`. Default: all labs.
     pub package: Option<PathBuf>,
-    /// Folders in `tests` of other packages that students write, too: `["raft"]`. A package that
-    /// lacks a function or a type which the course's files use need not be named.
+    /// Other packages in `tests` that students write: `["raft"]`. `grader` finds those that lack
+    /// something your files use.
     pub written: Vec<PathBuf>,
-    /// Suites of the course's own: for the id of each, a regular expression for the names of its
-    /// tests. Other tests are grouped by what their names end with.
+    /// Your own suites, as regular expressions for test names: `{ vote = "Election" }`. Other tests
+    /// are grouped by the end of their names.
     pub suites: BTreeMap<String, String>,
-    /// Kind of simulated clock: `seeded` or `synctest`. Without it, what suits the
-    /// toolchain's version.
+    /// The simulated clock: `seeded` or `synctest`. The default depends on the version of Go.
     #[serde(deserialize_with = "word")]
     pub clock: Option<GoClock>,
     /// See `--race`.
     pub race: bool,
-    /// Options that the tests get, as in `["-debug"]`. Of those of `go test`, `-test.v` and
-    /// `-test.short` are allowed.
+    /// Flags for the tests: `["-debug"]`. Of `go test`'s own, only `-test.v` and `-test.short` are
+    /// allowed.
     #[serde(deserialize_with = "test_flags")]
     pub flags: Vec<String>,
-    /// The result of a run that its test passes and in which a checker finds a violation: `warn`,
-    /// which is the default, or `fail`. With `ignore` they do not run.
+    /// What happens if a test passes but a checker finds a violation: `warn` (default) or `fail`.
+    /// `ignore` turns the checkers off.
     pub violations: Violations,
-    /// The clock that counts if a test fails in simulation and passes on the real clock: `real`,
-    /// which is the default and marks the test as disputed, or `simulated`.
+    /// Which result counts if a test fails in simulation but passes on the real clock: `real`
+    /// (default; the test is marked as disputed) or `simulated`.
     pub disputes: Disputes,
-    /// Further functions that send a request, by name: `["call"]`. Their calls are recorded like
-    /// those of a network's `Call`.
+    /// More functions that send an RPC: `["call"]`. They are recorded like a network's `Call`.
     pub calls: Vec<String>,
 }
 

@@ -37,31 +37,30 @@ pub(crate) struct Lab {
     pub(crate) name: Name,
     /// One line about the lab, for the starter's README.
     pub(crate) title: String,
-    /// The `KIND` of each contract that a solution implements. Scenarios are played to the first.
+    /// The `KIND` of each contract that a solution implements. Scenarios run against the first.
     pub(crate) contracts: Vec<String>,
-    /// Kinds in `contracts` that a solution may leave out. `grader class DIR LAB` skips their
-    /// suites; `grader class DIR LAB SUITE` grades one, too.
+    /// Contracts that a solution may leave out. `grader class DIR LAB` skips their suites unless
+    /// you name them, too.
     #[serde(default)]
     pub(crate) optional: Vec<String>,
-    /// Sizes of the clusters that `grader explore` draws: `[3, 5]`. `LAB` needs an `explorer` then.
+    /// Cluster sizes that `grader explore` tries: `[3, 5]`. Your `LAB` then needs an `explorer`.
     #[serde(default)]
     pub(crate) explore_servers: Vec<usize>,
-    /// Numbers of clients that `grader explore` draws: `[2, 4]`.
+    /// Numbers of clients that it tries: `[2, 4]`.
     #[serde(default)]
     pub(crate) explore_clients: Vec<usize>,
-    /// The optional faults that solutions must survive: `hold`, `duplicate`, `link`, `pause`,
-    /// `clock`.
+    /// More faults that it injects: `hold`, `duplicate`, `link`, `pause`, `clock`.
     #[serde(default, deserialize_with = "faults")]
     pub(crate) explore_faults: Vec<OptionalFault>,
-    /// The faults that its solutions need not survive.
+    /// Faults that it leaves out: `crash`, `partition`, `loss`, `delay`.
     #[serde(default, deserialize_with = "faults")]
     pub(crate) explore_without: Vec<CommonFault>,
-    /// The roles and groups that its scenarios may name.
+    /// Roles and groups that scenarios may name: `["backup"]`.
     #[serde(default, deserialize_with = "roles")]
     pub(crate) explore_roles: Vec<Name>,
-    /// Kind of the contract whose solutions get scenarios with snapshots, too.
+    /// A contract. Solutions that implement it are explored with snapshots, too.
     pub(crate) explore_snapshots: Option<String>,
-    /// The table `[starter]`, about the package that `grader new` writes.
+    /// The table `[starter]`, which describes what `grader new` writes.
     pub(crate) starter: Starter,
     /// The lab's folder, if it is a course's own.
     #[serde(skip)]
@@ -116,10 +115,10 @@ pub(crate) fn is_name(text: &str) -> bool {
 #[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Starter {
-    /// The toolkit's lab whose starter comes along: `"raft"`. Files in `starter/raft/` then join
+    /// One of our labs whose starter is included: `"raft"`. Files in `starter/raft/` are added to
     /// its module.
     pub(crate) builds_on: Option<String>,
-    /// The suites that a student is told of, in the order in which one works on them.
+    /// The suites, in the order in which students work on them.
     pub(crate) suites: Vec<String>,
     /// Suites that a server in another language cannot pass.
     #[serde(default)]

@@ -22,12 +22,11 @@ use classroom::time::{self, DateOrder, Moment};
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub(crate) struct BuildSettings {
-    /// Whether it has to be in Rust. A `node.toml` does not count then.
+    /// Accept only Rust, and ignore a `node.toml`.
     pub(crate) rust_only: bool,
-    /// Whether it may have unsafe code.
+    /// Accept unsafe code.
     pub(crate) allow_unsafe: bool,
-    /// Crates that it may depend on besides those that the toolkit has for it, as in a
-    /// `Cargo.toml`.
+    /// More crates that submissions may use, written as in a `Cargo.toml`.
     pub(crate) dependencies: toml::Table,
     /// The folders that `labs` names, absolute.
     #[serde(skip)]
@@ -92,14 +91,13 @@ impl BuildSettings {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub(crate) struct ProofSettings {
-    /// Folder of a solution, in any language, that must pass every test. `--reference` runs it. A
-    /// lab of the course's own has its folder `reference` besides.
+    /// Folder of a solution, in any language, that must pass every test. `--reference` runs it.
+    /// Your own lab's `reference/` is tried, too.
     pub(crate) reference: Option<PathBuf>,
-    /// Folder of what students begin with, which must build and earn less. Without it, the
-    /// top-level `starter` or the starter of the course's own lab is tried.
+    /// Folder of your starter, which must build and miss some points. Default: the top-level
+    /// `starter`, or your own lab's.
     pub(crate) starter: Option<PathBuf>,
-    /// Full ids of tests, and ids of suites, that the reference need not pass. They still give
-    /// points.
+    /// Suites and tests, by full id, that the reference may fail. They still give points.
     pub(crate) excused: Vec<String>,
 }
 
@@ -107,14 +105,15 @@ pub(crate) struct ProofSettings {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub(crate) struct PointSettings {
-    /// Points of a flaky test: `all-or-nothing` (the default), `proportional` or `at-least N`.
+    /// Points for a test that passes only some runs: `all-or-nothing` (default), `proportional` or
+    /// `at-least N` (passed runs).
     pub(crate) flaky: Option<Flaky>,
-    /// Points of a test in which the submission's own messages hide a property from the checkers:
-    /// `warn` (the default) or `withhold`.
+    /// If a submission's messages hide a property from the checkers, `warn` (default) gives the
+    /// test's points and `withhold` does not.
     pub(crate) unobserved: Option<Unobserved>,
-    /// Points of whole suites, by their ids.
+    /// Points by suite id.
     pub(crate) suites: BTreeMap<String, Points>,
-    /// Points of single tests, by their full ids.
+    /// Points by full test id.
     pub(crate) tests: BTreeMap<String, Points>,
 }
 
@@ -122,20 +121,20 @@ pub(crate) struct PointSettings {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub(crate) struct LateSettings {
-    /// Time when the work is due: `2026-03-01 23:59`, with or without a time zone. On
-    /// Gradescope, the assignment's due date counts unless this has a time zone.
+    /// The deadline: `2026-03-01 23:59`. On Gradescope, the assignment's due date wins unless you
+    /// add a time zone.
     #[serde(deserialize_with = "moment")]
     pub(crate) due: Option<Moment>,
-    /// Zone of the times that name none: `America/New_York`. Without it, a class keeps that of the
-    /// machine that first graded it.
+    /// Zone for times without one: `America/New_York`. Default: that of the machine that first
+    /// graded the class.
     #[serde(deserialize_with = "text")]
     pub(crate) time_zone: Option<Zone>,
-    /// How `12/1/2026` is read where its column does not settle it: `month-first` or `day-first`.
+    /// How to read an ambiguous date such as `12/1/2026`: `month-first` or `day-first`.
     #[serde(deserialize_with = "word")]
     pub(crate) date_order: Option<DateOrder>,
-    /// Days after which nothing is accepted any more.
+    /// Work that is more days late gets no points.
     pub(crate) days: Option<u64>,
-    /// Percent of its points that a submission loses for each day that has begun.
+    /// Percent of the points lost per late day. Part of a day counts as one.
     pub(crate) penalty: Option<Percent>,
 }
 
@@ -169,13 +168,13 @@ impl TryFrom<f64> for Percent {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub(crate) struct HistorySettings {
-    /// Whether nothing is kept; see `--no-history`.
+    /// Keep nothing, like `--no-history`.
     pub(crate) off: bool,
     /// See `--history`.
     pub(crate) folder: Option<PathBuf>,
-    /// Days that a session is kept; 90 by default.
+    /// Days to keep a session. Default: 90.
     pub(crate) keep_days: Option<u32>,
-    /// Number of sessions that are kept; 200 by default.
+    /// Number of sessions to keep. Default: 200.
     pub(crate) keep_sessions: Option<u32>,
 }
 
@@ -194,14 +193,14 @@ impl HistorySettings {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub(crate) struct ResultSettings {
-    /// Format of the text about a test: `text`, `ansi` or `md`.
+    /// Format of each test's output: `text`, `ansi` or `md`.
     #[serde(deserialize_with = "word")]
     pub(crate) output: Option<TestOutput>,
-    /// Whether submissions are compared by the CPU time and the RPCs that they take.
+    /// Rank submissions by CPU time and number of RPCs.
     pub(crate) leaderboard: bool,
-    /// Tests that students see when nobody can submit any more.
+    /// Regular expressions for tests that students see once uploads close.
     pub(crate) after_due_date: Vec<String>,
-    /// Tests that students see when grades are published.
+    /// The same, once you publish the grades.
     pub(crate) after_published: Vec<String>,
 }
 
@@ -220,21 +219,21 @@ pub(crate) enum TestOutput {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub(crate) struct AssignmentSettings {
-    /// The classroom.
+    /// The classroom's name.
     pub(crate) classroom: Option<String>,
-    /// The assignment.
+    /// The assignment's name.
     pub(crate) assignment: Option<String>,
-    /// Kind of the assignment.
+    /// `individual` (default) or `group`.
     pub(crate) assignment_type: Option<String>,
     /// Owner of the repository.
     pub(crate) owner: Option<String>,
-    /// The submission's tag.
+    /// The tag: `submit/…`.
     pub(crate) submission: Option<String>,
-    /// The commit.
+    /// The commit's URL.
     pub(crate) commit: Option<String>,
-    /// The submission's release.
+    /// The release's URL.
     pub(crate) release: Option<String>,
-    /// Place where it is reviewed.
+    /// The review's URL.
     pub(crate) review: Option<String>,
 }
 
@@ -253,13 +252,13 @@ pub(crate) struct ClassSettings {
     pub(crate) export: Option<Gradebook>,
     /// See `--assignment`.
     pub(crate) assignment: Option<String>,
-    /// How another platform names the files of its download: `blackboard`, `brightspace`,
-    /// `autolab`, or a pattern such as `{login}_{attempt}_{file}`.
+    /// How your platform names the files in its download: `blackboard`, `brightspace`, `autolab`,
+    /// or a pattern such as `{login}_{attempt}_{file}`.
     #[serde(deserialize_with = "text")]
     pub(crate) file_names: Option<NamePattern>,
     /// See `--html`.
     pub(crate) html: bool,
-    /// See `--explore`; for classes alone.
+    /// See `--explore`; other commands ignore it.
     #[serde(deserialize_with = "text")]
     pub(crate) explore: Option<Extent>,
     /// See `--submission-time`.
@@ -306,7 +305,7 @@ pub(crate) struct TestSettings {
     pub(crate) description: Option<String>,
     /// Points of the test, as in `[points.tests]`.
     pub(crate) points: Option<Points>,
-    /// Whether students do not see its result, as in `hidden`.
+    /// Hide its result from students.
     pub(crate) hidden: bool,
 }
 
@@ -332,7 +331,7 @@ pub(crate) struct SuiteSettings {
     pub(crate) busy_limit: Option<u64>,
     /// Values for the limits that `grader list --steps` names, for each test of the suite.
     pub(crate) limits: BTreeMap<String, Amount>,
-    /// Seconds within which one iteration of the suite should end.
+    /// Seconds for running each test once. A longer suite is marked slow.
     pub(crate) budget: Option<Seconds>,
 }
 
