@@ -148,7 +148,9 @@ fn notes(
     let others: Vec<_> = all.iter().filter(|it| !packaged.contains(&it.0)).map(|it| it.1).collect();
     if !others.is_empty() {
         let others = others.join(" and ");
-        notes.push(format!("on {others}, the grader is compiled; [download] can name a release archive"));
+        notes.push(format!(
+            "on {others}, the grader is compiled; [download] can name a release archive"
+        ));
     }
     if services.iter().any(|it| it.is_autograder()) {
         notes.push("an autograder has your points and tests; keep it from students".into());
