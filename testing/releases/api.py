@@ -417,5 +417,6 @@ for path, crate, item in items:
 items = [found for found in items if found[0].split("::")[0] in USED]
 for line in sorted({line for found in items for line in uses(*found) if is_nameable(line)}):
     # The prelude's names keep the file short.
-    line = re.sub(r"std::(boxed|clone|default|marker|option|result|string|vec)::", "", line)
+    line = re.sub(r"std::(boxed|clone|default|marker|option|result|string)::", "", line)
+    line = line.replace("std::vec::Vec<", "Vec<")
     print(f"const _: () = {{ {line} }};".replace(" -> ()", ""))

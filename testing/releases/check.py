@@ -30,7 +30,7 @@ def crates(toolkit: Path, command: list[str]) -> list[str]:
     files = {
         one["target"]["name"]: Path(one["filenames"][0])
         for one in built
-        if {"lib", "rlib"} & set(one["target"]["kind"])
+        if {"lib", "rlib", "proc-macro"} & set(one["target"]["kind"])
     }
     folders = {file.parent for file in files.values()}
     externs = [f"--extern={name}={file}" for name, file in files.items()]
