@@ -106,7 +106,7 @@ impl Call<'_> {
             interrupt,
             shares: &Shares::new(plan.tests.jobs.shares()),
             time: plan.submission_time,
-            at_once: workers::at_once(),
+            at_once: workers::at_once(plan.tests.jobs),
             deadline: plan.deadline.map(|time| self.start + time),
         };
         let mut trouble = grade_all(&grader, &waiting, (workers, self.progress), &mut journal);
@@ -193,10 +193,14 @@ fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Resul
 }
 
 /// Shows the open questions without building anything, and returns whether there are any.
+/// It refuses the same rules for late work as grading does.
 pub(crate) fn show_questions(plan: &mut ClassPlan, roster: &mut Roster) -> Result<bool> {
     let grades = journal::peek(&plan.out)?;
     roster.keep_ids(&grades);
     let rules = settle(plan, &mut roster.entries, &grades)?;
+    // The full score is not known before the build, so no exception counts as above it.
+    let warnings = rules.check(&roster.entries, &grades, f64::INFINITY)?;
+    warnings.iter().for_each(|warning| terminal::warn(warning));
     let review = Review::new(plan, &roster.entries, &rules, &grades);
     let row = |entry: &Entry| {
         let done = grades.get(&entry.id).filter(|done| done.digest == entry.digest);
@@ -433,7 +437,7 @@ fn heading(plan: &ClassPlan, numbers: &Numbers, rescored: u64) -> String {
         ),
     };
     let (count, seed) = (plan.tests.count, Seed(plan.tests.seed));
-    let at_once = workers::at_once();
+    let at_once = workers::at_once(plan.tests.jobs);
     format!(
         "{}{done}; {} of each test, {} at a time, seed {seed}\n{rescored}",
         plural(entries as u64, "submission"),
