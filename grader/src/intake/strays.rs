@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use backend::work::File;
 use classroom::intake::folders::files_below;
 use confine::walk;
-use go_labs::plan::Course;
+use go_labs::plan::course::Course;
 
 use super::starter::listed;
 use crate::build::manifest::Manifest;
