@@ -41,6 +41,13 @@ pub trait Finder: Sync {
         files_below(package.path())
     }
 
+    /// The files of `package` in which the student has written code, but which a file of the
+    /// course replaces. They are not tested, and are no other version of a tested file.
+    #[doc(hidden)]
+    fn overwritten(&self, _package: &Self::Package) -> Vec<PathBuf> {
+        Vec::new()
+    }
+
     /// Whether `file` in the folder `top` is a test, a tool or a library, and so no solution.
     fn is_auxiliary(&self, _file: &Path, _top: &Path) -> bool {
         false

@@ -80,7 +80,10 @@ pub(super) fn below<F: Finder>(
 ) -> Result<Vec<Untested>> {
     let finder = search.finder;
     let packages = best.finds.found.iter().filter_map(|one| one.package.as_ref().ok());
-    let files = packages.flat_map(|package| finder.tested(package)).collect();
+    let overwritten: BTreeSet<PathBuf> =
+        packages.clone().flat_map(|package| finder.overwritten(package)).collect();
+    let files = packages.flat_map(|package| finder.tested(package));
+    let files = files.filter(|file| !overwritten.contains(file)).collect();
     let tested = Tested { files, is_work: best.finds.is_work };
     let has_package = best.finds.has_any();
     // Each language is judged once: a lab in Go comes with a hundred files.
@@ -148,6 +151,7 @@ pub(super) fn below<F: Finder>(
     let relate = |(mut file, kind): (Untested, Kind)| {
         if let Kind::Source(language) = kind
             && language != Language::Changes
+            && !overwritten.contains(&file.path)
             && !texts.is_empty()
             && let Some(own) = Text::read(&file.path)
         {

@@ -141,6 +141,10 @@ impl finder::Finder for Finder {
         strays::tested(source)
     }
 
+    fn overwritten(&self, source: &Source) -> Vec<PathBuf> {
+        strays::overwritten(source)
+    }
+
     fn is_auxiliary(&self, file: &Path, top: &Path) -> bool {
         strays::is_auxiliary(file, top)
     }

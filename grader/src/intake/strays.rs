@@ -88,7 +88,8 @@ fn owned(files: BTreeSet<&Path>) -> Vec<PathBuf> {
 /// The sources of the labs of `package`. A program beside them is none.
 fn in_labs(package: &GoPackage) -> Vec<PathBuf> {
     let labs = package.labs.iter().chain(package.labs.is_empty().then_some(package));
-    let mut files: Vec<PathBuf> = labs.flat_map(not_replaced).collect();
+    let mut files: Vec<PathBuf> =
+        labs.flat_map(|lab| walk::entries(&lab.folder)).map(|entry| entry.path).collect();
     let is_program = |file: &Path| {
         let text = files::text(file, SETTINGS_CAP, Links::Refused).unwrap_or_default();
         syntax::package(&text) == Some("main")
@@ -100,17 +101,20 @@ fn in_labs(package: &GoPackage) -> Vec<PathBuf> {
     files
 }
 
-/// The files of `lab`, except the student's work that a skeleton among the course's files replaces.
-fn not_replaced(lab: &GoPackage) -> Vec<PathBuf> {
-    let skeletons = lab.course.as_ref().map(Course::skeletons).unwrap_or_default();
-    let is_replaced = |file: &PathBuf| {
-        let skeleton = skeletons.iter().find(|(place, _)| place.file_name() == file.file_name());
-        skeleton.is_some_and(|(_, skeleton)| {
-            let text = files::text(file, SETTINGS_CAP, Links::Refused);
-            text.is_ok_and(|text| text.lines().ne(skeleton.lines()))
-        })
-    };
-    walk::entries(&lab.folder).map(|entry| entry.path).filter(|file| !is_replaced(file)).collect()
+/// The student's files that a skeleton among the course's files replaces, canonical.
+pub(super) fn overwritten(source: &Source) -> Vec<PathBuf> {
+    let Source::Go(package) = source else { return Vec::new() };
+    let mut all = Vec::new();
+    for lab in package.labs.iter().chain(package.labs.is_empty().then_some(package)) {
+        for (place, skeleton) in lab.course.iter().flat_map(Course::skeletons) {
+            let file = lab.folder.join(place.file_name().unwrap_or_default());
+            let text = files::text(&file, SETTINGS_CAP, Links::Refused);
+            if text.is_ok_and(|text| text.lines().ne(skeleton.lines())) {
+                all.push(file);
+            }
+        }
+    }
+    all
 }
 
 /// The files that the commands of `servers` lead to, and those beside them that can be no solution.

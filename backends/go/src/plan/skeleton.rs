@@ -1,5 +1,5 @@
 //! Finds the files of an untouched hand-out that students write, to tell the course which to take
-//! out. It is a guess from their comments, so it leads to a warning or a question, never to a grade.
+//! out. It guesses from their comments, so it leads to a warning or a question, never to a grade.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
