@@ -2,9 +2,11 @@
 //! must not become thirty zeros; and a grade must not outlive its submission unseen.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use classroom::adjustment::Rules;
 use classroom::review::{Answers, doubt};
+use go_labs::plan::course::Course;
 use reports::class::{Question, Row, Status, Topic};
 use reports::units::plural;
 
@@ -111,8 +113,32 @@ pub(crate) fn questions<'a>(
         }
     }
     all.extend((!missing.is_empty()).then(|| ask_about_missing(&missing, due.as_deref(), answers)));
+    all.extend(ask_about_skeletons(plan, entries));
     all.retain(|(_, held)| !held.is_empty());
     all
+}
+
+/// Asks about each skeleton that a course in Go has left among its tests. Such a file replaces
+/// everybody's work or collides with it, so no grade is certain.
+fn ask_about_skeletons<'a>(plan: &ClassPlan, entries: &'a [Entry]) -> Vec<Shared<'a>> {
+    let labs = plan.intake.finder.lab.course().map(Course::each).unwrap_or_default();
+    let ask = |(file, content): (PathBuf, String)| {
+        let file = file.to_string_lossy();
+        let text = format!(
+            "Your folder of tests has `{file}`, which asks for code and replaces each student's \
+             file: is that meant? If not, take it out, and grade into another --out."
+        );
+        doubt(
+            Topic::Class,
+            &["skeleton", &file, &content],
+            &text,
+            "your file is used for everybody",
+        )
+    };
+    let questions = labs.iter().flat_map(Course::skeletons).map(ask);
+    let open = questions.filter(|question| plan.intake.answers.choice(question).is_none());
+    let handed_in = || entries.iter().filter(|entry| entry.package.is_ok()).collect();
+    open.map(|question| (question, handed_in())).collect()
 }
 
 /// Why `row` got nothing although no test failed, if it did.

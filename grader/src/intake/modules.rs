@@ -105,7 +105,7 @@ pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) 
     let used = written.keys().filter(|file| !left.contains_key(*file));
     let used = listed(used)?;
     let unused = listed(left.keys()).map(|files| format!("; no module is in {files}"));
-    let note = format!("laid over {whose}: {used}{}", unused.unwrap_or_default());
+    let note = format!("combined with {whose}: {used}{}", unused.unwrap_or_default());
     let is_ours = |(path, text): &(&PathBuf, &String)| {
         starters.in_rust.is_none()
             && starter.get(*path) == Some(text)

@@ -109,7 +109,7 @@ pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) 
     let manifest = package.files.get(Path::new(SERVERS)).map(File::text).unwrap_or_default();
     let servers = Servers::parse(&manifest, &folder.join(top), Path::new(SERVERS)).ok();
     let (ours, files) = (package.ours(), with_packages(package.files, servers.as_ref()));
-    Some(Overlay { files, ours, note: format!("laid over {}: {used}", starter.name) })
+    Some(Overlay { files, ours, note: format!("combined with {}: {used}", starter.name) })
 }
 
 /// Gives the only server in Python among `files` the name of the starter's file from which it was

@@ -40,6 +40,10 @@ const PACKED: [&str; 8] = ["zip", "tar", "gz", "tgz", "7z", "rar", "patch", "dif
 /// Endings of the names of tests.
 const TESTS: [&str; 3] = ["_test.go", "_test.py", "Test.java"];
 
+/// The number of new lines from which a student's copy of a course's file counts as work. A switch
+/// such as `Debug = true` takes fewer.
+const OWN_LINES: usize = 3;
+
 /// The files of `source` that its tests run, canonical.
 pub(super) fn tested(source: &Source) -> Vec<PathBuf> {
     let inside = match source {
@@ -101,15 +105,17 @@ fn in_labs(package: &GoPackage) -> Vec<PathBuf> {
     files
 }
 
-/// The student's files that a skeleton among the course's files replaces, canonical.
+/// The files with code of the student's that a file of the course replaces, canonical.
 pub(super) fn overwritten(source: &Source) -> Vec<PathBuf> {
     let Source::Go(package) = source else { return Vec::new() };
     let mut all = Vec::new();
     for lab in package.labs.iter().chain(package.labs.is_empty().then_some(package)) {
-        for (place, skeleton) in lab.course.iter().flat_map(Course::skeletons) {
+        for (place, given) in lab.course.iter().flat_map(Course::editable) {
             let file = lab.folder.join(place.file_name().unwrap_or_default());
-            let text = files::text(&file, SETTINGS_CAP, Links::Refused);
-            if text.is_ok_and(|text| text.lines().ne(skeleton.lines())) {
+            let text = files::text(&file, SETTINGS_CAP, Links::Refused).unwrap_or_default();
+            let given: BTreeSet<&str> = given.lines().map(str::trim).collect();
+            let is_own = |line: &&str| !given.contains(line) && !line.starts_with("//");
+            if text.lines().map(str::trim).filter(is_own).count() >= OWN_LINES {
                 all.push(file);
             }
         }

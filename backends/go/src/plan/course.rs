@@ -146,17 +146,26 @@ impl Course {
         skeleton::remedy(&sources, &BTreeSet::from([package]))
     }
 
-    /// The skeletons that were left in the tested package, with their texts, by their places in
-    /// the lab. Each replaces the file in which a student has written the code that it asks for.
+    /// The texts of its files in the tested package that students may have edited, by their places
+    /// in the lab. Each replaces the student's file of that name.
     #[doc(hidden)]
-    pub fn skeletons(&self) -> BTreeMap<PathBuf, String> {
+    pub fn editable(&self) -> BTreeMap<PathBuf, String> {
         let entries = walk::entries(self.folder.join(&self.package));
-        let skeletons = entries.filter(|entry| is_source(&entry.relative)).filter_map(|entry| {
+        let editable = entries.filter(|entry| is_source(&entry.relative)).filter_map(|entry| {
             let text = crate::files::text(&entry.path, MAX_BYTES, Links::Followed).ok()?;
             let file = self.package.join(entry.relative);
-            skeleton::asks_for_code(&file, &text).then_some((file, text))
+            skeleton::is_editable(&file, &text).then_some((file, text))
         });
-        skeletons.collect()
+        editable.collect()
+    }
+
+    /// The [editable](Self::editable) files whose comments ask for code. The course has probably
+    /// forgotten to take them out.
+    #[doc(hidden)]
+    pub fn skeletons(&self) -> BTreeMap<PathBuf, String> {
+        let mut files = self.editable();
+        files.retain(|_, text| skeleton::asks_for_code(text));
+        files
     }
 
     /// All files, relative to the folder.

@@ -26,24 +26,27 @@ fn has_words(text: &str, pattern: &str) -> bool {
 }
 
 /// Whether students may edit `file`, which has this `text`. A tester or a library is the course's.
-fn is_editable(file: &Path, text: &str) -> bool {
+pub(super) fn is_editable(file: &Path, text: &str) -> bool {
     let is_tester =
         is_test(file) || GoFile::read(text).imports.iter().any(|import| import.text == "testing");
     !is_foreign(file) && !is_tester && !has_words(text, FORBIDS)
 }
 
-/// Whether `file`, which has this `text`, plainly asks students to write code in it.
-pub(super) fn asks_for_code(file: &Path, text: &str) -> bool {
-    has_words(text, ASKS) && is_editable(file, text)
+/// Whether `text`, a file of a tested package, asks students to write code in it.
+pub(super) fn asks_for_code(text: &str) -> bool {
+    has_words(text, ASKS) || has_words(text, MAY_ASK)
 }
 
 /// Says which of `sources`, Go files by path, to take out. The `tested` packages are complete.
 pub(super) fn remedy(sources: &BTreeMap<PathBuf, String>, tested: &BTreeSet<&Path>) -> String {
     let is_tested = |file: &Path| file.parent().is_some_and(|folder| tested.contains(folder));
     let open = sources.iter().filter(|(file, text)| is_editable(file, text));
-    let (written, mut others): (Vec<_>, Vec<_>) = open.partition(|(file, text)| {
-        has_words(text, ASKS) || (is_tested(file) && has_words(text, MAY_ASK))
-    });
+    let (written, mut others): (Vec<_>, Vec<_>) =
+        open.partition(
+            |(file, text)| {
+                if is_tested(file) { asks_for_code(text) } else { has_words(text, ASKS) }
+            },
+        );
     let is_beside = |file: &Path| written.iter().any(|(it, _)| it.parent() == file.parent());
     others.retain(|(file, _)| is_tested(file) && (written.is_empty() || is_beside(file)));
     let [written, others] = [written, others].map(|files| {

@@ -79,34 +79,61 @@ fn tests_without_the_packages_that_they_import_are_refused() {
     );
 }
 
-#[needs(go)]
-#[test]
-fn a_forgotten_skeleton_costs_no_points_unseen() {
-    let dir = dir();
+/// Writes the lab `calc` to `folder`, with the files `own` beside its test.
+fn write_calc(dir: &TestDir, folder: &str, own: &[(&str, &str)]) {
     let test = "package calc\nimport \"testing\"\n\
                 func TestSum(t *testing.T) { if One()+Two() != 3 { t.Fail() } }\n";
-    let skeleton = "package calc\n\n// Your code here.\nfunc One() int { return 0 }\n";
-    let solved = "package calc\n\n// Your code here.\nfunc One() int { return 1 }\n";
-    let handed_out = [("go.mod", "module lab\n"), ("calc/calc_test.go", test)];
-    for (folder, one) in [("course", skeleton), ("class/ann", solved), ("class/bob", skeleton)] {
-        write(&dir, folder, &handed_out);
-        write(&dir, folder, &[("calc/one.go", one)]);
+    write(dir, folder, &[("go.mod", "module lab\n"), ("calc/calc_test.go", test)]);
+    for (name, code) in own {
+        write(dir, folder, &[(&format!("calc/{name}"), &format!("package calc\n\n{code}\n"))]);
     }
-    for folder in ["class/ann", "class/bob"] {
-        write(&dir, folder, &[("calc/two.go", "package calc\n\nfunc Two() int { return 2 }\n")]);
-    }
+}
+
+const ONE: (&str, &str) = ("one.go", "func One() int { return 1 }");
+const TWO: (&str, &str) = ("two.go", "func Two() int { return 2 }");
+
+/// The points of each student in `folder`, with the texts of the open questions.
+fn results(dir: &TestDir, folder: &str) -> Vec<(f64, Vec<String>)> {
+    let rows = Class::read(&dir.path(folder)).expect("a summary").submissions.into_iter();
+    rows.map(|row| (row.score.points, row.questions.into_iter().map(|asked| asked.text).collect()))
+        .collect()
+}
+
+#[needs(go)]
+#[test]
+fn a_forgotten_skeleton_puts_every_grade_under_review() {
+    let dir = dir();
+    write_calc(&dir, "course", &[("one.go", "// TODO: implement\nfunc One() int { return 0 }")]);
+    write_calc(&dir, "class/ann", &[ONE, TWO]);
+    // Bob has renamed the file, so the skeleton collides with his code.
+    write_calc(&dir, "class/bob", &[("first.go", ONE.1), TWO]);
     let ended = grader(&dir, "class class --tests course").assert().code(CLASS_UNFINISHED);
     let said = String::from_utf8_lossy(&ended.get_output().stderr).into_owned();
     assert!(said.contains("calc/one.go asks for code, but replaces"), "{said}");
-    // Bob has not touched that file, so his 0 is certain.
-    let class = Class::read(&dir.path("class-grades")).expect("a summary");
-    let [ann, bob] = &class.submissions[..] else { panic!("{class:#?}") };
-    assert!(ann.questions[0].text.contains("one.go"), "{ann:#?}");
-    assert!(bob.questions.is_empty(), "{bob:#?}");
+    let held = results(&dir, "class-grades");
+    let is_held = |(_, asked): &(f64, Vec<String>)| asked[0].contains("`calc/one.go`, which asks");
+    assert!(held.len() == 2 && held.iter().all(is_held), "{held:#?}");
+    // A course that means it says so once.
+    grader(&dir, "class class --tests course --answer all=accept").assert().success();
+    grader(&dir, "class class --tests course").assert().success();
 
     fs::remove_file(dir.path("course/calc/one.go")).expect("removed");
     grader(&dir, "class class --tests course --out mended").assert().success();
-    let class = Class::read(&dir.path("mended")).expect("a summary");
-    let points: Vec<f64> = class.submissions.iter().map(|row| row.score.points).collect();
-    assert_eq!(points, [1.0, 0.0]);
+    assert_eq!(results(&dir, "mended"), [(1.0, vec![]), (1.0, vec![])]);
+}
+
+#[needs(go)]
+#[test]
+fn code_that_a_file_of_the_course_replaces_costs_no_points_unseen() {
+    let dir = dir();
+    write_calc(&dir, "course", &[("util.go", "const Debug = false")]);
+    let helper = "const Debug = false\n\nfunc One() int {\n\treturn 1\n}";
+    write_calc(&dir, "class/ann", &[("util.go", helper), TWO]);
+    // Bob has only turned a switch, so his mistake is his own.
+    let wrong = ("one.go", "func One() int { return 7 }");
+    write_calc(&dir, "class/bob", &[("util.go", "const Debug = true"), wrong, TWO]);
+    grader(&dir, "class class --tests course").assert().code(CLASS_UNFINISHED);
+    let [ann, bob] = &results(&dir, "class-grades")[..] else { panic!("two students") };
+    assert!(ann.1[0].contains("util.go"), "{ann:?}");
+    assert_eq!(*bob, (0.0, vec![]));
 }

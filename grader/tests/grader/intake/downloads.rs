@@ -131,14 +131,14 @@ class: 5 archives; 7 folders
         str![[r#"
 ann||4.0|
 bob||4.0|of all that was handed in, `lab3a-handin.tar.gz` counts
-cy||3.0|laid over the course's starter: way.rs; no module is in notes.rs
+cy||3.0|combined with the course's starter: way.rs; no module is in notes.rs
 dee||0.0?|of all that was handed in, `dee` counts
 eve||0.0?|`eve.rar` is no zip or tar.gz file; hand in one of those
 fay||4.0|the untouched starter in `./handout` is not graded
-gus||4.0|laid over the course's starter: lib.rs
+gus||4.0|combined with the course's starter: lib.rs
 hal||0.0?|`lab3.zip` is no zip or tar.gz file; hand in one of those
-ida||3.0|laid over the course's starter: way.rs
-jo||4.0|laid over the course's starter: src/lib.rs
+ida||3.0|combined with the course's starter: way.rs
+jo||4.0|combined with the course's starter: src/lib.rs
 lab_3_1001_raft||0.0?|`lab_3_1001_raft.zip` is no zip or tar.gz file; hand in one of those
 lab_3_1002_raft||0.0?|`lab_3_1002_raft.zip` is no zip or tar.gz file; hand in one of those
 

@@ -102,8 +102,7 @@ impl Property {
                 "how votes are granted and counted, and when a leader reads its term"
             }
             Self::OneVoteATerm => "where the vote is granted (RequestVote), cleared and saved",
-            Self::ElectionRestriction => "how the RequestVote handler compares logs",
-            Self::LeaderCompleteness => {
+            Self::ElectionRestriction | Self::LeaderCompleteness => {
                 "how the RequestVote handler compares logs; how the log is saved"
             }
             Self::LeaderAppendOnly => "where a leader adds a command to its log",
