@@ -82,7 +82,7 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
     assert_data_eq!(
         rows(&dir),
         str![[r#"
-502|Müller, Jo|2.7?|Canvas marks it as late without a time, so it counts as handed in 1 day late, which takes off 10 %; of 2 attempts, the latest counts; laid over the course's starter: lib.rs
+502|Müller, Jo|2.7?|Canvas marks it as late without a time, so it counts as handed in 1 day late, which takes off 10 %; of 2 attempts, the latest counts; combined with the course's starter: lib.rs
 503|=cmd()|0.0|nothing was handed in
 501|Lee, Ann|4.0|
 504|Excused|0.0|nothing was handed in
