@@ -206,6 +206,10 @@ impl<'a, F: Finder> Choice<'a, F> {
         let listed = remarks::listed(&quoted.iter().map(String::as_str).collect::<Vec<_>>());
         let is_canvas = upload.handed_in.platform == Some(Platform::Canvas);
         let text = match (listed, best.finds.is_work) {
+            (Some(files), true) if untested.iter().all(|file| file.is_overwritten) => format!(
+                "The student wrote code in {files}, but your folder of tests replaces that: does \
+                 the score stand? If not, take yours out, and grade into another --out."
+            ),
             (Some(files), true) => format!(
                 "It has {files}, which could be work and is not tested: does the score stand? If \
                  not, choose what is tested, or use --repair."

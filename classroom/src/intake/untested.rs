@@ -34,6 +34,8 @@ pub(super) struct Untested {
     /// Whether a later attempt has replaced it, or it has nothing in common with a solution, like
     /// a script that plots a log.
     pub(super) is_unrelated: bool,
+    /// Whether a file of the course is tested in its place.
+    pub(super) is_overwritten: bool,
 }
 
 /// A file or a folder to look through, and its name in messages.
@@ -138,8 +140,9 @@ pub(super) fn below<F: Finder>(
             let (hash, is_source) = (content_hash(&file), matches!(kind, Kind::Source(_)));
             let is_replaced = |name: &OsStr| root.replaced.contains(&*name.to_string_lossy());
             let (stands_for, is_unrelated) = (None, file.file_name().is_some_and(is_replaced));
+            let (is_overwritten, path) = (overwritten.contains(&file), file);
             all.push((
-                Untested { name, hash, is_source, path: file, stands_for, is_unrelated },
+                Untested { name, hash, is_source, path, stands_for, is_unrelated, is_overwritten },
                 kind,
             ));
         }
@@ -151,7 +154,7 @@ pub(super) fn below<F: Finder>(
     let relate = |(mut file, kind): (Untested, Kind)| {
         if let Kind::Source(language) = kind
             && language != Language::Changes
-            && !overwritten.contains(&file.path)
+            && !file.is_overwritten
             && !texts.is_empty()
             && let Some(own) = Text::read(&file.path)
         {

@@ -40,10 +40,6 @@ const PACKED: [&str; 8] = ["zip", "tar", "gz", "tgz", "7z", "rar", "patch", "dif
 /// Endings of the names of tests.
 const TESTS: [&str; 3] = ["_test.go", "_test.py", "Test.java"];
 
-/// The number of new lines from which a student's copy of a course's file counts as work. A switch
-/// such as `Debug = true` takes fewer.
-const OWN_LINES: usize = 3;
-
 /// The files of `source` that its tests run, canonical.
 pub(super) fn tested(source: &Source) -> Vec<PathBuf> {
     let inside = match source {
@@ -113,14 +109,21 @@ pub(super) fn overwritten(source: &Source) -> Vec<PathBuf> {
         for (place, given) in lab.course.iter().flat_map(Course::editable) {
             let file = lab.folder.join(place.file_name().unwrap_or_default());
             let text = files::text(&file, SETTINGS_CAP, Links::Refused).unwrap_or_default();
-            let given: BTreeSet<&str> = given.lines().map(str::trim).collect();
-            let is_own = |line: &&str| !given.contains(line) && !line.starts_with("//");
-            if text.lines().map(str::trim).filter(is_own).count() >= OWN_LINES {
+            if !lines_of_code(&text).is_subset(&lines_of_code(&given)) {
                 all.push(file);
             }
         }
     }
     all
+}
+
+/// The lines of the Go source `text` without comments and spaces. A switch such as `Debug = true`
+/// is turned off, because turning it on is not work.
+fn lines_of_code(text: &str) -> BTreeSet<String> {
+    let code = text.lines().map(|line| line.split("//").next().unwrap_or_default());
+    let code = code.map(|line| line.replace(char::is_whitespace, ""));
+    let code = code.map(|line| line.replace("=true", "=false").replace("Debug=1", "Debug=0"));
+    code.filter(|line| !line.is_empty()).collect()
 }
 
 /// The files that the commands of `servers` lead to, and those beside them that can be no solution.

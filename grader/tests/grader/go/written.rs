@@ -127,13 +127,13 @@ fn a_forgotten_skeleton_puts_every_grade_under_review() {
 fn code_that_a_file_of_the_course_replaces_costs_no_points_unseen() {
     let dir = dir();
     write_calc(&dir, "course", &[("util.go", "const Debug = false")]);
-    let helper = "const Debug = false\n\nfunc One() int {\n\treturn 1\n}";
+    let helper = "const Debug = false\n\nfunc One() int { return 1 }";
     write_calc(&dir, "class/ann", &[("util.go", helper), TWO]);
     // Bob has only turned a switch, so his mistake is his own.
     let wrong = ("one.go", "func One() int { return 7 }");
     write_calc(&dir, "class/bob", &[("util.go", "const Debug = true"), wrong, TWO]);
     grader(&dir, "class class --tests course").assert().code(CLASS_UNFINISHED);
     let [ann, bob] = &results(&dir, "class-grades")[..] else { panic!("two students") };
-    assert!(ann.1[0].contains("util.go"), "{ann:?}");
+    assert!(ann.1[0].contains("util.go`, but your folder of tests replaces"), "{ann:?}");
     assert_eq!(*bob, (0.0, vec![]));
 }
