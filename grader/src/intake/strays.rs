@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use backend::work::File;
 use classroom::intake::folders::files_below;
 use confine::walk;
-use go_labs::plan::course::Course;
 
 use super::starter::listed;
 use crate::build::manifest::Manifest;
@@ -106,7 +105,13 @@ pub(super) fn overwritten(source: &Source) -> Vec<PathBuf> {
     let Source::Go(package) = source else { return Vec::new() };
     let mut all = Vec::new();
     for lab in package.labs.iter().chain(package.labs.is_empty().then_some(package)) {
-        for (place, given) in lab.course.iter().flat_map(Course::editable) {
+        let Some(course) = &lab.course else { continue };
+        // The whole class has one question about each skeleton.
+        let skeletons = course.skeletons();
+        for (place, given) in course.editable() {
+            if skeletons.contains_key(&place) {
+                continue;
+            }
             let file = lab.folder.join(place.file_name().unwrap_or_default());
             let text = files::text(&file, SETTINGS_CAP, Links::Refused).unwrap_or_default();
             if !lines_of_code(&text).is_subset(&lines_of_code(&given)) {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use needs::needs;
 use serde_json::Value;
+use testkit::exit::CLASS_UNFINISHED;
 
 use super::written::write;
 use super::{BUILD_FAILED, TESTS_FAILED, USAGE, dir, grader, reported};
@@ -203,7 +204,7 @@ fn a_course_is_told_what_to_do_about_its_hand_out() {
     for suites in ["echo", "echo,vote"] {
         dir.write("grader.toml", "count = 1\n[go]\ntests = 'course'\n");
         std::fs::remove_dir_all(dir.path("class-grades")).expect("removed");
-        said(&dir, &format!("class class {suites}"), 0);
+        said(&dir, &format!("class class {suites}"), CLASS_UNFINISHED);
         assert!(summary(&dir).contains(&note[1..]), "{}", summary(&dir));
     }
 

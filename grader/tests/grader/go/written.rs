@@ -111,7 +111,9 @@ fn a_forgotten_skeleton_puts_every_grade_under_review() {
     let said = String::from_utf8_lossy(&ended.get_output().stderr).into_owned();
     assert!(said.contains("calc/one.go asks for code, but replaces"), "{said}");
     let held = results(&dir, "class-grades");
-    let is_held = |(_, asked): &(f64, Vec<String>)| asked[0].contains("`calc/one.go`, which asks");
+    let is_held = |(_, asked): &(f64, Vec<String>)| {
+        asked.len() == 1 && asked[0].contains("`calc/one.go`, which asks for code")
+    };
     assert!(held.len() == 2 && held.iter().all(is_held), "{held:#?}");
     // A course that means it says so once.
     grader(&dir, "class class --tests course --answer all=accept").assert().success();
