@@ -199,8 +199,9 @@ pub(crate) fn show_questions(plan: &mut ClassPlan, roster: &mut Roster) -> Resul
     roster.keep_ids(&grades);
     let rules = settle(plan, &mut roster.entries, &grades)?;
     // The full score is not known before the build, so no exception counts as above it.
-    let warnings = rules.check(&roster.entries, &grades, f64::INFINITY)?;
-    warnings.iter().for_each(|warning| terminal::warn(warning));
+    for warning in rules.check(&roster.entries, &grades, f64::INFINITY)? {
+        terminal::warn(&warning);
+    }
     let review = Review::new(plan, &roster.entries, &rules, &grades);
     let row = |entry: &Entry| {
         let done = grades.get(&entry.id).filter(|done| done.digest == entry.digest);
