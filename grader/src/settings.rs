@@ -108,7 +108,7 @@ pub(crate) struct Settings {
     /// See `--session-time`.
     #[serde(deserialize_with = "text")]
     pub(crate) session_time: Option<Span>,
-    /// What a submission may use.
+    /// Languages, crates and `unsafe` code that a submission may use.
     pub(crate) build: BuildSettings,
     /// Labs in Go.
     pub(crate) go: GoSettings,

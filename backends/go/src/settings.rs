@@ -50,7 +50,7 @@ pub struct GoSettings {
     /// allowed.
     #[serde(deserialize_with = "test_flags")]
     pub flags: Vec<String>,
-    /// What happens if a test passes but a checker finds a violation: `warn` (default) or `fail`.
+    /// The result if a test passes but a checker finds a violation: `warn` (default) or `fail`.
     /// `ignore` turns the checkers off.
     pub violations: Violations,
     /// Which result counts if a test fails in simulation but passes on the real clock: `real`

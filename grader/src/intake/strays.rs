@@ -103,32 +103,8 @@ fn in_labs(package: &GoPackage) -> Vec<PathBuf> {
 /// The files with code of the student's that a file of the course replaces, canonical.
 pub(super) fn overwritten(source: &Source) -> Vec<PathBuf> {
     let Source::Go(package) = source else { return Vec::new() };
-    let mut all = Vec::new();
-    for lab in package.labs.iter().chain(package.labs.is_empty().then_some(package)) {
-        let Some(course) = &lab.course else { continue };
-        // The whole class has one question about each skeleton.
-        let skeletons = course.skeletons();
-        for (place, given) in course.editable() {
-            if skeletons.contains_key(&place) {
-                continue;
-            }
-            let file = lab.folder.join(place.file_name().unwrap_or_default());
-            let text = files::text(&file, SETTINGS_CAP, Links::Refused).unwrap_or_default();
-            if !lines_of_code(&text).is_subset(&lines_of_code(&given)) {
-                all.push(file);
-            }
-        }
-    }
-    all
-}
-
-/// The lines of the Go source `text` without comments and spaces. A switch such as `Debug = true`
-/// is turned off, because turning it on is not work.
-fn lines_of_code(text: &str) -> BTreeSet<String> {
-    let code = text.lines().map(|line| line.split("//").next().unwrap_or_default());
-    let code = code.map(|line| line.replace(char::is_whitespace, ""));
-    let code = code.map(|line| line.replace("=true", "=false").replace("Debug=1", "Debug=0"));
-    code.filter(|line| !line.is_empty()).collect()
+    let labs = package.labs.iter().chain(package.labs.is_empty().then_some(package));
+    labs.filter_map(|lab| Some(lab.course.as_ref()?.overwritten(&lab.folder))).flatten().collect()
 }
 
 /// The files that the commands of `servers` lead to, and those beside them that can be no solution.

@@ -9,7 +9,7 @@ use serde::de::{self, Deserializer};
 pub(crate) struct DownloadSettings {
     /// Release archive for Intel and AMD: `{ url = "https://…", sha256 = "…" }`.
     pub(crate) x86_64: Option<Download>,
-    /// The same for ARM64, as in a Mac.
+    /// Release archive for ARM64, as in a Mac.
     pub(crate) aarch64: Option<Download>,
 }
 

@@ -148,8 +148,7 @@ impl Course {
 
     /// The texts of its files in the tested package that students may have edited, by their places
     /// in the lab. Each replaces the student's file of that name.
-    #[doc(hidden)]
-    pub fn editable(&self) -> BTreeMap<PathBuf, String> {
+    fn editable(&self) -> BTreeMap<PathBuf, String> {
         let entries = walk::entries(self.folder.join(&self.package));
         let editable = entries.filter(|entry| is_source(&entry.relative)).filter_map(|entry| {
             let text = crate::files::text(&entry.path, MAX_BYTES, Links::Followed).ok()?;
@@ -159,13 +158,27 @@ impl Course {
         editable.collect()
     }
 
-    /// The [editable](Self::editable) files whose comments ask for code. The course has probably
-    /// forgotten to take them out.
+    /// The files in the tested package whose comments ask for code, with their texts. The course
+    /// has probably forgotten to take them out.
     #[doc(hidden)]
     pub fn skeletons(&self) -> BTreeMap<PathBuf, String> {
         let mut files = self.editable();
         files.retain(|_, text| skeleton::asks_for_code(text));
         files
+    }
+
+    /// The files in `package`, a student's folder, that have other code than the course's files
+    /// which replace them. [Skeletons](Self::skeletons) are left out: they concern every student.
+    #[doc(hidden)]
+    pub fn overwritten(&self, package: &Path) -> Vec<PathBuf> {
+        let finished =
+            self.editable().into_iter().filter(|(_, text)| !skeleton::asks_for_code(text));
+        let changed = finished.filter_map(|(place, given)| {
+            let file = package.join(place.file_name()?);
+            let own = crate::files::text(&file, MAX_BYTES, Links::Refused).ok()?;
+            (skeleton::code(&own) != skeleton::code(&given)).then_some(file)
+        });
+        changed.collect()
     }
 
     /// All files, relative to the folder.

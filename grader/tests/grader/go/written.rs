@@ -133,7 +133,7 @@ fn code_that_a_file_of_the_course_replaces_costs_no_points_unseen() {
     write_calc(&dir, "class/ann", &[("util.go", helper), TWO]);
     // Bob has only turned a switch, so his mistake is his own.
     let wrong = ("one.go", "func One() int { return 7 }");
-    write_calc(&dir, "class/bob", &[("util.go", "const Debug = true"), wrong, TWO]);
+    write_calc(&dir, "class/bob", &[("util.go", "/* Mine. */ const Debug = true"), wrong, TWO]);
     grader(&dir, "class class --tests course").assert().code(CLASS_UNFINISHED);
     let [ann, bob] = &results(&dir, "class-grades")[..] else { panic!("two students") };
     assert!(ann.1[0].contains("util.go`, but your folder of tests replaces"), "{ann:?}");
