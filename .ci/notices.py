@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Usage: notices.py TARGET
 
-Prints the licence notices of the crates and files in the command for TARGET and in its judge.
+Prints the licence notices of the crates and files in the command for TARGET, in its judge and
+among its compiled crates.
 """
 
 import json
@@ -30,7 +31,7 @@ def texts_in(folder: Path) -> list[str]:
 
 
 def main(target: str) -> None:
-    tree = "tree -p grader -p harness -e normal,no-proc-macro --prefix none"
+    tree = "tree -p grader -p harness -p submission-deps -e normal --prefix none"
     linked = {" ".join(line.split()[:2]) for line in cargo(f"{tree} --target {target}").split("\n")}
     metadata = json.loads(cargo(f"metadata --format-version 1 --filter-platform {target}"))
     users: dict[str, list[str]] = defaultdict(list)

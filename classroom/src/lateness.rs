@@ -1,21 +1,10 @@
-//! How late work is, and what that costs. No other module decides this: they collect the evidence.
+//! How late a class's work is. No other module decides this: they collect the evidence.
 
-use jiff::{Timestamp, ToSpan, Unit, Zoned};
-use reports::units::{percent, plural};
+pub(crate) use handin::lateness::days_after;
+pub use handin::lateness::{Late, Lateness, due_on_gradescope};
+use jiff::{Timestamp, Zoned};
 
-use crate::intake::autograder::Metadata;
-use crate::{Error, Result, time};
-
-/// The rules for late work: the table `[late]` of the settings file.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Late {
-    /// When work is due.
-    pub due: Zoned,
-    /// Days after which nothing is accepted any more; none for never.
-    days: Option<u64>,
-    /// The part of its points that a submission loses for each day, from 0 to 1.
-    penalty: f64,
-}
+use crate::time;
 
 /// All that is known of when one submission was handed in and was due.
 #[derive(Clone, Copy, Debug)]
@@ -25,62 +14,6 @@ pub(crate) struct Evidence<'a> {
     pub(crate) is_marked_late: Option<bool>,
     /// The student's own due time.
     pub(crate) due: Option<&'a Zoned>,
-}
-
-/// The verdict on one submission's time.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Lateness {
-    /// Days that it was late, where that is known.
-    pub days: Option<u64>,
-    /// The part of its points that is taken off, from 0 to 1.
-    pub off: f64,
-    /// Why, in one line, if anything is to be said.
-    pub why: Option<String>,
-}
-
-impl Late {
-    /// The rules for work that is `due` then, is accepted for so many `days`, and loses `penalty`
-    /// percent for each. Returns none where nothing is set.
-    pub fn new(
-        due: Option<Zoned>,
-        days: Option<u64>,
-        penalty: Option<f64>,
-    ) -> Result<Option<Self>> {
-        match due {
-            Some(due) => Ok(Some(Self { due, days, penalty: penalty.unwrap_or(0.0) / 100.0 })),
-            None if days.is_none() && penalty.is_none() => Ok(None),
-            None => {
-                Err(Error::input("[late] in grader.toml has no `due`: the time when work is due"))
-            }
-        }
-    }
-
-    /// The verdict on work that was handed in at `time`, without an extension.
-    pub fn at(&self, time: Timestamp) -> Lateness {
-        self.cost(days_after(time, &self.due))
-    }
-
-    /// Whether work can be so late that it loses points.
-    pub(crate) fn has_cost(&self) -> bool {
-        self.days.is_some() || self.penalty > 0.0
-    }
-
-    fn cost(&self, days: u64) -> Lateness {
-        let late = format!("handed in {} late", plural(days, "day"));
-        let (off, why) = match self.days {
-            _ if days == 0 => (0.0, None),
-            Some(most) if days > most => {
-                let most = plural(most, "day");
-                (1.0, Some(format!("{late}, and nothing is accepted after {most}")))
-            }
-            _ if self.penalty == 0.0 => (0.0, Some(late)),
-            _ => {
-                let off = (self.penalty * days as f64).min(1.0);
-                (off, Some(format!("{late}, which takes off {}", percent(off))))
-            }
-        };
-        Lateness { days: Some(days), off, why }
-    }
 }
 
 /// The verdict on a submission of a class, under the rules `late`.
@@ -115,26 +48,4 @@ pub(crate) fn judge(late: Option<&Late>, evidence: Evidence<'_>) -> Lateness {
             Lateness { why: Some(why.to_owned()), ..Lateness::default() }
         }
     }
-}
-
-/// When a submission on Gradescope was due: at the time that the course `set`, or else at the
-/// assignment's due date; later if a student has an extension. In a group the longest one counts.
-pub fn due_on_gradescope(metadata: &Metadata, set: Option<&Zoned>) -> Option<Zoned> {
-    let general = metadata.due();
-    let is_extension = |own: &&Zoned| Some(own.timestamp()) > general.map(Zoned::timestamp);
-    let dues = metadata.students_dues().filter(is_extension).chain(set.or(general));
-    dues.max_by_key(|due| due.timestamp()).cloned()
-}
-
-/// Days from `due` until `time`, one that has begun included. They are those of the calendar where
-/// it was due: on some, clocks change. Work that is due at 23:59 may come until that minute is
-/// over, as course platforms have it.
-pub(crate) fn days_after(time: Timestamp, due: &Zoned) -> u64 {
-    let rest = if due.second() == 0 { 59 } else { 0 };
-    let due = &due.saturating_add(rest.seconds());
-    let time = time.to_zoned(due.time_zone().clone());
-    let time = time.saturating_sub(time.subsec_nanosecond().nanoseconds());
-    let whole = due.until((Unit::Day, &time)).map_or(0, |span| span.get_days());
-    let is_begun = due.checked_add(whole.days()).is_ok_and(|day| day < time);
-    u64::try_from(whole).unwrap_or(0) + u64::from(is_begun && time > *due)
 }

@@ -17,23 +17,27 @@ build() {
     cargo build --locked --release --target-dir target "$@"
 }
 
-# Lets the command unpack or build its judge, and note that this has all labs.
-finish() {
-    local grader=$PWD/target/release/grader empty
+# Calls the command where no settings file counts.
+grader() {
+    local command=$PWD/target/release/grader empty
     empty=$(mktemp -d)
-    (cd "$empty" && "$grader" list --quiet >/dev/null)
+    (cd "$empty" && "$command" "$@")
     rm -r "$empty"
 }
 
+# Lets the command unpack or build its judge, and note that this has all labs.
+finish() { grader list --quiet >/dev/null; }
+
 # A prebuilt grader sends itself along.
 if bash grader/build/starts.sh bin/grader; then
-    case ${1-} in
-    nothing | command) ;;
-    node) build --package submission-deps --package node --package shared-features ;;
-    *) build --package submission-deps --package harness ;;
-    esac
     mkdir -p target/release
     mv bin/grader target/release/grader
+    # That compiles nothing if it has brought crates for this compiler.
+    case ${1-} in
+    nothing | command) ;;
+    node) grader toolkit build ;;
+    *) grader toolkit build --suites ;;
+    esac
     [[ ${1-} == command ]] || finish
     exit
 fi

@@ -195,12 +195,12 @@ impl Stop {
     }
 }
 
-impl From<classroom::Error> for Stop {
-    fn from(error: classroom::Error) -> Self {
+impl From<handin::Error> for Stop {
+    fn from(error: handin::Error) -> Self {
         match error {
-            classroom::Error::Input(why) => Self::usage(why),
-            classroom::Error::Write(why) => Self::new(WRITE_FAILED, why),
-            classroom::Error::Machine { what, why } => crate::machine::fault(what, why),
+            handin::Error::Input(why) => Self::usage(why),
+            handin::Error::Write(why) => Self::new(WRITE_FAILED, why),
+            handin::Error::Machine { what, why } => crate::machine::fault(what, why),
         }
     }
 }

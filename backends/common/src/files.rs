@@ -6,8 +6,8 @@
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-pub use classroom::files::{absolute, decoded, folder_name};
 pub use confine::files::{Links, bytes, text};
+pub use handin::files::{absolute, decoded, folder_name};
 
 use crate::exit::{self, SETUP, Stop};
 

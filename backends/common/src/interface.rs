@@ -4,7 +4,7 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use classroom::intake::finder::Found;
+use handin::Found;
 use protocol::Catalogue;
 use reports::model::TestReport;
 use sha2::{Digest, Sha256};

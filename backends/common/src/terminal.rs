@@ -298,6 +298,12 @@ impl Activity {
         self.wait = Some(wait);
     }
 
+    /// Prints a note that stays on the screen.
+    #[doc(hidden)]
+    pub fn note(&self, text: &str) {
+        self.spinner.line(&format!("note: {text}"));
+    }
+
     /// Says at which step it is.
     pub fn at(&mut self, step: &str) {
         self.wait = None;

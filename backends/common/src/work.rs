@@ -9,9 +9,9 @@ use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-pub use classroom::intake::clutter::is_clutter;
 use confine::files::Unreadable;
 use confine::walk::{Entry, Walk};
+pub use handin::clutter::is_clutter;
 use sha2::Sha256;
 
 use crate::files::{self, Links};
@@ -42,7 +42,7 @@ impl Default for Rules<'_> {
     fn default() -> Self {
         Self {
             takes: &|entry| !is_clutter(entry),
-            prefers: &classroom::intake::folders::is_source,
+            prefers: &handin::folders::is_source,
             links: Links::Followed,
             files: 10_000,
             bytes: 256 << 20,

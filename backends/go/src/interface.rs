@@ -13,11 +13,11 @@ use sha2::Sha256;
 use crate::build::{self, GoBuilder};
 use crate::exit::Result;
 use crate::files::{self, Links, SETTINGS_CAP};
-use crate::finder::Found;
 use crate::harness::{Harness, Needs};
 use crate::plan::course::Course;
 use crate::plan::package::GoPackage;
 use crate::plan::{handed_in, is_test};
+use handin::Found;
 
 impl Buildable for GoPackage {
     fn path(&self) -> &Path {

@@ -21,7 +21,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::adjustment::Rules;
 use crate::alternatives::{Alternative, Alternatives, Asker, Standing, has_new_doubts};
 use crate::entry::{Entry, Graded};
-use crate::intake::finder::{Finder, Found, NoPackage};
+use crate::intake::finder::{Finder, Found, NoPackage, digest_of};
 use crate::intake::repository::{Commit, History, Repository, short};
 use crate::intake::upload::Upload;
 use crate::review::doubt;
@@ -357,7 +357,7 @@ impl<F: Finder> Chooser<'_, F> {
         (handed_in.commit, handed_in.time) = (Some(commit.id.clone()), Some(commit.time));
         let found: Found<F::Package> = opened.found.remove(0);
         let Entry { path, package, digest, .. } =
-            Entry::new(String::new(), found.digest(&self.intake.finder), found);
+            Entry::new(String::new(), digest_of(&found, &self.intake.finder), found);
         let all = opened.alternatives.all.into_iter().map(|it| it.at(commit.time)).collect();
         let (questions, alternatives) =
             (opened.questions, Alternatives { all, ..opened.alternatives });

@@ -13,7 +13,7 @@ use reports::class::{Platform, Question, Topic};
 use reports::remarks;
 
 use super::archive;
-use super::finder::{Finder, Found};
+use super::finder::{Finder, Found, digest_of};
 use super::folders::is_source;
 use super::kind::Kind;
 use super::search::{Candidate, content_hash};
@@ -313,7 +313,7 @@ impl<'a, F: Finder> Choice<'a, F> {
         let offer = |one: &Found<F::Package>| {
             let inside = names::of_path(one.path.strip_prefix(folder).unwrap_or(&one.path));
             let name = if inside.is_empty() { ".".to_owned() } else { harmless::line(&inside) };
-            let (hash, path) = (one.digest(self.finder), one.path.clone());
+            let (hash, path) = (digest_of(one, self.finder), one.path.clone());
             Offer { name, hash, path, attempt, modified: 0, standing }
         };
         let mut offers: Vec<_> = found.iter().map(offer).collect();
@@ -339,7 +339,7 @@ impl<'a, F: Finder> Choice<'a, F> {
         let chosen = differ.then(|| self.pick(&why, &offers, kept)).flatten();
         let Some(chosen) = chosen.or(has_one_row.then_some(0)) else { return Vec::new() };
         if has_one_row && chosen > 0 {
-            self.alternatives.basis.get_or_insert_with(|| found[0].digest(self.finder));
+            self.alternatives.basis.get_or_insert_with(|| digest_of(&found[0], self.finder));
         }
         let chosen = found.remove(chosen);
         std::mem::replace(found, vec![chosen]).into_iter().map(|one| one.path).collect()

@@ -13,13 +13,12 @@ use serde::{Deserialize, Serialize};
 
 use super::archive::{self, Content, Entry, Failure, Kind};
 use super::clutter::is_metadata;
+pub(super) use super::folders::MAX_DEPTH;
 
 /// Limits for all that one student hands in. A package with its build products, logs and history
 /// stays well below them.
 const MAX_BYTES: u64 = 1 << 30;
 const MAX_FILES: u64 = 50_000;
-/// Folders in one path.
-pub(super) const MAX_DEPTH: usize = 40;
 /// The limits with what is not unpacked: build products and history.
 const MAX_STREAM_BYTES: u64 = 4 << 30;
 const MAX_ENTRIES: u64 = 200_000;

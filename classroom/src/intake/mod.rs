@@ -30,16 +30,13 @@
 //! | [`edits`] | what a person has changed there |
 
 pub mod archive;
-pub mod autograder;
 mod choice;
-pub mod clutter;
 pub(crate) mod content;
 pub mod download;
 pub mod edits;
 mod extract;
 mod file_names;
 pub mod finder;
-pub mod folders;
 mod gradescope;
 mod items;
 mod kind;
@@ -53,3 +50,4 @@ mod versions;
 pub mod workspace;
 
 pub use file_names::without_copy_number;
+pub use handin::{autograder, clutter, folders};

@@ -18,7 +18,7 @@ use super::archive::{self, Failure};
 use super::clutter::is_metadata;
 use super::extract::{self, Extraction, Usage};
 use super::file_names::without_copy_number;
-use super::finder::{Finder, Finds, Gradable};
+use super::finder::{Finder, Finds, Gradable, digest_of};
 use super::folders::{below, files_below, is_source};
 use super::upload::{Attempt, Part};
 use super::workspace::{self, Workspace};
@@ -61,7 +61,7 @@ pub(super) struct Candidate<S> {
 impl<S: Gradable> Candidate<S> {
     /// A hash of its submissions.
     pub(super) fn digest(&self, finder: &impl Finder<Package = S>) -> String {
-        self.finds.found.iter().map(|one| one.digest(finder)).collect()
+        self.finds.found.iter().map(|one| digest_of(one, finder)).collect()
     }
 }
 

@@ -10,7 +10,7 @@ use reports::class::{HandedIn, List as StoredList, Platform, Question, Topic};
 use crate::alternatives::{Alternative, Alternatives, Asker, Origin, Standing};
 use crate::entry::{Entry, Graded, tell_apart};
 use crate::intake::download::{Download, Hints};
-use crate::intake::finder::{Finder, Found, Gradable, NoPackage};
+use crate::intake::finder::{Finder, Found, Gradable, NoPackage, digest_of};
 use crate::intake::pattern::NamePattern;
 use crate::intake::upload::{Attempt, Opened, Opener, Upload};
 use crate::intake::workspace::Workspace;
@@ -384,7 +384,7 @@ fn entries<S: Gradable>(
             aliases: names.map(matching::key).collect(),
             handed_in: HandedIn { notes: notes.clone(), ..handed_in.clone() },
             repository,
-            ..Entry::new(student.clone(), one.digest(finder), one)
+            ..Entry::new(student.clone(), digest_of(&one, finder), one)
         }
     };
     found.into_iter().enumerate().map(entry).collect()

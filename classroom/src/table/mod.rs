@@ -7,7 +7,6 @@
 
 pub mod column;
 mod grid;
-mod points;
 
 use std::path::Path;
 
@@ -17,7 +16,7 @@ use reports::remarks;
 
 use column::Column;
 use grid::Grid;
-pub use points::Points;
+pub use handin::Points;
 
 /// Lines that may stand above the headings.
 const MAX_TITLE_LINES: usize = 20;

@@ -1,5 +1,7 @@
 //! `grader doctor`.
 
+mod scope;
+
 use std::fmt::Write;
 use std::path::Path;
 use std::process::Command;
@@ -12,16 +14,19 @@ use protocol::{Clock, harmless};
 use reports::units::plural;
 use rustix::fs::{Access, access, statvfs};
 
-use crate::build::prebuilt::{self, BuildFor};
-use crate::build::{self, trial};
+use crate::build::prebuilt::BuildFor;
+use crate::build::rust::RustBuilder;
+use crate::build::{self, compiler, features, packaged, trial};
+use crate::cli::{self, DoctorArgs};
 use crate::exit::{MACHINE, PASSED, Result, Stop};
 use crate::language;
-use crate::machine::{self, tools::Tool};
+use crate::machine;
 use crate::plan::Base;
 use crate::plan::jobs::Jobs;
 use crate::session::about;
 use crate::signals::Interrupt;
 use crate::terminal::Screen;
+use scope::{Need, Scope, Work};
 
 /// The state of one thing that grading uses.
 enum Finding {
@@ -31,12 +36,14 @@ enum Finding {
     Lacking(String),
     /// Without it, nothing can be graded.
     Missing(String),
+    /// It was not tried, since that takes a long build which may not be needed.
+    Skipped(String),
 }
 
-use Finding::{Fine, Lacking, Missing};
+use Finding::{Fine, Lacking, Missing, Skipped};
 
 /// Looks at all that grading uses, and says how to get what is missing.
-pub(crate) fn doctor(base: &Base) -> Result<u8> {
+pub(crate) fn doctor(args: &DoctorArgs, base: &Base) -> Result<u8> {
     let interrupt = Interrupt::listen()?;
     let mut code = PASSED;
     // Each line is shown at once, since the trials take a while.
@@ -51,46 +58,92 @@ pub(crate) fn doctor(base: &Base) -> Result<u8> {
     };
     let jobs = Jobs::new(base.settings.jobs)?.simulated();
     show("machine", limits(jobs))?;
+    show("command", command())?;
     show("toolkit", toolkit(base))?;
+    let scope = Scope::new(&args.languages, &base.settings);
+    show("language", Fine(scope.words()))?;
+    let rust = scope.need(Work::Rust);
     let is_packaged =
         build::with_builder(BuildFor::Submissions(&[]), base, &interrupt, |builder| {
             Ok(builder.artifacts.is_packaged())
         });
-    // Whoever has no compiler, and needs none for the judge, works in another language.
-    let compiler = compiler(base);
-    let needs_rust = matches!(compiler, Fine(_))
-        || !is_packaged.unwrap_or(false)
-        || base.settings.build.rust_only
-        || Path::new("Cargo.toml").exists();
-    for (what, finding) in [("compiler", compiler), ("linker", linker())] {
-        match finding {
-            Missing(why) if !needs_rust => show(what, Lacking(format!("for labs in Rust: {why}")))?,
-            finding => show(what, finding)?,
+    let compiles_judge = !is_packaged.unwrap_or(false) && !scope.is_only_go_test();
+    if rust != Need::Unused || compiles_judge {
+        for (what, finding) in [("compiler", compiler(base)), ("linker", linker())] {
+            match finding {
+                Missing(why) if rust != Need::Required && !compiles_judge => {
+                    show(what, Lacking(format!("for labs in Rust: {why}")))?;
+                }
+                finding => show(what, finding)?,
+            }
         }
     }
-    show("style", style_tools(base))?;
+    if rust != Need::Unused {
+        show("style", style_tools(base))?;
+    }
     show("disk", disk(base))?;
     show("sandbox", sandbox(base))?;
-    show("network", network(base))?;
+    if scope.need(Work::GoTest) != Need::Unused {
+        show("network", network(base))?;
+    }
     show("clock", clock())?;
     show("history", history(base))?;
-    let built = build::with_builder(BuildFor::Submissions(&[]), base, &interrupt, |builder| {
-        if needs_rust {
-            builder.artifacts.node_side()?;
-            show("rust", tried(trial::rust(builder), true))?;
+    let servers = language::all().iter().map(|it| (it.name, Work::Servers(it.name)));
+    for (name, work) in [("rust", Work::Rust)].into_iter().chain(servers) {
+        let need = scope.need(work);
+        if need == Need::Unused {
+            continue;
         }
-        let used = base.settings.node.as_deref().and_then(Tool::started_by);
-        for language in language::all().iter().filter(|_| !base.settings.build.rust_only) {
-            let is_used = used.is_some_and(|tool| tool.language == Some(language.name));
-            show(language.name, tried(trial::servers(language, builder), is_used))?;
+        let wanted = if work == Work::Rust { [].into() } else { features::of_raft_servers() };
+        let tried = build::with_builder(BuildFor::One(&wanted), base, &interrupt, |builder| {
+            try_work(work, need, &scope, builder)
+        });
+        if let Some(finding) = tried.unwrap_or_else(|stop| Some(Missing(stop.message))) {
+            show(name, finding)?;
         }
-        Ok(())
-    });
-    if let Err(stop) = built {
-        show("rust", Missing(stop.message))?;
     }
-    show("go test", go_lab(base, jobs, &interrupt))?;
+    let need = scope.need(Work::GoTest);
+    if need != Need::Unused {
+        show("go test", go_lab(base, jobs, need == Need::Required, &interrupt))?;
+    }
     Ok(code)
+}
+
+/// Tries a package in Rust or servers, unless that needs a first build of the toolkit for nothing.
+/// `None` if it is of no interest.
+fn try_work(
+    work: Work,
+    need: Need,
+    scope: &Scope,
+    builder: &RustBuilder<'_>,
+) -> Result<Option<Finding>> {
+    let artifacts = builder.artifacts;
+    let language = language::all().iter().find(|it| work == Work::Servers(it.name));
+    let is_required = need == Need::Required;
+    let has_judge = language.is_some() && artifacts.is_packaged();
+    if !is_required && !has_judge {
+        // Whoever has no compiler, and needs none for the judge, works in another language.
+        let has_no_rust = artifacts.is_packaged() && compiler::find(builder.toolkit).is_err();
+        if has_no_rust || scope.is_only_go_test() {
+            return Ok(None);
+        }
+        if !artifacts.has_libraries() {
+            let remedy = match language {
+                Some(language) if language.name == "go" => {
+                    "`grader doctor` in such a package".into()
+                }
+                Some(language) => format!("`grader doctor {}`", language.name),
+                None => "`grader doctor rust`".to_owned(),
+            };
+            return Ok(Some(Skipped(format!("its trial compiles for minutes; {remedy} makes it"))));
+        }
+    }
+    Ok(Some(if let Some(language) = language {
+        tried(trial::servers(language, builder), is_required)
+    } else {
+        artifacts.node_side()?;
+        tried(trial::rust(builder), true)
+    }))
 }
 
 fn line(what: &str, finding: &Finding) -> String {
@@ -98,6 +151,7 @@ fn line(what: &str, finding: &Finding) -> String {
         Fine(text) => (AnsiColor::Green, "ok", text),
         Lacking(text) => (AnsiColor::Yellow, "lacking", text),
         Missing(text) => (AnsiColor::Red, "missing", text),
+        Skipped(text) => (AnsiColor::Yellow, "skipped", text),
     };
     let style = Style::new().fg_color(Some(color.into()));
     let mut line = String::new();
@@ -117,12 +171,27 @@ fn limits(jobs: usize) -> Finding {
     found(checked.map(|()| format!("{cores} processor cores, and no limit that is too low")))
 }
 
+fn command() -> Finding {
+    if cli::is_optimized() {
+        return Fine(format!("grader {}, optimized", cli::version()));
+    }
+    Lacking(format!(
+        "grader {} is not optimized, which slows down classes and labs in Go; use the release \
+         archive, or add `--config profile.release.opt-level=2` to `cargo install`",
+        cli::version()
+    ))
+}
+
 fn toolkit(base: &Base) -> Finding {
     found(base.toolkit().map(|toolkit| toolkit.root().display().to_string()))
 }
 
 fn compiler(base: &Base) -> Finding {
-    found(base.toolkit().and_then(|toolkit| prebuilt::compiler(&toolkit)?.version()))
+    found(base.toolkit().and_then(|toolkit| {
+        let compiler = compiler::find(&toolkit)?;
+        let advice = packaged::crates::advice(&compiler).map(|advice| format!("; {advice}"));
+        Ok(compiler.version()? + &advice.unwrap_or_default())
+    }))
 }
 
 fn linker() -> Finding {
@@ -131,7 +200,7 @@ fn linker() -> Finding {
 
 /// The tools that the suite `style` asks about a submission's sources.
 fn style_tools(base: &Base) -> Finding {
-    let Ok(compiler) = base.toolkit().and_then(|toolkit| prebuilt::compiler(&toolkit)) else {
+    let Ok(compiler) = base.toolkit().and_then(|toolkit| compiler::find(&toolkit)) else {
         return Lacking("no compiler, so neither rustfmt nor clippy".to_owned());
     };
     let tools = ["rustfmt", "clippy-driver"];
@@ -154,10 +223,10 @@ fn tried(trial: Result<()>, is_needed: bool) -> Finding {
 }
 
 /// The toolchain for labs in Go, and a trial of it.
-fn go_lab(base: &Base, jobs: usize, interrupt: &Interrupt) -> Finding {
+fn go_lab(base: &Base, jobs: usize, is_needed: bool, interrupt: &Interrupt) -> Finding {
     let clock = base.settings.clock.unwrap_or(Clock::Sim);
     let trial = base.go(false, interrupt, true).and_then(|go| go.trial_with(clock, jobs));
-    match (tried(trial, base.settings.go.tests.is_some()), toolchain::found(&base.settings.go)) {
+    match (tried(trial, is_needed), toolchain::found(&base.settings.go)) {
         (Fine(works), Ok(toolchain)) => Fine(format!("{works}, with {toolchain}")),
         (finding, _) => finding,
     }

@@ -23,6 +23,7 @@ use crate::explore::plan::{ExplorePlan, Search};
 use crate::explore::progress;
 use crate::explore::shards::{self, OtherShards};
 use crate::explore::shrink::shrink;
+use crate::intake;
 use crate::lab::{Lab, Labs};
 use crate::plan::Base;
 use crate::plan::select::Selection;
@@ -53,7 +54,7 @@ fn harness(plan: &ExplorePlan, base: &Base, interrupt: &Interrupt) -> Result<Har
 
 /// Builds, explores, joins that with what others found, shrinks, reports.
 pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
-    let mut plan = ExplorePlan::new(args, base)?;
+    let mut plan = ExplorePlan::new(args, base, |named| intake::source(named, base))?;
     let others = OtherShards::read(&mut plan)?;
     let json = plan.json.as_deref().map(Writer::open).transpose().map_err(exit::write_failed)?;
     let screen = Screen::beside(json.as_ref());

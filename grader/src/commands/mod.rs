@@ -23,6 +23,7 @@ mod run;
 mod setup;
 mod shell;
 mod test_program;
+mod toolkit;
 mod watch;
 
 use crate::cli::{Cli, Command, GoCommand, MergeArgs, RunArgs};
@@ -69,7 +70,8 @@ pub(crate) fn carry_out(cli: Cli) -> Result<u8> {
         Command::Watch(args) => watch::watch(&args, &base),
         Command::Docs(args) => docs::docs(&args, &base),
         Command::TestProgram(args) => test_program::test_program(&args, base),
-        Command::Doctor => doctor::doctor(&base),
+        Command::Toolkit(command) => toolkit::toolkit(&command, &base),
+        Command::Doctor(args) => doctor::doctor(&args, &base),
         Command::Go(GoCommand::Install { version }) => go::install(&version),
         Command::Go(GoCommand::Gradescope(args)) => go::gradescope(&args, &base),
         Command::Completions(_) | Command::Man(_) | Command::Linearizable(_) => {

@@ -3,6 +3,8 @@
 use std::path::Path;
 
 use super::setup::graded_by;
+use crate::build::compiler::TOOLCHAIN_FILE;
+use crate::build::packaged;
 use crate::build::prebuilt::BuildFor;
 use crate::cli::NewArgs;
 use crate::exit::{PASSED, Result, SETUP, Stop};
@@ -19,9 +21,9 @@ use crate::{build, proof};
 
 /// Makes a submission to begin with.
 pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
-    let NewArgs { lab, path, name, language, ci: services } = args;
+    let NewArgs { lab, path, name, language, ci: services, pin_rust } = args;
     if lab == "lab" {
-        if name.is_some() || language.is_some() || !services.is_empty() {
+        if name.is_some() || language.is_some() || !services.is_empty() || pin_rust {
             return Err(Stop::usage("a lab is named after its folder, and takes no other option"));
         }
         return new_lab(&path, base);
@@ -34,6 +36,7 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
              lacks; leave out --language"
         )));
     }
+    let toolchain = pin_rust.then(toolchain_file).transpose()?;
     folder::check(&path)?;
     let name = name::of_package(name.as_deref(), &resolved(&path))?;
     let toolkit = base.toolkit_to_link()?;
@@ -46,6 +49,7 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
         Some(language) => draft.files_in(language, &examples(labs, base)?),
         None => draft.files(),
     };
+    files.extend(toolchain);
     let copies = course::for_students(labs)?.into_iter();
     if language.is_some() {
         // The API is only there to be read. A file in Rust could be taken for a solution.
@@ -83,6 +87,19 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
         ""
     ))?;
     Ok(PASSED)
+}
+
+/// The file with which rustup and the grader take the release archive's compiler.
+fn toolchain_file() -> Result<File> {
+    let version = packaged::rust_version().ok_or_else(|| {
+        Stop::usage("only the release archive's grader has a Rust to select; leave out --pin-rust")
+    })?;
+    let text = format!(
+        "# With this Rust, grader {} compiles only the code of this package.\n\
+         [toolchain]\nchannel = \"{version}\"\n",
+        env!("CARGO_PKG_VERSION")
+    );
+    Ok(File::new(TOOLCHAIN_FILE, text))
 }
 
 /// The example lines of a course's lab. The starters of our own labs have methods for their lines.

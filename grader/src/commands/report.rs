@@ -9,7 +9,7 @@ use reports::class::Topic;
 use reports::class::{self, Class};
 
 use super::history::find;
-use crate::class::export::Exports;
+use crate::class::export::{Exports, gradebooks};
 use crate::class::folders::ReportFolders;
 use crate::cli::{ExportArgs, ReportArgs};
 use crate::exit::{CLASS_UNFINISHED, PASSED, Result, SETUP, Stop};
@@ -53,7 +53,8 @@ fn class(folder: &Path, outputs: &Outputs, export: ExportArgs, base: &Base) -> R
         let folders = ReportFolders::prepare(folder)?;
         let mut facts = Facts::read(folder, &[] as &[&Path])?;
         let answers = Answers::read(folder, &[] as &[&Path], &[])?;
-        let exports = Exports::of(&export.export, &mut class, &folders, &facts, &answers)?;
+        let wanted = gradebooks(&export.export);
+        let exports = Exports::of(&wanted, &mut class, &folders, &facts, &answers)?;
         folders.write_summary(class::FILE, &class.to_json())?;
         exports.write(&folders, &mut facts)?;
         let is_held = class.questions().iter().any(|(asked, _)| asked.topic != Topic::Gradebook);

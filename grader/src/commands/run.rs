@@ -172,13 +172,14 @@ impl Call<'_> {
             return Ok(first);
         }
         let session = Grading::new(tests, source, &first, base)?.session();
-        if !probe::pays_for_build(&session, interrupt.cancel()) {
+        let Some(saving) = probe::saving(&session, interrupt.cancel()) else { return Ok(first) };
+        if !build::suites_pay_after(saving, base, interrupt)? {
             return Ok(first);
         }
         if base.detail != Detail::Failures {
             terminal::tell(
-                "each test passes its first simulated run\nnote: so many runs are faster in one \
-                 process, which needs one build; --isolation full skips it\n",
+                "each test passes its first simulated run\nnote: you make enough runs that one \
+                 build of the suites saves time; --isolation full skips it\n",
             );
         }
         let joined = build(Needs { isolation: Isolation::None, ..needs })?;
@@ -230,7 +231,7 @@ impl Call<'_> {
         let folder = logs.folder().to_owned();
         let (holder, aftermath) = (shares.join(), interrupt.cancel_aftermath());
         let mut report = grading.report(&session, about, logs, &holder, cancel, &mut reporter);
-        let time = self.plan.session_time.unwrap_or(crate::class::plan::SUBMISSION_TIME);
+        let time = self.plan.session_time.unwrap_or(crate::workers::SUBMISSION_TIME);
         let budget =
             if self.outputs.gives_points() { Budget::for_platform } else { Budget::for_review };
         let budget = self.plan.confirms.then(|| budget(time));

@@ -62,7 +62,7 @@ add_rust() {
             as_root ln -sf ~/.cargo/bin/* /usr/local/bin
         fi
     fi
-    if [[ $(rustc --version 2>/dev/null) != "rustc $rust."* ]]; then
+    if [[ $(rustc --version 2>/dev/null) != "rustc $rust"[.\ ]* ]]; then
         # Without the documentation, which is larger than all the rest.
         rustup toolchain install "$rust" --profile minimal
         rustup default "$rust"
@@ -124,6 +124,9 @@ if [[ ! -x $grader || $(cat "$toolkit/installed" 2>/dev/null) != "$mark" ]]; the
 {% endif %}
     if ! starts "$toolkit/bin/grader"; then
         echo "note: there is no prebuilt grader for $(uname -m); compiling it takes minutes"
+{% if not optimized %}
+        echo "note: for an optimized one, the course can name a release archive in [download]"
+{% endif %}
         touch "$toolkit/compiled"
     fi
 {% if optimized %}

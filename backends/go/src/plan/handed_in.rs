@@ -12,9 +12,9 @@ use super::survey::Survey;
 use super::syntax::GoFile;
 use super::{has_tests, is_source, is_test};
 use crate::files::{self, Links, SETTINGS_CAP};
-use crate::finder::{Found, NoPackage};
 use crate::folders::below;
 use crate::plan::package::GoPackage;
+use handin::{Found, NoPackage};
 
 /// The package in a folder that was named lies at most so many folders down.
 pub const DEPTH: usize = 6;

@@ -17,7 +17,7 @@ use runner::{Allowance, CancelToken, Ending, Program, RunResult, run_once};
 use rustix::termios::{OptionalActions, tcgetattr, tcsetattr};
 
 use crate::build::sources::Sources;
-use crate::build::{Harness, prebuilt};
+use crate::build::{Harness, compiler};
 use crate::exit::{MACHINE, Result, Stop, UNDETERMINED};
 use crate::machine;
 use crate::plan::Base;
@@ -87,7 +87,7 @@ impl Debugger {
             let why = "--debug needs gdb with its Python; install it: sudo apt-get install gdb";
             return Err(Stop::new(MACHINE, why));
         }
-        let for_rust = prebuilt::compiler(&base.toolkit()?)?.tool("rust-gdb");
+        let for_rust = compiler::find(&base.toolkit()?)?.tool("rust-gdb");
         let program = if for_rust.is_file() { for_rust } else { "gdb".into() };
         // If they cannot be read, the build says why.
         let sources = Sources::read(&package.path).ok();

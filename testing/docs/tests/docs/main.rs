@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `files` | the pages of this repository |
 //! | `links` | links and anchors, and the table of contents |
+//! | `manifests` | which libraries have unit tests and doctests |
 //! | `repeated` | the parts of pages that the code writes |
 //! | `settings` | the keys of `grader.toml`, in such a part |
 
@@ -11,5 +12,6 @@
 
 mod files;
 mod links;
+mod manifests;
 mod repeated;
 mod settings;

@@ -1,0 +1,52 @@
+//! Packs the toolkit into the command, so that the command works where there is no clone of it.
+
+#[path = "build/commit.rs"]
+mod commit;
+#[path = "build/pack.rs"]
+mod pack;
+
+use std::path::{Path, PathBuf};
+use std::{env, fs, io};
+
+use flate2::{Compression, GzBuilder};
+
+fn main() -> io::Result<()> {
+    let root = Path::new(&env::var("CARGO_MANIFEST_DIR").map_err(io::Error::other)?).join("../..");
+    let mut pack = pack::Pack::of(&root)?;
+    let commit = commit::of(&root, &mut pack.sources).unwrap_or_default();
+    println!("cargo::rustc-env=TOOLKIT_COMMIT={commit}");
+    println!("cargo::rustc-env=TOOLKIT_OPT_LEVEL={}", env::var("OPT_LEVEL").unwrap_or_default());
+    for source in &pack.sources {
+        println!("cargo::rerun-if-changed={}", source.display());
+    }
+    let out = PathBuf::from(env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?);
+    fs::write(out.join("labs.rs"), labs(&pack))?;
+    fs::write(out.join("toolkit.tar.gz"), archive(&pack)?)
+}
+
+/// An expression with each lab's `lab.toml` and starter as paths and texts. Most
+/// commands need them, and to unpack the archive would take longer than a run.
+fn labs(pack: &pack::Pack) -> String {
+    let lab = |folder: &String| {
+        let files = pack.files.iter().filter_map(|(path, bytes)| {
+            let path = path.strip_prefix(&format!("{folder}/"))?;
+            let is_wanted = path == "lab.toml" || path.starts_with("starter/");
+            is_wanted.then(|| (path, String::from_utf8_lossy(bytes)))
+        });
+        format!("&{:?}", files.collect::<Vec<_>>())
+    };
+    format!("&[{}]", pack.labs.iter().map(lab).collect::<Vec<_>>().join(", "))
+}
+
+/// The files as a compressed archive, which is the same for the same files.
+fn archive(pack: &pack::Pack) -> io::Result<Vec<u8>> {
+    let mut tar = tar::Builder::new(GzBuilder::new().write(Vec::new(), Compression::default()));
+    for (path, contents) in &pack.files {
+        let mut header = tar::Header::new_ustar();
+        header.set_size(contents.len() as u64);
+        header.set_mode(0o644);
+        header.set_mtime(1);
+        tar.append_data(&mut header, path, contents.as_slice())?;
+    }
+    tar.into_inner()?.finish()
+}

@@ -1,0 +1,93 @@
+//! Libraries that a course adds to those that all submissions may depend on: a package in the
+//! target folder that depends on both, so that cargo resolves and builds them together.
+
+use std::fmt::Write;
+use std::path::{Path, PathBuf};
+
+use toml::{Table, Value};
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::manifest::Manifest;
+use super::prebuilt::{HARNESS, REFERENCE, SUBMISSION_DEPS};
+use crate::exit::Result;
+use crate::files::write_if_changed;
+use crate::machine;
+use crate::plan::toolkit::Toolkit;
+use crate::settings::BuildSettings;
+
+/// Name of the package.
+pub(super) const NAME: &str = "more";
+
+/// The dependencies in `settings`, if all of them are packages of the toolkit as they are. Cargo
+/// builds those in the toolkit's workspace. From another one, it would compile all of the toolkit's
+/// crates a second time.
+pub(super) fn in_workspace(toolkit: &Toolkit, settings: &BuildSettings) -> Option<Vec<String>> {
+    let member = |(name, dependency): (&String, &Value)| {
+        let mut keys = dependency.as_table()?.clone();
+        keys.retain(|key, value| key != "features" || *value != Value::Array(Vec::new()));
+        let folder = toolkit.package(name);
+        let is_member = keys.remove("path")?.as_str().map(Path::new) == Some(&folder);
+        (is_member && keys.is_empty()).then(|| name.clone())
+    };
+    settings.dependencies.iter().map(member).collect()
+}
+
+/// Writes the package and returns the path of its `Cargo.toml`. Of the toolkit, it also depends on
+/// these `packages`.
+pub(super) fn write(
+    toolkit: &Toolkit,
+    settings: &BuildSettings,
+    packages: &[String],
+) -> Result<PathBuf> {
+    let path = |package: &str| {
+        let path = toolkit.package(package).to_string_lossy().into_owned();
+        Value::from(Table::from_iter([("path".to_owned(), Value::from(path))]))
+    };
+    let mut dependencies = settings.dependencies.clone();
+    for own in packages.iter().map(String::as_str).chain([SUBMISSION_DEPS, HARNESS]) {
+        dependencies.insert(own.to_owned(), path(own));
+    }
+    if toolkit.reference().is_some() {
+        dependencies.insert(REFERENCE.to_owned(), path(REFERENCE));
+    }
+    let package = Table::from_iter([
+        ("name".to_owned(), Value::from(NAME)),
+        ("version".to_owned(), Value::from("0.0.0")),
+        ("edition".to_owned(), Value::from("2024")),
+        ("publish".to_owned(), Value::from(false)),
+    ]);
+    let mut manifest = Table::from_iter([
+        ("package".to_owned(), Value::from(package)),
+        ("dependencies".to_owned(), Value::from(dependencies)),
+        ("workspace".to_owned(), Value::from(Table::new())),
+    ]);
+    let root = std::fs::read_to_string(toolkit.root().join(Manifest::FILE)).unwrap_or_default();
+    if let Some(mut profile) = root.parse::<Table>().ok().and_then(|mut it| it.remove("profile")) {
+        // Submissions compute with the course's libraries. That they are optimized also tells them
+        // from the copies for macros.
+        if let Some(level) = profile.get_mut("release").and_then(|it| it.get_mut("opt-level")) {
+            *level = Value::from(1);
+        }
+        manifest.insert("profile".to_owned(), profile);
+    }
+    let mut text = String::from("# Written by grader; changes are lost.\n\n");
+    let _ = write!(text, "{manifest}");
+    let folder =
+        toolkit.target().join("grader").join(format!("more-{:016x}", xxh3_64(text.as_bytes())));
+    let write = || -> std::io::Result<PathBuf> {
+        std::fs::create_dir_all(folder.join("src"))?;
+        let file = folder.join(Manifest::FILE);
+        write_if_changed(&file, &text)?;
+        write_if_changed(&folder.join("src/lib.rs"), "//! What a course allows besides.\n")?;
+        // From the toolkit's versions on, so that all that both need is the same; cargo adds the
+        // rest.
+        let lock = std::fs::read_to_string(toolkit.root().join("Cargo.lock")).unwrap_or_default();
+        if write_if_changed(&folder.join("toolkit.lock"), &lock)? {
+            write_if_changed(&folder.join("Cargo.lock"), &lock)?;
+        }
+        Ok(file)
+    };
+    write().map_err(|error| {
+        machine::fault(format_args!("cannot write the package in {}", folder.display()), error)
+    })
+}

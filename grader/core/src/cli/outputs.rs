@@ -1,0 +1,88 @@
+//! The flags that say where reports go.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use clap::builder::BoolishValueParser;
+use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueEnum, value_parser};
+use reports::format::{self, Format};
+
+/// Where reports go; `-` is standard output, which has room for one.
+#[derive(Clone, Debug, Default, Args)]
+#[command(next_help_heading = "Reports")]
+#[expect(clippy::doc_markdown, reason = "clap shows it as it is")]
+pub struct OutputArgs {
+    #[command(flatten)]
+    pub files: ReportFiles,
+    /// How to report flaky tests in JUnit XML [default: fail]
+    #[arg(long, env = "GRADER_JUNIT_FLAKY", value_name = "VERDICT", hide_env_values = true)]
+    pub(crate) junit_flaky: Option<JunitFlaky>,
+    /// In GitHub Actions: print annotations, and add to the summary of the step
+    #[arg(long, env = "GRADER_GITHUB", hide_env_values = true)]
+    #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
+    pub github: Option<bool>,
+}
+
+impl OutputArgs {
+    /// Whether a platform reads one of them, which gives points or shows them to others.
+    pub fn are_for_a_platform(&self) -> bool {
+        self.github.unwrap_or(false) || self.files.iter().any(|(format, _)| format.gives_points())
+    }
+}
+
+/// The file for each format that is wanted, by the format's name. Each format has a flag.
+#[derive(Clone, Debug, Default)]
+pub struct ReportFiles(pub BTreeMap<&'static str, PathBuf>);
+
+impl ReportFiles {
+    /// Each format that is wanted, with its file.
+    pub fn iter(&self) -> impl Iterator<Item = (&'static Format, &PathBuf)> {
+        format::ALL.iter().filter_map(|format| Some((format, self.0.get(format.name)?)))
+    }
+}
+
+impl Args for ReportFiles {
+    fn augment_args(command: Command) -> Command {
+        command.args(format::ALL.iter().map(|&Format { name, help, .. }| {
+            let flag = Arg::new(name).long(name).help(help);
+            let variable = format!("GRADER_{}", name.to_uppercase().replace('-', "_"));
+            let flag = flag.env(variable).hide_env_values(true);
+            flag.value_name("FILE").value_parser(value_parser!(PathBuf))
+        }))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl FromArgMatches for ReportFiles {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let file = |format: &Format| Some((format.name, matches.get_one(format.name).cloned()?));
+        Ok(Self(format::ALL.iter().filter_map(file).collect()))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        self.0.extend(Self::from_arg_matches(matches)?.0);
+        Ok(())
+    }
+}
+
+/// How a flaky test stands in the XML of `JUnit`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub(crate) enum JunitFlaky {
+    /// As failed.
+    #[default]
+    Fail,
+    /// As passed, with its failed runs listed.
+    Pass,
+}
+
+impl From<JunitFlaky> for reports::junit::Flaky {
+    fn from(flaky: JunitFlaky) -> Self {
+        match flaky {
+            JunitFlaky::Fail => Self::Fails,
+            JunitFlaky::Pass => Self::Passes,
+        }
+    }
+}

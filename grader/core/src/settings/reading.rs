@@ -1,0 +1,42 @@
+//! Reads a TOML file and the values in it.
+
+use std::fmt::Display;
+use std::str::FromStr;
+
+use anyhow::{Result, anyhow};
+pub(super) use backend::settings::word;
+use serde::de::{self, Deserialize, DeserializeOwned, Deserializer};
+
+use super::wording;
+use crate::files;
+use handin::time::Moment;
+
+/// Reads a TOML file's text.
+///
+/// # Errors
+/// What is wrong in which line, to be put right after the file's name: `:2: there is no key ...`.
+pub fn parse<T: DeserializeOwned>(text: &str) -> Result<T> {
+    toml::from_str(text).map_err(|error| {
+        let number = files::line_at(text, error.span().map_or(0, |span| span.start));
+        let line = text.lines().nth(number - 1).unwrap_or_default().trim();
+        anyhow!(":{number}: {}, in `{line}`", wording::plain(error.message()))
+    })
+}
+
+/// Reads a time in quotation marks, or one of TOML's own.
+pub(super) fn moment<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Moment>, D::Error> {
+    let text = match toml::Value::deserialize(from)? {
+        toml::Value::String(text) => text,
+        other => other.to_string(),
+    };
+    text.parse().map(Some).map_err(de::Error::custom)
+}
+
+/// Reads a value that is written as for the flag.
+pub(super) fn text<'de, D, T>(from: D) -> Result<Option<T>, D::Error>
+where
+    D: Deserializer<'de>,
+    T: FromStr<Err: Display>,
+{
+    String::deserialize(from)?.parse().map(Some).map_err(de::Error::custom)
+}

@@ -1,0 +1,61 @@
+//! A library's manifest says truly whether it has unit tests and doctests. A test program without
+//! tests costs time, and a test without a program would never run.
+
+use std::fs;
+use std::path::Path;
+
+use toml::{Table, Value};
+
+use crate::files::root;
+
+/// The languages of code blocks that rustdoc does not compile.
+const NOT_COMPILED: [&str; 6] = ["text", "toml", "json", "console", "sh", "ignore"];
+
+fn manifest(folder: &Path) -> Table {
+    fs::read_to_string(folder.join("Cargo.toml")).expect("a manifest").parse().expect("TOML")
+}
+
+fn sources(folder: &Path) -> Vec<String> {
+    let paths = fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("read").path());
+    let texts = paths.flat_map(|path| match path.extension() {
+        None if path.is_dir() => sources(&path),
+        Some(kind) if kind == "rs" => vec![fs::read_to_string(&path).expect("a text")],
+        _ => Vec::new(),
+    });
+    texts.collect()
+}
+
+fn has_unit_test(source: &str) -> bool {
+    source.lines().any(|line| line.trim() == "#[test]")
+}
+
+fn has_doctest(source: &str) -> bool {
+    let docs = source.lines().filter_map(|line| {
+        line.trim_start().strip_prefix("///").or_else(|| line.trim_start().strip_prefix("//!"))
+    });
+    let mut openings = docs.filter_map(|line| line.trim_start().strip_prefix("```")).step_by(2);
+    openings.any(|language| !NOT_COMPILED.contains(&language))
+}
+
+#[test]
+fn a_library_is_tested_exactly_if_it_has_tests() {
+    let workspace = manifest(root());
+    let mut wrong = Vec::new();
+    for member in workspace["workspace"]["members"].as_array().expect("members") {
+        let folder = root().join(member.as_str().expect("a path"));
+        if !folder.join("src/lib.rs").exists() {
+            continue;
+        }
+        let manifest = manifest(&folder);
+        let sources = sources(&folder.join("src"));
+        for (key, is_in) in [("test", has_unit_test as fn(&str) -> bool), ("doctest", has_doctest)]
+        {
+            let set = manifest.get("lib").and_then(|lib| lib.get(key)).and_then(Value::as_bool);
+            let has_any = sources.iter().any(|source| is_in(source));
+            if set.unwrap_or(true) != has_any {
+                wrong.push(format!("{member}: set `{key} = {has_any}` in [lib]"));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
