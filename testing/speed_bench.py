@@ -1,8 +1,12 @@
 """Compares the processor time of two versions: speed_bench.py OLD NEW [ROW ...]
 
 OLD and NEW are clones of this repository. The row `first` needs clones in which nothing was built,
-and leaves what the other rows need. A shared machine changes its speed from minute to minute, so
-both versions work at the same time, and the faster one goes on until both are done.
+and leaves what the other rows need. The rows `student`, `other-rust` and `archive` need the release
+archive of each in its folder dist/. `other-rust` takes the toolchain of rustup that OTHER_RUST
+names, or else `nightly`.
+
+A shared machine changes its speed from minute to minute, so both versions work at the same time.
+In the short rows, the faster one goes on until both are done.
 """
 
 import itertools
@@ -19,6 +23,8 @@ from statistics import mean
 
 MAIN_JOB = ["run", "--suite", "part2", "--count", "50", "--failfast", "--seed", "1"]
 ROUNDS = 5
+# The rows that begin with empty caches, and so are measured once.
+FROM_NOTHING = {"first", "tests", "student", "other-rust"}
 # A line of the reference Raft, before which the row `edit` adds one.
 EDITED = "        self.observe_term(args.term);\n"
 
@@ -26,10 +32,11 @@ EDITED = "        self.observe_term(args.term);\n"
 Work = Callable[[], float]
 
 
-def cpu_s(folder: Path, *command: str | Path) -> float:
+def cpu_s(folder: Path, *command: str | Path, more: dict[str, str] | None = None) -> float:
     """Runs `command`, and returns the processor time of it and its descendants."""
     # Where CI is set, every run is isolated.
     variables = {name: value for name, value in os.environ.items() if name != "CI"}
+    variables |= more or {}
     with tempfile.TemporaryFile() as output:
         child = subprocess.Popen(command, cwd=folder, env=variables, stdout=output, stderr=output)
         _, status, usage = os.wait4(child.pid, 0)
@@ -68,6 +75,36 @@ def first_command(clone: Path, _: Path) -> Work:
     return lambda: cpu_s(clone, "cargo", "run", "--release", "--", *MAIN_JOB)
 
 
+def from_archive(clone: Path, home: Path, toolchain: str | None = None) -> Work:
+    """The main job of a student who has the release archive, and has solved the lab."""
+    archives = list(clone.glob("dist/grader-*-linux.tar.gz"))
+    if len(archives) != 1:
+        sys.exit(f"{clone}/dist must have one release archive; .ci/release makes it")
+    more = {"XDG_DATA_HOME": str(home / "data"), "XDG_CACHE_HOME": str(home / "cache")}
+    more |= {"RUSTUP_TOOLCHAIN": toolchain} if toolchain else {}
+    command, package = home / "grader", home / "mine"
+    if not home.exists():
+        home.mkdir()
+        cpu_s(home, "tar", "xzf", archives[0], "--strip-components=1")
+        cpu_s(home, command, "new", "raft", package, more=more)
+        shutil.rmtree(package / "src")
+        shutil.copytree(clone / "raft/src", package / "src")
+    return lambda: cpu_s(package, command, *MAIN_JOB, more=more)
+
+
+def home_of(clone: Path, scratch: Path, name: str) -> Path:
+    return scratch / f"{name}-{abs(hash(clone))}"
+
+
+def student(clone: Path, scratch: Path) -> Work:
+    return from_archive(clone, home_of(clone, scratch, "student"))
+
+
+def other_rust(clone: Path, scratch: Path) -> Work:
+    toolchain = os.environ.get("OTHER_RUST", "nightly")
+    return from_archive(clone, home_of(clone, scratch, "other"), toolchain)
+
+
 def in_language(name: str) -> Callable[[Path, Path], Work]:
     words = ["run", "-S", f"sdk/{name}", "part2", "--count", "5", "--seed", "1"]
     return lambda clone, _: grader(clone, *words)
@@ -75,6 +112,10 @@ def in_language(name: str) -> Callable[[Path, Path], Work]:
 
 ROWS: dict[str, Callable[[Path, Path], Work]] = {
     "first": first_command,
+    "tests": lambda clone, _: lambda: cpu_s(clone, "cargo", "test", "--release"),
+    "student": student,
+    "other-rust": other_rust,
+    "archive": student,
     "main": lambda clone, _: grader(clone, *MAIN_JOB),
     "isolated": lambda clone, _: grader(clone, *MAIN_JOB, "--isolation", "full"),
     "edit": after_edit,
@@ -109,9 +150,9 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as scratch:
         for row in sys.argv[3:] or ROWS:
             works = [ROWS[row](clone, Path(scratch)) for clone in clones]
-            # Except in the first row, this round only builds what the later ones find.
+            # In the other rows, this round only builds what the later ones find.
             old, new = side_by_side(works, 1)
-            if row != "first":
+            if row not in FROM_NOTHING:
                 old, new = side_by_side(works, ROUNDS)
             print(f"{row:10}{old:9.2f}{new:9.2f}{new / old:7.2f}", flush=True)
 

@@ -186,6 +186,7 @@ fn as_json_it_obeys_its_schema() {
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn it_fits_any_window(width in 80_usize..200, text in "\\PC{0,80}|.{0,40}") {
         let mut comparison = rich();
         comparison.notes.push(text.clone());

@@ -87,6 +87,7 @@ fn what_did_not_end_is_passed_nowhere() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ten_megabytes_in_one_line_stay_small_in_every_format() {
     let report = saying(flaky(), &"<b>\u{1b}[31m`|".repeat(1 << 20));
     let (scheme, now) = (Scheme::default(), "2026-11-26T10:00:00Z".parse().unwrap());

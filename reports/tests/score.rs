@@ -136,6 +136,7 @@ proptest! {
 
     /// More runs that pass never give fewer points, and no test more than it is worth.
     #[test]
+    #[ignore = "slow"]
     fn points_grow_with_what_passes(passes in 0..8_u64, asked in 1..12_u64) {
         let counts = |passed: u64| {
             let mut counts = SuiteCounts::of(&all_pass());

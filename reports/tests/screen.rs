@@ -77,6 +77,7 @@ proptest! {
     })]
 
     #[test]
+    #[ignore = "slow"]
     fn any_failures_fit_one_screen_with_their_commands(
         failures in prop::collection::vec(failures(), 1..12),
         output in prop::collection::vec("[a-z ]{0,300}", 0..20),

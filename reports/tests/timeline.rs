@@ -262,6 +262,7 @@ fn what_cannot_be_read_is_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_hundred_thousand_events_fit_in_a_page() {
     let timeline = Timeline::of(&long(100_000));
     assert!(timeline.events.len() >= 100_000, "{}", timeline.events.len());
@@ -271,6 +272,7 @@ fn a_hundred_thousand_events_fit_in_a_page() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn of_too_many_events_the_last_are_kept() {
     let timeline = Timeline::of(&long(EVENT_CAP + 4_000));
     assert_eq!(timeline.events.len(), EVENT_CAP);

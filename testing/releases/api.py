@@ -18,6 +18,8 @@ from pathlib import Path
 SUBMISSIONS = {"labrt", "labrpc", "contracts"}
 SUITES = {f"{lab}_suite" for lab in ("raft", "kv", "weather", "bank", "mapreduce")}
 LABS = {"labapi", "labkit", "linearizability"} | SUITES
+# Parts of the command, whose items are public only for each other.
+INTERNAL = {"grader_core", "grader_course", "grader_class", "handin"}
 # Traits that the compiler implements and that stable Rust cannot name.
 UNSTABLE = {"Freeze", "StructuralPartialEq", "UnsafeUnpin", "TrivialClone", "Drop"}
 # Other people's types whose public name does not follow from where they are defined.
@@ -33,7 +35,7 @@ crates = {file.stem: json.loads(file.read_text()) for file in Path(sys.argv[1]).
 USED, NAMED = {
     "submissions": (SUBMISSIONS, SUBMISSIONS),
     "labs": (LABS, SUBMISSIONS | LABS | {"protocol", "scenario"}),
-    "all": (crates.keys(), crates.keys()),
+    "all": (crates.keys() - INTERNAL, crates.keys() - INTERNAL),
 }[sys.argv[2]]
 PRIVATE = crates.keys() - NAMED
 # The public name of each item, by the path at which it is defined.

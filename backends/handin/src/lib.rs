@@ -1,5 +1,5 @@
-//! Handed-in work: which of its files count, and when it came. One run needs this as much as a class
-//! does. The crate is internal; `classroom` exports what is public of it.
+//! Handed-in work: which of its files count, and when it came. One run needs this as much as a
+//! class does. The crate is internal; `classroom` exports what is public of it.
 //!
 //! | module | what |
 //! | --- | --- |

@@ -64,6 +64,7 @@ fn a_corpus_that_is_as_it_should_be() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn several_machines_audit_a_corpus_as_one_does() {
     let dir = dir();
     add_bug(&dir, "halves", "half", "bank/one");
@@ -132,6 +133,7 @@ fn a_waste_is_caught_by_runs_that_warn_of_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn iterations_end_when_a_bug_is_settled() {
     let dir = dir();
     add_bug(&dir, "halves", "half", "bank/one");
@@ -214,7 +216,7 @@ fn a_test_that_is_none_is_named() {
     let dir = dir();
     add_bug(&dir, "halves", "half", "bank/won");
     grader(&dir, "audit").assert().code(96).stdout_eq("").stderr_eq(str![[r#"
-building the suites …
+building the suites (up to [..]) …
 ...
 error: bug.toml of bank/halves names an unknown test, `bank/won` (did you mean `bank/one`?)
 

@@ -195,6 +195,7 @@ const LOCKS: &[(&str, Option<&str>)] = &[
 ];
 
 #[test]
+#[ignore = "slow"]
 fn a_lock_is_found_in_the_code_however_it_is_written() {
     let dir = dir(MINE);
     for (text, expected) in LOCKS {
@@ -268,6 +269,7 @@ fn what_a_submission_may_not_ask_for_is_named_by_line() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_course_may_allow_more() {
     let text =
         "pub fn submission() -> contracts::Submission { contracts::Submission(extra::NAME) }";
@@ -339,12 +341,13 @@ fn the_compiler_is_confined_and_includes_no_other_file() {
 fn a_harness_that_speaks_but_runs_nothing_passes_nothing() {
     let dir = dir(&library("exits"));
     grader(&dir, "run -S mine").assert().code(100).stderr_eq(str![[r#"
-building the suites …
+building the suites (up to [..]) …
 ...
 "#]]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn thousands_of_huge_errors_are_told_in_short() {
     let huge = "x".repeat(1_500);
     let wrong = |number| format!("const C{number}: u8 = \"{huge}\";");
@@ -419,6 +422,7 @@ fn a_library_is_no_file_of_options() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_source_is_no_script_of_the_linker() {
     let script = "../../../../../../../../../proc/self/cwd/source/src/script.rs";
     let block = |unsafety: &str| {

@@ -124,7 +124,7 @@ fn an_autograder_is_set_up_where_rust_is_old_and_its_installer_no_package() {
         "{calls}"
     );
     let config = read(&dir.path("autograder/toolkit/.cargo/config.toml"));
-    assert!(config.contains("reports = { opt-level = 2 }"), "{config}");
+    assert!(config.contains("\nopt-level = 2\n"), "{config}");
     assert_eq!(read(&dir.path("autograder/source/tests.txt")), "part1/election\n");
 }
 

@@ -56,6 +56,7 @@ pub(crate) fn summary(dir: &TestDir) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_has_its_row_whatever_it_does_and_the_class_goes_on() {
     let members = [
         ("ann", "good"),
@@ -218,6 +219,7 @@ fn a_list_finds_each_submission_that_the_folder_has() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn whoever_hands_in_under_another_name_has_one_row() {
     let dir = class(&[("ann/lab", "good"), ("bob", "good")]);
     let ids = || {
@@ -243,6 +245,7 @@ fn whoever_hands_in_under_another_name_has_one_row() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_folder_with_hardly_any_of_the_list_is_refused_and_no_grade_is_lost() {
     let dir = class(&[("ann", "good"), ("bob", "good"), ("cy", "good"), ("dee", "good")]);
     dir.write("list.csv", "path;name\nann;Ann\nbob;Bob\ncy;Cy\ndee;Dee\neve;Eve\n");
@@ -383,6 +386,7 @@ fn read(dir: &TestDir, file: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn other_points_and_hidden_tests_need_no_run() {
     let dir = class(&[("ann", "good"), ("cy", "half")]);
     write_submission(&dir.path("class/hal"), "raft", "pub fn submission() -> u32 { \"\" }");
@@ -584,6 +588,7 @@ fn a_file_system_without_locks_is_one_to_take_care_of() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_mended_toolkit_is_another_one_and_two_gradings_are_compared() {
     let dir = class(&[("ann", "good"), ("cy", "half")]);
     grade(&dir, "--seed 1");

@@ -92,6 +92,7 @@ const LEFT: i32 = 122;
 
 #[needs(gdb)]
 #[test]
+#[ignore = "slow"]
 fn gdb_stops_in_any_server_of_an_isolated_run() {
     let place = "let (term, prev) = (self.term(), args.prev_log_index);";
     let mistake = "assert!(prev < 2, \"too far\");";

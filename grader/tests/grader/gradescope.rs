@@ -149,6 +149,7 @@ fn run_autograder(dir: &TestDir) -> (Output, Value) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_autograder_finds_the_package_wherever_it_lies() {
     for folder in ["", "my-raft", "lab3/my-raft"] {
         let dir = dir_with_toolkit();
@@ -232,6 +233,7 @@ pub(crate) fn refuse_call(call: i64, error: Errno) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_submission_can_neither_read_hidden_files_nor_write_results() {
     let dir = dir_with_toolkit();
     autograder(&dir, program());

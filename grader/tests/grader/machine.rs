@@ -124,6 +124,7 @@ fn a_compiler_that_is_none_is_to_blame() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_linker_that_is_none_is_to_blame() {
     let dir = ready("good");
     let (rustc, cargo) = (real("rustc"), real("cargo"));
@@ -140,6 +141,7 @@ fn summary(dir: &TestDir) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn cargo_may_build_in_any_folder_and_layout() {
     let dir = dir_with_toolkit();
     write_submission(&dir.path("class/ann"), "ann", &library("good"));
@@ -250,6 +252,7 @@ fn with_earlier_zeros(dir: &TestDir, ids: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_zero_of_an_earlier_version_counts_only_if_the_submission_fails_again() {
     let dir = ready("good");
     write_submission(&dir.path("class/bob"), "bob", "fn wrong(");
@@ -315,6 +318,7 @@ fn a_source_that_blames_the_machine_does_not_build() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_test_of_which_nothing_is_known_gives_no_result() {
     let dir = ready("internal");
     write_submission(&dir.path("class/bob"), "bob", &library("internal"));

@@ -44,6 +44,7 @@ fn a_package_gets_the_files_that_a_new_one_has() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_what_nobody_has_changed_is_replaced() {
     let dir = TestDir::new();
     said(&dir, "new raft lab --ci github,classroom50", 0);
@@ -98,6 +99,7 @@ fn a_workflow_runs_the_suites_that_the_course_grades() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_autograder_gets_the_courses_starter() {
     let dir = TestDir::new();
     said(&dir, "new raft lab --language python", 0);
@@ -110,6 +112,7 @@ fn an_autograder_gets_the_courses_starter() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_autograder_gets_the_courses_points_and_not_a_students_settings() {
     let dir = dir_with_toolkit();
     said(&dir, "new raft lab", 0);

@@ -68,7 +68,7 @@ impl GoBuilder<'_> {
             let _lock = self.wait_for_others("go.lock", activity)?;
             if !is_there() {
                 self.fill(&self.shared_cache(), activity)?;
-                activity.at("compiling Go's own library");
+                activity.at("compiling Go's own library (once, up to 2 minutes)");
                 keep(self.build_judge()?, &folder).map_err(|error| self.failed(&error))?;
             }
         }

@@ -96,7 +96,7 @@ impl GoBuilder<'_> {
         if !folder.is_dir() {
             let _lock = self.wait_for_others("go-library.lock", activity)?;
             if !folder.is_dir() {
-                activity.at("compiling Go's own library");
+                activity.at("compiling Go's own library (once, up to 2 minutes)");
                 self.compile_library(&folder)?;
             }
         }

@@ -234,9 +234,11 @@ pub(super) fn map_far_away(bytes: usize) -> Option<*mut u8> {
     const GUARD: usize = 128 << 10;
     static NEXT: AtomicUsize = AtomicUsize::new(0);
     let all = bytes + 2 * GUARD;
-    let taken = NEXT.fetch_add(all, Ordering::Relaxed);
-    // Mappings go down from the stack, or up from a third of the way to it.
-    let hint = (&raw const all).addr() / 4 + taken;
+    // Mappings go down from the stack, or up from a third of the way to it. Only the first call
+    // looks at the stack: from another depth, the next area would overlap the last one.
+    let first = ((&raw const all).addr() / 4).next_multiple_of(GUARD);
+    let _ = NEXT.compare_exchange(0, first, Ordering::Relaxed, Ordering::Relaxed);
+    let hint = NEXT.fetch_add(all.next_multiple_of(GUARD), Ordering::Relaxed);
     let flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE;
     // SAFETY: without `MAP_FIXED` the kernel chooses a free place, and only that is opened.
     unsafe {

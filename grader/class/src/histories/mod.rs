@@ -90,9 +90,20 @@ struct History {
 }
 
 #[test]
+fn exported_grades_are_true_after_a_few_histories() {
+    check_exports("exported_grades_are_true_after_a_few_histories", 20);
+}
+
+#[test]
+#[ignore = "slow"]
 fn every_exported_grade_is_true_after_any_history() {
-    let Some(seeds) = seeds(HISTORIES, FORKS.iter().product()) else {
-        return in_processes("every_exported_grade_is_true_after_any_history");
+    check_exports("every_exported_grade_is_true_after_any_history", HISTORIES);
+}
+
+/// The body of the `test` that goes through so many `histories`.
+fn check_exports(test: &str, histories: u64) {
+    let Some(seeds) = seeds(histories, FORKS.iter().product()) else {
+        return in_processes(test);
     };
     let exported: usize = seeds.iter().map(|seed| History::check(*seed)).sum();
     // A class that holds every row exports no wrong grade, either.
@@ -117,7 +128,7 @@ fn in_processes(test: &str) {
         let folder = folder.expect("a folder");
         let output = fs::File::create(folder.path().join("output")).expect("a file");
         let mut command = Command::new(env::current_exe().expect("this test"));
-        command.args(["--exact", name.split_once("::").expect("a crate").1]);
+        command.args(["--include-ignored", "--exact", name.split_once("::").expect("a crate").1]);
         command.env("LAB_FIRST_HISTORY", first.to_string()).current_dir(folder.path());
         (command.stdout(output).stderr(Stdio::null()).spawn().expect("started"), folder)
     };

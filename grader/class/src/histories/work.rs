@@ -44,9 +44,20 @@ struct History {
 type Rows = BTreeMap<String, (Vec<f64>, Vec<String>)>;
 
 #[test]
+fn no_work_is_passed_over_in_a_few_histories() {
+    check_questions("work::no_work_is_passed_over_in_a_few_histories", 2);
+}
+
+#[test]
+#[ignore = "slow"]
 fn each_question_matters_and_no_work_is_passed_over() {
-    let Some(seeds) = seeds(HISTORIES, 1) else {
-        return in_processes("work::each_question_matters_and_no_work_is_passed_over");
+    check_questions("work::each_question_matters_and_no_work_is_passed_over", HISTORIES);
+}
+
+/// The body of the `test` that goes through so many `histories`.
+fn check_questions(test: &str, histories: u64) {
+    let Some(seeds) = seeds(histories, 1) else {
+        return in_processes(test);
     };
     let questions: usize = seeds.iter().map(|seed| History::check(*seed)).sum();
     assert!(seeds.len() < 6 || questions >= seeds.len(), "only {questions} questions");

@@ -1,8 +1,8 @@
 //! The judge and the libraries of a command, each built only when it is first needed.
 //!
 //! With a [packaged] judge, servers in other languages need no cargo, and isolated runs in Rust
-//! need only the node's side. With packaged crates, nothing needs cargo. Without either, cargo builds
-//! both sides at once.
+//! need only the node's side. With packaged crates, nothing needs cargo. Without either, cargo
+//! builds both sides at once.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -138,9 +138,9 @@ impl<'a> Artifacts<'a> {
         Ok(!features::labs_in(self.whose.wanted()).all(is_built))
     }
 
-    /// Adds `lost` to the wall time that isolated runs have cost for the lack of the suites. Returns
-    /// whether that is by now more than their build takes. So nobody waits more than twice as long
-    /// as with the best choice in hindsight.
+    /// Adds `lost` to the wall time that isolated runs have cost for the lack of the suites.
+    /// Returns whether that is by now more than their build takes. So nobody waits more than twice
+    /// as long as with the best choice in hindsight.
     pub(super) fn suites_pay_after(&self, lost: Duration) -> Result<bool> {
         let file = lost_in(&self.record()?);
         let before = fs::read_to_string(&file).ok().and_then(|text| text.parse().ok());

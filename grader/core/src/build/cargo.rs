@@ -78,8 +78,8 @@ impl Built {
     /// The library of a package; in this version where there are several.
     ///
     /// Libraries for build scripts and macros are built apart, with features of their own and not
-    /// optimized. One of them is taken only where there is no other. In the toolkit's own workspace,
-    /// `shared-features` sees to it that both are the same.
+    /// optimized. One of them is taken only where there is no other. In the toolkit's own
+    /// workspace, `shared-features` sees to it that both are the same.
     pub(super) fn find(&self, package: &str, version: Option<&str>) -> Option<&Artifact> {
         let is_it = |library: &&Artifact| {
             library.package == package && version.is_none_or(|version| library.version == version)

@@ -236,7 +236,8 @@ pub fn check_names(
     })
 }
 
-/// Whether the suites should be built now that isolated runs would lose the time `lost` without them.
+/// Whether the suites should be built now that isolated runs would lose the time `lost` without
+/// them.
 pub fn suites_pay_after(lost: Duration, base: &Base, interrupt: &Interrupt) -> Result<bool> {
     with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
         builder.artifacts.suites_pay_after(lost)

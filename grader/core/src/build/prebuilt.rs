@@ -2,8 +2,8 @@
 //!
 //! Cargo builds them once, from the toolkit's own lock file, and says where each of them is: its
 //! settings and its version decide that. A submission is then compiled against these files. So the
-//! suites are not rebuilt for a submission, and nothing of a submission is seen by cargo. A prebuilt
-//! `grader` may bring the same files [ready-made](packaged::crates).
+//! suites are not rebuilt for a submission, and nothing of a submission is seen by cargo. A
+//! prebuilt `grader` may bring the same files [ready-made](packaged::crates).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

@@ -19,8 +19,8 @@ const MANY_RUNS: u64 = 100;
 /// The part of an isolated run's time that a run in one process saves.
 const SAVED_PART: f64 = 0.85;
 
-/// The wall time that `session` would save, by the first run of each test that would gain. `None` if
-/// the session is small, or one of those runs fails: that result should not wait for a build.
+/// The wall time that `session` would save, by the first run of each test that would gain. `None`
+/// if the session is small, or one of those runs fails: that result should not wait for a build.
 pub fn saving(session: &Session, cancel: &CancelToken) -> Option<Duration> {
     let gains =
         |test: &usize| session.tests[*test].hosting(Isolation::Auto, false) == Isolation::None;

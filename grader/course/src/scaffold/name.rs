@@ -114,8 +114,9 @@ mod tests {
             .collect();
         assert!(crates.contains("harness"), "{crates:?}");
         // Only the command is linked with these, so their names stay free.
-        let free = ["backend", "classroom", "go-labs", "jepsen", "recording"];
-        for name in crates.iter().filter(|name| !free.contains(&name.as_str())) {
+        let free = ["backend", "classroom", "go-labs", "handin", "jepsen", "recording"];
+        let is_free = |name: &str| free.contains(&name) || name.starts_with("grader-");
+        for name in crates.iter().filter(|name| !is_free(name)) {
             assert!(of_package(Some(name), Path::new("")).is_err(), "{name}");
         }
     }

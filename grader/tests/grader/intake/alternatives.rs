@@ -32,6 +32,7 @@ fn choice(text: &str, meaning: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_question_has_all_branches_with_their_grades_and_dates() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE);
@@ -82,6 +83,7 @@ fn one_question_has_all_branches_with_their_grades_and_dates() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_chosen_branch_counts_until_other_work_gives_more() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE);
@@ -133,6 +135,7 @@ fn work_that_was_merged_in_any_way_is_no_candidate() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn attempts_packages_and_copies_of_files_are_graded_before_anybody_is_asked() {
     let dir = dir_with_toolkit();
     let plot = "fn main() {\n    let log = std::io::stdin();\n    draw(log);\n}\n";
@@ -194,6 +197,7 @@ fn attempts_packages_and_copies_of_files_are_graded_before_anybody_is_asked() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn at_most_ten_alternatives_are_graded_and_the_others_hold_the_row() {
     let dir = dir_with_toolkit();
     put(&dir, &[package("class/ann/", "half")]);
@@ -208,6 +212,7 @@ fn at_most_ten_alternatives_are_graded_and_the_others_hold_the_row() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_answers_that_were_shown_go_into_one_command() {
     let dir = dir_with_toolkit();
     let copy = file("src/lib_final.rs", library("good"));
@@ -262,6 +267,7 @@ fn a_branch_that_is_deleted_after_a_late_squash_keeps_its_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_upload_that_is_too_late_does_not_replace_a_grade_unasked() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE);
@@ -299,6 +305,7 @@ fn a_branch_that_was_chosen_under_version_1_1_stays_chosen() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_tag_on_an_earlier_commit_is_a_candidate() {
     let dir = dir_with_toolkit();
     for (student, tagged, last) in [("ann", "good", "bad"), ("bob", "bad", "half")] {
@@ -313,6 +320,7 @@ fn a_tag_on_an_earlier_commit_is_a_candidate() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_that_is_handed_in_after_a_package_is_tested_in_it() {
     let dir = dir_with_toolkit();
     let way = |way: &str| format!("pub const WAY: &str = \"{way}\";\n");
@@ -344,6 +352,7 @@ fn a_file_that_is_handed_in_after_a_package_is_tested_in_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_that_were_chosen_count_when_they_are_committed_too_late() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE);

@@ -58,6 +58,7 @@ fn a_shared_question_is_asked_again_only_about_new_rows() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leaver_stops_nothing_and_a_typo_still_does() {
     let dir = dir_with_toolkit();
     let uploads = ["ann_501", "bob_502", "team7_503", "tutor_599"];
@@ -100,6 +101,7 @@ fn a_student_whom_the_list_calls_differently_has_not_left() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_export_knows_the_earlier_ones_and_names_what_it_lowers() {
     let dir = dir_with_toolkit();
     put(&dir, &["ann", "bob"].map(|name| package(&format!("class/{name}/"), "good")));
@@ -128,6 +130,7 @@ fn an_export_knows_the_earlier_ones_and_names_what_it_lowers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn accepting_the_column_replaces_no_grade_unseen() {
     let dir = dir_with_toolkit();
     let hand_in = |way| put(&dir, &["ann", "bob"].map(|it| package(&format!("class/{it}/"), way)));

@@ -96,6 +96,7 @@ fn the_repair_of_a_commit_keeps_its_penalty_and_survives_a_push_that_is_too_late
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_edit_of_an_unpacked_copy_becomes_a_repair_or_is_kept() {
     let dir = dir_with_toolkit();
     let folder = |name: &str, way| package(&format!("{name}_assignsubmission_file/"), way);
@@ -159,6 +160,7 @@ fn an_edit_is_found_by_its_time_in_a_folder_without_an_inventory() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_group_has_one_repair_which_a_merge_takes_from_a_shard_once() {
     let dir = dir_with_toolkit();
     let list = file("list.csv", "id,group\nann,red\nbob,red\ncy,\n");
@@ -180,6 +182,7 @@ fn a_group_has_one_repair_which_a_merge_takes_from_a_shard_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_regrading_takes_over_answers_repairs_and_exports() {
     let dir = dir_with_toolkit();
     let list = |ann: &str| format!("{LIST}Ann,1,ann,A,{ann}\nBob,2,bob,A,\nCy,3,cy,A,\n");

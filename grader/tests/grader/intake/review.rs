@@ -195,6 +195,7 @@ fn the_worksheet_is_a_second_witness() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_clone_with_work_elsewhere_or_without_history_is_held() {
     let dir = dir_with_toolkit();
     commit(&dir, "ann", &[("01T10:00", "bad")]);

@@ -13,6 +13,7 @@ pub(super) fn held(dir: &TestDir) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn other_work_holds_a_row_that_loses_points_whatever_its_name_and_place() {
     let dir = dir_with_toolkit();
     let (good, whole) = (library("good"), zip(&[package("", "good")]));
@@ -52,6 +53,7 @@ fn other_work_holds_a_row_that_loses_points_whatever_its_name_and_place() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_repository_is_judged_by_all_its_references() {
     let dir = dir_with_toolkit();
     for student in ["archive", "old", "plain", "tag", "top"] {

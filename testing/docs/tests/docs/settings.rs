@@ -22,9 +22,9 @@ struct Field {
 /// A table of the keys at the top of the file, and one for each table in it.
 pub(crate) fn describe() -> String {
     let sources = [
-        "grader/src/settings.rs",
-        "grader/src/settings/tables.rs",
-        "grader/src/settings/download.rs",
+        "grader/core/src/settings.rs",
+        "grader/core/src/settings/tables.rs",
+        "grader/core/src/settings/download.rs",
         "backends/go/src/settings.rs",
     ];
     let source = sources.map(|file| fs::read_to_string(root().join(file)).expect("the source"));
@@ -52,7 +52,7 @@ pub(crate) fn describe() -> String {
 
 /// The table of all keys of `lab.toml`.
 pub(crate) fn describe_lab() -> String {
-    let source = fs::read_to_string(root().join("grader/src/lab/mod.rs")).expect("the source");
+    let source = fs::read_to_string(root().join("grader/core/src/lab/mod.rs")).expect("the source");
     let source = source.replace("pub(crate) ", "pub ");
     let structs = structs(&source);
     let mut rows = vec!["| key | required | what it says |\n| --- | --- | --- |\n".to_owned()];

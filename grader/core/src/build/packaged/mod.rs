@@ -53,7 +53,8 @@ pub fn rust_version() -> Option<&'static str> {
     compiler()?.split(' ').nth(1)
 }
 
-/// The Rust that other machines install: that of the release archive, or else the oldest that works.
+/// The Rust that other machines install: that of the release archive, or else the oldest that
+/// works.
 pub fn rust_for_machines() -> &'static str {
     rust_version().unwrap_or(env!("CARGO_PKG_RUST_VERSION"))
 }

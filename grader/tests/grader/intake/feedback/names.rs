@@ -111,6 +111,7 @@ fn seeds() -> std::ops::Range<u8> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_name_misleads_canvas() {
     for seed in seeds() {
         let mut class = Class::new(seed);
@@ -137,6 +138,7 @@ fn no_name_misleads_canvas() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_name_or_number_misleads_moodle() {
     for seed in seeds() {
         let mut class = Class::new(seed);

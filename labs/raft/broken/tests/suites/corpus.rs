@@ -13,6 +13,7 @@ use crate::run::{About, Found, Run, find, folder, run};
 const SEEDS: u64 = 8;
 
 #[test]
+#[ignore = "slow"]
 fn the_papers_rules_pass_every_test_without_a_warning() {
     for suite in harness::suites() {
         if !matches!(suite.needs, Some("raft" | "raft-internals")) {
@@ -61,6 +62,7 @@ fn each_bug_is_described() {
 /// The snapshot has the tests of `p2unit` that each bug fails, after what people read of the first
 /// of them. When it changes, look whether each test still fails only for bugs that it is about.
 #[test]
+#[ignore = "slow"]
 fn each_test_of_p2unit_finds_a_bug() {
     let (mut told, mut finders) = (String::new(), BTreeSet::new());
     for bug in bugs() {

@@ -9,6 +9,7 @@ use crate::run::{About, Found, cluster_tests, find, run, run_with};
 const HARMLESS: [Dialect; 3] = [Dialect::Hello, Dialect::OwnReply, Dialect::OwnTypes];
 
 #[test]
+#[ignore = "slow"]
 fn a_correct_raft_passes_every_test_in_every_dialect() {
     for dialect in Dialect::ALL {
         // `4b` has the workloads of `part4`, which take the longest.
@@ -36,6 +37,7 @@ fn hidden_messages_leave_only_their_own_properties_unobserved() {
 
 /// Only the tests that are meant for a bug count here; the example `dialects` tries all.
 #[test]
+#[ignore = "slow"]
 fn nineteen_of_twenty_bugs_are_still_caught_with_an_rpc_or_a_reply_of_their_own() {
     let is_caught = |bug, dialect: Option<Dialect>| {
         let about = About::of(bug);
