@@ -268,7 +268,6 @@ pub struct ClassSettings {
 }
 
 /// Limits, as the file words them.
-#[expect(clippy::struct_field_names, reason = "the keys of the file are named after the flags")]
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct LimitSettings {

@@ -66,8 +66,8 @@ pub fn advice(compiler: &Compiler) -> Option<String> {
     let wanted = super::rust_version()?;
     (Some(&*compiler.version().ok()?) != super::compiler()).then(|| {
         format!(
-            "with Rust {wanted} from rustup, grader compiles only your own code; to switch, type \
-             `rustup default {wanted}`"
+            "with Rust {wanted} from rustup, grader compiles only your own code; type \
+             `rustup default {wanted}`, or name that version in your package's rust-toolchain.toml"
         )
     })
 }

@@ -32,7 +32,7 @@ pub fn with_all(prebuilt: &Prebuilt, toolkit: &Toolkit, compress: bool) -> io::R
         // Only the manifests of the toolkit's own crates are ever read.
         let manifest = library.manifest.strip_prefix(toolkit.root()).map(PathBuf::from);
         let manifest = manifest.unwrap_or_default();
-        index.libraries.push(Artifact { file, manifest, ..library.clone() });
+        index.libraries.push(Artifact { manifest, file, ..library.clone() });
     }
     add(&format!("{CRATES}{INDEX}"), &serde_json::to_vec(&index)?)?;
     Ok(zip.finish()?.into_inner())
