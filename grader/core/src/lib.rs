@@ -35,6 +35,7 @@
     missing_docs,
     clippy::missing_errors_doc,
     clippy::return_self_not_must_use,
+    rustdoc::private_intra_doc_links,
     reason = "only the command uses this crate"
 )]
 

@@ -33,6 +33,7 @@ pub enum GoCommand {
 }
 
 /// `grader go gradescope`.
+#[allow(rustdoc::broken_intra_doc_links, reason = "these comments are the help, as typed")]
 #[derive(Debug, Args)]
 pub struct GradescopeArgs {
     /// Folder with the course's tests and other files, laid out like the module [default: `tests`
