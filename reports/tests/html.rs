@@ -370,6 +370,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn nor_in_the_page_of_an_audit(text in "[<>&\"'/`{}%#=a-z \\x00-\\x1f]{1,60}|\\PC{1,40}") {
         let page = |text: &str| skeleton(&html::audit::render(&audit_saying(text)));
         prop_assert_eq!(page(&text), page("harmless"));

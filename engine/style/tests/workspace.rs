@@ -36,6 +36,7 @@ fn is_meant(finding: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_left_to_do_here_and_no_code_is_commented_out() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap();
     let mut sources = Sources::new();

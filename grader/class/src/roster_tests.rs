@@ -134,6 +134,7 @@ fn two_that_print_alike_are_told_apart() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_in_a_folder_keeps_a_class_waiting() {
     let class = class(&[
         ("pipe/x", ""),

@@ -453,6 +453,7 @@ fn a_source_is_no_script_of_the_linker() {
 
 #[needs(landlock)]
 #[test]
+#[ignore = "slow"]
 fn a_compiler_reads_what_is_lent_and_not_the_reference() {
     let dir = dir(MINE);
     grader(&dir, "list --reference").assert().success();

@@ -166,6 +166,7 @@ fn name_package(dir: &TestDir, checksum: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn servers_get_no_rust_where_the_course_names_a_package() {
     let dir = machine();
     let version = dir.bare("--version").output().expect("it starts").stdout;

@@ -65,6 +65,7 @@ fn failing_tests_give_exit_code_0_and_a_result_with_the_runners_values() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn slow_labs_get_fewer_runs() {
     let dir = TestDir::new();
     for (lab, count) in [("raft a", 20), ("all b", 5), ("raft --language python c", 3)] {

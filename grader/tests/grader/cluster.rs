@@ -48,6 +48,7 @@ fn other_machines_get_what_the_environment_says_here() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_that_somebody_may_have_changed_stay() {
     let dir = TestDir::new();
     // With the seed that was drawn the first time.

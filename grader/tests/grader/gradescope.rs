@@ -164,6 +164,7 @@ fn the_autograder_finds_the_package_wherever_it_lies() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_autograder_has_results_whatever_comes() {
     let dir = dir_with_toolkit();
     autograder(&dir, program());

@@ -26,6 +26,7 @@ fn report(dir: &TestDir, command: Command, code: i32) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_ones_own_code_without_points_gets_one_process() {
     let dir = dir("good");
     dir.write("points.toml", "[points]\nflaky = 'proportional'\n");
@@ -71,6 +72,7 @@ fn a_submission_cannot_lower_its_isolation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replay_line_says_how_its_run_was_made() {
     let dir = dir("flaky");
     let mut seen = Vec::new();

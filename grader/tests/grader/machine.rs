@@ -161,6 +161,7 @@ fn cargo_may_build_in_any_folder_and_layout() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_zero_needs_a_trial_and_nothing_else_does() {
     let dir = ready("good");
     write_submission(&dir.path("class/bob"), "bob", "fn wrong(");

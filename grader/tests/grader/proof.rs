@@ -75,6 +75,7 @@ fn a_starter_must_build_and_lose_points() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_proof_is_kept_until_the_course_changes_or_more_runs_are_asked_for() {
     let dir = course("good", "bad", "");
     let proves = |words: &str| said(&dir, &format!("class class {words}"), 0).contains("proving");

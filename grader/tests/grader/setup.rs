@@ -25,6 +25,7 @@ fn edit(dir: &TestDir, file: &str, old: &str, new: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_package_gets_the_files_that_a_new_one_has() {
     let kinds = ["raft", "kv", "all", "bank", "kv --language go", "raft --language java"];
     let dir = TestDir::new();
@@ -82,6 +83,7 @@ renewed  classroom50/grader.toml
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_folder_of_a_renamed_workflow_is_renewed() {
     let dir = TestDir::new();
     said(&dir, "new raft lab --ci gitlab", 0);

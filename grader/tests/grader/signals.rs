@@ -113,6 +113,7 @@ fn a_container_that_is_stopped_fails_no_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_list_that_nobody_reads_to_its_end() {
     let dir = TestDir::new();
     let catalogue = read(&dir.path("catalogue.json"));

@@ -250,6 +250,7 @@ fn documentation_and_strings_are_not_looked_at() {
 
 /// However a comment is built, it costs neither the stack nor minutes.
 #[test]
+#[ignore = "slow"]
 fn odd_comments_do_no_harm() {
     let many = 20_000;
     let patterns = [

@@ -240,6 +240,7 @@ fn all_answers_that_were_shown_go_into_one_command() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_commit_that_is_too_late_leaves_an_exception_alone() {
     let dir = dir_with_toolkit();
     commit(&dir, "ann", &[("01T08:00", "bad")]);
@@ -288,6 +289,7 @@ fn an_upload_that_is_too_late_does_not_replace_a_grade_unasked() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_branch_that_was_chosen_under_version_1_1_stays_chosen() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE);

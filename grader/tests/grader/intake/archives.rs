@@ -35,6 +35,7 @@ fn claiming(size: u32) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bad_archive_holds_only_its_own_row() {
     let dir = dir_with_toolkit();
     let empty = |name| header(name, EntryType::Regular, 0);

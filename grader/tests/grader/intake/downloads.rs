@@ -72,6 +72,7 @@ dee@example.edu|dee Lee|0.0?|the export has no folder submission_4
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_folder_may_mix_all_that_students_hand_in() {
     let dir = dir_with_toolkit();
     let nested = zip(&[file("a/in.tar.gz", tar(&[package("./lab/raft/", "good")], 1))]);

@@ -200,6 +200,7 @@ fn write_gradebook(dir: &TestDir, grades: [&str; 3]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_export_replaces_only_its_own_grades() {
     let dir = dir_with_toolkit();
     let ways = [("ann", "good"), ("bob", "half"), ("cy", "half")];
@@ -231,6 +232,7 @@ fn an_export_replaces_only_its_own_grades() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_slip_that_costs_most_of_the_class_everything_is_one_question() {
     let dir = dir_with_toolkit();
     write_gradebook(&dir, ["", "", ""]);

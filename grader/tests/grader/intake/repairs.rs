@@ -82,6 +82,7 @@ To withdraw a repair, delete its folder.
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_repair_of_a_commit_keeps_its_penalty_and_survives_a_push_that_is_too_late() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE);

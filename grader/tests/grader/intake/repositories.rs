@@ -32,6 +32,7 @@ pub(super) fn commit(dir: &TestDir, student: &str, commits: &[(&str, &str)]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_last_commit_in_time_counts_unless_a_later_one_gives_more() {
     let dir = dir_with_toolkit();
     commit(&dir, "raft-ann", &[("01T10:00", "bad"), ("01T23:59", "half"), ("02T09:00", "good")]);

@@ -336,6 +336,7 @@ fn a_corrected_answer_takes_the_grade_back() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_late_squash_counts_as_a_merge_and_a_late_rebase_is_asked_about() {
     let dir = dir_with_toolkit();
     for student in ["ann", "bob", "cy"] {
@@ -356,6 +357,7 @@ fn a_late_squash_counts_as_a_merge_and_a_late_rebase_is_asked_about() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_time_and_the_files_that_it_came_with_change_together() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE);

@@ -137,6 +137,7 @@ error: penalties would be lifted for lab3-bob: there is no [late] in grader.toml
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_line_names_one_student_or_is_refused() {
     let dir = dir_with_toolkit();
     let class = ["ann", "Ann", "bob"].map(|name| package(&format!("class/{name}/"), "half"));

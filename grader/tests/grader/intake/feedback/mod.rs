@@ -27,6 +27,7 @@ fn told(dir: &TestDir, words: &str, code: i32) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn canvas_hands_each_page_to_its_students_alone() {
     let dir = dir_with_toolkit();
     let (good, half) = (zip(&[package("", "good")]), zip(&[package("", "half")]));

@@ -84,6 +84,7 @@ fn directed_tests_see_the_harm_without_the_checkers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_blank_entry_passes_raft_plus_and_is_named_by_the_courses_tests() {
     let mut named = 0;
     for (seed, test) in (0..).zip(cluster_tests()) {

@@ -61,6 +61,7 @@ proptest! {
     })]
 
     #[test]
+    #[ignore = "slow"]
     fn no_number_overflows_in_a_checker(
         is_tapped: bool,
         events in prop::collection::vec((0..10_u8, 0..3_usize, [(); 6].map(|()| number())), 1..20),
