@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | [`compare`] | two gradings of a class, compared |
 //! | `csv` | for a spreadsheet or a course platform |
+//! | `hand_ins` | the explanation of one grade |
 //! | `intake` | facts from the download and the list |
 //! | `review` | questions that hold a row back |
 //! | [`survey`] | what many submissions have trouble with |
@@ -11,6 +12,7 @@
 
 pub mod compare;
 mod csv;
+mod hand_ins;
 mod intake;
 mod review;
 pub mod survey;
@@ -35,6 +37,7 @@ use crate::stored::{ReadError, Stored};
 use crate::verdict::TestVerdict;
 
 pub use csv::render as to_csv;
+pub use hand_ins::{GraceDays, ListedHandIn, render as explanation_to_text};
 pub use intake::{HandedIn, Line, List, Origin, Platform};
 pub use review::{Answer, Question, Topic};
 pub(crate) use terminal::{confinements, held_statuses, scores, statuses};
@@ -164,6 +167,12 @@ pub struct Row {
     /// nobody knows when it was handed in.
     #[serde(default)]
     pub days_late: Option<u64>,
+    /// The student's free late days, where the course gives any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub grace: Option<GraceDays>,
+    /// All that the student or team has handed in, the oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hand_ins: Vec<ListedHandIn>,
     /// The points that its tests gave in each suite.
     pub suites: Vec<SuiteScore>,
     /// Number of its tests, by verdict.
@@ -225,6 +234,37 @@ pub struct FlakyTest {
 }
 
 impl Row {
+    /// The row `id`, of which nothing is known.
+    pub fn new(id: &str) -> Self {
+        Self {
+            id: id.to_owned(),
+            name: None,
+            columns: BTreeMap::new(),
+            path: String::new(),
+            handed_in: HandedIn::default(),
+            status: Status::Graded,
+            provisional: None,
+            questions: Vec::new(),
+            is_outdated: false,
+            reason: None,
+            score: Score::default(),
+            unrounded: None,
+            earned: None,
+            days_late: None,
+            grace: None,
+            hand_ins: Vec::new(),
+            suites: Vec::new(),
+            tests: TestCounts::default(),
+            runs: 0,
+            failed_runs: 0,
+            flaky: Vec::new(),
+            confinement: None,
+            notes: Vec::new(),
+            wall_s: 0.0,
+            reports: String::new(),
+        }
+    }
+
     /// Takes in the points of what was counted.
     #[must_use]
     pub fn with_points(mut self, counts: &[SuiteCounts], scheme: &Scheme) -> Self {

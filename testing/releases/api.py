@@ -19,7 +19,14 @@ SUBMISSIONS = {"labrt", "labrpc", "contracts"}
 SUITES = {f"{lab}_suite" for lab in ("raft", "kv", "weather", "bank", "mapreduce")}
 LABS = {"labapi", "labkit", "linearizability"} | SUITES
 # Parts of the command, whose items are public only for each other.
-INTERNAL = {"grader_core", "grader_course", "grader_class", "handin"}
+INTERNAL = {
+    "grader_core",
+    "grader_course",
+    "grader_class",
+    "grader_intake",
+    "grader_ledger",
+    "handin",
+}
 # Traits that the compiler implements and that stable Rust cannot name.
 UNSTABLE = {"Freeze", "StructuralPartialEq", "UnsafeUnpin", "TrivialClone", "Drop"}
 # Other people's types whose public name does not follow from where they are defined.

@@ -75,7 +75,8 @@ impl File {
 
     /// Returns the file's text with Linux's line ends, whatever its encoding.
     pub fn text(&self) -> String {
-        files::decoded(&self.bytes).0.replace("\r\n", "\n")
+        let text = files::decoded(&self.bytes).0;
+        if self.bytes.contains(&b'\r') { text.replace("\r\n", "\n") } else { text }
     }
 }
 

@@ -38,8 +38,11 @@ fn ends_in_hash(name: &str) -> bool {
 pub fn decoded(bytes: &[u8]) -> (String, bool) {
     let encoding = match bytes {
         [1..=255, 0, 1..=255, 0, ..] => UTF_16LE,
-        _ if Encoding::for_bom(bytes).is_some() || str::from_utf8(bytes).is_ok() => UTF_8,
-        _ => WINDOWS_1252,
+        _ if Encoding::for_bom(bytes).is_some() => UTF_8,
+        _ => match str::from_utf8(bytes) {
+            Ok(text) => return (text.to_owned(), false),
+            Err(_) => WINDOWS_1252,
+        },
     };
     // A mark at the beginning overrules the encoding.
     (encoding.decode(bytes).0.into_owned(), encoding == WINDOWS_1252)

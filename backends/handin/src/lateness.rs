@@ -56,21 +56,27 @@ impl Late {
         self.days.is_some() || self.penalty > 0.0
     }
 
+    /// The part of its points that work loses if it is so many `days` late.
+    #[doc(hidden)]
+    pub fn off(&self, days: u64) -> f64 {
+        if self.days.is_some_and(|most| days > most) {
+            return 1.0;
+        }
+        (self.penalty * days as f64).min(1.0)
+    }
+
     /// The verdict on work that is so many `days` late.
     #[doc(hidden)]
     pub fn cost(&self, days: u64) -> Lateness {
+        let off = self.off(days);
         let late = format!("handed in {} late", plural(days, "day"));
-        let (off, why) = match self.days {
-            _ if days == 0 => (0.0, None),
+        let why = match self.days {
+            _ if days == 0 => None,
             Some(most) if days > most => {
-                let most = plural(most, "day");
-                (1.0, Some(format!("{late}, and nothing is accepted after {most}")))
+                Some(format!("{late}, and nothing is accepted after {}", plural(most, "day")))
             }
-            _ if self.penalty == 0.0 => (0.0, Some(late)),
-            _ => {
-                let off = (self.penalty * days as f64).min(1.0);
-                (off, Some(format!("{late}, which takes off {}", percent(off))))
-            }
+            _ if off == 0.0 => Some(late),
+            _ => Some(format!("{late}, which takes off {}", percent(off))),
         };
         Lateness { days: Some(days), off, why }
     }

@@ -1,50 +1,99 @@
-//! One call for a class: from its roster and its journal to the summary and the exports.
+//! One call for a class: from its download and its journal to the summary and the exports.
 
-use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use classroom::adjustment::Rules;
-use classroom::alternatives::apply_own_times;
-use classroom::commits;
-use classroom::entry::mark_reassigned;
+use grader_core::plan::select::labs_of;
+use grader_ledger::grade::Grade;
 use jiff::Timestamp;
-use protocol::Catalogue;
-use reports::class::{self, Class, Topic};
+use protocol::{Catalogue, cut};
+use reports::class::{self, Class, Row, Status, Topic};
 use reports::counts::SuiteCounts;
 use reports::terminal::Options;
 use reports::units::plural;
 use reports::{Aggregate, Shard};
 use runner::shares::Shares;
 
-use super::choice::Choice;
-use super::examiner::Examiner;
-use super::export::{self, Exports};
-use super::folders::ReportFolders;
-use super::grade::{Job, SubmissionGrader};
-use super::grades::Grades;
-use super::journal::{self, Journal, Terms};
-use super::merge::{self, OtherResults};
-use super::places::Places;
-use super::plan::ClassPlan;
-use super::progress::{self, UnderWay};
-use super::review::Review;
-use super::state::{self, GradingState};
-use super::writer::ReportWriter;
-use super::{
-    Entry, Roster, alternatives, overview, plausibility, repairs, rescore, summary, take_over,
-    upgrade,
-};
+use crate::choice::Choice;
+use crate::class::{DecidedClass, ReadClass, Tests, record_result};
 use crate::cli::values::Seed;
+use crate::examiner::Examiner;
 use crate::exit::{self, CLASS_UNFINISHED, PASSED, Result, Stop, WRITE_FAILED};
+use crate::export::Exports;
+use crate::folders::ReportFolders;
+use crate::journal::{self, Done, Grades, Journal, Terms};
+use crate::places::Places;
+use crate::plan::ClassPlan;
+use crate::publish::{Publisher, shows};
+use crate::repairs::Rows;
+use crate::runs::{self, Runs};
 use crate::session::about;
 use crate::signals::Interrupt;
 use crate::terminal::{self, ProgressMode, Screen};
-use crate::workers::{self, Message, Turn, WorkerPool};
-use grader_core::plan::select::labs_of;
+use crate::workers::{self, WorkerPool};
+use crate::{checks, merge, overview, questions, summary};
 
-/// All that a call needs besides its plan and its roster.
+/// Stands for the full score in a call that builds nothing, until any work has a result.
+const UNKNOWN_SCORE: f64 = 1e9;
+
+/// Reads the class, says how, and refuses what would fail only after all the runs. If the call
+/// `may_run`, edits of unpacked work are found first.
+pub fn read(plan: ClassPlan, may_run: bool) -> Result<ReadClass> {
+    let class = ReadClass::read(plan, may_run)?;
+    let ReadClass { plan, roster, leavers, .. } = &class;
+    if !plan.exports.is_empty() {
+        let row = |member: &grader_intake::member::Member| Row {
+            handed_in: member.handed_in.clone(),
+            ..Row::new(&member.id)
+        };
+        let blank = summary::with_rows(plan, roster, roster.members.iter().map(row).collect());
+        plan.exports.iter().try_for_each(|importer| importer.export(&blank).map(drop))?;
+    }
+    overview::print(plan, roster)?;
+    overview::warn(plan, roster, leavers);
+    Ok(class)
+}
+
+/// Decides by the results so far, without building anything.
+fn decide_without_runs(class: ReadClass) -> Result<(DecidedClass, Grades)> {
+    let mut grades = journal::peek(&class.plan.out)?;
+    let full_score = known_full_score(&class.plan, &grades).unwrap_or(UNKNOWN_SCORE);
+    let can_run = class.books.ledger.pins.is_empty();
+    Ok((class.decide(&mut grades, Tests { full_score, can_run })?, grades))
+}
+
+/// Shows the open questions without building anything, and returns the exit code.
+pub fn show_questions(class: ReadClass) -> Result<u8> {
+    let (class, _) = decide_without_runs(class)?;
+    Choice::new(&class.plan, &class.policy, &class.decision.grades)?;
+    let row = |grade: &Grade| {
+        let name = class.roster.members[grade.student].name.clone();
+        questions::held(Row { name, ..Row::new(&grade.row) }, grade.questions.clone())
+    };
+    let held = class.decision.grades.iter().filter(|grade| !grade.questions.is_empty());
+    let summary = summary::with_rows(&class.plan, &class.roster, held.map(row).collect());
+    let options = Options { width: Screen::Stdout.width(), color: true };
+    Screen::Stdout.print(&class::questions_to_text(&summary, options))?;
+    let is_open = summary.questions().iter().any(|(question, _)| !question.is_remote());
+    Ok(if is_open { CLASS_UNFINISHED } else { PASSED })
+}
+
+/// Begins the repairs that `--repair` names, and grades nothing.
+pub fn begin_repairs(class: ReadClass) -> Result<()> {
+    let (mut class, grades) = decide_without_runs(class)?;
+    let DecidedClass { plan, books, recorder, roster, decision, repairs, .. } = &mut class;
+    let rows = Rows {
+        members: &roster.members,
+        decision,
+        ledger: &books.ledger,
+        recorder,
+        grades: &grades,
+    };
+    repairs.begin_named(&plan.repair, &rows)
+}
+
+/// All that a call needs to grade a class that is read.
 pub struct Call<'a> {
     pub examiner: &'a dyn Examiner,
     /// The suites that the examiner has.
@@ -60,337 +109,333 @@ pub struct Call<'a> {
 
 impl Call<'_> {
     /// Grades what is not graded yet, sums up, and returns the exit code.
-    pub fn grade(&self, mut plan: ClassPlan, mut roster: Roster) -> Result<u8> {
+    pub fn grade(&self, mut class: ReadClass) -> Result<u8> {
         let Self { examiner, catalogue, folders, interrupt, .. } = *self;
-        let of = points(&plan, catalogue)?;
-        let (mut journal, others) = open_journals(&mut plan, examiner, &mut roster, folders)
-            .inspect_err(|_| folders.withdraw())?;
-        let of = upgrade::full_score(&journal, &plan.marking.scheme).unwrap_or(of);
-        let places = &self.places(&plan, &roster);
-        for others in &others {
-            others.keep_gone(&roster, &plan, folders, &mut journal)?;
-        }
-        let rules = &settle(&mut plan, &mut roster.entries, &journal)?;
-        plan.intake.workspace.take_inventory();
-        let (plan, entries) = (&plan, &roster.entries);
-        rules.check(entries, &*journal, of)?.iter().for_each(|warning| terminal::warn(warning));
-        let (marking, html, time_zone) = (&plan.marking, plan.html, plan.time_zone());
-        let review = &Review::new(plan, entries, rules, &journal);
-        let writer = ReportWriter { marking, html, folders, of, rules, review, time_zone, places };
-        let rescored = update_earlier_grades(plan, entries, &writer, &mut journal, others)?;
+        let full_score = points(&class.plan, catalogue, &journal::peek(&class.plan.out)?)?;
+        let mut journal = self.open_journal(&mut class)?;
+        let can_run = journal.other_grader().is_none();
+        let full_score = known_full_score(&class.plan, &journal.grades)
+            .filter(|_| !can_run)
+            .unwrap_or(full_score);
+        let mut class = class.decide(&mut journal.grades, Tests { full_score, can_run })?;
+        class.recorder.workspace.take_inventory();
+        let places = &self.places(&class);
+        let choice = &Choice::new(&class.plan, &class.policy, &class.decision.grades)?;
+        self.withdraw_results(&mut class, choice, &mut journal)?;
+        let rescored = self.update_rows(&class, places, &mut journal)?;
 
-        let choice = Choice::new(plan, entries)?;
-        choice.reopen(&mut journal)?;
-        let chosen = choice.among(&entries.iter().collect::<Vec<_>>());
-        for entry in chosen.iter().filter(|_| journal.other_grader().is_none()).collect::<Vec<_>>()
-        {
-            if journal.get(&entry.id).is_some_and(|done| review.is_undetermined(done)) {
-                journal.reopen(&entry.id)?;
-            }
+        let chosen = || class.decision.grades.iter().filter(|grade| choice.has(grade));
+        if !can_run {
+            warn_of_other_grader(chosen(), &journal, folders);
+        } else if chosen().any(|grade| {
+            !runs::wanted(&class, grade, choice.explained.contains(&grade.row)).is_empty()
+        }) {
+            examiner.prove(&class.plan, catalogue)?;
         }
-        examiner.recheck(&chosen, plan, &mut journal)?;
-        merge::share_with_partners(entries, &writer, &mut journal)?;
-
-        let open = ungraded(plan, entries, &journal);
-        let waiting = upgrade::gradable(&journal, choice.among(&open));
-        if waiting.iter().any(|entry| entry.package.is_ok())
-            || !alternatives::untried(&chosen, review, &journal).is_empty()
-        {
-            examiner.prove(plan, catalogue)?;
+        Screen::Stdout.print(&heading(&class, choice, &journal, rescored))?;
+        let mut trouble = self.write_rows(&class, places, choice, &mut journal);
+        if can_run {
+            let jobs = class.plan.tests.jobs;
+            let workers = WorkerPool {
+                interrupt,
+                shares: &Shares::new(jobs.shares()),
+                time: class.plan.submission_time,
+                at_once: workers::at_once(jobs),
+                deadline: class.plan.deadline.map(|time| self.start + time),
+            };
+            let runs = Runs { examiner, workers, folders, places, progress: self.progress, choice };
+            trouble = trouble.or(runs.run_all(&mut class, &mut journal)?);
         }
-        let numbers = Numbers { entries: entries.len(), open: open.len(), waiting: waiting.len() };
-        Screen::Stdout.print(&heading(plan, &numbers, rescored))?;
-        let under_way = UnderWay::default();
-        let grader = SubmissionGrader { plan, examiner, interrupt, writer, under_way };
-        let workers = &WorkerPool {
-            interrupt,
-            shares: &Shares::new(plan.tests.jobs.shares()),
-            time: plan.submission_time,
-            at_once: workers::at_once(plan.tests.jobs),
-            deadline: plan.deadline.map(|time| self.start + time),
-        };
-        let mut trouble = grade_all(&grader, &waiting, (workers, self.progress), &mut journal);
-        merge::share_with_partners(entries, &grader.writer, &mut journal)?;
-        let untried = alternatives::untried(&chosen, review, &journal);
-        if !untried.is_empty() && interrupt.signal().is_none() {
-            let pool = (workers, self.progress);
-            trouble = trouble.or(alternatives::grade_all(untried, &grader, pool, &mut journal)?);
-        }
-
         // The new results may raise a question about the whole class, or remove one.
-        let review = &Review::new(plan, entries, rules, &journal);
-        rescore::graded(&ReportWriter { review, ..grader.writer }, entries, &mut journal)?;
-        let mut summary = summary::of(plan, &roster, &journal, review);
-        let is_export_held = write_summary(plan, &mut summary, folders)?;
-        let left = choice.among(&ungraded(plan, entries, &journal));
+        if trouble.is_none() {
+            trouble = self.write_rows(&class, places, choice, &mut journal);
+        }
+        class.keep()?;
+        let mut summary =
+            summary::new(&Publisher { class: &class, folders, places }, &journal.grades)?;
+        let is_export_held = self.write_summary(&mut class, &mut summary)?;
+        let chosen = || class.decision.grades.iter().filter(|grade| choice.has(grade));
+        let is_left = chosen()
+            .any(|grade| !journal.grades.get(&grade.row).is_some_and(|done| shows(done, grade)));
         // A shard leaves the questions to the call that merges, so that no scheduler repeats it.
-        let is_held = |entry: &&Entry| !review.open(&entry.id, journal.get(&entry.id)).is_empty();
-        let is_open = plan.shard == Shard::ALL && (is_export_held || chosen.iter().any(is_held));
-        let code = if left.is_empty() && !is_open { PASSED } else { CLASS_UNFINISHED };
+        let is_open = class.plan.shard == Shard::ALL
+            && (is_export_held || chosen().any(|grade| !grade.questions.is_empty()));
+        let code = if is_left || is_open { CLASS_UNFINISHED } else { PASSED };
         Ok(interrupt.signal().map_or_else(|| trouble.unwrap_or(code), exit::interrupted))
     }
 
+    /// The journal of the class, with the results of other machines. It is begun, or belongs to an
+    /// earlier call on the same terms, whose seed then counts.
+    fn open_journal(&self, class: &mut ReadClass) -> Result<Journal> {
+        let ReadClass { plan, roster, books, .. } = class;
+        let mut terms = Terms::new(plan.tests.seed, plan.terms(self.examiner.terms()?));
+        let mut others = Vec::new();
+        for folder in &plan.merge {
+            let theirs = journal::graded(folder, &mut terms, plan.seed_given)?;
+            if !plan.accept_missing {
+                checks::graded(&roster.members, &books.ledger, &theirs, folder, plan)?;
+            }
+            others.push(theirs);
+            plan.seed_given = true;
+        }
+        let mut journal = Journal::open(self.folders.folder(), &mut terms, plan.seed_given)?;
+        plan.tests.seed = terms.seed;
+        for (folder, theirs) in plan.merge.iter().zip(others) {
+            merge::take_results(folder, &theirs, self.folders, &mut journal)?;
+        }
+        Ok(journal)
+    }
+
     /// The folders of this machine that the reports on a submission may name.
-    fn places(&self, plan: &ClassPlan, roster: &Roster) -> Places {
-        let course = plan.intake.finder.lab.course().map(|course| &course.folder);
-        let class = [&roster.download.folder, &plan.out].into_iter().chain(course);
-        let unpacked = plan.intake.workspace.path().to_owned();
-        Places::new(class.chain(&self.places).cloned().chain([unpacked]))
+    fn places(&self, class: &DecidedClass) -> Places {
+        let course = class.plan.lab.course().map(|course| &course.folder);
+        let own = [&class.recorder.folder, &class.plan.out].into_iter().chain(course);
+        Places::new(
+            own.chain(&self.places).cloned().chain([class.recorder.workspace.path().to_owned()]),
+        )
     }
-}
 
-/// Chooses commits and raises the questions about times, and stores the answers of this call.
-/// Returns the rules for late work and exceptions.
-fn settle(plan: &mut ClassPlan, entries: &mut [Entry], grades: &Grades) -> Result<Rules> {
-    if plan.list.is_none() {
-        for entry in entries.iter_mut() {
-            entry.remember(grades);
+    /// Withdraws the results that `--again` names, those without a verdict, and the zeros that the
+    /// machine may have caused. That is written down, so whatever ends this call, the next one runs
+    /// the work again.
+    fn withdraw_results(
+        &self,
+        class: &mut DecidedClass,
+        choice: &Choice,
+        journal: &mut Journal,
+    ) -> Result<()> {
+        let is_closed = journal.other_grader().is_some();
+        if is_closed && !choice.again.is_empty() {
+            return Err(Stop::usage(needs_runs(choice.again.iter(), self.folders)));
         }
-    }
-    let rules = plan.rules(entries, grades, &BTreeSet::new())?;
-    let answers = &plan.intake.answers;
-    export::ask_again(plan);
-    apply_own_times(entries, &plan.intake, &rules)?;
-    let known = take_over::Rows::new(plan, grades);
-    commits::choose(
-        entries,
-        &plan.intake,
-        &rules,
-        &known,
-        &commits::former_text(&plan.marking.scheme),
-    )?;
-    plan.facts().ask(entries, &rules, answers);
-    mark_reassigned(entries, grades);
-    known.ask_about_missing(entries, plan);
-    let repaired = repairs::apply(plan, entries, grades)?;
-    // A repair of an earlier upload has brought back the list's time of that upload.
-    let rules =
-        if repaired.is_empty() { rules } else { plan.rules(entries, grades, &BTreeSet::new())? };
-    rules.ask(entries, answers);
-    for (at, digest) in repaired {
-        entries[at].digest = digest;
-    }
-    upgrade::keep_settled(plan, entries, grades);
-    // An answer counts only if its question is asked now. Those that arise after the runs were
-    // shown by the last call.
-    plausibility::questions(plan, entries, &rules, grades);
-    let rows = plan.summary.iter().flat_map(|class| &class.submissions);
-    let of_export = rows.flat_map(|row| &row.questions).filter(|one| one.topic == Topic::Gradebook);
-    let of_runs = grades.all().flat_map(|done| &done.questions);
-    for question in of_runs.chain(of_export) {
-        answers.choice(question);
-    }
-    let shown = plan.summary.iter().flat_map(|class| &class.submissions);
-    for answer in plan.intake.answers.drop_lapsed(shown.flat_map(|row| &row.questions)) {
-        terminal::warn(&format!(
-            "--answer {answer} is not used: another answer or a new upload has removed its question"
-        ));
-    }
-    plan.intake.answers.keep(&plan.out)?;
-    plan.facts().note_former_digests(plan.intake.finder.digests.kept());
-    plan.facts().keep()?;
-    Ok(rules)
-}
-
-/// Shows the open questions without building anything, and returns whether there are any.
-/// It refuses the same rules for late work as grading does.
-pub fn show_questions(plan: &mut ClassPlan, roster: &mut Roster) -> Result<bool> {
-    let grades = journal::peek(&plan.out)?;
-    roster.keep_ids(&grades);
-    let rules = settle(plan, &mut roster.entries, &grades)?;
-    // The full score is not known before the build, so no exception counts as above it.
-    for warning in rules.check(&roster.entries, &grades, f64::INFINITY)? {
-        terminal::warn(&warning);
-    }
-    let review = Review::new(plan, &roster.entries, &rules, &grades);
-    let row = |entry: &Entry| {
-        let done = grades.get(&entry.id).filter(|done| done.digest == entry.digest);
-        review.hold(entry.blank(0.0), &entry.id, done)
-    };
-    let class = summary::with_rows(plan, roster, roster.entries.iter().map(row).collect());
-    let options = Options { width: Screen::Stdout.width(), color: true };
-    let text = class::questions_to_text(&class, options);
-    let is_open = class.questions().iter().any(|(question, _)| !question.is_remote());
-    Screen::Stdout.print(&text).map(|()| is_open)
-}
-
-/// Begins the repairs that `--repair` names, and grades nothing.
-pub fn begin_repairs(plan: &mut ClassPlan, roster: &mut Roster) -> Result<()> {
-    let grades = journal::peek(&plan.out)?;
-    roster.keep_ids(&grades);
-    settle(plan, &mut roster.entries, &grades)?;
-    repairs::begin(plan, roster, &grades)
-}
-
-/// Brings what was graded before up to date with the settings and with what `others` have graded.
-/// Returns how many submissions have other points now.
-fn update_earlier_grades(
-    plan: &ClassPlan,
-    entries: &[Entry],
-    writer: &ReportWriter<'_>,
-    journal: &mut Journal,
-    others: Vec<OtherResults>,
-) -> Result<u64> {
-    for entry in entries.iter().filter(|entry| !entry.former_digests.is_empty()) {
-        let Some(mut done) = journal.get(&entry.id).cloned() else { continue };
-        if upgrade::renew_digest(&mut done, entry) {
-            journal.add(done)?;
-        }
-    }
-    let outdated = state::outdated(entries, journal);
-    let (rules, time_zone) = (&plan.rules(entries, journal, &outdated)?, plan.time_zone());
-    let of_earlier = ReportWriter { rules, time_zone, ..*writer };
-    let rescored = rescore::all(writer, &of_earlier, &outdated, entries, journal)?;
-    for others in others {
-        others.take_over(entries, writer, journal)?;
-    }
-    // Other points or penalties may make another commit the best. Where no run can be added, the
-    // commit that was chosen stays.
-    for entry in entries.iter().filter(|entry| !entry.later.is_empty()) {
-        let done = journal.get(&entry.id).filter(|done| done.digest == entry.digest);
-        let is_stale = done.is_some_and(|done| done.chosen_by != writer.choice_key(entry));
-        if is_stale && journal.other_grader().is_none() {
-            journal.reopen(&entry.id)?;
-        }
-    }
-    Ok(rescored)
-}
-
-/// The journal of the class, whose seed counts from now on, and what other machines have graded. It
-/// is begun, or belongs to an earlier session on the same terms.
-fn open_journals(
-    plan: &mut ClassPlan,
-    examiner: &dyn Examiner,
-    roster: &mut Roster,
-    folders: &ReportFolders,
-) -> Result<(Journal, Vec<OtherResults>)> {
-    let mut terms = Terms::new(plan.tests.seed, plan.terms(examiner)?);
-    let mut others = Vec::new();
-    for folder in &plan.merge {
-        others.push(OtherResults::read(folder, &mut terms, plan.seed_given)?);
-        plan.seed_given = true;
-    }
-    let journal = Journal::open(folders.folder(), &mut terms, plan.seed_given)?;
-    plan.tests.seed = terms.seed;
-    roster.keep_ids(&*journal);
-    if !plan.accept_missing {
-        state::check_graded(roster, &journal, &plan.intake.path)?;
-    }
-    Ok((journal, others))
-}
-
-/// Writes and shows what became of the class so far, and exports it. Returns whether a grade waits
-/// for an answer about what the platform has.
-fn write_summary(plan: &ClassPlan, summary: &mut Class, folders: &ReportFolders) -> Result<bool> {
-    let wanted = if plan.shard == Shard::ALL { &plan.exports[..] } else { &[] };
-    let mut facts = plan.facts();
-    let exports = Exports::of(wanted, summary, folders, &facts, &plan.intake.answers);
-    if let Ok(exports) = &exports {
-        exports.hold(summary);
-    }
-    summary::write(summary, folders, plan.html)?;
-    let options = Options { width: Screen::Stdout.width(), color: true };
-    let out = folders.folder().display();
-    Screen::Stdout.print(&format!(
-        "\n{}reports, summary.csv and summary.json in {out}\n",
-        class::to_text(summary, options)
-    ))?;
-    let exports = exports?;
-    exports.write(folders, &mut facts).map(|()| exports.has_questions())
-}
-
-/// Reads the class, says how, and refuses what would fail only after all the runs.
-pub fn members(plan: &ClassPlan) -> Result<Roster> {
-    let mut roster = Roster::read(&plan.intake, plan.list.as_ref())?;
-    if !plan.accept_missing {
-        state::check_roster(&roster, plan.list.as_ref(), &plan.intake.path)?;
-    }
-    let left = plan.facts().drop_leavers(&mut roster, plan.summary.as_ref(), &plan.intake.answers);
-    if !plan.exports.is_empty() {
-        let rows = roster.entries.iter().map(|entry| entry.blank(0.0)).collect();
-        let class = summary::with_rows(plan, &roster, rows);
-        plan.exports.iter().try_for_each(|gradebook| gradebook.export(&class).map(drop))?;
-    }
-    overview::print(plan, &roster)?;
-    overview::warn(plan, &roster, &left);
-    Ok(roster)
-}
-
-/// The submissions that are still to be graded.
-fn ungraded<'a>(plan: &ClassPlan, entries: &'a [Entry], journal: &Journal) -> Vec<&'a Entry> {
-    let is_open = |entry: &&Entry| GradingState::of(entry, journal, plan.accept_missing).is_open();
-    entries.iter().filter(is_open).collect()
-}
-
-/// Grades `waiting`. Returns the exit code of the first problem, if there was one.
-fn grade_all(
-    grader: &SubmissionGrader<'_>,
-    waiting: &[&Entry],
-    (workers, mode): (&WorkerPool<'_>, ProgressMode),
-    journal: &mut Journal,
-) -> Option<u8> {
-    let mut works = BTreeSet::new();
-    // One of a group is graded for all.
-    let leaders = waiting.iter().filter(|entry| entry.work().is_none_or(|work| works.insert(work)));
-    let mut jobs: Vec<Job<'_>> = leaders.map(|entry| Job { entry, best: None }).collect();
-    let shown =
-        terminal::Progress::new(mode, Some(jobs.len() as u64), &terminal::counter("graded"));
-    let grade = |job: &Job<'_>, turn: Turn<'_>| grader.grade(job, turn);
-    let mut trouble = None;
-    while !jobs.is_empty() {
-        let round = std::mem::take(&mut jobs);
-        workers.each(&round, grade, |message| match message {
-            Message::Started(job) if job.best.is_none() => shown.message(job.entry.id.clone()),
-            Message::Started(_) => {}
-            Message::Quiet => {
-                let line = grader.under_way.line();
-                if !line.is_empty() {
-                    shown.heartbeat(|| format!("under way: {line}"));
-                    shown.message(line);
-                }
+        let lines = journal.length();
+        let mut zeros = 0;
+        let DecidedClass { plan, books, recorder, policy, decision, .. } = &mut *class;
+        for grade in decision.grades.iter().filter(|grade| choice.has(grade)) {
+            let Some(counted) = grade.package() else { continue };
+            let mut accounts = policy.students[grade.student].accounts.iter();
+            let Some(done) = accounts
+                .find_map(|account| journal.grades.result(account, &counted.work.digest))
+                .cloned()
+            else {
+                continue;
+            };
+            let results = &mut books
+                .ledger
+                .accounts
+                .entry(done.account.clone().unwrap_or_default())
+                .or_default()
+                .results;
+            let is_undetermined = !is_closed
+                && grade.questions.iter().any(|asked| asked.topic == Topic::Undetermined);
+            if choice.again.contains(&grade.row) || is_undetermined {
+                results.clear();
+                let row = journal
+                    .grades
+                    .get(&grade.row)
+                    .filter(|row| row.is_same_result(&done))
+                    .unwrap_or(&done);
+                journal.add(Done { digest: String::new(), ..row.clone() })?;
+                continue;
             }
-            Message::Finished(job, outcome) => {
-                if let Some(rest) = (*outcome).as_ref().ok().and_then(|done| grader.rest(job, done))
+            // Up to version 1.1, servers could fail by a link or by the name of an interpreter.
+            let may_be_wrong =
+                done.is_doubtful() || (is_closed && done.row.status == Status::DoesNotBuild);
+            let source = may_be_wrong.then(|| {
+                recorder.package(
+                    &books.ledger,
+                    &counted.hand_in,
+                    &counted.assumptions,
+                    &done.digest,
+                )
+            });
+            let Some(source) = source
+                .and_then(Result::ok)
+                .filter(|source| done.is_doubtful() || source.servers().is_some())
+            else {
+                continue;
+            };
+            let is_verified = match self.examiner.start(&source, &plan.tests) {
+                _ if self.interrupt.signal().is_some() => break,
+                Ok(()) => false,
+                Err(stop) if done.is_verified || stop.defect().is_some() => true,
+                Err(stop) => {
+                    let (id, why) = (&grade.row, stop.message);
+                    terminal::warn(&format!(
+                        "the zero that an earlier version gave {id} does not count: {why}"
+                    ));
+                    continue;
+                }
+            };
+            zeros += u64::from(!is_verified);
+            if is_verified != done.is_verified {
+                let done = Done { is_verified, ..done };
+                books
+                    .ledger
+                    .accounts
+                    .entry(done.account.clone().unwrap_or_default())
+                    .or_default()
+                    .results
+                    .remove(&done.digest);
+                record_result(&mut books.ledger, &done);
+                journal.add(done)?;
+            }
+        }
+        if zeros > 0 {
+            terminal::warn(&format!(
+                "withdrawn: {} that an earlier version gave to work that builds and starts now",
+                plural(zeros, "zero")
+            ));
+        }
+        if journal.length() == lines { Ok(()) } else { class.decide_again() }
+    }
+
+    /// Brings the rows that were written before up to date. Returns how many of them have other
+    /// points now for the same work, or other settings.
+    fn update_rows(
+        &self,
+        class: &DecidedClass,
+        places: &Places,
+        journal: &mut Journal,
+    ) -> Result<u64> {
+        let publisher = Publisher { class, folders: self.folders, places };
+        let mut rescored = 0;
+        let mut less_late = Vec::new();
+        for grade in &class.decision.grades {
+            let Some(before) = journal.grades.get(&grade.row).cloned() else { continue };
+            let is_written = match grade.points {
+                Some(_) => publisher.publish(grade, None, journal)?,
+                None => publisher.rescore_outdated(grade, journal)?,
+            };
+            let Some(now) = journal
+                .grades
+                .get(&grade.row)
+                .filter(|now| is_written && now.is_same_result(&before))
+            else {
+                continue;
+            };
+            if now.row.days_late < before.row.days_late
+                && now.row.score.points > before.row.score.points
+            {
+                less_late.push(grade.row.as_str());
+            }
+            // Another grader's hash of the settings differs even if the settings do not.
+            let has_other_settings = journal.other_grader().is_none()
+                && before.marked.len() == now.marked.len()
+                && before.marked[..16] != now.marked[..16];
+            rescored += u64::from(has_other_settings || now.row.score != before.row.score);
+        }
+        if !less_late.is_empty() {
+            terminal::warn(&format!(
+                "a new time or deadline lowers the late penalty of {}",
+                cut(&less_late.join(", "))
+            ));
+        }
+        Ok(rescored)
+    }
+
+    /// Writes each row that has its grade and was chosen, or was written before, or is a partner's.
+    /// Returns the exit code of the first problem, if there was one.
+    fn write_rows(
+        &self,
+        class: &DecidedClass,
+        places: &Places,
+        choice: &Choice,
+        journal: &mut Journal,
+    ) -> Option<u8> {
+        let publisher = Publisher { class, folders: self.folders, places };
+        let mut trouble = None;
+        for rows in class.decision.grades.chunk_by(|one, next| one.student == next.student) {
+            let is_partners = matches!(rows, [only] if only.has_package());
+            for grade in rows.iter().filter(|grade| grade.points.is_some()) {
+                let is_wanted =
+                    is_partners || choice.has(grade) || journal.grades.get(&grade.row).is_some();
+                if let Some(Err(stop)) = is_wanted.then(|| publisher.publish(grade, None, journal))
                 {
-                    return jobs.push(rest);
-                }
-                let noted = (*outcome).and_then(|mut done| {
-                    let before = journal.get(&job.entry.id);
-                    done.questions.extend(grader.writer.review.of_late_upload(&done, before));
-                    journal.add(done.clone()).map(|()| done)
-                });
-                match noted {
-                    Ok(done) => {
-                        let mut open = grader.writer.review.open(&job.entry.id, Some(&done));
-                        open.retain(|question| !question.is_tentative);
-                        shown.done(&progress::line(&done.row.with_questions(open)));
-                    }
-                    Err(_) if grader.interrupt.signal().is_some() => {}
-                    Err(stop) => {
-                        shown.problem(&format!("not graded: {}: {}", job.entry.id, stop.message));
-                        let code =
-                            if stop.code == WRITE_FAILED { WRITE_FAILED } else { CLASS_UNFINISHED };
-                        trouble.get_or_insert(code);
-                    }
+                    terminal::warn(&format!("not graded: {}: {}", grade.row, stop.message));
+                    trouble = Some(WRITE_FAILED);
                 }
             }
-        });
+        }
+        trouble
     }
-    trouble
+
+    /// Writes and shows what became of the class so far, and exports it. Returns whether a grade
+    /// waits for an answer about what the platform has.
+    fn write_summary(&self, class: &mut DecidedClass, summary: &mut Class) -> Result<bool> {
+        let folders = self.folders;
+        let DecidedClass { plan, books, decision, .. } = class;
+        let wanted = if plan.shard == Shard::ALL { &plan.exports[..] } else { &[] };
+        let exports = Exports::of(wanted, summary, folders, &books.facts, &books.answers);
+        if let Ok(exports) = &exports {
+            exports.hold(summary);
+        }
+        books.answers.note_shared(decision.shared.clone());
+        books.answers.keep(&plan.out)?;
+        summary::write(summary, folders, plan.html)?;
+        let options = Options { width: Screen::Stdout.width(), color: true };
+        let out = folders.folder().display();
+        let text = class::to_text(summary, options);
+        Screen::Stdout
+            .print(&format!("\n{text}reports, summary.csv and summary.json in {out}\n"))?;
+        let exports = exports?;
+        exports.write(folders, &mut books.facts)?;
+        if !plan.explain.is_empty() {
+            Screen::Stdout.print("\n")?;
+            summary::print_explanations(summary, &plan.explain)?;
+        }
+        Ok(exports.has_questions())
+    }
+}
+
+/// The points that there are by the results in `grades`, whose suites may have had other tests.
+fn known_full_score(plan: &ClassPlan, grades: &Grades) -> Option<f64> {
+    let run = grades.all().find(|done| !done.counts.is_empty());
+    let scored = run.map(|done| plan.marking.scheme.score(&done.counts).of);
+    scored.or_else(|| grades.all().next().map(|done| done.row.score.of))
+}
+
+/// Says that a class of another version takes no runs, and which of the `chosen` rows need any.
+fn warn_of_other_grader<'a>(
+    chosen: impl Iterator<Item = &'a Grade>,
+    journal: &Journal,
+    folders: &ReportFolders,
+) {
+    terminal::warn(&format!(
+        "this class was graded by another version of the grader ({}); its grades stand and no test \
+         is run; to run this version's tests, choose another --out, with --take-over {}",
+        journal.other_grader().unwrap_or_default(),
+        folders.folder().display()
+    ));
+    let mut waiting =
+        chosen.filter(|grade| grade.points.is_none()).map(|grade| &grade.row).peekable();
+    if waiting.peek().is_some() {
+        terminal::warn(&needs_runs(waiting, folders));
+    }
+}
+
+/// Says that the rows `ids` cannot be run in this class, and what to do.
+fn needs_runs<'a>(ids: impl Iterator<Item = &'a String>, folders: &ReportFolders) -> String {
+    format!(
+        "new runs are needed for {}, but {} has the grades of another version of the grader; use \
+         that version, or grade into another --out with --take-over (and --only for just these)",
+        ids.map(String::as_str).collect::<Vec<_>>().join(", "),
+        folders.folder().display()
+    )
 }
 
 /// Points that there are for a submission.
-fn points(plan: &ClassPlan, catalogue: &Catalogue) -> Result<f64> {
+fn points(plan: &ClassPlan, catalogue: &Catalogue, grades: &Grades) -> Result<f64> {
     plan.tests.world.limits.check(catalogue)?;
     let selection = &plan.tests.selection;
     let suites = selection.apply(catalogue)?;
-    let is_meant = selection.is_limited() || upgrade::is_version_1(&plan.out);
+    let is_meant = selection.is_limited() || grades.is_version_1;
     if let ([first, _, ..], false) = (&labs_of(&suites)[..], is_meant) {
         return Err(Stop::usage(format!(
             "points would be given for all labs: {}; name those that were handed in, as in `grader \
              class {} {first}`",
             labs_of(&suites).join(", "),
-            plan.intake.path.display()
+            plan.download.display()
         )));
     }
     let about = reports::Session {
@@ -410,25 +455,26 @@ fn points(plan: &ClassPlan, catalogue: &Catalogue) -> Result<f64> {
     if of > 0.0 { Ok(of) } else { Err(Stop::usage("the selected tests are worth no points")) }
 }
 
-/// Numbers of submissions.
-struct Numbers {
-    /// All submissions.
-    entries: usize,
-    /// Submissions that are not graded yet.
-    open: usize,
-    /// Of those, the submissions that are graded now.
-    waiting: usize,
-}
-
-/// The lines that say what is about to be done, and what was done without a run.
-fn heading(plan: &ClassPlan, numbers: &Numbers, rescored: u64) -> String {
-    let Numbers { entries, open, waiting } = *numbers;
-    let mut done = match entries - open {
+/// The lines that say what is about to be done, and how many rows were `rescored` without a run.
+fn heading(class: &DecidedClass, choice: &Choice, journal: &Journal, rescored: u64) -> String {
+    let is_in_class = |grade: &&Grade| {
+        let member = &class.roster.members[grade.student];
+        member.listed_as.is_some() || !member.places.is_empty()
+    };
+    let grades: Vec<&Grade> = class.decision.grades.iter().filter(is_in_class).collect();
+    let is_open = |grade: &&Grade| {
+        grade.points.is_none() || !(grade.has_package() || journal.grades.get(&grade.row).is_some())
+    };
+    let open = grades.iter().copied().filter(is_open);
+    let is_graded_now =
+        |grade: &&Grade| choice.has(grade) && (class.policy.takes_runs || grade.points.is_some());
+    let later = open.clone().filter(|grade| !is_graded_now(grade)).count();
+    let mut done = match grades.len() - open.count() {
         0 => String::new(),
         done => format!(", {done} of them graded before"),
     };
-    if waiting < open {
-        let _ = write!(done, ", {} left for later", open - waiting);
+    if later > 0 {
+        let _ = write!(done, ", {later} left for later");
     }
     let rescored = match rescored {
         0 => String::new(),
@@ -437,12 +483,12 @@ fn heading(plan: &ClassPlan, numbers: &Numbers, rescored: u64) -> String {
             plural(some, "submission")
         ),
     };
-    let (count, seed) = (plan.tests.count, Seed(plan.tests.seed));
-    let at_once = workers::at_once(plan.tests.jobs);
+    let tests = &class.plan.tests;
     format!(
-        "{}{done}; {} of each test, {} at a time, seed {seed}\n{rescored}",
-        plural(entries as u64, "submission"),
-        plural(count, "run"),
-        plural(at_once as u64, "submission"),
+        "{}{done}; {} of each test, {} at a time, seed {}\n{rescored}",
+        plural(grades.len() as u64, "submission"),
+        plural(tests.count, "run"),
+        plural(workers::at_once(tests.jobs) as u64, "submission"),
+        Seed(tests.seed),
     )
 }

@@ -1,82 +1,79 @@
-//! Which submissions of a class one call grades.
+//! Which rows of a class one call grades.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use grader_intake::names;
+use grader_ledger::grade::Grade;
+use grader_ledger::policy::Policy;
 use reports::Shard;
 
-use super::Entry;
-use super::journal::Journal;
-use super::plan::ClassPlan;
 use crate::exit::{Result, Stop};
+use crate::plan::ClassPlan;
 use crate::suggest::hint;
-use classroom::names;
 
-/// The submissions that were named.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Choice {
+/// The rows that were named.
+#[derive(Clone, Debug)]
+pub(crate) struct Choice {
     /// The only ones that are graded; none for all.
     only: Option<BTreeSet<String>>,
     /// Those that are graded although they are done.
-    again: BTreeSet<String>,
+    pub(crate) again: BTreeSet<String>,
+    /// Those of which every hand-in is run and shown.
+    pub(crate) explained: BTreeSet<String>,
 }
 
 impl Choice {
-    /// Reads `--only` and `--again`, each a list of names, and `--shard`.
-    ///
-    /// # Errors
-    /// When no submission in the class has such a name.
-    pub fn new(plan: &ClassPlan, entries: &[Entry]) -> Result<Self> {
-        let mut again = named("--again", &plan.again, entries)?;
-        // Partners have one result.
-        let leaders = leaders(entries);
-        let groups = entries.iter().zip(&leaders).filter(|(entry, _)| again.contains(&entry.id));
-        let groups: BTreeSet<usize> = groups.map(|(_, leader)| *leader).collect();
-        let partners = entries.iter().zip(&leaders).filter(|(_, leader)| groups.contains(leader));
-        again.extend(partners.map(|(entry, _)| entry.id.clone()));
-        let mut only = named("--only", &plan.only, entries)?;
-        if !only.is_empty() {
-            only.extend(again.iter().cloned());
-        }
+    /// Reads `--only`, `--again`, `--explain` and `--shard`. Fails if no row has a name in them.
+    pub(crate) fn new(plan: &ClassPlan, policy: &Policy, grades: &[Grade]) -> Result<Self> {
+        let ids = || grades.iter().map(|grade| grade.row.as_str());
+        let again = named("--again", &plan.again, ids())?;
+        let explained = named("--explain", &plan.explain, ids())?;
+        let mut only = named("--only", &plan.only, ids())?;
         let only = match plan.shard {
-            Shard::ALL => Some(only).filter(|only| !only.is_empty()),
+            Shard::ALL if only.is_empty() => None,
+            Shard::ALL => {
+                only.extend(again.iter().chain(&explained).cloned());
+                Some(only)
+            }
             shard => {
-                let costs = entries.iter().map(|entry| plan.costs.get(&entry.id).copied());
-                let own = shard.share(&costs.collect::<Vec<_>>());
-                let own = entries.iter().zip(&leaders).filter(|(_, leader)| own[**leader]);
-                Some(own.map(|(entry, _)| entry.id.clone()).collect())
+                let costs: Vec<_> = ids().map(|id| plan.costs.get(id).copied()).collect();
+                let is_own = shard.share(&costs);
+                // A team is graded on the machine of its first member.
+                let mut first = BTreeMap::new();
+                let is_chosen = |(at, grade): &(usize, &Grade)| {
+                    let team = policy.students[grade.student].accounts.iter().min();
+                    is_own[team.map_or(*at, |team| *first.entry(team).or_insert(*at))]
+                };
+                Some(
+                    grades
+                        .iter()
+                        .enumerate()
+                        .filter(is_chosen)
+                        .map(|(_, grade)| grade.row.clone())
+                        .collect(),
+                )
             }
         };
-        Ok(Self { only, again })
+        Ok(Self { only, again, explained })
     }
 
-    /// Those of `entries` that this call may grade.
-    pub fn among<'a>(&self, entries: &[&'a Entry]) -> Vec<&'a Entry> {
-        let has = |entry: &&Entry| self.only.as_ref().is_none_or(|only| only.contains(&entry.id));
-        entries.iter().copied().filter(has).collect()
-    }
-
-    /// Writes down who is to be graded again: whatever ends this call, the next one does it.
-    pub(crate) fn reopen(&self, journal: &mut Journal) -> Result<()> {
-        self.again.iter().try_for_each(|id| journal.reopen(id))
+    /// Whether this call may grade the row of `grade`.
+    pub(crate) fn has(&self, grade: &Grade) -> bool {
+        self.only.as_ref().is_none_or(|only| only.contains(&grade.row))
     }
 }
 
-/// For each of `entries`, the place of the first one of its group.
-fn leaders(entries: &[Entry]) -> Vec<usize> {
-    let mut first = BTreeMap::new();
-    let leader =
-        |(at, entry)| Entry::work(entry).map_or(at, |work| *first.entry(work).or_insert(at));
-    entries.iter().enumerate().map(leader).collect()
-}
-
-/// The submissions that `words` name, each of which is a name or some between commas.
-pub(super) fn named(flag: &str, words: &[String], entries: &[Entry]) -> Result<BTreeSet<String>> {
+/// Those of `ids` that `words` name, each of which is a name or some between commas.
+pub(crate) fn named<'a>(
+    flag: &str,
+    words: &[String],
+    ids: impl Iterator<Item = &'a str> + Clone,
+) -> Result<BTreeSet<String>> {
     let meant = |name: &str| -> BTreeSet<String> {
         let name = names::plain(name);
-        let ids = entries.iter().map(|entry| &entry.id);
-        ids.filter(|id| names::means(&name, id)).cloned().collect()
+        ids.clone().filter(|id| names::means(&name, id)).map(str::to_owned).collect()
     };
-    let mut ids = BTreeSet::new();
+    let mut all = BTreeSet::new();
     for word in words {
         // A folder's name may have a comma.
         let is_one = !meant(word).is_empty();
@@ -84,12 +81,13 @@ pub(super) fn named(flag: &str, words: &[String], entries: &[Entry]) -> Result<B
         for name in several.into_iter().map(str::trim) {
             let mut found = meant(name);
             if found.is_empty() {
-                let hint = hint(name, entries.iter().map(|entry| entry.id.as_str()));
-                let why = format!("{flag}: there is no submission `{name}` in the class{hint}");
-                return Err(Stop::usage(why));
+                let hint = hint(name, ids.clone());
+                return Err(Stop::usage(format!(
+                    "{flag}: there is no submission `{name}` in the class{hint}"
+                )));
             }
-            ids.append(&mut found);
+            all.append(&mut found);
         }
     }
-    Ok(ids)
+    Ok(all)
 }

@@ -2,14 +2,14 @@
 
 use std::path::PathBuf;
 
-use protocol::Catalogue;
+use protocol::{Catalogue, Isolation};
 use reports::Report;
 
-use super::journal::Journal;
-use super::plan::ClassPlan;
-use super::{Entry, recheck};
+use crate::build::Needs;
 use crate::exit::Result;
+use crate::grading::Grading;
 use crate::machine;
+use crate::plan::ClassPlan;
 use crate::proof::Proof;
 use crate::workers::Turn;
 use crate::workers::environment::{Builder, Environment, GradeOptions};
@@ -21,8 +21,8 @@ pub trait Examiner: Sync {
     /// All that a run depends on besides the plan, by name.
     fn terms(&self) -> Result<Vec<(&'static str, String)>>;
 
-    /// Confirms or withdraws the [doubtful zeros](recheck) among `entries`.
-    fn recheck(&self, entries: &[&Entry], plan: &ClassPlan, journal: &mut Journal) -> Result<()>;
+    /// Builds `source` and starts it, without running a test.
+    fn start(&self, source: &Source, tests: &TestPlan) -> Result<()>;
 
     /// Fails unless the machine can do the work of `plan`, and the course's tests in `catalogue`
     /// pass their [`Proof`].
@@ -49,8 +49,9 @@ impl Examiner for Environment<'_> {
         self.builder.terms()
     }
 
-    fn recheck(&self, entries: &[&Entry], plan: &ClassPlan, journal: &mut Journal) -> Result<()> {
-        recheck::all(entries, plan, self, journal)
+    fn start(&self, source: &Source, tests: &TestPlan) -> Result<()> {
+        let harness = self.build(source, Needs::all(Isolation::Full))?;
+        Grading::new(tests, source, &harness, self.base).map(drop)
     }
 
     fn doubt(&self, source: &Source) -> Option<String> {

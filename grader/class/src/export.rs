@@ -1,60 +1,63 @@
 //! Writes a class's grades and feedback for the platforms that import them.
 
-use classroom::export::feedback::Feedback;
-use classroom::export::{Export, Gradebook};
-use classroom::facts::Facts;
-use classroom::review::Answers;
+use grader_intake::answers::Answers;
+use grader_intake::export::Export;
+use grader_intake::export::feedback::Feedback;
+use grader_intake::facts::Facts;
+use grader_intake::platforms::{self, Importer};
 use reports::class::Class;
 use reports::units::plural;
 
-use super::folders::ReportFolders;
-use super::plan::ClassPlan;
-use super::{feedback, review};
 use crate::exit::Result;
+use crate::folders::ReportFolders;
+use crate::plan::ClassPlan;
 use crate::terminal::{self, Screen};
+use crate::{feedback, questions};
 
 /// Raises the questions of the last call's exports again, so that this call's answers reach them.
-pub(crate) fn ask_again(plan: &ClassPlan) {
-    let (answers, Some(class)) = (&plan.intake.answers, &plan.summary) else { return };
+pub(crate) fn ask_again(plan: &ClassPlan, facts: &Facts, answers: &Answers) {
+    let Some(class) = &plan.summary else { return };
     answers.ask_again(class.submissions.iter().flat_map(|row| &row.questions), || {
-        for gradebook in Gradebook::ALL.iter().filter(|one| plan.out.join(one.file()).is_file()) {
+        for importer in
+            platforms::importers().into_iter().filter(|one| plan.out.join(one.file()).is_file())
+        {
             // An export that is refused has no questions, and this call's export says why.
-            let _ = gradebook.export_after(class, &plan.facts(), answers);
+            let _ = importer.export_after(class, facts, answers);
         }
     });
 }
 
 /// The files that are wanted or are there, each with its new content or why it can have none.
-pub struct Exports(Vec<(Gradebook, classroom::Result<(Export, Feedback)>)>);
+pub struct Exports(Vec<(&'static Importer, grader_intake::Result<(Export, Feedback)>)>);
 
 impl Exports {
     /// Makes the exports of `class`. The class keeps the assignment that was chosen, since the next
     /// gradebook has grades in it.
     pub fn of(
-        wanted: &[Gradebook],
+        wanted: &[&Importer],
         class: &mut Class,
         folders: &ReportFolders,
         facts: &Facts,
         answers: &Answers,
     ) -> Result<Self> {
         let mut all = Vec::new();
-        for gradebook in Gradebook::ALL {
-            let is_wanted = wanted.contains(&gradebook);
-            if !is_wanted && !folders.folder().join(gradebook.file()).is_file() {
+        for importer in platforms::importers() {
+            let is_wanted = wanted.iter().any(|other| other.name == importer.name);
+            if !is_wanted && !folders.folder().join(importer.file()).is_file() {
                 // Nothing keeps the feedback up to date once the export is removed.
-                feedback::write(gradebook, &Feedback::default(), folders)?;
+                feedback::write(importer, &Feedback::default(), folders)?;
                 continue;
             }
-            let export = gradebook.export_after(class, facts, answers);
+            let export = importer.export_after(class, facts, answers);
             let export = if is_wanted { Ok(export?) } else { export };
-            if let (Gradebook::Canvas, Ok(export)) = (gradebook, &export) {
+            if let (true, Ok(export)) = (importer.lists_all_assignments, &export) {
                 class.assignment.get_or_insert_with(|| export.column.clone());
             }
             let with_feedback = |mut export: Export| {
                 let feedback = export.add_feedback(class, folders.folder());
                 (export, feedback)
             };
-            all.push((gradebook, export.map(with_feedback)));
+            all.push((importer, export.map(with_feedback)));
         }
         Ok(Self(all))
     }
@@ -72,15 +75,15 @@ impl Exports {
     pub(crate) fn hold(&self, class: &mut Class) {
         for row in &mut class.submissions {
             if let Some(question) = self.made().find_map(|export| export.questions.get(&row.id)) {
-                *row = review::held(row.clone(), vec![question.clone()]);
+                *row = questions::held(row.clone(), vec![question.clone()]);
             }
         }
     }
 
     /// Writes the files, and notes in `facts` what they hold.
     pub fn write(&self, folders: &ReportFolders, facts: &mut Facts) -> Result<()> {
-        for (gradebook, export) in &self.0 {
-            let file = folders.folder().join(gradebook.file());
+        for (importer, export) in &self.0 {
+            let file = folders.folder().join(importer.file());
             let (export, pages) = match export {
                 Ok(made) => made,
                 Err(why) => {
@@ -89,14 +92,14 @@ impl Exports {
                         let old = old.display();
                         terminal::warn(&format!("{old} is out of date and was renamed: {why}"));
                     }
-                    feedback::write(*gradebook, &Feedback::default(), folders)?;
+                    feedback::write(importer, &Feedback::default(), folders)?;
                     continue;
                 }
             };
-            folders.write_summary(gradebook.file(), &export.text)?;
+            folders.write_summary(&importer.file(), &export.text)?;
             export.note(facts);
             facts.keep()?;
-            feedback::write(*gradebook, pages, folders)?;
+            feedback::write(importer, pages, folders)?;
             export.warnings.iter().for_each(|warning| terminal::warn(warning));
             let scaled =
                 export.scaled.map(|(of, to)| format!(", scaled from {of} points to its {to}"));
@@ -107,17 +110,8 @@ impl Exports {
                 export.column,
                 scaled.unwrap_or_default(),
             ))?;
-            feedback::print(*gradebook, pages, folders)?;
+            feedback::print(importer, pages, folders)?;
         }
         Ok(())
     }
-}
-
-/// The platforms that a flag or a setting names.
-pub fn gradebooks(named: &[crate::cli::Gradebook]) -> Vec<Gradebook> {
-    let convert = |name: &crate::cli::Gradebook| match name {
-        crate::cli::Gradebook::Canvas => Gradebook::Canvas,
-        crate::cli::Gradebook::Moodle => Gradebook::Moodle,
-    };
-    named.iter().map(convert).collect()
 }

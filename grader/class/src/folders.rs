@@ -1,7 +1,9 @@
 //! Where the reports on each submission go.
 //!
 //! ```text
-//! OUT/journal.jsonl             what is done
+//! OUT/ledger.json               every hand-in that the class has seen
+//! OUT/ledger/                   their files, and the reports on results that no row shows
+//! OUT/journal.jsonl             the results, and the rows
 //! OUT/answers.json              the instructor's answers to questions
 //! OUT/facts.json                the content on which times, exceptions and exports rest
 //! OUT/summary.csv               the class, a line for each submission
@@ -29,7 +31,7 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use classroom::entry::{REPORTS, reports_of};
+use grader_intake::files::{REPORTS, reports_of};
 use reports::Writer;
 
 use crate::exit::{self, Result, Stop, WRITE_FAILED};
@@ -40,6 +42,9 @@ use crate::files::folder_name;
 pub struct ReportFolders {
     folder: PathBuf,
 }
+
+/// The folder for what the ledger keeps besides its file, in that of the class's reports.
+pub(crate) const LEDGER: &str = "ledger";
 
 impl ReportFolders {
     /// Makes the folder, unless it is there, and finds out whether it can be written.
@@ -55,11 +60,6 @@ impl ReportFolders {
             )
         })?;
         Ok(Self { folder })
-    }
-
-    /// Removes the folder again if nothing is in it.
-    pub(crate) fn withdraw(&self) {
-        let _ = fs::remove_dir(&self.folder);
     }
 
     /// The folder.
@@ -82,12 +82,8 @@ impl ReportFolders {
         self.of(id).join(file)
     }
 
-    /// The folder for logs of the submission `id`.
-    pub fn logs(&self, id: &str) -> PathBuf {
-        self.of(id).join("logs")
-    }
-
-    fn of(&self, id: &str) -> PathBuf {
+    /// The folder for the reports on the submission `id`.
+    pub(crate) fn of(&self, id: &str) -> PathBuf {
         self.folder.join(reports_of(id))
     }
 
@@ -98,29 +94,6 @@ impl ReportFolders {
             let folder = folder.display();
             Stop::new(WRITE_FAILED, format!("cannot empty the folder {folder}: {error}"))
         })
-    }
-
-    /// Returns what `grade` gives if that is better than the reports on `id` that are there, which
-    /// stay otherwise.
-    pub(crate) fn keeping<T>(
-        &self,
-        id: &str,
-        grade: impl FnOnce() -> Result<Option<T>>,
-    ) -> Result<Option<T>> {
-        let (people, name) = (self.folder.join(REPORTS), format!(".{}", folder_name(id)));
-        let cannot =
-            |error| Stop::new(WRITE_FAILED, format!("cannot move the reports on {id}: {error}"));
-        remove_inside(&people, &name)
-            .and_then(|()| fs::rename(self.of(id), people.join(&name)))
-            .map_err(cannot)?;
-        let better = grade();
-        if let Ok(Some(_)) = better {
-            remove_inside(&people, &name).map_err(cannot)?;
-        } else {
-            self.clear(id)?;
-            fs::rename(people.join(&name), self.of(id)).map_err(cannot)?;
-        }
-        better
     }
 
     /// Writes a file on the class.

@@ -1,176 +1,106 @@
-//! One submission, from its folder to its row.
+//! Builds and runs one work.
 
+use std::fs;
 use std::path::PathBuf;
 use std::time::Instant;
 
 use anstream::adapter::strip_str;
+use grader_core::plan::submission::Source;
+use grader_intake::answers::doubt;
 use protocol::harmless;
 use reports::Report;
-use reports::class::{Question, Status, Topic};
+use reports::class::{Row, Status, Topic};
 use reports::counts::SuiteCounts;
 use reports::units::rounded;
 
-use super::Entry;
-use super::examiner::Examiner;
-use super::journal::Done;
-use super::plan::ClassPlan;
-use super::progress::UnderWay;
-use super::review;
-use super::writer::ReportWriter;
-use crate::exit::{Defect, Result, SETUP, Stop};
+use crate::examiner::Examiner;
+use crate::exit::{Defect, Result, SETUP, Stop, WRITE_FAILED};
+use crate::journal::Done;
+use crate::plan::ClassPlan;
+use crate::progress::UnderWay;
+use crate::questions;
+use crate::results::{self, JSON, LOGS, TEXT};
 use crate::session::deadline::is_starved;
 use crate::session::event::Reporter;
 use crate::session::queue::Order;
 use crate::signals::Interrupt;
 use crate::workers::Turn;
 use crate::workers::environment::GradeOptions;
-use classroom::intake::repository::short;
-use classroom::review::doubt;
-use grader_core::plan::submission::Source;
 
-/// All that is needed to grade the submissions of a class.
-pub(crate) struct SubmissionGrader<'a> {
-    /// The plan for the class.
-    pub plan: &'a ClassPlan,
-    /// How submissions are built and run.
-    pub examiner: &'a dyn Examiner,
-    /// When to stop.
-    pub interrupt: &'a Interrupt,
-    /// How their reports are written.
-    pub writer: ReportWriter<'a>,
-    /// How far those are that are being graded.
+/// A work that is to be run.
+pub(crate) struct Job {
+    /// The first row that needs its result, and that row's student.
+    pub(crate) row: String,
+    pub(crate) student: String,
+    pub(crate) account: String,
+    pub(crate) digest: String,
+    /// Its package, or why that cannot be read.
+    pub(crate) source: Result<Source>,
+}
+
+/// All that is needed to run the work of a class.
+pub(crate) struct WorkGrader<'a> {
+    pub(crate) plan: &'a ClassPlan,
+    /// The folder of the class's reports, as an absolute path.
+    pub(crate) out: &'a std::path::Path,
+    pub(crate) examiner: &'a dyn Examiner,
+    pub(crate) interrupt: &'a Interrupt,
+    /// How far the works are that are being run.
     pub(crate) under_way: UnderWay,
 }
 
-/// A piece of work with a time limit of its own.
-pub(crate) struct Job<'a> {
-    pub entry: &'a Entry,
-    /// The best result so far, and the place of the later commit that is to be tried.
-    pub(crate) best: Option<(Done, usize)>,
-}
-
-impl SubmissionGrader<'_> {
-    /// Grades the next commit of `job`, or its only submission, and returns the best result so far.
+impl WorkGrader<'_> {
+    /// Runs `job` until `turn` is out of time, and puts the reports on their [shelf](results).
     ///
     /// # Errors
-    /// When something failed that says nothing about the submission: its reports cannot be written,
-    /// the machine or the toolkit is broken, or the command was interrupted.
-    pub(crate) fn grade(&self, job: &Job<'_>, turn: Turn<'_>) -> Result<Done> {
-        let Some((best, next)) = &job.best else { return self.grade_one(job.entry, turn) };
-        let later = &job.entry.later[*next];
-        // A commit whose grade is in doubt might have been the best.
-        let mut questions = best.questions.clone();
-        let better = self.writer.folders.keeping(&later.id, || {
-            let done = self.grade_one(later, turn)?;
-            questions.extend(done.questions.iter().cloned());
-            Ok((self.after_penalty(&done) > self.after_penalty(best)).then_some(done))
-        })?;
-        let mut done = better.unwrap_or_else(|| best.clone());
-        (done.digest, done.chosen_by) = (best.digest.clone(), best.chosen_by.clone());
-        done.questions = questions;
-        if done.row.handed_in != later.handed_in {
-            let commit = later.handed_in.commit.as_deref().map_or("", short);
-            let days = self.writer.rules.adjustment(&later.id, &later.handed_in).days_late;
-            let late = if days > Some(0) { "late" } else { "other" };
-            done.row.handed_in.notes.push(format!("the {late} commit {commit} gives no more"));
-        }
-        self.writer.print_again(&mut done)?;
-        Ok(done)
-    }
-
-    /// The job that is left after `job` gave `done`: the next commit that could give more.
-    pub(crate) fn rest<'a>(&self, job: &Job<'a>, done: &Done) -> Option<Job<'a>> {
-        let next = job.best.as_ref().map_or(0, |(_, tried)| tried + 1);
-        let later = job.entry.later.get(next)?;
-        let off = self.writer.rules.adjustment(&later.id, &later.handed_in).off;
-        let may_give_more = self.writer.of * (1.0 - off) > self.after_penalty(done);
-        may_give_more.then(|| Job { entry: job.entry, best: Some((done.clone(), next)) })
-    }
-
-    fn after_penalty(&self, done: &Done) -> f64 {
-        let row = &done.row;
-        let off = self.writer.rules.adjustment(&row.id, &row.handed_in).off;
-        row.earned.unwrap_or(row.score.points) * (1.0 - off)
-    }
-
-    /// Grades the submission and writes its reports. `turn` ends its runs when it is out of time.
-    fn grade_one(&self, entry: &Entry, turn: Turn<'_>) -> Result<Done> {
+    /// When something failed that says nothing about the work: its reports cannot be written, the
+    /// machine or the toolkit is broken, or the command was interrupted.
+    pub(crate) fn grade(&self, job: &Job, turn: Turn<'_>) -> Result<Done> {
         let start = Instant::now();
-        let mut done = Done {
-            digest: entry.digest.clone(),
-            chosen_by: self.writer.choice_key(entry),
-            counts: Vec::new(),
-            cause: None,
-            questions: Vec::new(),
-            tried: Vec::new(),
-            is_exception: false,
-            is_verified: true,
-            time_zone: None,
-            marked: String::new(),
-            row: entry.blank(self.writer.of),
-        };
-        self.writer.folders.clear(&entry.id)?;
-        let found = self.run(entry, self.writer.folders.logs(&entry.id), turn)?;
-        let details = match &found {
+        let source = job.source.as_ref().map_err(Stop::clone)?;
+        let shelf = results::shelf(self.out, &job.account, &job.digest);
+        let _ = fs::remove_dir_all(&shelf);
+        let mut done = Done::new(&job.account, &job.digest, Row::new(&job.row));
+        done.row.path = source.path().to_string_lossy().into_owned();
+        let (file, content) = match self.test(&job.row, source, shelf.join(LOGS), turn) {
             Ok(report) => {
-                done.cause = self.cause(report);
-                done.questions = review::of_runs(entry, report);
-                done.counts = SuiteCounts::of(report);
-                done.row = done.row.with_verdicts(report);
+                done.cause = self.cause(&report);
+                done.questions = questions::of_runs(&job.student, &job.digest, &report);
+                done.counts = SuiteCounts::of(&report);
+                done.row = done.row.with_verdicts(&report);
                 done.row.status =
                     if report.interrupted { Status::OutOfTime } else { Status::Graded };
-                ""
+                (JSON, reports::json::render(&report))
             }
-            Err(failed) => {
-                done.row.status = failed.status;
-                done.questions.extend(self.doubt_about_build(entry));
-                done.cause = Some(failed.why.clone());
-                done.row.notes = failed.on_files.iter().map(|it| harmless::line(it)).collect();
-                &failed.details
+            Err(stop) => {
+                done.row.status = match stop.defect() {
+                    Some(Defect::NoPackage) => Status::NoSubmission,
+                    Some(Defect::DoesNotBuild) => Status::DoesNotBuild,
+                    Some(Defect::DoesNotList | Defect::NoTests) => Status::NoTests,
+                    None => return Err(stop),
+                };
+                let facts = [&*job.student, &job.digest, "does not start"];
+                let ask =
+                    |text: String| doubt(Topic::Undetermined, &facts, &text, "let the score stand");
+                done.questions.extend(self.examiner.doubt(source).map(ask));
+                done.row.notes = stop.on_files.iter().map(|note| harmless::line(note)).collect();
+                done.cause = Some(stop.message);
+                (TEXT, format!("\n\n{}", strip_str(&stop.details)))
             }
         };
-        self.writer.score(&mut done);
-        match &found {
-            Ok(report) => self.writer.write_reports(&done, report)?,
-            Err(_) => self.writer.write_failure(&done, &strip_str(details).to_string())?,
-        }
+        fs::create_dir_all(&shelf).and_then(|()| fs::write(shelf.join(file), content)).map_err(
+            |error| {
+                Stop::new(WRITE_FAILED, format!("cannot write to {}: {error}", shelf.display()))
+            },
+        )?;
         done.row.wall_s = rounded(start.elapsed().as_secs_f64(), 3);
         Ok(done)
     }
 
-    /// The question about `entry`, which has no report, if the machine may be the cause.
-    pub(super) fn doubt_about_build(&self, entry: &Entry) -> Option<Question> {
-        let text = self.examiner.doubt(entry.package.as_ref().ok()?)?;
-        let facts = [&*entry.student, &entry.digest, "does not start"];
-        Some(doubt(Topic::Undetermined, &facts, &text, "let the score stand"))
-    }
-
-    /// The report on `entry`, or the fault of its own for which there is none.
-    pub(super) fn run(
-        &self,
-        entry: &Entry,
-        logs: PathBuf,
-        turn: Turn<'_>,
-    ) -> Result<Result<Report, Failed>> {
-        Ok(match &entry.package {
-            Ok(source) => match self.test(entry, source, logs, turn) {
-                Ok(report) => Ok(report),
-                Err(stop) => Err(Failed::of(stop)?),
-            },
-            Err(why) => Err(Failed::new(Status::NoSubmission, why.to_string())),
-        })
-    }
-
     /// Builds the submission and runs its tests.
-    fn test(
-        &self,
-        entry: &Entry,
-        source: &Source,
-        logs: PathBuf,
-        turn: Turn<'_>,
-    ) -> Result<Report> {
+    fn test(&self, row: &str, source: &Source, logs: PathBuf, turn: Turn<'_>) -> Result<Report> {
         let (order, pictures) = (Order::TestByTest, self.plan.html);
-        let mut tracker = self.under_way.track(&entry.id);
+        let mut tracker = self.under_way.track(row);
         let reporter = Some(&mut tracker as &mut dyn Reporter);
         let confirms = Some(self.plan.submission_time);
         let options = GradeOptions {
@@ -209,33 +139,5 @@ impl SubmissionGrader<'_> {
             .chain(report.unobserved())
             .collect();
         (!all.is_empty()).then(|| all.join("; "))
-    }
-}
-
-/// Why there is no report on a submission.
-pub(super) struct Failed {
-    pub(super) status: Status,
-    pub(super) why: String,
-    pub(super) details: String,
-    on_files: Box<[String]>,
-}
-
-impl Failed {
-    fn new(status: Status, why: String) -> Self {
-        Self { status, why, details: String::new(), on_files: Box::default() }
-    }
-
-    /// The reason why the grading of a submission stopped, if that is its own fault.
-    ///
-    /// # Errors
-    /// With `stop` itself, where it says nothing of the submission.
-    fn of(stop: Stop) -> Result<Self> {
-        let status = match stop.defect() {
-            Some(Defect::NoPackage) => Status::NoSubmission,
-            Some(Defect::DoesNotBuild) => Status::DoesNotBuild,
-            Some(Defect::DoesNotList | Defect::NoTests) => Status::NoTests,
-            None => return Err(stop),
-        };
-        Ok(Self { status, why: stop.message, details: stop.details, on_files: stop.on_files })
     }
 }

@@ -1,31 +1,33 @@
-//! The journal of what is done: a line of JSON for each submission, appended as it is graded.
+//! The journal: a line of JSON for each result, and for each row whenever it is written.
 //!
 //! The first line says what the class was graded with; grading goes on only with the same. A line
 //! counts when it ends: an incomplete one, left by a machine that died, is cut off.
 //!
-//! The journal of another version of the grader opens too, but takes no new runs: see [`upgrade`].
+//! The journal of another version of the grader opens too, but takes no new runs.
 
 use std::collections::BTreeMap;
-use std::fs::{File, OpenOptions, TryLockError};
+use std::fs::{File, OpenOptions};
 use std::io::{self, Seek, SeekFrom, Write};
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use protocol::harmless;
-use reports::class::{Question, Row};
+use reports::class::{Question, Row, Status};
 use reports::counts::SuiteCounts;
 use reports::terms::{COMPILER, difference, of_the_grader};
 use serde::{Deserialize, Serialize};
 
-use super::alternatives::Tried;
-use super::grades::Grades;
-use super::upgrade;
 use crate::exit::{Result, SETUP, Stop, WRITE_FAILED};
 use crate::files::{self, JOURNAL_CAP, Links};
-use crate::terminal;
+use grader_ledger::ledger::TestResult;
 
 /// The schema of the file.
 const SCHEMA: &str = "lab-class-journal/2";
+
+/// The first schema. Its lines have no counts, and its reports lie beside it. Lines of the current
+/// schema are appended to such a journal.
+const SCHEMA_1: &str = "lab-class-journal/1";
 
 /// The terms that a summary depends on. The others matter only for new runs.
 const SELECTION: [&str; 6] = ["suite", "test", "count", "explore", "clock", "the course's tests"];
@@ -50,24 +52,25 @@ pub struct Terms {
     other_grader: Option<String>,
 }
 
-/// A submission that is done.
+/// The result of one work, as the row that it was last written for.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Done {
-    /// A hash of what was graded: another one, and it is graded again.
+    /// The digest of the work. An empty one withdraws all results of the account.
     pub(crate) digest: String,
-    /// A hash of the points and penalties by which the best of several commits was chosen.
+    /// The account in the ledger that has the work. Lines of versions up to 1.2 have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) chosen_by: Option<String>,
+    pub(crate) account: Option<String>,
+    /// Whether it is only a result, which no row shows.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_other: bool,
     /// Results of its runs in numbers: all that its points are made of. Empty where it was not run.
-    pub counts: Vec<SuiteCounts>,
+    #[serde(default)]
+    pub(crate) counts: Vec<SuiteCounts>,
     /// A remark on how it was graded, in one line, whatever its points.
     pub(crate) cause: Option<String>,
     /// The doubts that its runs raised, whether they are answered or not.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub questions: Vec<Question>,
-    /// The results of the work that other answers would let count.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub tried: Vec<Tried>,
+    pub(crate) questions: Vec<Question>,
     /// Whether the course made an exception for it.
     #[serde(default)]
     pub(crate) is_exception: bool,
@@ -78,19 +81,116 @@ pub struct Done {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) time_zone: Option<String>,
     /// A hash of all that its points and reports are made by: another one, and they are made again.
-    pub marked: String,
-    /// The submission's row in the summary.
-    pub row: Row,
+    #[serde(default)]
+    pub(crate) marked: String,
+    pub(crate) row: Row,
 }
 
-/// The file, open and ours alone.
+impl Done {
+    /// The line on the work with this `digest`, of which nothing is known but its `row`.
+    pub(crate) fn new(account: &str, digest: &str, row: Row) -> Self {
+        Self {
+            digest: digest.to_owned(),
+            account: Some(account.to_owned()),
+            is_other: false,
+            counts: Vec::new(),
+            cause: None,
+            questions: Vec::new(),
+            is_exception: false,
+            is_verified: true,
+            time_zone: None,
+            marked: String::new(),
+            row,
+        }
+    }
+
+    /// Whether something was handed in.
+    pub(crate) fn has_work(&self) -> bool {
+        self.row.status != Status::NoSubmission
+    }
+
+    /// Whether the machine may have caused this zero: no test was run, and no trial was made.
+    pub(crate) fn is_doubtful(&self) -> bool {
+        let row = &self.row;
+        let is_cut =
+            matches!(row.status, Status::DoesNotBuild | Status::NoTests | Status::OutOfTime);
+        !self.is_verified && is_cut && row.runs == 0 && row.score.points <= 0.0
+    }
+
+    /// Whether the results of its runs are known. Without them, new points would be zero.
+    pub(crate) fn can_be_rescored(&self) -> bool {
+        !(self.row.status.has_report() && self.counts.is_empty())
+    }
+
+    /// Whether `other` rests on the same runs of the same work.
+    pub(crate) fn is_same_result(&self, other: &Self) -> bool {
+        let time = |done: &Self| done.row.wall_s.to_bits();
+        self.account == other.account && self.digest == other.digest && time(self) == time(other)
+    }
+
+    pub(crate) fn result(&self) -> TestResult {
+        TestResult {
+            status: self.row.status,
+            counts: self.counts.clone(),
+            questions: self.questions.clone(),
+        }
+    }
+}
+
+/// What the lines of a journal amount to.
+#[derive(Debug, Default)]
+pub struct Grades {
+    /// The last line of each row, by its id.
+    rows: BTreeMap<String, Arc<Done>>,
+    /// The last line of each result, by its account and its digest.
+    results: BTreeMap<String, BTreeMap<String, Arc<Done>>>,
+    pub(crate) is_version_1: bool,
+}
+
+impl Grades {
+    /// The row `id` as it was written last.
+    pub(crate) fn get(&self, id: &str) -> Option<&Done> {
+        self.rows.get(id).map(|done| &**done)
+    }
+
+    /// All rows, in the order of their ids.
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Done> + Clone {
+        self.rows.values().map(|done| &**done)
+    }
+
+    pub(crate) fn result(&self, account: &str, digest: &str) -> Option<&Done> {
+        self.results.get(account)?.get(digest).map(|done| &**done)
+    }
+
+    pub(crate) fn results(&self) -> impl Iterator<Item = &Done> {
+        self.results.values().flat_map(BTreeMap::values).map(|done| &**done)
+    }
+
+    /// Takes note of a line.
+    pub(crate) fn insert(&mut self, done: Done) {
+        let done = Arc::new(done);
+        if let Some(account) = done.account.as_ref().filter(|account| !account.is_empty()) {
+            let results = self.results.entry(account.clone()).or_default();
+            if done.digest.is_empty() {
+                results.clear();
+            } else {
+                results.insert(done.digest.clone(), done.clone());
+            }
+        }
+        if !done.is_other {
+            self.rows.insert(done.row.id.clone(), done);
+        }
+    }
+}
+
+/// The file, open for writing.
 #[derive(Debug)]
 pub struct Journal {
     path: PathBuf,
     file: File,
     /// Where the next line goes.
     end: u64,
-    grades: Grades,
+    pub(crate) grades: Grades,
     /// The terms of the class.
     terms: Terms,
 }
@@ -156,7 +256,7 @@ impl Terms {
 struct Content {
     /// The terms of the class; none in an empty journal.
     terms: Option<Terms>,
-    done: BTreeMap<String, Done>,
+    grades: Grades,
     /// Bytes of its whole lines.
     end: u64,
 }
@@ -175,27 +275,19 @@ impl Content {
         let terms = lines.next().map(serde_json::from_slice::<Terms>).transpose();
         let terms = terms.map_err(|why| damaged(1, why))?;
         let schema = terms.as_ref().map_or(SCHEMA, |terms| &terms.schema);
-        if ![SCHEMA, upgrade::SCHEMA_1].contains(&schema) {
+        if ![SCHEMA, SCHEMA_1].contains(&schema) {
             let (path, schema) = (path.display(), harmless::line(schema));
             let reads = format!("this version reads up to {SCHEMA}: use a newer version");
             return Err(Stop::new(SETUP, format!("the journal {path} is {schema}, and {reads}")));
         }
-        let mut all = BTreeMap::new();
+        let mut grades = Grades { is_version_1: schema == SCHEMA_1, ..Grades::default() };
         for (number, line) in lines.enumerate() {
-            let done = match harmless::from_json::<Done>(line, &["path"]) {
-                Err(_) if schema == upgrade::SCHEMA_1 => upgrade::read_line(line),
-                read => read,
-            };
-            let done = done.map_err(|why| damaged(number + 2, why))?;
-            all.insert(done.row.id.clone(), done);
+            grades.insert(
+                harmless::from_json(line, &["path"]).map_err(|why| damaged(number + 2, why))?,
+            );
         }
-        Ok(Self { terms, done: all, end: end as u64 })
+        Ok(Self { terms, grades, end: end as u64 })
     }
-}
-
-/// The time zone of the class that was graded into `folder`, if anything was due.
-pub(crate) fn time_zone(folder: &Path) -> Option<String> {
-    Content::read(&folder.join(FILE)).ok()?.done.into_values().find_map(|done| done.time_zone)
 }
 
 /// The grades in `folder`, for a call that changes none; there need not be a journal.
@@ -203,9 +295,7 @@ pub(crate) fn peek(folder: &Path) -> Result<Grades> {
     if !folder.join(FILE).exists() {
         return Ok(Grades::default());
     }
-    let Content { terms, done, .. } = Content::read(&folder.join(FILE))?;
-    let is_version_1 = terms.is_some_and(|it| it.schema == upgrade::SCHEMA_1);
-    Ok(Grades { done, is_version_1, is_closed: false })
+    Ok(Content::read(&folder.join(FILE))?.grades)
 }
 
 /// All that another machine graded into `folder`, on the same terms as these. Unless a seed was
@@ -213,8 +303,8 @@ pub(crate) fn peek(folder: &Path) -> Result<Grades> {
 ///
 /// # Errors
 /// When there is no journal, or a damaged one, or the terms differ.
-pub fn graded(folder: &Path, terms: &mut Terms, seed_given: bool) -> Result<Vec<Done>> {
-    let Content { terms: theirs, done, .. } = Content::read(&folder.join(FILE))?;
+pub(crate) fn graded(folder: &Path, terms: &mut Terms, seed_given: bool) -> Result<Grades> {
+    let Content { terms: theirs, grades, .. } = Content::read(&folder.join(FILE))?;
     if let Some(theirs) = theirs {
         if theirs.schema != SCHEMA {
             let folder = folder.display();
@@ -226,7 +316,7 @@ pub fn graded(folder: &Path, terms: &mut Terms, seed_given: bool) -> Result<Vec<
         let advice = "all shards need the same settings as this call";
         theirs.agree(terms, seed_given, folder, advice)?;
     }
-    Ok(done.into_values().collect())
+    Ok(grades)
 }
 
 impl Deref for Journal {
@@ -242,7 +332,7 @@ impl Journal {
     /// begun before stands, unless `seed_given`; so does its grader. All else must be the same.
     ///
     /// # Errors
-    /// When it cannot be read or written, somebody else writes it, it is damaged, or was begun on
+    /// When it cannot be read or written, it is damaged, or was begun on
     /// other terms.
     pub fn open(folder: &Path, terms: &mut Terms, seed_given: bool) -> Result<Self> {
         let path = folder.join(FILE);
@@ -260,17 +350,6 @@ impl Journal {
             .open(&path)
             .map_err(|error| cannot("write", error))?;
         let shown = folder.display();
-        match file.try_lock() {
-            Ok(()) => {}
-            Err(TryLockError::WouldBlock) => {
-                let why = format!("another grader is writing to {shown}; choose another --out");
-                return Err(Stop::usage(why));
-            }
-            // Some network file systems have no locks.
-            Err(TryLockError::Error(error)) => terminal::warn(&format!(
-                "cannot lock {shown}: {error}; see to it that no other grader writes there"
-            )),
-        }
         let mut journal = Self {
             path: path.clone(),
             file,
@@ -280,21 +359,18 @@ impl Journal {
         };
         let before = Content::read(&path)?;
         journal.file.set_len(before.end).map_err(|error| cannot("mend", error))?;
-        (journal.end, journal.grades.done) = (before.end, before.done);
-        if super::recheck::is_all_doubtful(journal.grades.done.values()) {
-            journal.grades.done.clear();
-        }
+        journal.end = before.end;
+        // If a broken machine may have failed the whole class, it has no grade to keep.
+        let handed_in = || before.grades.all().filter(|done| done.has_work());
+        let is_void = handed_in().next().is_some() && handed_in().all(Done::is_doubtful);
+        let has_lines = before.grades.all().chain(before.grades.results()).next().is_some();
+        let grades = before.grades;
         match before.terms {
-            Some(before) if !journal.grades.done.is_empty() => {
+            Some(before) if has_lines && !is_void => {
                 let advice = format!("choose another --out (to regrade, add --take-over {shown})");
                 before.agree(terms, seed_given, folder, &advice)?;
                 journal.terms.clone_from(terms);
-                journal.grades.is_version_1 = terms.schema == upgrade::SCHEMA_1;
-                journal.grades.is_closed = terms.other_grader.is_some();
-                if before.schema == upgrade::SCHEMA_1 {
-                    let mut all = journal.grades.done.values_mut();
-                    all.try_for_each(|done| upgrade::attach_reports(done, folder))?;
-                }
+                journal.grades = grades;
             }
             // Nothing was graded yet, so nothing is bound to any terms.
             _ => {
@@ -314,27 +390,16 @@ impl Journal {
         self.terms.other_grader.as_deref()
     }
 
-    /// The folder of the class's reports.
-    pub fn folder(&self) -> &Path {
-        self.path.parent().unwrap_or(Path::new("."))
+    /// The bytes of its lines.
+    pub(crate) fn length(&self) -> u64 {
+        self.end
     }
 
-    /// Adds a submission that is done. When this returns, it is on the disk.
-    pub fn add(&mut self, done: Done) -> Result<()> {
+    /// Adds a line. When this returns, it is on the disk.
+    pub(crate) fn add(&mut self, done: Done) -> Result<()> {
         self.append(&done)?;
-        self.grades.done.insert(done.row.id.clone(), done);
+        self.grades.insert(done);
         Ok(())
-    }
-
-    /// Says that the submission `id` is to be graded again, although it is as it was.
-    pub(crate) fn reopen(&mut self, id: &str) -> Result<()> {
-        if self.other_grader().is_some() {
-            return Err(Stop::usage(upgrade::needs_runs(self, &[id])));
-        }
-        match self.grades.done.get(id).cloned() {
-            Some(done) => self.add(Done { digest: String::new(), ..done }),
-            None => Ok(()),
-        }
     }
 
     fn append(&mut self, line: &impl Serialize) -> Result<()> {
@@ -360,60 +425,12 @@ impl Journal {
     }
 }
 
-impl Drop for Journal {
-    /// Closing the file is not enough: a process that another thread starts at this moment has it
-    /// open, and thereby locked, until it executes its program.
-    fn drop(&mut self) {
-        let _ = self.file.unlock();
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use reports::class::{Status, TestCounts};
-    use reports::score::Score;
-
     use super::*;
 
     fn done(id: &str, digest: &str) -> Done {
-        let row = Row {
-            id: id.into(),
-            name: None,
-            columns: BTreeMap::new(),
-            path: String::new(),
-            handed_in: reports::class::HandedIn::default(),
-            status: Status::Graded,
-            provisional: None,
-            questions: Vec::new(),
-            is_outdated: false,
-            unrounded: None,
-            reason: None,
-            score: Score::default(),
-            earned: None,
-            days_late: None,
-            suites: Vec::new(),
-            tests: TestCounts::default(),
-            runs: 0,
-            failed_runs: 0,
-            flaky: Vec::new(),
-            confinement: None,
-            notes: Vec::new(),
-            wall_s: 0.0,
-            reports: String::new(),
-        };
-        Done {
-            digest: digest.into(),
-            chosen_by: None,
-            counts: Vec::new(),
-            cause: None,
-            questions: Vec::new(),
-            tried: Vec::new(),
-            is_exception: false,
-            is_verified: true,
-            time_zone: None,
-            marked: String::new(),
-            row,
-        }
+        Done::new(id, digest, Row::new(id))
     }
 
     fn terms(seed: u64, count: &str) -> Terms {
@@ -434,6 +451,7 @@ mod tests {
         let digests: Vec<&str> = journal.all().map(|done| done.digest.as_str()).collect();
         assert_eq!(digests, ["2", "1"]);
         assert!(journal.get("bob").is_some() && journal.get("cy").is_none());
+        assert!(journal.result("ann", "1").is_some(), "an earlier result stays");
     }
 
     #[test]
@@ -487,25 +505,6 @@ mod tests {
     }
 
     #[test]
-    fn version_1_may_grade_a_student_who_had_no_submission() {
-        let folder = tempfile::tempdir().expect("a folder");
-        for (reports, text) in [("reports/ann", "no submission"), ("ann", "does not build")] {
-            std::fs::create_dir_all(folder.path().join(reports)).expect("made");
-            std::fs::write(folder.path().join(reports).join("report.txt"), text).expect("written");
-        }
-        // With a run, since a class of nothing but unverified zeros is graded anew.
-        let status = Status::DoesNotBuild;
-        let row = Row { reports: "ann".into(), status, runs: 1, ..done("ann", "").row };
-        let head = Terms { schema: upgrade::SCHEMA_1.into(), ..terms(1, "20") };
-        let (head, line) =
-            (serde_json::json!(head), serde_json::json!({"digest": "1", "row": row}));
-        std::fs::write(folder.path().join(FILE), format!("{head}\n{line}\n")).expect("written");
-        open(folder.path());
-        let report = std::fs::read_to_string(folder.path().join("reports/ann/report.txt"));
-        assert_eq!(report.expect("linked"), "does not build");
-    }
-
-    #[test]
     fn shards_of_another_grader_are_merged_only_with_each_other() {
         let of = |compiler: &str| Terms::new(1, [("compiler".into(), compiler.into())].into());
         let shard = |compiler| {
@@ -543,23 +542,5 @@ mod tests {
         crate::make_pipe(&folder.path().join(FILE));
         let refused = Journal::open(folder.path(), &mut terms(1, "20"), true).expect_err("a pipe");
         assert!(refused.message.ends_with("journal.jsonl is not a regular file"), "{refused:?}");
-    }
-
-    #[test]
-    fn two_graders_do_not_write_one_journal() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let _first = open(folder.path());
-        let second = Journal::open(folder.path(), &mut terms(1, "20"), true);
-        assert!(second.expect_err("locked").message.starts_with("another grader is writing to"));
-    }
-
-    #[test]
-    fn it_is_free_once_it_is_dropped_whoever_has_the_file() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let journal = open(folder.path());
-        // As in a process that is being started.
-        let _inherited = journal.file.try_clone().expect("the same open file");
-        drop(journal);
-        open(folder.path());
     }
 }

@@ -1,46 +1,39 @@
-//! A whole class: every submission built, run and reported on, several at once.
+//! A whole class: every submission read, run and reported on, several at once.
 //!
 //! ```text
-//! roster ─► journal: graded already? ─► workers: build ─► run ─► reports ─► journal
-//!                                                                          └─► summary
+//! download ─► record ─► books ─► decide ─► publish ─► summary, exports
+//!               ▲         ▲        │
+//!               │         └─ runs ◄┤  work without a result
+//!               └──────────────────┘  commits and versions that were not read yet
 //! ```
 //!
-//! The journal is the truth: an append-only file with a line for each submission that is done. A
-//! submission's reports are on the disk before its line is, so whatever ends the command, and be it
-//! the machine, the next one goes on where it stopped: nothing is graded twice and nothing is lost.
+//! `grader-intake` reads and `grader-ledger` decides. This crate keeps the ledger on the disk, and
+//! does what a decision needs. A result's reports are on the disk before its line in the journal
+//! is, so whatever ends a call, the next one goes on where it stopped.
 //!
-//! The crate `classroom` reads the roster, and decides on lateness and exports. This crate is
-//! a part of the command `grader`, and no public interface.
+//! This crate is a part of the command `grader`, and no public interface. A module uses only those
+//! above it in this table.
 //!
 //! | module | what |
 //! | --- | --- |
-//! | [`call`] | all of one call, in order |
-//! | [`examiner`] | the part of it that builds and runs |
-//! | [`overview`] | the lines that say how the class was read |
-//! | [`state`] | the state of each before anything is graded |
-//! | [`plan`] | the plan: flags, environment and settings file, resolved |
-//! | [`journal`] | the journal of what is done |
-//! | [`grades`] | its latest result for each submission |
-//! | [`grade`] | one submission, from its folder to its row |
-//! | [`writer`] | its points, and its reports |
-//! | [`progress`] | the line that is shown for each when it is done |
-//! | [`review`] | the questions that hold a row back |
-//! | [`alternatives`] | grades for the work that other answers would let count |
-//! | [`weighing`] | whether a question matters, by those grades |
-//! | [`plausibility`] | those about the class as a whole |
-//! | [`summary`] | the summary of the class so far |
-//! | [`export`] | its grades for a platform |
-//! | [`feedback`] | the students' pages for that platform |
-//! | [`pages`] | the parts of a report that students see |
-//! | [`places`] | paths that students do not see |
-//! | [`recheck`] | zeros of earlier versions, which the machine may have caused |
-//! | [`choice`] | which of them one call grades |
-//! | [`merge`] | grades that are taken over from other machines and from partners |
-//! | [`repairs`] | the instructor's edits, which count in place of uploads |
-//! | [`take_over`] | the decisions that a regrading takes from an earlier grading |
-//! | [`rescore`] | new points for what was graded before |
-//! | [`upgrade`] | a class that another version of the grader began |
-//! | [`folders`] | where the reports on each submission go |
+//! | [`folders`], [`lock`] | the grades folder, and the right to write to it |
+//! | [`journal`] | the results, and the row that was written last for each student |
+//! | [`copies`], [`results`] | the files of each hand-in, and the reports on each result |
+//! | [`plan`] | flags, environment and settings, resolved |
+//! | [`books`] | the ledger, the answers and the facts, on the disk |
+//! | [`record`] | uploads and commits as hand-ins in the ledger |
+//! | [`grace`], [`policy`] | the days that earlier labs used, and all else about each student |
+//! | [`rulings`], [`upgrade`] | answers as rulings, and the classes of earlier versions |
+//! | [`checks`] | mistakes of the instructor for which a call is refused |
+//! | [`repairs`] | the instructor's edits of uploads |
+//! | [`class`] | a class that is read, with its decision |
+//! | [`choice`] | the rows that one call grades |
+//! | [`examiner`], [`grade`], [`progress`] | builds and runs of one work |
+//! | [`pages`], [`places`], [`writer`] | the reports on one row |
+//! | [`publish`], [`merge`] | rows from grades, and results from other machines |
+//! | [`questions`], [`summary`], [`export`], [`feedback`] | what is written for the whole class |
+//! | [`runs`] | the runs that a decision needs |
+//! | [`overview`], [`call`] | one call, in order |
 
 #![allow(
     clippy::disallowed_methods,
@@ -55,49 +48,49 @@
     reason = "only the command uses this crate"
 )]
 
-pub(crate) mod alternatives;
+mod books;
 pub mod call;
-pub mod choice;
+mod checks;
+mod choice;
+pub mod class;
+mod copies;
 pub mod examiner;
 pub mod export;
-pub(crate) mod feedback;
+mod feedback;
 pub mod folders;
-pub mod grade;
-pub mod grades;
+mod grace;
+mod grade;
 pub mod journal;
-pub mod merge;
-pub(crate) mod overview;
-pub mod pages;
-pub mod places;
+pub mod lock;
+mod merge;
+mod overview;
+mod pages;
+mod places;
 pub mod plan;
-pub(crate) mod plausibility;
-pub mod progress;
-pub(crate) mod recheck;
-pub(crate) mod repairs;
-pub(crate) mod rescore;
-pub mod review;
-pub mod state;
+mod policy;
+mod progress;
+mod publish;
+mod questions;
+mod record;
+mod repairs;
+mod results;
+mod rulings;
+mod runs;
 pub mod summary;
-pub(crate) mod take_over;
-pub(crate) mod upgrade;
-mod weighing;
-pub mod writer;
+mod upgrade;
+mod writer;
 
 #[cfg(test)]
 mod histories;
 #[cfg(test)]
 mod roster_tests;
+#[cfg(test)]
+mod terms;
 
 use backend::{exit, files, machine, signals, terminal};
-use grader_core::plan::submission::Source;
 use grader_core::{build, cli, grading, session, settings};
 use grader_course::{intake, proof, workers};
 use reports::suggest;
-
-/// A submission that is to be graded.
-pub type Entry = classroom::entry::Entry<Source>;
-/// The submissions of a class.
-pub(crate) type Roster = classroom::roster::Roster<Source>;
 
 /// Makes a pipe with a name, which nobody writes to.
 #[cfg(test)]

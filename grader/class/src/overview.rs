@@ -6,20 +6,20 @@ use std::fmt::Write;
 use reports::class::Platform;
 use reports::units::plural;
 
-use super::Roster;
-use super::plan::ClassPlan;
 use crate::exit::Result;
+use crate::plan::ClassPlan;
 use crate::terminal::{self, Screen};
-use classroom::intake::upload::Upload;
-use classroom::table::column::Column;
-use classroom::time;
+use grader_intake::roster::Roster;
+use grader_intake::table::column::Column;
+use grader_intake::upload::Upload;
+use handin::time;
 
 /// Names that a line shows; the rest are counted.
 const MAX_NAMES: usize = 500;
 
 /// Warns of each file, folder, student, line and column that is not used.
 pub(crate) fn warn(plan: &ClassPlan, roster: &Roster, leavers: &[String]) {
-    let download = plan.intake.path.display();
+    let download = plan.download.display();
     let mut warnings = roster.download.warnings.clone();
     if !roster.download.unused.is_empty() {
         warnings.push(format!("not used in {download}: {}", listed(&roster.download.unused)));
@@ -51,21 +51,19 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
         *shapes.entry(shape(upload, &roster.download.other_platform)).or_default() += 1;
     }
     // A folder of folders needs no word.
-    if plan.intake.path.is_file() || shapes.keys().any(|shape| shape != "folder") {
+    if plan.download.is_file() || shapes.keys().any(|shape| shape != "folder") {
         let words = |(shape, many): (&String, &u64)| match shape.as_str() {
             "repository" if *many > 1 => format!("{many} repositories"),
             "folder" | "archive" | "file" | "repository" => plural(*many, shape),
             platform => format!("{platform}, with {}", plural(*many, "upload")),
         };
         let shapes: Vec<String> = shapes.iter().map(words).collect();
-        let _ = writeln!(text, "{}: {}", plan.intake.path.display(), shapes.join("; "));
+        let _ = writeln!(text, "{}: {}", plan.download.display(), shapes.join("; "));
     }
     if let Some(list) = &plan.list {
         let table = &list.table;
-        let is_time =
-            |it| plan.intake.late.is_some() && matches!(it, Column::Submitted | Column::Due);
-        let is_worksheet =
-            plan.intake.late.is_some() && table.exactly(Column::Identifier).is_some();
+        let is_time = |it| plan.late.is_some() && matches!(it, Column::Submitted | Column::Due);
+        let is_worksheet = plan.late.is_some() && table.exactly(Column::Identifier).is_some();
         let mut uses = [("times from", Vec::new()), ("only copied to the summary:", Vec::new())];
         for (meaning, heading) in
             table.headings.iter().map(|it| (Column::of(it), format!("`{it}`")))
@@ -73,7 +71,7 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
             match meaning {
                 Some(meaning) if is_time(meaning) => uses[0].1.push(heading),
                 None if is_worksheet && heading == "`Status`" => uses[0].1.push(heading),
-                Some(meaning) if meaning.identifies() => {}
+                Some(meaning) if meaning.identifies() || meaning == Column::Group => {}
                 _ => uses[1].1.push(heading),
             }
         }
@@ -87,7 +85,7 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
         }
         text.push('\n');
     }
-    if let (Some(late), Some(zone)) = (&plan.intake.late, plan.time_zone()) {
+    if let (Some(late), Some(zone)) = (&plan.late, plan.time_zone()) {
         let due = time::shown(&late.due);
         let _ =
             writeln!(text, "due {due}; times without a zone are in {zone}, {}", plan.zone_source);

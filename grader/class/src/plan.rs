@@ -1,58 +1,68 @@
 //! The plan of `grader class`: flags, environment and settings file, resolved.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use go_labs::plan::course::Course;
+use grader_core::plan::TestPlan;
+use grader_core::plan::marking::Marking;
+use grader_intake::exceptions::Exceptions;
+use grader_intake::list::List;
+use grader_intake::platforms::pattern::NamePattern;
+use grader_intake::platforms::{self, Importer};
+use grader_intake::unpack::archive;
+use grader_ledger::policy::Counts;
+use handin::lateness::Late;
+use handin::time::{self, Calendar};
 use jiff::tz::TimeZone;
 use protocol::Isolation;
 use reports::Shard;
 use reports::class::Class;
 
-use super::Entry;
-use super::examiner::Examiner;
-use super::grades::Grades;
-use super::journal::{self, Done};
-use super::take_over;
-use crate::cli::ClassArgs;
 use crate::cli::values::Span;
+use crate::cli::{self, ClassArgs};
 use crate::exit::{Result, SETUP, Stop};
-use crate::export::gradebooks;
-use crate::intake::digests::Digests;
-use crate::intake::finder::{Finder, Lab};
-use crate::intake::starter::Starters;
+use crate::intake::finder::Lab;
+use crate::journal;
+use crate::lock::FolderLock;
 use crate::settings::Settings;
 use crate::workers::SUBMISSION_TIME;
-use classroom::adjustment::Rules;
-use classroom::exceptions::{self, Exception, Exceptions};
-use classroom::export::Gradebook;
-use classroom::facts::Facts;
-use classroom::intake::archive;
-use classroom::intake::pattern::NamePattern;
-use classroom::list::List;
-use classroom::names;
-use classroom::review::Answers;
-use classroom::roster::Intake;
-use classroom::table::column::Column;
-use classroom::time::{self, Calendar};
-use grader_core::plan::TestPlan;
-use grader_core::plan::marking::Marking;
+
+/// The folder, in that of the class's reports, with the summary of a grading that was taken over.
+pub(crate) const TAKEN_OVER: &str = "earlier";
 
 /// The plan for a class.
 #[derive(Debug)]
 pub struct ClassPlan {
-    /// The download, and how submissions are found in it.
-    pub intake: Intake<Finder>,
+    /// The download, as it was named.
+    pub download: PathBuf,
+    /// The kind of work that is handed in.
+    pub lab: Lab,
+    /// The course's own starter.
+    pub(crate) starter: Option<PathBuf>,
+    /// The course's files and folders, canonical, which may lie among the submissions.
+    pub(crate) own_files: Vec<PathBuf>,
+    /// The course's pattern for the names of files, if it has one.
+    pub(crate) pattern: Option<NamePattern>,
+    pub(crate) calendar: Calendar,
+    pub(crate) late: Option<Late>,
+    pub(crate) grace_days: Option<u64>,
+    /// The grades folders of the term's other labs.
+    pub(crate) earlier_labs: Vec<PathBuf>,
+    pub(crate) counts: Option<Counts>,
+    pub(crate) branch: Option<String>,
+    pub(crate) staff: Vec<String>,
+    /// See `--answer`.
+    pub(crate) answers: Vec<String>,
+    /// See `--explain`.
+    pub(crate) explain: Vec<String>,
     /// The list of its students, if there is one.
     pub list: Option<List>,
     /// The summary that the last call wrote.
     pub summary: Option<Class>,
-    /// What the class has noted in earlier calls.
-    pub facts: Mutex<Facts>,
     /// The platforms for which grades are written.
-    pub(crate) exports: Vec<Gradebook>,
+    pub(crate) exports: Vec<&'static Importer>,
     /// See `--assignment`.
     pub assignment: Option<String>,
     /// See `--only`.
@@ -64,7 +74,7 @@ pub struct ClassPlan {
     /// See `--take-over`.
     pub(crate) take_over: Option<PathBuf>,
     /// The summary of the grading that was taken over, in this call or an earlier one.
-    pub earlier: Option<Class>,
+    pub(crate) taken_over: Option<Class>,
     /// The part of the class that is graded here.
     pub shard: Shard,
     /// Wall seconds that submissions took before, by their ids, where that is known.
@@ -79,6 +89,7 @@ pub struct ClassPlan {
     pub accept_missing: bool,
     /// The folder for the reports.
     pub out: PathBuf,
+    _lock: FolderLock,
     /// Which tests, how often and how.
     pub tests: TestPlan,
     /// Whether the base seed was given, and not drawn.
@@ -108,7 +119,7 @@ fn name_pattern(settings: &Settings) -> Result<Option<NamePattern>> {
 }
 
 impl ClassPlan {
-    /// Resolves the flags.
+    /// Resolves the flags, and locks the folder for the reports.
     pub fn new(mut args: ClassArgs, settings: &Settings) -> Result<Self> {
         refuse_settings_of(&args.folder, settings)?;
         let class = &settings.class;
@@ -128,48 +139,81 @@ impl ClassPlan {
         let list = args.list.or_else(|| class.list.clone());
         let out = args.out.or_else(|| class.out.clone());
         let out = out.unwrap_or_else(|| beside(&args.folder, shard));
+        let lock = FolderLock::take(&out)?;
         let lab = match &settings.go.tests {
             Some(tests) => Lab::Go(Course::read(tests, &settings.go, None)?),
             None if settings.build.rust_only => Lab::Rust,
             None => Lab::Any,
         };
         let starter = args.starter.starter.or_else(|| settings.starter.clone());
-        args.take_over.iter().try_for_each(|from| take_over::copy(from, &out))?;
-        let earlier = Class::read(&take_over::earlier(&out)).ok();
-        let facts = Facts::read(&out, &args.merge)?;
-        let (starters, digests) = (Starters::new(starter.as_deref())?, Digests::new(&facts));
-        let finder = Finder { lab, starters, digests };
+        let earlier = args.take_over.clone().unwrap_or_else(|| out.join(TAKEN_OVER));
+        let taken_over = Class::read(&earlier).ok();
+        let summary = Class::read(&out).ok();
         let file = settings.file.as_ref().map(|file| file.path.clone());
         let own = [&list, &exceptions, &starter, &settings.go.tests, &file];
-        let own: Vec<&Path> = own.into_iter().filter_map(Option::as_deref).collect();
-        let zones = [&out].into_iter().chain(&args.merge).filter_map(|it| journal::time_zone(it));
-        let zones = zones.chain(earlier.iter().filter_map(|class| class.time_zone.clone()));
+        let own_files = own
+            .into_iter()
+            .flatten()
+            .chain([&out])
+            .filter_map(|path| path.canonicalize().ok())
+            .collect();
+        let of_journal = |folder: &PathBuf| {
+            journal::peek(folder).ok()?.all().find_map(|done| done.time_zone.clone())
+        };
+        let zones = [&out].into_iter().chain(&args.merge).filter_map(of_journal);
+        let zones = zones.chain(taken_over.iter().filter_map(|class| class.time_zone.clone()));
         let (zone, zone_source) = time_zone(settings, zones)?;
         let calendar = Calendar { zone, order: settings.late.date_order };
-        let exceptions =
-            exceptions.as_ref().map(|file| Exceptions::read(file, &calendar)).transpose()?;
         let late = settings.late.rules(settings.late.due(&calendar)?)?;
-        let mut intake = Intake::new(&args.folder, &out, finder, calendar, &own);
-        (intake.pattern, intake.late) = (pattern, late);
-        intake.answers = Answers::read(&out, &args.merge, &args.answer)?;
-        let remembered =
-            || List::remembered(&out).or_else(|| List::remembered(&take_over::earlier(&out)));
+        let due = late.as_ref().map(|late| &late.due);
+        let exceptions =
+            exceptions.map(|file| Exceptions::read_for(&file, &calendar, due)).transpose()?;
+        let remembered = || {
+            let own = summary.as_ref().and_then(|class| List::of_summary(class, &out));
+            own.or_else(|| List::of_summary(taken_over.as_ref()?, &earlier))
+        };
+        let earlier_labs =
+            if args.earlier.is_empty() { class.earlier.clone() } else { args.earlier };
+        let grace_days = settings.late.grace_days;
+        if (grace_days.is_some() && late.is_none())
+            || (grace_days.is_none() && !earlier_labs.is_empty())
+        {
+            return Err(Stop::usage(
+                "grace days need both `due` and `grace-days` in [late] of grader.toml; set them",
+            ));
+        }
         Ok(Self {
-            intake,
+            _lock: lock,
+            download: args.folder,
+            lab,
+            starter,
+            own_files,
+            pattern,
+            calendar,
+            late,
+            grace_days,
+            earlier_labs,
+            counts: class.counts.map(|counts| match counts {
+                cli::Counts::Latest => Counts::Latest,
+                cli::Counts::Best => Counts::Best,
+            }),
+            branch: class.branch.clone(),
+            staff: class.staff.clone(),
+            answers: args.answer,
+            explain: args.explain,
             list: list.as_deref().map(List::read).transpose()?.or_else(remembered),
-            summary: Class::read(&out).ok().or_else(|| earlier.clone()),
-            facts: Mutex::new(facts),
+            summary: summary.or_else(|| taken_over.clone()),
             out,
             exports: match args.export.export {
-                typed if typed.is_empty() => gradebooks(class.export.as_slice()),
-                typed => gradebooks(&typed),
+                typed if typed.is_empty() => importers(class.export.as_slice()),
+                typed => importers(&typed),
             },
             assignment: args.export.assignment.or_else(|| class.assignment.clone()),
             only: args.only,
             again: args.again,
             repair: args.repair,
             take_over: args.take_over,
-            earlier,
+            taken_over,
             shard,
             costs: args.costs.map_or_else(|| Ok(BTreeMap::new()), |folder| costs(&folder))?,
             merge: args.merge,
@@ -190,7 +234,10 @@ impl ClassPlan {
 
     /// All that runs depend on besides the submission and the seed, in words. What they are worth
     /// may change.
-    pub fn terms(&self, examiner: &dyn Examiner) -> Result<BTreeMap<String, String>> {
+    pub(crate) fn terms(
+        &self,
+        of_builder: Vec<(&'static str, String)>,
+    ) -> BTreeMap<String, String> {
         let TestPlan { selection, count, explore, world, .. } = &self.tests;
         let test = selection.test.as_ref().map_or_else(String::new, ToString::to_string);
         let terms = [
@@ -207,88 +254,21 @@ impl ClassPlan {
         ];
         let shared = (world.isolation != Isolation::Full)
             .then(|| ("isolation", world.isolation.to_string()));
-        let terms = terms.into_iter().chain(shared).chain(examiner.terms()?);
-        Ok(reports::terms::from(terms))
-    }
-
-    /// What the class has noted.
-    pub fn facts(&self) -> MutexGuard<'_, Facts> {
-        self.facts.lock().expect("only the main thread takes it")
+        let terms = terms.into_iter().chain(shared).chain(of_builder);
+        reports::terms::from(terms)
     }
 
     /// The name of the class's time zone, where anything is due.
     pub(crate) fn time_zone(&self) -> Option<String> {
-        let Intake { late, calendar, .. } = &self.intake;
+        let Self { late, calendar, .. } = self;
         late.as_ref().map(|late| time::zone_name(&calendar.zone, late.due.timestamp()))
     }
+}
 
-    /// Returns the rules for all submissions that are there, and for all that were. For those in
-    /// `earlier`, what counts is what the list said when they were graded.
-    pub fn rules(
-        &self,
-        entries: &[Entry],
-        grades: &Grades,
-        earlier: &BTreeSet<String>,
-    ) -> Result<Rules> {
-        let exceptions = self.checked_exceptions(entries, grades)?;
-        let were = grades.all().map(|done| (done.row.id.as_str(), &done.row.columns));
-        let are = entries.iter().filter(|entry| !earlier.contains(&entry.id));
-        let are = are.map(|entry| (entry.id.as_str(), &entry.columns));
-        let Intake { late, calendar, .. } = &self.intake;
-        Ok(Rules::new(late.as_ref(), calendar, &exceptions, &were.chain(are).collect())?)
-    }
-
-    /// Refuses exceptions for nobody, and the loss of those that were made before.
-    fn checked_exceptions(
-        &self,
-        entries: &[Entry],
-        grades: &Grades,
-    ) -> Result<BTreeMap<String, Exception>> {
-        let id = |done: &'_ Done| done.row.id.clone();
-        let mut ids: Vec<String> = entries.iter().map(|entry| entry.id.clone()).collect();
-        // Whose folder had several submissions, and has one now, goes by the folder's name.
-        let now: names::Ids<'_> = entries.iter().map(|entry| entry.id.as_str()).collect();
-        // A student without an upload is called after a column of the list, not always the same.
-        let cells: BTreeSet<&String> =
-            entries.iter().flat_map(|one| one.columns.values()).collect();
-        let is_gone = |done: &&Done| !now.cover(&done.row.id);
-        // An answer may also give a student another upload, and so another id.
-        let is_listed = |(heading, cell): (&String, &String)| {
-            let is_same = |entry: &Entry| entry.columns.get(heading) == Some(cell);
-            Column::of(heading) == Some(Column::Id)
-                && !cell.is_empty()
-                && entries.iter().any(is_same)
-        };
-        let is_renamed = |done: &&Done| {
-            is_gone(done)
-                && (cells.contains(&done.row.id) || done.row.columns.iter().any(is_listed))
-        };
-        ids.extend(grades.all().filter(|done| is_gone(done) && !is_renamed(done)).map(id));
-        // The line of a student who has left may stay or go.
-        let leavers: Vec<Entry> = self.facts().leavers();
-        ids.extend(leavers.iter().map(|leaver| leaver.id.clone()));
-        let left: names::Ids<'_> = leavers.iter().map(|leaver| leaver.id.as_str()).collect();
-        let mut exceptions = if leavers.is_empty() {
-            self.exceptions.by_id(entries, &ids)?
-        } else {
-            let without_row = leavers.iter().filter(|leaver| !now.overlap(&leaver.id));
-            let all: Vec<Entry> = entries.iter().chain(without_row).cloned().collect();
-            self.exceptions.by_id(&all, &ids)?
-        };
-        let had_one =
-            |done: &&Done| done.is_exception && (!is_renamed(done) || exceptions.is_empty());
-        let taken_over = self.take_over.as_deref().map(journal::peek).transpose()?;
-        let all = grades.all().chain(taken_over.iter().flat_map(Grades::all));
-        let mut before: Vec<String> = all.filter(had_one).map(id).collect();
-        before.sort();
-        before.dedup();
-        before.retain(|id| !left.cover(id));
-        exceptions::check_kept(&exceptions, &before)?;
-        for leaver in &leavers {
-            exceptions.entry(leaver.id.clone()).or_default();
-        }
-        Ok(exceptions)
-    }
+/// The platforms that a flag or a setting names.
+pub fn importers(named: &[cli::Gradebook]) -> Vec<&'static Importer> {
+    let is_named = |importer: &&Importer| named.iter().any(|name| name.is_called(importer.name));
+    platforms::importers().into_iter().filter(is_named).collect()
 }
 
 /// The time zone of a class that was graded in the first of `zones`, and the words for its source.

@@ -61,7 +61,7 @@ impl Drop for Tracker<'_> {
 }
 
 /// "ann: 12 of 20 points; 8 pass, 1 flaky, 3 fail (4.2 s)".
-pub fn line(row: &Row) -> String {
+pub(crate) fn line(row: &Row) -> String {
     let Row { id, score, tests, wall_s, .. } = row;
     let provisional = if row.status == Status::Review { ", under review" } else { "" };
     let points = format!("{} of {} points{provisional}", score.points, score.of);

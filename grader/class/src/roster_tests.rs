@@ -1,20 +1,24 @@
-//! Classes that are read with the grader's own rules for what a submission is.
+//! Classes that are read with the grader's own rules for what a submission is. They go through the
+//! released interface of `classroom`, which uses the same readers as the command.
+
+#![allow(deprecated, reason = "the released interface must keep working")]
 
 use std::ffi::OsStr;
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::symlink;
 
-use super::{Entry, Roster};
 use crate::exit::Result;
 use crate::intake::digests::Digests;
 use crate::intake::finder::{Finder, Lab};
 use crate::intake::starter::Starters;
 use classroom::list::List;
-use classroom::roster::Intake;
+use classroom::roster::{Intake, Roster};
 use classroom::time::Calendar;
 use grader_core::plan::submission::Source;
 use std::path::Path;
+
+type Entry = classroom::entry::Entry<Source>;
 
 /// Where no class lies.
 const NOWHERE: &str = "/nowhere";

@@ -1,7 +1,7 @@
 //! From what is known of a submission to its points and its reports: those of the teacher, and
 //! those of the student, in which nothing tells of hidden tests.
 
-use std::fs;
+use std::path::Path;
 
 use reports::Report;
 use reports::class::{Row, Status};
@@ -12,18 +12,17 @@ use reports::terminal::Options;
 use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::folders::ReportFolders;
-use super::journal::Done;
-use super::places::Places;
-use super::review::Review;
-use super::{Entry, feedback, pages};
 use crate::exit::Result;
-use crate::terminal;
-use classroom::adjustment::{Adjustment, Rules};
-use classroom::export::feedback::{GROUP_PAGE, OWN_PAGE, is_shared};
+use crate::folders::ReportFolders;
+use crate::journal::Done;
+use crate::places::Places;
+use crate::results::{self, JSON};
+use crate::{feedback, pages, terminal};
 use grader_core::plan::marking::Marking;
+use grader_intake::export::feedback::{GROUP_PAGE, OWN_PAGE, is_shared};
+use grader_ledger::penalty::Adjustment;
 
-/// How reports are made.
+/// How the reports on one row are made.
 pub(crate) struct ReportWriter<'a> {
     /// How points are given, and what students do not see.
     pub marking: &'a Marking,
@@ -33,10 +32,12 @@ pub(crate) struct ReportWriter<'a> {
     pub folders: &'a ReportFolders,
     /// Points that there are for a whole submission.
     pub of: f64,
-    /// The rules for late work, and exceptions.
-    pub rules: &'a Rules,
-    /// The questions that make a grade provisional.
-    pub review: &'a Review<'a>,
+    /// The change that the row's time and its exception make to its points.
+    pub adjustment: &'a Adjustment,
+    /// Whether a question holds the row.
+    pub is_provisional: bool,
+    /// Whether the simulated runs count for tests that pass on the real clock.
+    pub overrules_real_clock: bool,
     /// The name of the class's time zone, where anything is due.
     pub(crate) time_zone: Option<String>,
     /// The folders of this machine that students are not to see.
@@ -49,8 +50,7 @@ const PROVISIONAL: &str = "these points are provisional: the submission is under
 /// Columns of reports in files.
 const WIDTH: usize = 100;
 
-/// The report as a machine reads it, and the pages.
-pub const JSON: &str = "report.json";
+/// The report as a page.
 const PAGE: &str = "report.html";
 
 /// The name of the files for the instructor, without an ending.
@@ -58,10 +58,10 @@ const FULL_PAGE: &str = "report";
 
 impl ReportWriter<'_> {
     /// Gives the points that the runs deserve, and says why they are what they are.
-    pub(crate) fn score(&self, done: &mut Done) {
+    fn score(&self, done: &mut Done) {
         let scheme = &self.marking.scheme;
         let (row, mut counts) = (done.row.clone(), done.counts.clone());
-        if self.review.overrules_real_clock(done) {
+        if self.overrules_real_clock {
             let tests = counts.iter_mut().flat_map(|suite| &mut suite.tests);
             tests.for_each(reports::counts::TestCounts::overrule_real_clock);
         }
@@ -72,79 +72,69 @@ impl ReportWriter<'_> {
         };
         let mut reasons: Vec<String> =
             done.cause.iter().cloned().chain(scheme.unearned(&counts)).collect();
-        let adjustment = self.adjustment(&done.row);
+        let adjustment = self.adjustment;
         let earned = done.row.score;
-        let points = adjustment.of(earned.points);
+        let points = adjustment.apply(earned.points);
         done.row.score = Score { points: points.unwrap_or(earned.points), ..earned }.rounded();
         let exact = if done.counts.is_empty() { earned } else { scheme.score(&counts) };
-        let exact = Score { points: adjustment.of(exact.points).unwrap_or(exact.points), ..exact };
+        let exact =
+            Score { points: adjustment.apply(exact.points).unwrap_or(exact.points), ..exact };
         let is_same = |a: f64, b: f64| (a - b).abs() < 1e-9;
         let is_round = is_same(exact.points, done.row.score.points) && is_same(exact.of, earned.of);
         done.row.unrounded = (!is_round).then_some(exact);
         done.row.earned = points.map(|_| earned.points);
         done.row.days_late = adjustment.days_late;
-        done.is_exception = adjustment.is_exception;
+
         done.time_zone.clone_from(&self.time_zone);
-        reasons.extend(adjustment.why);
+        reasons.extend(adjustment.why.clone());
         reasons.extend(done.row.handed_in.notes.iter().cloned());
         done.row.reason = (!reasons.is_empty()).then(|| reasons.join("; "));
         done.marked = self.marks(done);
     }
 
-    /// The adjustment of this submission's points. Work that was not handed in is not late.
-    fn adjustment(&self, row: &Row) -> Adjustment {
-        let found = self.rules.adjustment(&row.id, &row.handed_in);
-        let counts = row.status != Status::NoSubmission || found.is_decided();
-        if counts { found } else { found.without_effect() }
+    /// A hash of the settings by which points are given and tests are hidden.
+    pub(crate) fn settings(&self) -> String {
+        hash(&json!([self.marking.points_key(), self.marking.hidden.texts(), self.of]))
     }
 
-    /// A hash of all that the submission's points and reports are made by, besides its runs.
+    /// The [`settings`](Self::settings), and a hash of all else that the submission's points and
+    /// reports are made by, besides its runs.
     fn marks(&self, done: &Done) -> String {
-        let row = &done.row;
-        let adjustment = self.adjustment(row);
-        let Adjustment { days_late, is_exception, why, .. } = &adjustment;
-        hash(&json!([
-            self.marking.points_key(),
-            self.marking.hidden.texts(),
-            self.of,
-            [adjustment.of(0.0), adjustment.of(self.of), Some(adjustment.off)],
-            (days_late, is_exception, why),
-            (&row.name, &row.handed_in, &self.time_zone),
-            [self.is_provisional(done), self.review.overrules_real_clock(done)],
-        ]))
+        let Row { name, columns, path, handed_in, grace, .. } = &done.row;
+        let flags = [self.is_provisional, self.overrules_real_clock, done.is_exception];
+        let adjustment = format!("{:?}", self.adjustment);
+        self.settings()
+            + &hash(&json!([
+                name,
+                columns,
+                path,
+                handed_in,
+                grace,
+                self.time_zone,
+                flags,
+                adjustment
+            ]))
     }
 
-    /// A hash of the points and penalties that decide which commit of `entry` is the best.
-    pub(crate) fn choice_key(&self, entry: &Entry) -> Option<String> {
-        let off = |version: &Entry| self.rules.adjustment(&version.id, &version.handed_in).off;
-        let penalties: Vec<f64> = [entry].into_iter().chain(&entry.later).map(off).collect();
-        (penalties.len() > 1).then(|| hash(&json!([self.marking.points_key(), penalties])))
-    }
-
-    fn is_provisional(&self, done: &Done) -> bool {
-        !self.review.open(&done.row.id, Some(done)).is_empty()
-    }
-
-    /// Whether the submission has the points and the reports that it would get now.
-    pub(crate) fn is_current(&self, done: &Done) -> bool {
+    /// Whether the submission has the points and the reports that it would get now, if it was
+    /// last `marked` so.
+    pub(crate) fn is_current(&self, done: &Done, marked: &str) -> bool {
         let has = |file| self.folders.file(&done.row.id, file).is_file();
         let lacks_page = self.html && has("report.txt") && !has(PAGE);
         let was_withdrawn = || !has("student.txt") && has(JSON);
-        done.marked == self.marks(done) && !lacks_page && !was_withdrawn()
+        marked == self.marks(done) && !lacks_page && !was_withdrawn()
     }
 
     /// Gives the submission the points that it gets now, and writes its reports anew from those
-    /// that are there.
-    pub(crate) fn print_again(&self, done: &mut Done) -> Result<()> {
+    /// that are there. They name the folder `former_path`, where its work lay when they were made.
+    pub(crate) fn print(&self, done: &mut Done, former_path: &str) -> Result<()> {
         self.score(done);
         let id = &done.row.id;
         if !done.row.status.has_report() {
-            let text = fs::read_to_string(self.folders.file(id, "report.txt")).unwrap_or_default();
-            let details = text.split_once("\n\n").map_or("", |(_heading, details)| details);
-            return self.write_failure(done, details);
+            return self.write_failure(done, &results::details(&self.folders.of(id)));
         }
         match Report::read(&self.folders.file(id, JSON)) {
-            Ok(report) => self.write_reports(done, &report),
+            Ok(report) => self.write_reports(done, &moved(report, former_path, &done.row.path)),
             Err(error) => {
                 let what = format!("{id} has new points, but its reports still show the old ones");
                 terminal::warn(&format!("{what}: {error}"));
@@ -160,16 +150,16 @@ impl ReportWriter<'_> {
     }
 
     /// Writes what was found by running the submission.
-    pub(crate) fn write_reports(&self, done: &Done, report: &Report) -> Result<()> {
+    fn write_reports(&self, done: &Done, report: &Report) -> Result<()> {
         let id = &done.row.id;
         let write = |file: &str, text: &str| self.folders.write(id, file, text);
         let options = Options { width: WIDTH, color: false };
         let mut full = report.clone();
-        full.overrule_real_clock(self.review.overrules_real_clock(done));
+        full.overrule_real_clock(self.overrules_real_clock);
         self.marking.scheme.mark(&mut full);
         if let Some(marks) = &mut full.score {
             let points = done.row.earned.map(|_| done.row.score.points);
-            marks.adjusted = self.adjustment(&done.row).why.map(|why| Adjusted { points, why });
+            marks.adjusted = self.adjustment.why.clone().map(|why| Adjusted { points, why });
         }
         let seen = pages::for_student(&full, |test| self.marking.hidden.is_match(test));
         let seen = self.places.hide_in_report(seen, &done.row);
@@ -198,7 +188,7 @@ impl ReportWriter<'_> {
     }
 
     /// Writes what is told of a submission without a report: `details` is what a compiler said.
-    pub(crate) fn write_failure(&self, done: &Done, details: &str) -> Result<()> {
+    fn write_failure(&self, done: &Done, details: &str) -> Result<()> {
         let row = &done.row;
         let seen = &*self.places.hide(details, row);
         let readers = [
@@ -219,28 +209,36 @@ impl ReportWriter<'_> {
         Ok(())
     }
 
-    /// Writes the instructor's report `name` on `entry`, which would count with the answer
-    /// `choice`, and returns the name of the file. It has no points, since those may change.
+    /// The file, among the reports on the row `id`, for the report `name` on work that does not
+    /// count.
+    pub(crate) fn other_file(&self, id: &str, name: &str) -> String {
+        format!("{name}.{}", if self.has_pages(id) { "html" } else { "txt" })
+    }
+
+    /// Writes that `file` for `row` from the reports in the folder `from`, which are on `other`. It
+    /// has no points, since those may change.
     pub(crate) fn write_other(
         &self,
-        entry: &Entry,
-        (name, choice, status): (&str, &str, Status),
-        found: Result<&Report, String>,
-    ) -> Result<String> {
-        let (id, points) = (entry.id.clone(), format!("with the answer {choice}"));
-        let heading = Heading { id, name: entry.name.clone(), points, status, reasons: Vec::new() };
-        let options = Options { width: WIDTH, color: false };
-        let (ending, content) = match (found, self.has_pages(&entry.id)) {
-            (Ok(report), true) => {
-                ("html", student::graded(&heading, report, &Timelines::read(report)))
-            }
-            (Ok(report), false) => {
-                ("txt", text(&heading) + &reports::terminal::render(report, options))
-            }
-            (Err(details), _) => ("txt", text(&heading) + &details),
+        row: &Row,
+        file: &str,
+        other: &Done,
+        from: &Path,
+    ) -> Result<()> {
+        let heading = Heading {
+            id: row.id.clone(),
+            name: row.name.clone(),
+            points: "work that does not count".to_owned(),
+            status: other.row.status,
+            reasons: [other.row.path.clone()].into_iter().chain(other.cause.clone()).collect(),
         };
-        let file = format!("{name}.{ending}");
-        self.folders.write(&entry.id, &file, &content).map(|()| file)
+        let options = Options { width: WIDTH, color: false };
+        let content = match (Report::read(&from.join(JSON)), self.has_pages(&row.id)) {
+            (Ok(report), true) => student::graded(&heading, &report, &Timelines::read(&report)),
+            (Ok(report), false) => text(&heading) + &reports::terminal::render(&report, options),
+            (Err(_), true) => student::ungraded(&heading, &results::details(from)),
+            (Err(_), false) => text(&heading) + &results::details(from),
+        };
+        self.folders.write(&row.id, file, &content)
     }
 
     /// Pages that are there stay true, whoever calls.
@@ -265,9 +263,10 @@ impl ReportWriter<'_> {
         if let Some(points) = points {
             // Why tests were given up names them; the report does it without those that are hidden.
             let cause = done.cause.clone().filter(|_| row.status != Status::Graded);
-            let why = self.adjustment(row).why;
+            let why = self.adjustment.why.clone();
             let reasons = cause.into_iter().chain(why).chain(row.handed_in.notes.iter().cloned());
-            let provisional = self.is_provisional(done).then(|| PROVISIONAL.to_owned());
+            let reasons = reasons.chain(row.grace.map(|days| days.to_string()));
+            let provisional = self.is_provisional.then(|| PROVISIONAL.to_owned());
             heading = Heading {
                 points,
                 reasons: provisional.into_iter().chain(reasons).collect(),
@@ -301,15 +300,28 @@ impl ReportWriter<'_> {
     fn heading(&self, done: &Done) -> Heading {
         let row = &done.row;
         let Score { points, of } = row.score;
-        let provisional = self.is_provisional(done).then(|| PROVISIONAL.to_owned());
+        let provisional = self.is_provisional.then(|| PROVISIONAL.to_owned());
         Heading {
             id: row.id.clone(),
             name: row.name.clone(),
             points: format!("{points} of {of} points"),
             status: if provisional.is_some() { Status::Review } else { row.status },
-            reasons: provisional.into_iter().chain(row.reason.clone()).collect(),
+            reasons: provisional
+                .into_iter()
+                .chain(row.reason.clone())
+                .chain(row.grace.map(|days| days.to_string()))
+                .collect(),
         }
     }
+}
+
+/// `report` with the folder `to` wherever it names the folder `from`, as in its replay lines.
+fn moved(report: Report, from: &str, to: &str) -> Report {
+    let [from, to] = [from, to].map(|path| json!(path).to_string().trim_matches('"').to_owned());
+    if from == to || from.is_empty() {
+        return report;
+    }
+    serde_json::from_str(&reports::json::render(&report).replace(&from, &to)).unwrap_or(report)
 }
 
 fn hash(terms: &Value) -> String {

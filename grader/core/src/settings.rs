@@ -282,7 +282,7 @@ impl Settings {
             &mut class.list,
             &mut class.exceptions,
         ];
-        let lists = self.reports.0.values_mut().chain(&mut self.labs);
+        let lists = self.reports.0.values_mut().chain(&mut self.labs).chain(&mut class.earlier);
         paths.into_iter().flatten().chain(lists).for_each(anchor);
     }
 

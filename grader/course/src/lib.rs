@@ -4,7 +4,7 @@
 //! | module | what |
 //! | --- | --- |
 //! | [`scaffold`] | starters, and the files for other machines |
-//! | [`intake`] | the submissions in what a student handed in; `classroom` reads the rest |
+//! | [`intake`] | the submissions in what a student handed in; `grader-intake` reads the rest |
 //! | [`workers`] | many submissions at a time on one machine |
 //! | [`proof`] | a course's reference and starter, graded before any student is |
 

@@ -2,15 +2,18 @@
 
 use std::path::Path;
 
-use classroom::facts::Facts;
-use classroom::review::Answers;
+use grader_intake::answers::Answers;
+use grader_intake::facts::Facts;
 use reports::Report;
 use reports::class::Topic;
 use reports::class::{self, Class};
 
 use super::history::find;
-use crate::class::export::{Exports, gradebooks};
+use crate::class::export::Exports;
 use crate::class::folders::ReportFolders;
+use crate::class::lock::FolderLock;
+use crate::class::plan::importers;
+use crate::class::summary::print_explanations;
 use crate::cli::{ExportArgs, ReportArgs};
 use crate::exit::{CLASS_UNFINISHED, PASSED, Result, SETUP, Stop};
 use crate::outputs::Outputs;
@@ -22,12 +25,14 @@ use crate::terminal;
 pub(crate) fn report(args: ReportArgs, base: &Base) -> Result<u8> {
     let folder = Path::new(&args.report);
     if folder.is_dir() {
-        return class(folder, &Outputs::typed(args.outputs, &base.settings)?, args.export, base);
+        let outputs = Outputs::typed(args.outputs, &base.settings)?;
+        return class(folder, &outputs, args.export, &args.explain, base);
     }
-    if !args.export.export.is_empty() {
-        let why =
-            "--export is for a class; name the folder into which `grader class` wrote its reports";
-        return Err(Stop::usage(why));
+    if !args.export.export.is_empty() || !args.explain.is_empty() {
+        let flag = if args.explain.is_empty() { "--export" } else { "--explain" };
+        return Err(Stop::usage(format!(
+            "{flag} is for a class; name the folder into which `grader class` wrote its reports"
+        )));
     }
     let report = find(&args.report, base)?;
     let outputs = Outputs::typed(args.outputs, &base.settings)?;
@@ -35,8 +40,15 @@ pub(crate) fn report(args: ReportArgs, base: &Base) -> Result<u8> {
 }
 
 /// Shows the class whose reports are in `folder`, or exports its grades.
-fn class(folder: &Path, outputs: &Outputs, export: ExportArgs, base: &Base) -> Result<u8> {
+fn class(
+    folder: &Path,
+    outputs: &Outputs,
+    export: ExportArgs,
+    explain: &[String],
+    base: &Base,
+) -> Result<u8> {
     let shown = folder.display();
+    let _lock = (!export.export.is_empty()).then(|| FolderLock::take(folder)).transpose()?;
     let mut class = Class::read(folder).map_err(|why| {
         let what = "name a report, or the folder into which `grader class` wrote its reports";
         Stop::new(SETUP, format!("{why}; {what}"))
@@ -53,12 +65,15 @@ fn class(folder: &Path, outputs: &Outputs, export: ExportArgs, base: &Base) -> R
         let folders = ReportFolders::prepare(folder)?;
         let mut facts = Facts::read(folder, &[] as &[&Path])?;
         let answers = Answers::read(folder, &[] as &[&Path], &[])?;
-        let wanted = gradebooks(&export.export);
+        let wanted = importers(&export.export);
         let exports = Exports::of(&wanted, &mut class, &folders, &facts, &answers)?;
         folders.write_summary(class::FILE, &class.to_json())?;
         exports.write(&folders, &mut facts)?;
         let is_held = class.questions().iter().any(|(asked, _)| asked.topic != Topic::Gradebook);
         return Ok(if is_held || exports.has_questions() { CLASS_UNFINISHED } else { PASSED });
+    }
+    if !explain.is_empty() {
+        return print_explanations(&class, explain).map(|()| PASSED);
     }
     let screen = outputs.screen();
     screen.print(&class::to_text(&class, screen.options()))?;

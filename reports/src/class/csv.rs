@@ -27,6 +27,8 @@ pub fn render(class: &Class) -> String {
     headings.extend(has_questions.then(|| "questions".to_owned()));
     let has_notes = class.submissions.iter().any(|row| !row.notes.is_empty());
     headings.extend(has_notes.then(|| "notes".to_owned()));
+    let has_grace = class.submissions.iter().any(|row| row.grace.is_some());
+    headings.extend(GRACE.iter().filter(|_| has_grace).map(|heading| (*heading).to_owned()));
     // Whoever looks for a heading of ours finds ours, whatever the list calls its columns.
     let of_list = |&column: &&str| {
         let mut ours = headings.iter().map(String::as_str).chain(["id", "name"]);
@@ -43,6 +45,8 @@ pub fn render(class: &Class) -> String {
         let questions: Vec<&str> = row.questions.iter().map(|it| it.text.as_str()).collect();
         cells.extend(has_questions.then(|| safe(&questions.join(" "))));
         cells.extend(has_notes.then(|| safe(&row.notes.join("; "))));
+        let grace = row.grace.map(|days| [days.used, days.left].map(|days| days.to_string()));
+        cells.extend(grace.unwrap_or_default().into_iter().filter(|_| has_grace));
         write(&mut writer, &cells);
     }
     let bytes = writer.into_inner().expect("a vector takes everything");
@@ -50,6 +54,8 @@ pub fn render(class: &Class) -> String {
 }
 
 const COUNTS: [&str; 5] = ["pass", "flaky", "fail", "not_implemented", "undetermined"];
+
+const GRACE: [&str; 2] = ["grace_days_used", "grace_days_left"];
 
 /// A column about how work was handed in: its heading, and its cell.
 type Fact = (&'static str, fn(&HandedIn) -> Option<String>);

@@ -13,7 +13,8 @@ use super::head::{Badge, Count, FailedTests, Head, Remark, Written};
 use crate::account::words;
 use crate::class::survey::{Common, Survey};
 use crate::class::{
-    Class, FlakyTest, Row, Status, TestCounts, confinements, held_statuses, scores, statuses,
+    Class, FlakyTest, ListedHandIn, Row, Status, TestCounts, confinements, held_statuses, scores,
+    statuses,
 };
 use crate::score::Score;
 use crate::units::{count, percent, plural};
@@ -38,6 +39,7 @@ struct Page {
     /// Submissions about which there is something to know, and what.
     remarkable: Vec<Link>,
     submissions: Vec<Scored>,
+    explained: Vec<Explained>,
     written: Written,
     bundle: Bundle,
 }
@@ -61,6 +63,24 @@ struct Scored {
     numbers: [String; 5],
 }
 
+/// A submission with every hand-in of its student or team.
+#[derive(Serialize)]
+struct Explained {
+    submission: Link,
+    /// Sentences on its penalty, its grace days and what was chosen.
+    remarks: Vec<String>,
+    hand_ins: Vec<HandIn>,
+}
+
+#[derive(Serialize)]
+struct HandIn {
+    what: Link,
+    when: String,
+    worth: String,
+    verdict: String,
+    counts: bool,
+}
+
 /// The class as a page for the folder of the class's reports. It links only each row's
 /// `report.html`, and looks at no file.
 pub fn render(class: &Class, survey: &Survey) -> String {
@@ -77,7 +97,15 @@ fn page(class: &Class, survey: &Survey, links: &Links) -> String {
     let head = head(class, survey);
     let rows = &class.submissions;
     let has_flaky = rows.iter().filter(|row| !row.flaky.is_empty());
-    let remarkable = rows.iter().filter(|row| row.reason.is_some());
+    // Which commit or attempt counts is routine, and stands with the hand-ins.
+    let is_routine = |row: &Row| {
+        row.reason.as_ref().is_none_or(|reason| {
+            !row.hand_ins.is_empty()
+                && row.handed_in.repaired.is_empty()
+                && *reason == row.handed_in.notes.join("; ")
+        })
+    };
+    let remarkable = rows.iter().filter(|row| !is_routine(row));
     let page = Page {
         title: head.title(),
         head,
@@ -93,6 +121,11 @@ fn page(class: &Class, survey: &Survey, links: &Links) -> String {
             .rows_by_urgency()
             .into_iter()
             .map(|row| Scored::new(row, links))
+            .collect(),
+        explained: rows
+            .iter()
+            .filter(|row| !row.hand_ins.is_empty())
+            .map(|row| Explained::new(row, links))
             .collect(),
         written: Written::new(&class.tool, &class.schema),
         bundle: Bundle::of(&bundle::CLASS),
@@ -195,6 +228,24 @@ impl Entry {
             many: format!("{} of {}", count(many as u64), count(all as u64)),
             part: many as f64 * 100.0 / all.max(1) as f64,
             submissions,
+        }
+    }
+}
+
+impl Explained {
+    fn new(row: &Row, links: &Links) -> Self {
+        let hand_in = |listed: &ListedHandIn| HandIn {
+            what: links.titled_report(&listed.what, listed.report.as_deref()),
+            when: words(&listed.when()),
+            worth: listed.worth(),
+            verdict: words(&listed.verdict()),
+            counts: listed.counts,
+        };
+        let remarks = row.reason.iter().cloned().chain(row.grace.map(|days| days.to_string()));
+        Self {
+            submission: links.scored_row(row),
+            remarks: remarks.map(|remark| words(&remark)).collect(),
+            hand_ins: row.hand_ins.iter().map(hand_in).collect(),
         }
     }
 }

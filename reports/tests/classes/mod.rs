@@ -36,6 +36,8 @@ pub(crate) fn row(id: &str, points: f64, status: Status, reason: Option<&str>) -
         score,
         earned: None,
         days_late: None,
+        grace: None,
+        hand_ins: Vec::new(),
         suites: if graded { vec![SuiteScore { suite: "part1".into(), score }] } else { Vec::new() },
         tests: if graded {
             TestCounts { pass: points as u64, flaky: 1, fail: 2, ..TestCounts::default() }

@@ -6,7 +6,7 @@ use std::fs;
 
 use super::stand_in::library;
 
-pub(super) const MANIFEST: &str = "[package]\nname = 'raft'\n[dependencies]\ncontracts = '1'\n";
+pub(crate) const MANIFEST: &str = "[package]\nname = 'raft'\n[dependencies]\ncontracts = '1'\n";
 pub(super) const NAMES: [&str; 4] = ["Ann Lee", "Bob Ohm", "Cyd Wulf", "Dee Fox"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

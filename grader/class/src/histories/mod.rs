@@ -5,10 +5,10 @@
 //! same files and answers would leave it, except for questions. `LAB_HISTORIES=N` tries N of them,
 //! and `LAB_HISTORY=SEED` those of one seed.
 
-mod course;
+pub(crate) mod course;
 mod lasting;
 mod repairs;
-mod stand_in;
+pub(crate) mod stand_in;
 mod work;
 
 use std::collections::BTreeMap;
@@ -91,13 +91,13 @@ struct History {
 
 #[test]
 fn exported_grades_are_true_after_a_few_histories() {
-    check_exports("exported_grades_are_true_after_a_few_histories", 20);
+    check_exports("histories::exported_grades_are_true_after_a_few_histories", 20);
 }
 
 #[test]
 #[ignore = "slow"]
 fn every_exported_grade_is_true_after_any_history() {
-    check_exports("every_exported_grade_is_true_after_any_history", HISTORIES);
+    check_exports("histories::every_exported_grade_is_true_after_any_history", HISTORIES);
 }
 
 /// The body of the `test` that goes through so many `histories`.
@@ -112,7 +112,7 @@ fn check_exports(test: &str, histories: u64) {
 
 /// This process's share of the seeds for `usual` histories, of which each seed has `of_seed`. None
 /// in the process that starts the others.
-fn seeds(usual: u64, of_seed: u64) -> Option<Vec<u64>> {
+pub(crate) fn seeds(usual: u64, of_seed: u64) -> Option<Vec<u64>> {
     let number = |name| env::var(name).ok().map(|text: String| text.parse().expect("a number"));
     let all = number("LAB_HISTORIES").unwrap_or(usual).div_ceil(of_seed);
     let seeds = (number("LAB_FIRST_HISTORY")?..all).step_by(runner::shares::cores());
@@ -120,15 +120,15 @@ fn seeds(usual: u64, of_seed: u64) -> Option<Vec<u64>> {
 }
 
 /// Calls print, and work in the current folder. So each core gets a process for the `test`.
-fn in_processes(test: &str) {
-    let (cores, name) = (runner::shares::cores() as u64, format!("{}::{test}", module_path!()));
+pub(crate) fn in_processes(test: &str) {
+    let cores = runner::shares::cores() as u64;
     let start = |first: u64| {
         // Each call waits for the disk, unless that is memory.
         let folder = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir());
         let folder = folder.expect("a folder");
         let output = fs::File::create(folder.path().join("output")).expect("a file");
         let mut command = Command::new(env::current_exe().expect("this test"));
-        command.args(["--include-ignored", "--exact", name.split_once("::").expect("a crate").1]);
+        command.args(["--include-ignored", "--exact", test]);
         command.env("LAB_FIRST_HISTORY", first.to_string()).current_dir(folder.path());
         (command.stdout(output).stderr(Stdio::null()).spawn().expect("started"), folder)
     };
@@ -428,7 +428,9 @@ impl History {
                 .collect()
         };
         let (history, first) = (&self.without_leavers(history), &self.without_leavers(first));
-        let ids = |class: &Class| class.submissions.iter().map(|row| row.id.clone()).collect();
+        // A row keeps the name that an upload has given it.
+        let id = |row: &Row| row.id.trim_end_matches("@example.edu").to_owned();
+        let ids = |class: &Class| class.submissions.iter().map(id).collect();
         let (own, others): (Vec<String>, Vec<String>) = (ids(history), ids(first));
         assert_eq!(own, others, "{}", self.log);
         for (row, first) in history.submissions.iter().zip(&first.submissions) {

@@ -58,7 +58,7 @@ impl History {
         let mut own = rows.filter(|row| self.course.lab == 1 && self.owner(row) == at);
         let Some(id) = own.next().map(|row| row.id.clone()) else { return };
         let out = format!("grades-{}", self.out);
-        let folder = Path::new(&out).join("repairs").join(classroom::files::folder_name(&id));
+        let folder = Path::new(&out).join("repairs").join(grader_intake::files::folder_name(&id));
         let _ = fs::remove_dir_all(&folder);
         self.course.students[at].repair = None;
         if passes > 0 {

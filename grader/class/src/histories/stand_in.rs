@@ -9,13 +9,11 @@ use protocol::{Catalogue, Failure, FailureKind, Record, Request};
 use reports::{Aggregate, Report, RunOutcome};
 use serde_json::json;
 
-use crate::Entry;
 use crate::call::{self, Call};
 use crate::cli::{self, Command};
 use crate::examiner::Examiner;
 use crate::exit::{PASSED, Result};
 use crate::folders::ReportFolders;
-use crate::journal::Journal;
 use crate::plan::ClassPlan;
 use crate::session::about;
 use crate::settings::{Settings, Unnamed};
@@ -43,32 +41,31 @@ static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(|| {
 static INTERRUPT: LazyLock<Interrupt> = LazyLock::new(|| Interrupt::listen().expect("signals"));
 
 /// Runs `grader class WORDS` with the settings in the current folder, and returns its exit code.
-pub(super) fn class(words: &str) -> Result<u8> {
+pub(crate) fn class(words: &str) -> Result<u8> {
     let words = ["grader", "class"].into_iter().chain(words.split_whitespace());
     let Command::Class(args) = cli::parse(words).expect("valid words").command else {
         unreachable!("the command is `class`")
     };
     let settings =
         Settings::find(Some("grader.toml".as_ref()), None, Path::new("."), Unnamed::None)?;
-    let mut plan = ClassPlan::new(args, &settings)?;
-    let mut roster = call::members(&plan)?;
-    if !plan.repair.is_empty() {
-        return call::begin_repairs(&mut plan, &mut roster).map(|()| PASSED);
+    let class = call::read(ClassPlan::new(args, &settings)?, true)?;
+    if !class.plan.repair.is_empty() {
+        return call::begin_repairs(class).map(|()| PASSED);
     }
     let call = Call {
         examiner: &StandIn,
         catalogue: &CATALOGUE,
-        folders: &ReportFolders::prepare(&plan.out)?,
+        folders: &ReportFolders::prepare(&class.plan.out)?,
         interrupt: &INTERRUPT,
         progress: ProgressMode::None,
         places: Vec::new(),
         start: Instant::now(),
     };
-    call.grade(plan, roster)
+    call.grade(class)
 }
 
 /// The library of the `version`th upload, which passes so many tests.
-pub(super) fn library(passes: usize, version: usize) -> String {
+pub(crate) fn library(passes: usize, version: usize) -> String {
     format!("pub const VERSION: u32 = {version};\n{}", "// passes\n".repeat(passes))
 }
 
@@ -79,7 +76,7 @@ impl Examiner for StandIn {
         Ok(Vec::new())
     }
 
-    fn recheck(&self, _: &[&Entry], _: &ClassPlan, _: &mut Journal) -> Result<()> {
+    fn start(&self, _: &Source, _: &TestPlan) -> Result<()> {
         Ok(())
     }
 

@@ -45,13 +45,13 @@ type Rows = BTreeMap<String, (Vec<f64>, Vec<String>)>;
 
 #[test]
 fn no_work_is_passed_over_in_a_few_histories() {
-    check_questions("work::no_work_is_passed_over_in_a_few_histories", 2);
+    check_questions("histories::work::no_work_is_passed_over_in_a_few_histories", 2);
 }
 
 #[test]
 #[ignore = "slow"]
 fn each_question_matters_and_no_work_is_passed_over() {
-    check_questions("work::each_question_matters_and_no_work_is_passed_over", HISTORIES);
+    check_questions("histories::work::each_question_matters_and_no_work_is_passed_over", HISTORIES);
 }
 
 /// The body of the `test` that goes through so many `histories`.
@@ -213,7 +213,7 @@ impl History {
         Class::read(out.as_ref()).expect("a summary")
     }
 
-    /// Gives each answer to `question` in a class of its own, and compares the grades of the row
+    /// Gives each answer to `question` in a copy of the class, and compares the grades of the row
     /// `id`.
     fn check_question(&mut self, question: &Question, id: &str) {
         let student = id.split('/').next().expect("a student");
@@ -221,8 +221,7 @@ impl History {
         for answer in &question.answers {
             let Some(points) = shown(&answer.meaning) else { continue };
             let _ = fs::remove_dir_all("trial");
-            fs::create_dir("trial").expect("a folder");
-            let _ = fs::copy("grades/answers.json", "trial/answers.json");
+            super::replace_files("grades".as_ref(), "trial".as_ref());
             let words = format!(" --only {student} --answer {}={}", question.id, answer.choice);
             let given = rows(&self.call("trial", &words)).remove(student).expect("a row").0;
             assert!(given.contains(&points), "{}{question:#?}", self.log);

@@ -41,6 +41,13 @@ pub struct ClassArgs {
     /// Grade these submissions again, although they have a grade
     #[arg(long, value_name = "ID")]
     pub again: Vec<String>,
+    /// Run every hand-in of these students, and show its time, its points, and which one counts
+    #[arg(long, value_name = "ID", conflicts_with = "no_run")]
+    pub explain: Vec<String>,
+    /// The grades folders of the term's earlier labs, whose grace days are used up; kept for later
+    /// calls
+    #[arg(long, value_name = "DIR", value_delimiter = ',')]
+    pub earlier: Vec<PathBuf>,
     /// Answer a question about a row under review, as its list of questions shows; all=accept
     /// accepts every open one. Answers are kept for later calls
     #[arg(long, value_name = "QUESTION=CHOICE")]
@@ -129,4 +136,20 @@ pub enum Gradebook {
     Canvas,
     /// For an assignment's "Upload grading worksheet"
     Moodle,
+}
+
+impl Gradebook {
+    /// Whether `name` is its value for `--export`.
+    pub fn is_called(self, name: &str) -> bool {
+        self.to_possible_value().is_some_and(|value| value.get_name() == name)
+    }
+}
+
+/// The rule by which one of a student's hand-ins counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Counts {
+    /// The latest that is not too late for any points
+    Latest,
+    /// The one with the most points after any penalty
+    Best,
 }

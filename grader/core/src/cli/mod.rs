@@ -42,7 +42,7 @@ pub use audit::AuditArgs;
 use batch::BatchArgs;
 pub use bench::BenchArgs;
 pub use check::CheckArgs;
-pub use class::{ClassArgs, ExportArgs, Gradebook, StarterArgs};
+pub use class::{ClassArgs, Counts, ExportArgs, Gradebook, StarterArgs};
 pub use cluster::{ClusterArgs, Engine};
 pub use docs::{DOCUMENTED, DocsArgs};
 pub use doctor::{DoctorArgs, LanguageName};

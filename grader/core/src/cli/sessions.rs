@@ -18,6 +18,10 @@ pub struct ReportArgs {
     /// For a class.
     #[command(flatten)]
     pub export: super::ExportArgs,
+    /// For a class: show every hand-in of these students, with its time and its points, and which
+    /// one counts
+    #[arg(long, value_name = "ID", conflicts_with = "export")]
+    pub explain: Vec<String>,
     /// Where it goes; without any, it is shown here
     #[command(flatten)]
     pub outputs: OutputArgs,

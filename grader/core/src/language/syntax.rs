@@ -138,22 +138,24 @@ impl Syntax {
 
     /// The lines of `text` without blank ones, and without the comments that begin a line. A mark
     /// further on in a line may be part of a string, so it stays.
-    pub fn without_comments<'a>(&self, text: &'a str) -> Vec<&'a str> {
+    pub fn without_comments<'a>(&self, text: &'a str) -> impl Iterator<Item = &'a str> + use<'a> {
         let Comments { line: mark, open, close } = self.comments;
-        let (mut lines, mut rest) = (Vec::new(), text);
-        while !rest.is_empty() {
-            let block = rest.trim_start().strip_prefix(open);
-            if let Some((_, after)) = block.and_then(|block| block.split_once(close)) {
-                rest = after;
-                continue;
+        let mut rest = text;
+        std::iter::from_fn(move || {
+            while !rest.is_empty() {
+                let block = rest.trim_start().strip_prefix(open);
+                if let Some((_, after)) = block.and_then(|block| block.split_once(close)) {
+                    rest = after;
+                    continue;
+                }
+                let line;
+                (line, rest) = rest.split_once(['\n', '\r']).unwrap_or((rest, ""));
+                if !line.trim().is_empty() && !line.trim_start().starts_with(mark) {
+                    return Some(line.trim_end());
+                }
             }
-            let (line, after) = rest.split_once(['\n', '\r']).unwrap_or((rest, ""));
-            if !line.trim().is_empty() && !line.trim_start().starts_with(mark) {
-                lines.push(line.trim_end());
-            }
-            rest = after;
-        }
-        lines
+            None
+        })
     }
 }
 
@@ -183,7 +185,12 @@ fn modules(text: &str) -> Names<'_> {
 /// The words of the statements that import a module, name its file or extend the search path.
 fn python_imports(text: &str) -> Names<'_> {
     let (mut names, mut goes_on) = (Names::new(), false);
-    for line in text.lines().map(|line| line.split('#').next().unwrap_or(line).trim_end()) {
+    for line in text.lines() {
+        // Most lines have neither, and splitting them into words is slow.
+        if !goes_on && !line.contains("import") && !line.contains(".p") {
+            continue;
+        }
+        let line = line.split('#').next().unwrap_or(line).trim_end();
         let imports = |word: &str| matches!(word, "import" | "import_module" | "__import__");
         let has_path = ["sys.path", ".py'", ".py\""].iter().any(|part| line.contains(part));
         if goes_on || has_path || words(line).any(imports) {
@@ -200,7 +207,7 @@ mod tests {
     use super::*;
 
     fn kept<'a>(file: &str, text: &'a str) -> Vec<&'a str> {
-        Syntax::of(file.as_ref()).unwrap().without_comments(text)
+        Syntax::of(file.as_ref()).unwrap().without_comments(text).collect()
     }
 
     #[test]

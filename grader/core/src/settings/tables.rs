@@ -11,8 +11,8 @@ use scenario::Scenario;
 use serde::Deserialize;
 
 use super::reading::{moment, text, word};
-use crate::cli::Gradebook;
 use crate::cli::values::{Extent, Seconds, Span};
+use crate::cli::{Counts, Gradebook};
 use crate::history::Retention;
 use handin::Points;
 use handin::time::{self, DateOrder, Moment};
@@ -135,6 +135,8 @@ pub struct LateSettings {
     pub days: Option<u64>,
     /// Percent of the points lost per late day. Part of a day counts as one.
     pub penalty: Option<Percent>,
+    /// Free late days that each student has for all labs of the term together.
+    pub grace_days: Option<u64>,
 }
 
 /// A time zone.
@@ -254,6 +256,16 @@ pub struct ClassSettings {
     /// How your platform names the files in its download: `blackboard`, `brightspace`, `autolab`,
     /// or a pattern such as `{login}_{attempt}_{file}`.
     pub file_names: Option<String>,
+    /// Which of a student's hand-ins counts: `latest` or `best`. Default: the latest upload, and
+    /// the best commit.
+    #[serde(deserialize_with = "word")]
+    pub counts: Option<Counts>,
+    /// The branch or tag to grade in each repository that has it. Default: the one checked out.
+    pub branch: Option<String>,
+    /// The e-mail addresses or names with which your staff make commits. These are never late.
+    pub staff: Vec<String>,
+    /// See `--earlier`. If this lab's own folder is listed, only those before it count.
+    pub earlier: Vec<PathBuf>,
     /// See `--html`.
     pub html: bool,
     /// See `--explore`; other commands ignore it.

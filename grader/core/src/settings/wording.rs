@@ -100,7 +100,7 @@ mod tests {
         assert_eq!(
             wrong("late = { xyzzy = 1 }"),
             ":1: there is no key `xyzzy` here; there are due, time-zone, date-order, days, \
-             penalty, in \
+             penalty, grace-days, in \
              `late = { xyzzy = 1 }`"
         );
     }

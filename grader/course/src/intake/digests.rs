@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard};
 use std::time::SystemTime;
 
-use classroom::facts::{Facts, FormerDigests};
+use grader_intake::facts::{Facts, FormerDigests};
 
 use crate::build;
 use crate::plan::submission::Source;

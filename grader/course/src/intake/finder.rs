@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use backend::interface::Find;
-use classroom::intake::finder::{self, Finds};
-use classroom::intake::workspace::Workspace;
 use go_labs::plan::course::Course;
 use go_labs::plan::handed_in;
+use grader_intake::package::finder::{self, Finds};
+use grader_intake::unpack::workspace::Workspace;
 use protocol::harmless;
 
 use super::digests::Digests;
@@ -152,7 +152,7 @@ impl finder::Finder for Finder {
         folder: &Path,
         finds: &Finds<Source>,
         workspace: &Workspace,
-    ) -> classroom::Result<Option<Finds<Source>>> {
+    ) -> grader_intake::Result<Option<Finds<Source>>> {
         let laid = self.overlay(folder, finds).map(|it| it.write(workspace)).transpose()?;
         Ok(laid.map(|(folder, note)| Finds {
             found: self.any(&folder, &folder, 1),
@@ -164,6 +164,11 @@ impl finder::Finder for Finder {
 }
 
 impl Finder {
+    /// Whether `source` is a starter in which no source file was changed.
+    pub fn is_starter(&self, source: &Source) -> bool {
+        self.starters.is_untouched(source)
+    }
+
     fn any(&self, folder: &Path, root: &Path, depth: usize) -> Vec<Found<Source>> {
         let mut all: Vec<Found<Source>> = Vec::new();
         for backend in self.lab.backends() {

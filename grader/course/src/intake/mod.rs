@@ -1,5 +1,5 @@
-//! The submissions in what a student handed in. The crate `classroom` reads downloads, archives and
-//! repositories, and asks the [`finder`] what a submission is.
+//! The submissions in what a student handed in. The crate `grader-intake` reads downloads, archives
+//! and repositories, and asks the [`finder`] what a submission is.
 //!
 //! | module | what |
 //! | --- | --- |

@@ -3,13 +3,14 @@
 use std::env;
 use std::path::{Path, PathBuf};
 
-use classroom::intake::upload::{Opener, Upload};
-use classroom::intake::workspace::Workspace;
-use classroom::review::Answers;
 use confine::walk;
 use etcetera::base_strategy::{BaseStrategy, Xdg};
 use go_labs::plan::TEST;
 use go_labs::plan::course::Course;
+use grader_intake::package::reader::Reader;
+use grader_intake::unpack::workspace::Workspace;
+use grader_intake::upload::Upload;
+use grader_ledger::hand_in::Assumptions;
 
 use super::digests::Digests;
 use super::finder::{Finder, Lab};
@@ -59,9 +60,12 @@ pub fn noted_source(args: &SubmissionArgs, base: &Base, notes: &mut Vec<String>)
     };
     let cache = Xdg::new().map_or_else(|_| env::temp_dir(), |folders| folders.cache_dir());
     let workspace = Workspace::new(&cache.join("grader/unpacked")).part(&real.to_string_lossy());
-    let opener =
-        Opener { finder: &finder, answers: &Answers::default(), late: None, has_one_row: false };
-    let opened = opener.open(&Upload::named(PathBuf::new(), real.clone()), &real, &workspace)?;
+    let reader = Reader { finder: &finder, assumptions: &Assumptions::new(), has_one_row: false };
+    let mut opened =
+        reader.read(&Upload::named(PathBuf::new(), real.clone()), &real, &workspace)?;
+    if !opened.has_row_each {
+        opened.found.truncate(1);
+    }
     let folder = match (&opened.found[..], plain) {
         (_, Some(Ok(plain))) if opened.notes.is_empty() && opened.folder == real => {
             return Ok(plain);

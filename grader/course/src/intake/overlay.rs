@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
 use backend::work::{File, Files, Rules};
-use classroom::intake::without_copy_number;
+use grader_intake::file_name::without_copy_number;
 
 use super::flattened;
 use super::starter::{

@@ -8,7 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use backend::work::{File, Files, Rules};
-use classroom::intake::workspace::Workspace;
+use grader_intake::unpack::workspace::Workspace;
 use protocol::harmless;
 use reports::remarks;
 use sha2::{Digest, Sha256};
@@ -138,7 +138,7 @@ impl Starters {
 impl Overlay {
     /// Writes the package to `workspace`, and returns its folder. A package that is there keeps
     /// the toolkit's files while the others are unchanged, or an update would make it new work.
-    pub(super) fn write(self, workspace: &Workspace) -> classroom::Result<(PathBuf, String)> {
+    pub(super) fn write(self, workspace: &Workspace) -> grader_intake::Result<(PathBuf, String)> {
         let package = workspace.part("package");
         let mut stamp = format!("own {}", stamp_of(self.with(|_| None)));
         if package.path().is_dir() && !package.has(&stamp) {
@@ -211,7 +211,9 @@ pub(super) fn is_source(path: &Path, starter: &Starter) -> bool {
 /// keep the starter that they got, while later versions improve its comments.
 pub(super) fn is_unchanged(place: &Path, given: &str, own: &str) -> bool {
     match Syntax::of(place) {
-        Some(syntax) => syntax.without_comments(own) == syntax.without_comments(given),
+        Some(syntax) => {
+            own == given || syntax.without_comments(own).eq(syntax.without_comments(given))
+        }
         None => own.lines().eq(given.lines()),
     }
 }

@@ -5,8 +5,8 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use backend::work::File;
-use classroom::intake::folders::files_below;
 use confine::walk;
+use handin::folders::files_below;
 
 use super::starter::listed;
 use crate::build::manifest::Manifest;

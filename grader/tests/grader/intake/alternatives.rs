@@ -269,7 +269,7 @@ fn a_branch_that_is_deleted_after_a_late_squash_keeps_its_time() {
 
 #[test]
 #[ignore = "slow"]
-fn an_upload_that_is_too_late_does_not_replace_a_grade_unasked() {
+fn an_upload_that_is_too_late_does_not_replace_a_grade() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE);
     let call = |way, day: u8, more: &str, code| {
@@ -279,7 +279,8 @@ fn an_upload_that_is_too_late_does_not_replace_a_grade_unasked() {
     };
     call("half", 1, "", 0);
     for more in ["", "--again ann"] {
-        assert!(call("good", 9, more, 124).contains("It had 3 of 4 points, and what was handed"));
+        call("good", 9, more, 0);
+        assert!(rows(&dir).starts_with("ann||3.0|of 2 attempts, the latest that is not too late"));
     }
     dir.write("ex.csv", "id,due,reason\nann,2026-12-09,was ill\n");
     call("good", 9, "--exceptions ex.csv", 0);

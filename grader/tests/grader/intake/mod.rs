@@ -7,6 +7,7 @@ mod feedback;
 mod generated;
 mod gradebooks;
 mod lasting;
+mod policy;
 mod repairs;
 mod repositories;
 mod review;

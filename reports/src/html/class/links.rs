@@ -70,6 +70,11 @@ impl Links {
         Some(Link::new("report", Some(self.report_url(report)?), ""))
     }
 
+    /// `title`, as a link if there is a `report`.
+    pub(super) fn titled_report(&self, title: &str, report: Option<&str>) -> Link {
+        Link::new(title, report.and_then(|report| self.report_url(report)), "")
+    }
+
     fn report_url(&self, report: &str) -> Option<String> {
         self.folder.as_ref()?.join(report).is_file().then(|| encoded(Path::new(report)))
     }

@@ -1,0 +1,76 @@
+//! Archives in memory, whose bytes depend only on the names and contents of their files.
+
+use std::io::{self, Cursor, Write};
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use zip::DateTime;
+use zip::write::{SimpleFileOptions, ZipWriter};
+
+/// A file of an archive.
+pub(crate) struct NamedFile {
+    pub(crate) name: String,
+    pub(crate) content: Vec<u8>,
+}
+
+/// A function that makes an archive of one kind.
+type Packer = fn(&[NamedFile]) -> Vec<u8>;
+
+/// One file with the `text`, and the `page` if there is room, that a student can open although it
+/// is called `name`. Canvas shows feedback under the name of the file that was handed in.
+pub(crate) fn opening_as(
+    name: &str,
+    text: NamedFile,
+    page: impl FnOnce() -> Option<NamedFile>,
+) -> NamedFile {
+    let name = name.to_lowercase();
+    let (ending, pack): (_, Packer) = match name.rsplit('.').next() {
+        Some("zip") => ("zip", zip),
+        Some("tar") => ("tar", tar),
+        Some("gz" | "tgz") => ("tar.gz", tar_gz),
+        _ => return text,
+    };
+    let files: Vec<NamedFile> = [text].into_iter().chain(page()).collect();
+    NamedFile { name: format!("feedback.{ending}"), content: pack(&files) }
+}
+
+pub(crate) fn zip(files: &[NamedFile]) -> Vec<u8> {
+    in_memory(|| {
+        let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
+        let options = SimpleFileOptions::default().last_modified_time(DateTime::default());
+        for NamedFile { name, content } in files {
+            zip.start_file(name, options)?;
+            zip.write_all(content)?;
+        }
+        Ok(zip.finish()?.into_inner())
+    })
+}
+
+fn tar(files: &[NamedFile]) -> Vec<u8> {
+    in_memory(|| {
+        let mut tar = tar::Builder::new(Vec::new());
+        for NamedFile { name, content } in files {
+            let mut header = tar::Header::new_gnu();
+            header.set_size(content.len() as u64);
+            header.set_mode(0o644);
+            header.set_uid(0);
+            header.set_gid(0);
+            // GNU tar warns of the time 0.
+            header.set_mtime(1);
+            tar.append_data(&mut header, name, content.as_slice())?;
+        }
+        tar.into_inner()
+    })
+}
+
+fn tar_gz(files: &[NamedFile]) -> Vec<u8> {
+    in_memory(|| {
+        let mut packed = GzEncoder::new(Vec::new(), Compression::default());
+        packed.write_all(&tar(files))?;
+        packed.finish()
+    })
+}
+
+fn in_memory(write: impl FnOnce() -> io::Result<Vec<u8>>) -> Vec<u8> {
+    write().expect("a vector takes everything, and our names are plain and distinct")
+}

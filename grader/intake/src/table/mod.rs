@@ -1,0 +1,312 @@
+//! A table that a course keeps about its students, as a platform or a spreadsheet writes it.
+//!
+//! | module | what |
+//! | --- | --- |
+//! | `grid` | the cells of a CSV file or a workbook |
+//! | [`column`](mod@column) | the meanings of headings |
+
+pub mod column;
+mod grid;
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use anyhow::{Context, Result, bail, ensure};
+use protocol::harmless;
+use reports::remarks;
+
+use column::Column;
+use grid::Grid;
+pub use grid::Row;
+pub use handin::Points;
+
+/// Lines that may stand above the headings.
+const MAX_TITLE_LINES: usize = 20;
+
+/// First cells of a line that sums up the others.
+const SUMS: [&str; 8] =
+    ["Total", "Totals", "Grand Total", "Sum", "Count", "Average", "Mean", "Median"];
+
+/// The table.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Table {
+    /// The headings, no two alike.
+    pub headings: Vec<String>,
+    /// The meaning of each heading.
+    meanings: Vec<Option<Column>>,
+    /// The lines about students.
+    pub rows: Vec<Row>,
+    /// Canvas's line "Points Possible"; empty if there is none.
+    pub points_possible: Vec<String>,
+    /// Sentences on what was not read, or not for certain.
+    pub remarks: Vec<String>,
+}
+
+impl Table {
+    /// Reads the table in `file`.
+    ///
+    /// # Errors
+    /// One line on what is wrong with the file, without its name.
+    pub fn read(file: &Path) -> Result<Self> {
+        let (grids, remarks) = grid::read(file)?;
+        Self::of(grids, remarks)
+    }
+
+    /// The table with these `headings` and the cells of these `lines`.
+    pub(crate) fn of_lines(
+        headings: &[String],
+        lines: impl Iterator<Item = Vec<String>>,
+    ) -> Result<Self> {
+        let rows = lines.zip(2..).map(|(cells, line)| Row { line, cells });
+        let mut table = Self::default();
+        table.fill(headings, rows.collect(), Vec::new()).map(|()| table)
+    }
+
+    /// The table whose headings are the line with most known ones, in any of `grids`.
+    fn of(mut grids: Vec<Grid>, mut remarks: Vec<String>) -> Result<Self> {
+        let known = |row: &Row| {
+            let meanings: Vec<Column> = row.cells.iter().filter_map(|it| Column::of(it)).collect();
+            // A title such as "Name" alone loses against `id,section`.
+            let filled = row.cells.iter().filter(|cell| !cell.is_empty()).count();
+            meanings.iter().any(|it| it.identifies()).then_some((meanings.len(), filled.min(2)))
+        };
+        let lines = grids.iter().enumerate().flat_map(|(grid, it)| {
+            let top = it.rows.iter().take(MAX_TITLE_LINES).enumerate();
+            top.filter_map(move |(row, cells)| Some((known(cells)?, (grid, row))))
+        });
+        let (_, (grid, top)) = lines.min_by(|a, b| b.0.cmp(&a.0)).context(
+            "no column says whose each line is; put a heading `id`, `login`, `email`, `name` or \
+             `path` above it",
+        )?;
+        let Grid { mut rows, sheet, open_quote } = grids.remove(grid);
+        if let Some(line) = open_quote {
+            bail!("line {line} opens a quotation mark that nothing closes; remove or close it");
+        }
+        let others = grids.iter().filter(|it| !it.rows.is_empty());
+        let others: Vec<&str> = others.filter_map(|it| it.sheet.as_deref()).collect();
+        if let Some((sheet, others)) = sheet.zip(remarks::listed(&others)) {
+            remarks.push(format!("the sheet {sheet} is read, and not {others}"));
+        }
+        let body = rows.split_off(top + 1);
+        let headings = rows.pop().map(|row| row.cells).unwrap_or_default();
+        let mut table = Self { remarks, ..Self::default() };
+        table.fill(&headings, body, rows.iter().map(|row| row.line).collect())?;
+        Ok(table)
+    }
+
+    fn fill(&mut self, headings: &[String], body: Vec<Row>, mut skipped: Vec<u64>) -> Result<()> {
+        self.set_headings(headings)?;
+        let width = headings.len();
+        for mut row in body {
+            let filled = row.cells.iter().rposition(|it| !it.is_empty()).map_or(0, |last| last + 1);
+            let is_comment = is_comment(&row.cells[0], filled == 1);
+            ensure!(
+                filled <= width || is_comment,
+                "line {} has {filled} cells, but there are {width} headings; put quotation marks \
+                 around a cell that has a separator in it",
+                row.line
+            );
+            row.cells.resize(width, String::new());
+            let is_nobodys = self.identifying().all(|at| row.cells[at].is_empty());
+            let is_sum = self.is_sum(&row);
+            if row.cells[0].eq_ignore_ascii_case("Points Possible") {
+                self.points_possible = row.cells;
+            } else if row.cells.iter().all(|cell| is_canvas_remark(cell)) {
+                // Canvas's line on how each assignment is posted is about no student.
+            } else if is_comment
+                || is_sum
+                || row.cells == headings
+                || (is_nobodys && !self.has_values(&row))
+            {
+                skipped.push(row.line);
+            } else if is_nobodys {
+                bail!("line {} does not say whose it is; fill in its first columns", row.line);
+            } else {
+                self.rows.push(row);
+            }
+        }
+        let lines: Vec<String> = skipped.iter().map(u64::to_string).collect();
+        if let Some(lines) = remarks::listed(&lines.iter().map(String::as_str).collect::<Vec<_>>())
+        {
+            let s = if skipped.len() > 1 { "s" } else { "" };
+            self.remarks.push(format!("not used, since it names no student: line{s} {lines}"));
+        }
+        self.drop_blank_columns(headings);
+        Ok(())
+    }
+
+    fn set_headings(&mut self, headings: &[String]) -> Result<()> {
+        for (at, heading) in headings.iter().enumerate() {
+            let (mut name, meaning) = (harmless::line(heading), Column::of(heading));
+            let is_taken = self.headings.iter().any(|other| other.eq_ignore_ascii_case(&name));
+            ensure!(!is_taken || meaning.is_none(), "two columns are called `{name}`; remove one");
+            if is_taken || name.is_empty() {
+                name = format!("{name}{}(column {})", if is_taken { " " } else { "" }, at + 1);
+            }
+            self.headings.push(name);
+            self.meanings.push(meaning);
+        }
+        Ok(())
+    }
+
+    /// Whether `row` sums up the others. A spreadsheet sums student numbers like any others.
+    fn is_sum(&self, row: &Row) -> bool {
+        let is_word = |cell: &str| {
+            SUMS.iter().any(|word| word.eq_ignore_ascii_case(cell.trim_end_matches(':')))
+        };
+        let is_number =
+            |cell: &str| cell.chars().all(|it| it.is_ascii_digit() || ".,".contains(it));
+        row.cells.iter().find(|cell| !cell.is_empty()).is_some_and(|first| is_word(first))
+            && self.identifying().all(|at| is_word(&row.cells[at]) || is_number(&row.cells[at]))
+    }
+
+    /// Whether `row` has something that would change a grade if it were somebody's.
+    fn has_values(&self, row: &Row) -> bool {
+        let changes = [Column::Submitted, Column::Due, Column::Points, Column::Bonus];
+        changes.iter().flat_map(|column| self.all(*column)).any(|at| !row.cells[at].is_empty())
+    }
+
+    /// Drops the columns without a heading and without a cell, which spreadsheets leave behind.
+    fn drop_blank_columns(&mut self, headings: &[String]) {
+        for at in (0..headings.len()).rev() {
+            if headings[at].is_empty() && self.rows.iter().all(|row| row.cells[at].is_empty()) {
+                self.headings.remove(at);
+                self.meanings.remove(at);
+                let others = self.rows.iter_mut().map(|row| &mut row.cells);
+                let lines = others.chain([&mut self.points_possible]).filter(|it| !it.is_empty());
+                lines.for_each(|cells| drop(cells.remove(at)));
+            }
+        }
+    }
+
+    /// The places of the columns that mean `column`.
+    pub fn all(&self, column: Column) -> impl Iterator<Item = usize> + Clone {
+        (0..self.meanings.len()).filter(move |at| self.meanings[*at] == Some(column))
+    }
+
+    /// The places of the columns that say whose a line is.
+    pub fn identifying(&self) -> impl Iterator<Item = usize> {
+        (0..self.meanings.len()).filter(|at| self.meanings[*at].is_some_and(Column::identifies))
+    }
+
+    /// The place of the column that has the standard heading of `column`.
+    pub fn exactly(&self, column: Column) -> Option<usize> {
+        self.all(column).find(|at| self.headings[*at].eq_ignore_ascii_case(column.heading()))
+    }
+
+    /// The place of the column with the standard heading, or else of the first that means `column`.
+    pub fn first(&self, column: Column) -> Option<usize> {
+        self.exactly(column).or_else(|| self.all(column).next())
+    }
+
+    /// The cell of `row` in the [`first`](Self::first) column that means `column`, if it is filled.
+    pub fn cell<'a>(&self, row: &'a Row, column: Column) -> Option<&'a str> {
+        self.first(column).map(|at| row.cells[at].as_str()).filter(|cell| !cell.is_empty())
+    }
+
+    /// The places of the rows of each group, by the `key` of its name.
+    pub(crate) fn groups(&self, key: fn(&str) -> String) -> BTreeMap<String, Vec<usize>> {
+        let mut groups = BTreeMap::<String, Vec<usize>>::new();
+        for (line, row) in self.rows.iter().enumerate() {
+            let Some(name) = self.cell(row, Column::Group) else { continue };
+            // A worksheet has a sentence for those without a group.
+            let letters = crate::lookup::letters(name);
+            if !letters.is_empty() && !letters.ends_with("unabletomakesubmissions") {
+                groups.entry(key(name)).or_default().push(line);
+            }
+        }
+        groups
+    }
+
+    /// The student's name in `row`.
+    pub fn name(&self, row: &Row) -> Option<String> {
+        let parts = [Column::FirstName, Column::LastName].map(|part| self.cell(row, part));
+        let joined = || Some(parts.into_iter().flatten().collect::<Vec<_>>().join(" "));
+        let name = self.cell(row, Column::Name).map(str::to_owned).or_else(joined);
+        name.filter(|name| !name.is_empty()).map(|name| harmless::line(&name))
+    }
+}
+
+/// Whether a line that begins with this cell is a comment, or the fence around a pasted table. An
+/// id may begin with `#`.
+fn is_comment(first: &str, is_alone: bool) -> bool {
+    first.starts_with("# ") || (is_alone && (first.starts_with('#') || first.starts_with("```")))
+}
+
+fn is_canvas_remark(cell: &str) -> bool {
+    cell.is_empty() || cell == "Muted" || cell.starts_with("Manual Posting")
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn read(text: impl AsRef<[u8]>) -> Result<Vec<Vec<String>>, String> {
+        let file = tempfile::NamedTempFile::new().expect("a file");
+        std::fs::write(&file, text).expect("written");
+        let table = Table::read(file.path()).map_err(|why| why.to_string())?;
+        Ok(std::iter::once(table.headings)
+            .chain(table.rows.into_iter().map(|row| row.cells))
+            .collect())
+    }
+
+    #[test]
+    fn a_table_is_the_same_however_it_was_saved() {
+        let wanted = vec![vec!["path", "name"], vec!["a", "Ann, Ø."], vec!["b", "Bob; B."]];
+        let plain = "path,name\na,\"Ann, Ø.\"\nb,Bob; B.\n";
+        for text in [
+            plain,
+            "\u{feff}path;name\r\na;Ann, Ø.\r\nb;\"Bob; B.\"\r\n;\r\n",
+            "path\tname\ra\tAnn, Ø.\r\rb\tBob; B.\r",
+            "sep=;\npath;name\na;Ann, Ø.\nb;\"Bob; B.\"",
+            "```\npath|name\na|Ann, Ø.\nb|Bob; B.\nTotal|\n```",
+            "Lab 3, section A\nName\n,,\n,path,name,\n,a, \"Ann, Ø.\",\n\
+             ,path,name,\n,b\u{a0},Bob; B.",
+            "# Exported\npath,name\nPoints Possible,\n=\"a\",\"Ann, Ø.\"\n\
+             # left, in May, early\nb,Bob; B.",
+        ] {
+            assert_eq!(read(text).expect("a table"), wanted, "{text:?}");
+        }
+        let wide = format!("\u{feff}{plain}");
+        for unit in [u16::to_le_bytes, u16::to_be_bytes] {
+            let bytes: Vec<u8> = wide.encode_utf16().flat_map(unit).collect();
+            assert_eq!(read(bytes).expect("UTF-16"), wanted);
+        }
+        let latin: Vec<u8> = plain.chars().map(|letter| letter as u8).collect();
+        assert_eq!(read(latin).expect("Windows-1252"), wanted);
+    }
+
+    #[test]
+    fn a_mistake_is_named_by_its_line() {
+        for (text, why) in [
+            ("", "no column says whose each line is"),
+            ("room;desk\n", "no column says whose each line is"),
+            ("path;name\na;b\nc;d;e\n", "line 3 has 3 cells, but there are 2 headings"),
+            ("sep=;\r\npath;name\r\n\r\nc;d;e\r\n", "line 4 has 3 cells"),
+            ("id,name\na,\"Ann\nb,Bob\n", "line 2 opens a quotation mark"),
+            ("id,points\n,5\n", "line 2 does not say whose it is"),
+            ("id,due,Due\n", "two columns are called `Due`"),
+        ] {
+            let said = read(text).expect_err(text);
+            assert!(said.starts_with(why), "{said}");
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn what_a_spreadsheet_writes_reads_back(
+            cells in prop::collection::vec(prop::collection::vec("x[a-z,;\t\"]{0,6}x", 3), 0..5),
+            separator in prop::sample::select(b",;\t|".to_vec()),
+        ) {
+            let mut writer =
+                csv::WriterBuilder::new().delimiter(separator).from_writer(Vec::new());
+            writer.write_record(["name", "path", "note"]).unwrap();
+            for row in &cells {
+                writer.write_record(row).unwrap();
+            }
+            prop_assert_eq!(&read(writer.into_inner().unwrap()).unwrap()[1..], cells.as_slice());
+        }
+    }
+}

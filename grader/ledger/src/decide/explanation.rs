@@ -1,0 +1,121 @@
+//! Every hand-in of a row, and why it counts or not.
+
+use handin::time;
+use reports::class::ListedHandIn;
+
+use super::outcome::rounded;
+use super::scenario::{Candidate, RowContext};
+use super::selection::rule;
+use crate::grade::{Counted, Grade, other_report};
+use crate::hand_in::{Source, Work, WorkKind};
+use crate::history::{local, short};
+use crate::penalty::When;
+use crate::policy::Counts;
+
+/// The hand-ins of `row`, which has this `grade`, the oldest first.
+pub(super) fn list(row: &RowContext<'_>, grade: &Grade) -> Vec<ListedHandIn> {
+    let counted = grade.counted.as_deref();
+    let accounts = row.student.accounts.iter();
+    let mut all: Vec<Candidate<'_>> =
+        accounts.flat_map(|name| row.hand_ins(name, |_| true)).collect();
+    let is_counted =
+        |one: &Candidate<'_>| counted.is_some_and(|counted| counted.hand_in == one.id());
+    // A working tree that is a commit's, and a withdrawn repair, are nothing of their own.
+    let has_commits = all.iter().any(|one| matches!(one.hand_in.source, Source::Commit { .. }));
+    let commits: Vec<&str> = all
+        .iter()
+        .filter(|one| one.hand_in.handed_in.commit.is_some())
+        .map(Candidate::digest)
+        .collect();
+    all.retain(|one| match one.hand_in.source {
+        _ if is_counted(one) => true,
+        Source::WorkingTree if has_commits => {
+            let is_asked = row.ledger.result(row.student, one.digest()).is_some();
+            is_asked && !commits.contains(&one.digest())
+        }
+        Source::Repair { .. } => one.hand_in.is_present,
+        _ => true,
+    });
+    for one in &mut all {
+        one.when = match (counted, one.hand_in.stated_time) {
+            (Some(counted), _) if is_counted(one) => counted.when,
+            (_, Some(time)) => When::At(time),
+            _ => one.when,
+        };
+    }
+    all.sort_by_key(|one| (matches!(one.hand_in.source, Source::Repair { .. }), one.order()));
+    let listed = |one: &Candidate<'_>| match counted.filter(|_| is_counted(one)) {
+        Some(counted) => {
+            let why = if all.len() == 1 { "it is the only work" } else { counted.rule };
+            let mut listed = describe(row, one, &counted.work, why);
+            listed.counts = true;
+            listed.report = Some("report".to_owned());
+            listed
+        }
+        None => describe(row, one, one.hand_in.work(), why_not(row, one, counted)),
+    };
+    all.iter().map(listed).collect()
+}
+
+fn describe(row: &RowContext<'_>, one: &Candidate<'_>, work: &Work, why: &str) -> ListedHandIn {
+    let hand_in = one.hand_in;
+    let commit = hand_in.handed_in.commit.as_deref().map_or("", short);
+    let mut what = match &hand_in.source {
+        Source::Upload { name, .. } => format!("upload {name}"),
+        Source::Commit { branch: None, .. } => format!("commit {commit}"),
+        Source::Commit { branch: Some(name), .. } => format!("commit {commit} on {}", local(name)),
+        Source::WorkingTree => "the files in the clone".to_owned(),
+        Source::Repair { name, .. } => format!("repair {name}"),
+    };
+    let history = row.ledger.accounts[one.account].history.as_ref();
+    let is_in_clone = history.zip(hand_in.handed_in.commit.as_ref());
+    let is_in_clone = is_in_clone.is_some_and(|(history, id)| history.position(id).is_some());
+    if !hand_in.is_present && !is_in_clone {
+        what += " (no longer in the download)";
+    }
+    let deadline = row.deadline();
+    let mut listed = ListedHandIn::new(&what, why);
+    listed.time = match one.when {
+        When::At(at) => Some(time::shown(&at.to_zoned(row.policy.zone.clone()))),
+        When::MarkedLate => Some("marked as late".to_owned()),
+        _ => None,
+    };
+    listed.days_late = deadline.days_late(one.when);
+    let result = row.ledger.result(row.student, &work.digest);
+    listed.earned =
+        result.map(|(_, result)| row.policy.scheme.score(&result.counts).rounded().points);
+    listed.points =
+        listed.earned.map(|earned| rounded(earned * (1.0 - deadline.cost(one.when).off)));
+    listed.report = result.map(|_| other_report(&work.digest));
+    listed
+}
+
+/// Why `one` does not count, as a clause.
+fn why_not(row: &RowContext<'_>, one: &Candidate<'_>, counted: Option<&Counted>) -> &'static str {
+    let counting = counted.and_then(|counted| row.ledger.hand_in(&counted.hand_in));
+    let Some((counted, counting)) = counted.zip(counting) else { return "it is not graded yet" };
+    let work = one.hand_in.work();
+    let is_last_of_its_day = !matches!(one.hand_in.source, Source::Commit { .. })
+        || row.deadline().cost(one.when) != row.deadline().cost(counted.when);
+    let is_outdone = counted.rule == rule(Counts::Best) && is_last_of_its_day;
+    match (&one.hand_in.source, &counting.source) {
+        (_, Source::Repair { original, .. }) if *original == work.digest => "its repair counts",
+        _ if work.kind == WorkKind::Starter => "it is the untouched starter",
+        _ if work.why_missing().is_some() => "it has nothing to test",
+        _ if work.digest == counted.work.digest => "the same files count",
+        _ if !row.deadline().cost(one.when).is_accepted() => "it is too late for any points",
+        (Source::Repair { .. }, _) => "it repairs other work than counts",
+        (_, Source::Repair { .. }) => "a repair counts",
+        (Source::WorkingTree, _) => "the commits count",
+        (Source::Commit { branch, .. }, Source::Commit { branch: other, .. })
+            if branch != other =>
+        {
+            "another branch counts"
+        }
+        _ if is_outdone => "it gives no more points",
+        _ if one.order() < Candidate::new("", "", counting).order() => {
+            "later work counts in its place"
+        }
+        _ => "it gives no more points",
+    }
+}

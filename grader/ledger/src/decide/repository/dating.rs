@@ -1,0 +1,286 @@
+//! The time that counts for each commit.
+//!
+//! That is the committer's time, or a parent's if that is later: nothing is older than its parent.
+//! Rebases, squashes, wrong clocks and the staff's own commits each make it uncertain.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::Timestamp;
+use reports::class::Topic;
+
+use crate::decide::scenario::{Candidate, Scenario};
+use crate::doubt::{Doubt, Role};
+use crate::hand_in::Source;
+use crate::history::{CLOCK_ERROR, Commit, History, short};
+use crate::penalty::{Cost, When};
+
+/// The answer by which commits have the times that are written in them.
+const WRITTEN: &str = "written";
+/// The answer by which a commit has the time of its parent.
+const EARLIER: &str = "earlier";
+
+/// The answer by which a commit has the latest time that is possible.
+const LATER: &str = "later";
+
+/// Late squashes in one repository about which there is a doubt, the oldest first.
+const MAX_SQUASHES: usize = 10;
+
+/// The commits of a repository with their own times so far. None stands for the parents' time.
+struct Dates<'a> {
+    history: &'a History,
+    own: Vec<Option<Timestamp>>,
+    /// A later time cannot be true, and no child inherits it.
+    latest: Timestamp,
+    inherits: bool,
+}
+
+impl Dates<'_> {
+    /// The latest possible time among the ancestors of each commit.
+    fn floors(&self) -> Vec<Timestamp> {
+        let mut floors = vec![Timestamp::UNIX_EPOCH; self.own.len()];
+        for (at, commit) in self.history.commits.iter().enumerate().rev() {
+            for &parent in &commit.parents {
+                let own = self.own[parent].filter(|time| *time <= self.latest);
+                floors[at] = floors[at].max(floors[parent]).max(own.unwrap_or(floors[parent]));
+            }
+        }
+        floors
+    }
+
+    fn times(&self) -> Vec<Timestamp> {
+        let time = |(own, floor): (&Option<Timestamp>, Timestamp)| match own {
+            Some(own) if self.inherits => floor.max(*own),
+            own => own.unwrap_or(floor),
+        };
+        self.own.iter().zip(self.floors()).map(time).collect()
+    }
+}
+
+impl<'a> Scenario<'_, 'a> {
+    /// The time of each commit in the `history` of `account`, which has lost the commits `gone`.
+    pub(super) fn date_commits(
+        &mut self,
+        account: &str,
+        history: &History,
+        gone: &[Candidate<'a>],
+        notes: &mut Vec<String>,
+    ) -> Vec<Timestamp> {
+        let own = history.commits.iter().map(|commit| Some(commit.time)).collect();
+        let latest = self.row.policy.now + CLOCK_ERROR;
+        let mut dates = Dates { history, own, latest, inherits: true };
+        self.doubt_rebase(&mut dates);
+        self.doubt_future(&mut dates);
+        self.doubt_clocks(&mut dates);
+        self.doubt_squashes(&mut dates, gone);
+        self.doubt_authors(&mut dates);
+        let mut times = dates.times();
+        notes.extend(self.doubt_rewrite(account, history, gone, &mut times));
+        times
+    }
+
+    fn cost_at(&self, time: Timestamp) -> Cost {
+        self.cost(When::At(time))
+    }
+
+    /// A rebase or an amendment changes the committer's time, and keeps the author's.
+    fn doubt_rebase(&mut self, dates: &mut Dates<'_>) {
+        let history = dates.history;
+        let is_rebased = |commit: &&Commit| {
+            let cost = self.cost_at(commit.time);
+            let is_future = commit.authored > dates.latest && commit.time <= dates.latest;
+            (is_future && cost.is_late) || self.cost_at(commit.authored) < cost
+        };
+        let is_own = history.ancestors(history.head.unwrap_or(0));
+        let own = history.commits.iter().zip(is_own).filter(|(_, is_own)| *is_own);
+        let mut commits = own.map(|(commit, _)| commit).chain(&history.commits);
+        let Some(commit) = commits.find(is_rebased) else { return };
+        let id = short(&commit.id);
+        let fact = format!(
+            "Commit {id} was written on time, and rebased or amended later: which time counts?"
+        );
+        let when = if self.cost_at(commit.authored).is_late { "earlier" } else { "on time" };
+        let doubt = Doubt::new(Topic::Commit, &[&self.row.id, &fact], &fact.replace("on time", when))
+            .or(WRITTEN, "when it was written", Role::IfBetter)
+            .or_accept("when it was last changed")
+            .shared_as("{} students have commits that were rebased or amended after the due time: which time counts?");
+        if self.choose(doubt).is_some() {
+            dates.own = history.commits.iter().map(|commit| Some(commit.authored)).collect();
+        }
+    }
+
+    /// A commit from the future was made at some time after its parent.
+    fn doubt_future(&mut self, dates: &mut Dates<'_>) {
+        let is_future = |at: &usize| dates.own[*at] > Some(dates.latest);
+        let future: Vec<usize> = (0..dates.own.len()).filter(is_future).collect();
+        let Some(&newest) = future.first() else { return };
+        let id = short(&dates.history.commits[newest].id);
+        let text = format!(
+            "Commit {id} has a date in the future, so its clock was wrong: which time counts? For \
+             any other, give `submitted` in the exceptions."
+        );
+        let doubt = Doubt::new(Topic::Commit, &[&dates.history.name, "future", id], &text)
+            .or(EARLIER, "that of the commit before it", Role::IfDifferent)
+            .or_accept("its date");
+        if self.choose(doubt).is_some() {
+            future.into_iter().for_each(|at| dates.own[at] = None);
+        }
+    }
+
+    /// If a commit with changes is older than its parent, one of their clocks was wrong.
+    fn doubt_clocks(&mut self, dates: &mut Dates<'_>) {
+        let commits = &dates.history.commits;
+        let floors = dates.floors();
+        let has_changes = |at: &usize| {
+            commits[*at].parents.iter().all(|parent| commits[*parent].tree != commits[*at].tree)
+        };
+        let is_far_off =
+            |at: &usize| dates.own[*at].is_some_and(|own| own + CLOCK_ERROR < floors[*at]);
+        let is_inverted = |at: &usize| {
+            let is_cheaper =
+                |own| own < floors[*at] && self.cost_at(own) < self.cost_at(floors[*at]);
+            is_far_off(at) || dates.own[*at].is_some_and(is_cheaper)
+        };
+        let inverted: Vec<usize> =
+            (0..commits.len()).filter(is_inverted).filter(has_changes).collect();
+        let Some(&newest) = inverted.first() else { return };
+        let far_off: Vec<usize> = inverted.iter().copied().filter(is_far_off).collect();
+        let id = short(&commits[newest].id);
+        let text = format!(
+            "Commit {id} is dated before the commit that it follows, so a clock was wrong: which \
+             time counts? For any other, give `submitted` in the exceptions."
+        );
+        let doubt = Doubt::new(Topic::Commit, &[&dates.history.name, "clock", id], &text)
+            .or(WRITTEN, "each commit's own date", Role::IfBetter)
+            .or(LATER, "that of the commit after it, or today's", Role::IfDifferent)
+            .or_accept("no commit is older than the one before it");
+        match self.choose(doubt) {
+            Some(0) => dates.inherits = false,
+
+            Some(_) => {
+                for at in far_off {
+                    let children = (0..at).filter(|child| commits[*child].parents.contains(&at));
+                    let next = children.filter_map(|child| dates.own[child]).min();
+                    dates.own[at] = Some(next.unwrap_or(self.row.policy.now).min(dates.latest));
+                }
+            }
+            None => {}
+        }
+    }
+
+    /// A squashed pull request has the time of its merge, and its work may be much older. Its own
+    /// commits show how old, even if they are `gone`.
+    fn doubt_squashes(&mut self, dates: &mut Dates<'_>, gone: &[Candidate<'a>]) {
+        let History { commits, branches, name, .. } = dates.history;
+        let is_open = |at: &usize| {
+            commits[*at].is_squash
+                && self.cost_at(commits[*at].time).is_late
+                && branches.iter().all(|branch| branch.copied_by != Some(*at))
+                && gone.iter().all(|one| {
+                    one.hand_in.tree.as_ref() != Some(&commits[*at].tree)
+                        || one.time() >= Some(commits[*at].time)
+                })
+        };
+        let late: Vec<usize> =
+            (0..commits.len()).rev().filter(is_open).take(MAX_SQUASHES).collect();
+        let advice = "was the work done in time? To let grader see for itself, run `git fetch \
+                      origin '+refs/pull/*/head:refs/remotes/pull/*'` in each clone. Or give \
+                      `submitted` in the exceptions.";
+        for at in late {
+            let id = short(&commits[at].id);
+            let text = format!(
+                "Commit {id} is a pull request that was squashed after the due time, and the \
+                 clone lacks its commits: {advice}"
+            );
+            let doubt = Doubt::new(Topic::Commit, &[name, "squashed", id], &text)
+                .or(EARLIER, "yes, it has the time of the commit before the merge", Role::IfBetter)
+                .or_accept("no, it has the time of the merge")
+                .shared_as(&format!(
+                    "Pull requests of {{}} students were squashed after the due time, and the \
+                     clones lack their commits: {advice}"
+                ));
+            if self.choose(doubt).is_some() {
+                dates.own[at] = None;
+            }
+        }
+    }
+
+    /// A commit of the staff is a repair, and has the time of what it repairs.
+    fn doubt_authors(&mut self, dates: &mut Dates<'_>) {
+        let row = self.row;
+        let History { commits, name, .. } = dates.history;
+        let mut students = BTreeSet::new();
+        let mut late = BTreeMap::<&str, Vec<usize>>::new();
+        for (at, commit) in commits.iter().enumerate().filter(|(_, one)| !one.parents.is_empty()) {
+            let names = [&commit.email, &commit.author];
+            if row
+                .policy
+                .staff
+                .iter()
+                .any(|staff| names.iter().any(|name| name.eq_ignore_ascii_case(staff)))
+            {
+                dates.own[at] = None;
+            } else if self.cost_at(commit.time).is_late {
+                late.entry(&commit.email).or_default().push(at);
+            } else if !row.facts.common_authors.contains(&commit.email) {
+                students.extend(names);
+            }
+        }
+        for (email, places) in late.into_iter().filter(|_| !students.is_empty()) {
+            let Commit { id, author, .. } = &commits[places[0]];
+            if students.contains(author) || students.contains(&email.to_owned()) {
+                continue;
+            }
+            let rest = format!(
+                "by {author} <{email}>, who made none before the due time: is that one of your \
+                 staff? To say so for good, add the address to `staff` in [class]."
+            );
+            let text = format!("The late commit {} is {rest}", short(id));
+            let doubt = Doubt::new(Topic::Commit, &[name, "staff", email], &text)
+                .or("staff", "yes, it has the time of the work that it changes", Role::IfBetter)
+                .or_accept("no, it is the student's late work")
+                .shared_as(&format!("{{}} students have late commits {rest}"));
+            if self.choose(doubt).is_some() {
+                places.into_iter().for_each(|at| dates.own[at] = None);
+            }
+        }
+    }
+
+    /// A commit that has replaced a late one is no older than that, whatever its date says.
+    /// Returns a note if this has changed any of the `times`.
+    fn doubt_rewrite(
+        &mut self,
+        account: &str,
+        history: &History,
+        gone: &[Candidate<'a>],
+        times: &mut [Timestamp],
+    ) -> Option<String> {
+        let was_checked_out = |one: &&Candidate<'_>| {
+            matches!(one.hand_in.source, Source::Commit { branch: None, .. })
+        };
+        let last = gone.iter().filter(was_checked_out).max_by_key(|one| one.time())?;
+        let floor = last.time().filter(|time| *time <= self.row.policy.now)?;
+        let mut is_new = history.ancestors(history.head?);
+        let known = self.row.hand_ins(account, |source| matches!(source, Source::Commit { .. }));
+        for old in known.filter(|one| one.hand_in.first_seen <= last.hand_in.last_seen) {
+            let tip = old.hand_in.handed_in.commit.as_ref().and_then(|id| history.position(id));
+            let is_old = tip.map(|tip| history.ancestors(tip)).unwrap_or_default();
+            is_new.iter_mut().zip(is_old).for_each(|(is_new, is_old)| *is_new &= !is_old);
+        }
+        let is_backdated =
+            |at: &usize| is_new[*at] && self.cost_at(times[*at]) < self.cost_at(floor);
+        let backdated: Vec<usize> = (0..times.len()).filter(is_backdated).collect();
+        backdated.first()?;
+        let text = "Its history was rewritten after a late commit was graded: which time counts?";
+        let doubt = Doubt::new(Topic::Commit, &[&self.row.id, &floor.to_string(), text], text)
+            .or(WRITTEN, "those that the commits have now", Role::IfBetter)
+            .or_accept("that of the late commit, or a later one");
+        if self.choose(doubt).is_some() {
+            return None;
+        }
+        backdated.into_iter().for_each(|at| times[at] = floor);
+        Some(
+            "its history was rewritten after a late commit was graded, whose time stands"
+                .to_owned(),
+        )
+    }
+}

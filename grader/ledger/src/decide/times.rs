@@ -1,0 +1,434 @@
+//! When an upload came, and when it was due.
+//!
+//! A time in the exceptions overrules one in the list, and that overrules the platform's. A hand-in
+//! has one time, whichever member of its team it was stated for.
+
+use handin::time::shown;
+use jiff::{Timestamp, Zoned};
+use reports::class::Topic;
+use reports::units::plural;
+
+use super::scenario::{Candidate, RowContext, Scenario};
+use crate::doubt::{Doubt, Role, id_of};
+use crate::penalty::{Deadline, When};
+use crate::policy::{Student, SubmissionStatus};
+
+/// What the tables say about the newest upload of an account.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Stated<'a> {
+    listed: Option<&'a Zoned>,
+    pub(super) excepted: Option<&'a Zoned>,
+    status: Option<&'a SubmissionStatus>,
+    /// Whether the platform may have judged lateness by another due time than the row has.
+    has_other_due: bool,
+}
+
+impl<'a> Stated<'a> {
+    /// What is stated for those of the team whose own account is `account`. If it has the team's
+    /// newest upload, what is stated for the others counts, too.
+    pub(super) fn about(row: &RowContext<'a>, account: &str, is_newest: bool) -> Self {
+        let is_owner = |student: &&Student| student.accounts[0] == account;
+        let team = [row.student].into_iter().chain(row.policy.students.of_account(account));
+        let owners = team.clone().filter(is_owner);
+        let mut speakers = owners.clone().chain(team.filter(|_| is_newest));
+        let own = row.exception.submitted.as_ref().filter(|_| is_owner(&row.student));
+        let mut statuses = owners.clone().filter_map(|student| student.listing.status.as_ref());
+        Self {
+            listed: owners.clone().find_map(|student| student.listing.submitted.as_ref()),
+            excepted: own.or_else(|| speakers.find_map(|one| one.exception.submitted.as_ref())),
+            status: statuses.clone().find(|status| status.is_submitted).or(statuses.next()),
+            has_other_due: row.exception.due.is_some()
+                || owners.clone().any(|owner| {
+                    owner.exception.due.is_some() || owner.listing.due != row.student.listing.due
+                }),
+        }
+    }
+
+    pub(super) fn time(&self) -> Option<&'a Zoned> {
+        self.excepted.or(self.listed)
+    }
+}
+
+/// The key of a time among a student's statements. The keys of later times sort later.
+fn instant(at: &Zoned) -> String {
+    format!("submitted {}", at.timestamp())
+}
+
+/// The key of a time in the list. It also has the time as it is written, which stays when the
+/// class's time zone is corrected.
+fn listed(at: &Zoned) -> String {
+    format!("listed {} {}", at.timestamp(), at.datetime())
+}
+
+impl<'a> Scenario<'_, 'a> {
+    /// A doubt about the time of the work with this `digest`. Stored answers rest on `key`.
+    fn time_doubt(&self, key: &str, digest: &str, stated: Stated<'_>, text: &str) -> Doubt {
+        let row = &self.row.id;
+        let due = self.deadline.late.map(|late| late.due.timestamp().to_string());
+        let time = stated.time().map(|time| time.timestamp().to_string());
+        let [due, time] = [due, time].map(Option::unwrap_or_default);
+        let times = if key == "draft" { ["", ""] } else { [&*due, &time] };
+        let by_text = id_of(&[row, text]);
+        Doubt::new(Topic::Late, &[row, key, digest, times[0], times[1]], text)
+            .formerly(&[&by_text, digest, &due, &time])
+            .formerly(&[row, text])
+    }
+
+    /// Sets the grace days that are left, which an earlier lab may have changed or left open.
+    pub(super) fn settle_grace(&mut self) {
+        let RowContext { ledger, policy, student, .. } = self.row;
+        let Some(allowed) = policy.grace_days else { return };
+        let today = student.grace.days;
+        let mut spent = today;
+        if let Some(&before) = ledger.grace_spent.get(&student.id).filter(|days| **days != today) {
+            let text = format!(
+                "Earlier labs had used {} when it was graded, and now they use {today}: which \
+                 counts?",
+                plural(before, "grace day")
+            );
+            let facts = [&*student.id, "grace", &before.to_string(), &today.to_string()];
+            let doubt = Doubt::new(Topic::Late, &facts, &text)
+                .or("keep", "keep the grade as it was", Role::IfDifferent)
+                .or_accept("grade with the grace days that are left now");
+            if self.choose(doubt).is_some() {
+                spent = before;
+            }
+        }
+        self.basis.grace_spent = Some(spent);
+        if let Some(why) = &student.grace.doubt {
+            let text =
+                format!("Its grace days are not certain, because {why}: can you settle that?");
+            let doubt = Doubt::new(Topic::Late, &[&student.id, "grace", why], &text)
+                .or_else(Role::IfDifferent)
+                .or_else(Role::IfDifferent)
+                .or_accept("take the days that the earlier labs show now")
+                .shared_as(&text);
+            spent = self.choose(doubt).map_or(spent, |choice| [0, allowed][choice]);
+        }
+        self.deadline.grace_left = allowed.saturating_sub(spent);
+    }
+
+    /// Sets the due time, where the tables and the settings disagree on it for `upload`.
+    pub(super) fn settle_due(&mut self, upload: &Candidate<'a>, stated: Stated<'_>) {
+        let (Some(late), Some(own)) = (self.deadline.late, self.deadline.due) else { return };
+        let listed = self.row.student.listing.due.as_ref();
+        let listed = listed.filter(|due| **due != late.due && *due != own);
+        // An extension is meant to overrule the class's due time, unless it is the earlier one.
+        let of_class = (*own < late.due).then_some(&late.due);
+        for (source, other) in [("the list", listed), ("grader.toml", of_class)] {
+            let Some(other) = other else { continue };
+            let text = format!(
+                "It counts as due on {}, but {source} says {}: is the first right? If not, \
+                 correct `due` in the exceptions.",
+                shown(own),
+                shown(other)
+            );
+            let key = format!("two dues {} {}", own.timestamp(), other.timestamp());
+            let doubt = self.time_doubt(&key, upload.digest(), stated, &text);
+            let doubt = doubt.or_else(Role::IfDifferent).or_accept("the first due time counts");
+            if self.choose(doubt).is_some() {
+                self.deadline = Deadline { due: Some(other), ..self.deadline };
+            }
+        }
+    }
+
+    /// Gives `upload` its time. `stated` is empty unless it is the newest of its account.
+    pub(super) fn settle_time(&mut self, upload: &mut Candidate<'a>, stated: Stated<'a>) {
+        if self.deadline.late.is_some() {
+            let by_platform = upload.when;
+            if let Some(time) = stated.time() {
+                self.take_stated_time(upload, time, stated);
+            } else if upload.hand_in.is_present && upload.hand_in.stated_time.is_some() {
+                self.basis.stated_times.push((upload.id(), None));
+            }
+            if let Some(listed) = stated.listed.filter(|_| stated.excepted.is_none()) {
+                self.compare_with_platform(upload, by_platform, listed, stated);
+            }
+            self.doubt_unknown_time(upload, stated);
+        }
+        if let Some(status) =
+            stated.status.filter(|_| upload.hand_in.work().why_missing().is_none())
+        {
+            self.compare_with_status(upload, status, stated);
+        }
+    }
+
+    /// Gives `upload` the `time` that a table has for it, unless that is another upload's.
+    fn take_stated_time(&mut self, upload: &mut Candidate<'a>, time: &Zoned, stated: Stated<'_>) {
+        let row = self.row;
+        let digest = upload.digest();
+        let zone = self.deadline.late.map_or(&row.policy.zone, |late| late.due.time_zone());
+        let time = &time.with_time_zone(zone.clone());
+        upload.is_excepted = stated.excepted.is_some();
+        if let Some(first) = self.earlier_time(digest, time).filter(|_| !upload.is_excepted) {
+            return self.doubt_later_time(upload, first, time, stated.status.is_some());
+        }
+        if let Some(time) = stated.listed {
+            self.subject_of(listed(&time.with_time_zone(zone.clone())), digest);
+        }
+        let is_own = self.subject_of(instant(time), digest) == digest;
+        let text = format!(
+            "Its files have changed, but its time is still {}: does that hold? If not, download \
+             the list again, or correct `submitted`.",
+            shown(time)
+        );
+        let doubt = Doubt::new(Topic::Late, &[&row.id, &instant(time), digest], &text)
+            .or_else(Role::IfDifferent)
+            .or_else(Role::IfDifferent)
+            .or_accept("it holds for the new files, too");
+        if is_own || self.is_ruled(&doubt.id) {
+            self.basis.stated_times.push((upload.id(), Some(time.timestamp())));
+        }
+        let by_platform = std::mem::replace(&mut upload.when, When::At(time.timestamp()));
+        if let Some(choice) = (!is_own).then(|| self.choose(doubt)).flatten() {
+            upload.when = match by_platform {
+                When::At(_) | When::DaysLate(_) => by_platform,
+                _ => self.later_than(upload.when)[choice],
+            };
+        }
+    }
+
+    /// The earliest time that the list has had for the work with this `digest`, if that is before
+    /// `time`.
+    fn earlier_time(&self, digest: &str, time: &Zoned) -> Option<Timestamp> {
+        let statements = self.row.ledger.statements.get(&self.row.student.id)?;
+        let written = time.datetime().to_string();
+        let own = statements.iter().filter(|(_, subject)| *subject == digest);
+        let own =
+            own.filter_map(|(statement, _)| statement.strip_prefix("listed ")?.split_once(' '));
+        let times =
+            own.filter(|(_, other)| *other != written).filter_map(|(at, _)| at.parse().ok());
+        times.min().filter(|first| *first < time.timestamp())
+    }
+
+    /// Raises a doubt because the list has had the time `first` for `upload`, and has a `later` one
+    /// now. The files keep their first time, unless a person keeps the list and may have corrected
+    /// it.
+    fn doubt_later_time(
+        &mut self,
+        upload: &mut Candidate<'a>,
+        first: Timestamp,
+        later: &Zoned,
+        is_platforms: bool,
+    ) {
+        let facts = [&*self.row.id, upload.digest(), &instant(later)];
+        let text = "The list has a later time for it than before, but its files are the same: is \
+                    the download as new as the list? If not, download it again.";
+        let doubt = Doubt::new(Topic::Untested, &facts, text)
+            .formerly(&[facts[0], facts[1], &shown(later)])
+            .or_else(Role::IfBetter);
+        let keep = "the same files came again, and keep their first time";
+        let choice = self.choose(match is_platforms {
+            true => doubt.or_accept(keep),
+            false => {
+                doubt.or("first", keep, Role::IfBetter).or_accept("the later time is the right one")
+            }
+        });
+        let later = later.timestamp();
+        upload.when = When::At(if is_platforms || choice == Some(1) { first } else { later });
+        if choice == Some(0) {
+            self.suppose_untested(When::At(later));
+        }
+    }
+
+    /// The two ends of the times after `when`: the next day, and the last that can be.
+    fn later_than(&self, when: When) -> [When; 2] {
+        let days = self.deadline.days_late(when).unwrap_or(0);
+        let has_cost = self.deadline.late.is_some_and(handin::lateness::Late::has_cost);
+        [When::DaysLate(days + 1), if has_cost { When::Never } else { when }]
+    }
+
+    /// Raises a doubt if the platform says something else than the list.
+    fn compare_with_platform(
+        &mut self,
+        upload: &mut Candidate<'a>,
+        by_platform: When,
+        listed: &Zoned,
+        stated: Stated<'_>,
+    ) {
+        let says = match by_platform {
+            When::At(time) if time != listed.timestamp() => {
+                shown(&time.to_zoned(listed.time_zone().clone()))
+            }
+            When::MarkedLate if self.cost(by_platform) > self.cost(upload.when) => {
+                "late".to_owned()
+            }
+            When::DaysLate(0) => "on time".to_owned(),
+            _ => return,
+        };
+        let text = format!(
+            "The list says that it came at {}, and the download says {says}: does the list's time \
+             count? If not, give `submitted` in the exceptions.",
+            shown(listed)
+        );
+        let time = upload.hand_in.handed_in.time.map(|time| time.to_string()).unwrap_or_default();
+        let key = format!("two times {time} {}", by_platform == When::MarkedLate);
+        let doubt = self.time_doubt(&key, upload.digest(), stated, &text);
+        if self
+            .choose(doubt.or_else(Role::IfDifferent).or_accept("the list's time counts"))
+            .is_some()
+        {
+            upload.when = by_platform;
+        }
+    }
+
+    /// Raises a doubt if all that is known is a late mark, or nothing where others have a time.
+    fn doubt_unknown_time(&mut self, upload: &mut Candidate<'a>, stated: Stated<'_>) {
+        let row = self.row;
+        let has_package = upload.hand_in.work().why_missing().is_none();
+        let doubt = match (upload.when, self.deadline.late) {
+            (When::MarkedLate, Some(late))
+                if has_package && (late.has_cost() || self.cost(upload.when).is_late) =>
+            {
+                let platform = upload.hand_in.handed_in.platform.map(|name| name.to_string());
+                let (guess, if_accepted) = match self.cost(upload.when).is_late {
+                    true => ("is it one day", "one day for all"),
+                    false => {
+                        ("did it come within its extension", "all came within their extensions")
+                    }
+                };
+                let text = format!(
+                    "{} marks this work as late, and does not say by how much: {guess}? If \
+                     not, give a table of times, with `id` and `submitted`, as --exceptions.",
+                    platform.unwrap_or_default()
+                );
+                let due = late.due.timestamp().to_string();
+                Doubt::new(Topic::Late, &["marked", &row.student.id, upload.digest(), &due], &text)
+                    .or_else(Role::IfDifferent)
+                    .or_else(Role::IfDifferent)
+                    .or_accept(if_accepted)
+                    .shared_as(&text)
+            }
+            // A platform's list has the time of all that was handed in before it was downloaded.
+            (When::Unknown, _)
+                if has_package && (row.facts.has_times || stated.status.is_some()) =>
+            {
+                let text = "Others have a time, but nothing says when this was handed in: was it \
+                            on time? If not, give `submitted` in the exceptions.";
+                self.time_doubt("untimed", upload.digest(), stated, text)
+                    .or_else(Role::IfDifferent)
+                    .or_else(Role::IfDifferent)
+                    .or_accept("it was on time")
+            }
+            _ => return,
+        };
+        if let Some(choice) = self.choose(doubt) {
+            upload.when = self.later_than(upload.when)[choice];
+        }
+    }
+
+    /// Raises a doubt about each remark in the platform's list that speaks against the time.
+    fn compare_with_status(
+        &mut self,
+        upload: &mut Candidate<'a>,
+        status: &SubmissionStatus,
+        stated: Stated<'_>,
+    ) {
+        let platform = status.platform;
+        let digest = upload.digest();
+        if status.is_draft {
+            let text = format!(
+                "{platform} has it as a draft that was not submitted: does it count? If not, give \
+                 `points` in the exceptions."
+            );
+            let doubt = self.time_doubt("draft", digest, stated, &text);
+            if self.choose(doubt.or_else(Role::IfDifferent).or_accept("it counts")).is_some() {
+                upload.when = When::Never;
+                // A draft in a new attempt hides the attempt that was submitted.
+                status.is_reopened.then(|| self.suppose_untested(When::DaysLate(0)));
+            }
+        }
+        // The status is about the last upload, and the same files may have come before.
+        let came_before = stated.listed.is_some_and(|last| upload.time() < Some(last.timestamp()));
+        if stated.has_other_due || stated.excepted.is_some() || came_before {
+            return;
+        }
+        let days = self.deadline.days_late(upload.when);
+        let by_status = When::DaysLate(u64::from(status.is_late && days == Some(0)));
+        let (doubt, other) = if !status.unknown.is_empty() {
+            let text = format!(
+                "{platform}'s remark `{}` is not understood: does it change anything? An extension \
+                 can be given as `due` in the exceptions.",
+                status.unknown.join(" - ")
+            );
+            let key = format!("remark {}", status.unknown.join("\0"));
+            let doubt = self.time_doubt(&key, digest, stated, &text).or_else(Role::IfDifferent);
+            // Beside a known status, a remark can only be about the time.
+            let other = if status.is_submitted { by_status } else { When::Never };
+            (doubt.or_accept("it changes nothing"), other)
+        } else if days > Some(0) && status.is_submitted && !status.is_late {
+            let text = format!(
+                "{platform} does not call it late, but it counts as {}: are `due` and `time-zone` \
+                 right?",
+                self.deadline.explain(upload.when, platform).unwrap_or_default()
+            );
+            let key = format!("unmarked {}", days.unwrap_or_default());
+            let doubt = self.time_doubt(&key, digest, stated, &text).or_else(Role::IfDifferent);
+            (doubt.or_accept("the penalty stands"), by_status)
+        } else if days == Some(0) && status.is_late {
+            let text = format!(
+                "{platform} calls it late, but it counts as on time: are `due` and `time-zone` \
+                 right?"
+            );
+            let doubt =
+                self.time_doubt("overdue", digest, stated, &text).or_else(Role::IfDifferent);
+            (doubt.or_accept("it was on time"), by_status)
+        } else {
+            return;
+        };
+        if self.choose(doubt).is_some() {
+            upload.when = other;
+        }
+    }
+
+    /// Raises the doubts about a student without a package. `digest` is that of the files that
+    /// were handed in, and empty if there are none.
+    pub(super) fn doubt_absence(&mut self, digest: &str) {
+        let row = self.row;
+        let listing = &row.student.listing;
+        let status = listing.status.as_ref();
+        let stated = Stated {
+            listed: listing.submitted.as_ref(),
+            excepted: row.exception.submitted.as_ref(),
+            status,
+            has_other_due: false,
+        };
+        if let Some(time) = stated.excepted.filter(|_| self.deadline.late.is_some()) {
+            self.subject_of(instant(time), digest);
+        }
+        let is_submitted = status.is_some_and(|status| status.is_submitted);
+        let mut ask = |key: &str, topic, text: &str, if_accepted: &str| {
+            let doubt = Doubt { topic, ..self.time_doubt(key, digest, stated, text) };
+            self.doubt_completeness(
+                doubt.or_else(Role::IfBetter).or_accept(if_accepted),
+                When::DaysLate(0),
+            );
+        };
+        if digest.is_empty() && (is_submitted || stated.time().is_some()) {
+            let source = if is_submitted { "worksheet" } else { "time in your table" };
+            let text = format!(
+                "The {source} says that work was submitted, and the download has none: can you \
+                 download it again?"
+            );
+            ask("lacking", Topic::Upload, &text, "nothing was handed in");
+        } else if let Some(status) = status.filter(|status| digest.is_empty() && status.is_reopened)
+        {
+            let text = format!(
+                "{} has reopened it, and the download lacks the earlier attempt: is that worth \
+                 nothing? If not, put its files into the download, or give `points` in the \
+                 exceptions.",
+                status.platform
+            );
+            ask("reopened", Topic::Upload, &text, "it gets 0");
+        }
+        let Deadline { late, due, .. } = row.deadline();
+        let is_running = |due: &&Zoned| {
+            late.is_some_and(|late| **due > late.due) && due.timestamp() > row.policy.now
+        };
+        if let Some(due) = due.filter(is_running) {
+            let text = format!("Its extension runs until {}: can the grade wait?", shown(due));
+            let key = format!("extended {}", due.timestamp());
+            ask(&key, Topic::Time, &text, "no, nothing was handed in");
+        }
+    }
+}

@@ -1,0 +1,169 @@
+//! From the points that tests give to those that count: less for late work, others by hand.
+
+use handin::lateness::{Late, days_after};
+use handin::time;
+use jiff::{Timestamp, Zoned};
+use reports::units::{percent, plural};
+
+use crate::policy::Exception;
+
+/// When something was handed in, as far as that is known.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum When {
+    At(Timestamp),
+    /// So many days after the student's deadline; 0 is on time.
+    DaysLate(u64),
+    /// After the class's deadline by the platform's mark, which comes without a time.
+    MarkedLate,
+    /// Nothing is known, so it counts as on time.
+    #[default]
+    Unknown,
+    /// So late that it gives no points, whatever the rules accept.
+    Never,
+}
+
+/// The rules for the late work of one student.
+#[derive(Clone, Copy, Debug)]
+pub struct Deadline<'a> {
+    pub late: Option<&'a Late>,
+    /// The student's own due time.
+    pub due: Option<&'a Zoned>,
+    /// The grace days that earlier labs have left.
+    pub grace_left: u64,
+}
+
+/// What a hand-in's time costs. A less costly one sorts first.
+#[derive(Clone, Copy, Debug, Default, PartialEq, PartialOrd)]
+pub struct Cost {
+    /// The part of the points that is taken off, from 0 to 1.
+    pub off: f64,
+    pub grace_days: u64,
+    pub is_late: bool,
+}
+
+impl Cost {
+    pub const TOO_LATE: Self = Self { off: 1.0, grace_days: 0, is_late: true };
+
+    /// Whether work can still get points.
+    pub fn is_accepted(self) -> bool {
+        self.off < 1.0
+    }
+}
+
+impl Deadline<'_> {
+    /// The days that work is late, if anything is due and its time is known.
+    pub fn days_late(&self, when: When) -> Option<u64> {
+        let late = self.late?;
+        let due = self.due.unwrap_or(&late.due);
+        match when {
+            When::At(time) if time <= due.timestamp() => Some(0),
+            When::At(time) => {
+                // The calendar is slow, and matters only near the end of a day.
+                let hours = (time.as_second() - due.timestamp().as_second()).unsigned_abs() / 3600;
+                let is_clear = (2..22).contains(&(hours % 24));
+                Some(if is_clear { hours / 24 + 1 } else { days_after(time, due) })
+            }
+            When::DaysLate(days) => Some(days),
+            When::MarkedLate => Some(u64::from(*due <= late.due)),
+            When::Unknown | When::Never => None,
+        }
+    }
+
+    /// The cost of work that came at `when`. It uses as few grace days as give the least penalty.
+    pub fn cost(&self, when: When) -> Cost {
+        let (Some(late), Some(days @ 1..)) = (self.late, self.days_late(when)) else {
+            return if when == When::Never { Cost::TOO_LATE } else { Cost::default() };
+        };
+        let most = days.min(self.grace_left);
+        let off = late.off(days - most);
+        let grace_days = (0..most).find(|free| late.off(days - free) <= off).unwrap_or(most);
+        Cost { off, grace_days, is_late: true }
+    }
+
+    /// The sentence that explains the cost of work that came at `when`, if there is anything to
+    /// say. `platform` is the name of the one that may have marked it as late.
+    pub fn explain(&self, when: When, platform: &str) -> Option<String> {
+        let marked = format!("{platform} marks it as late");
+        let Some(late) = self.late else { return (when == When::MarkedLate).then_some(marked) };
+        let Some(days) = self.days_late(when) else {
+            return Some("it is unknown when it was handed in, so it counts as on time".to_owned());
+        };
+        let Cost { off, grace_days, .. } = self.cost(when);
+        let mut why = late.cost(days).why;
+        if grace_days > 0 {
+            let rest = match off {
+                0.0 => String::new(),
+                off => format!(", and the rest takes off {}", percent(off)),
+            };
+            let used = plural(grace_days, "grace day");
+            why = Some(format!("handed in {} late, which uses {used}{rest}", plural(days, "day")));
+        }
+        let due = self.due.unwrap_or(&late.due);
+        match (when, why) {
+            (When::At(time), Some(why)) => {
+                let time = time::shown(&time.to_zoned(due.time_zone().clone()));
+                Some(format!("{why} (at {time}, due {})", time::shown(due)))
+            }
+            (When::MarkedLate, Some(why)) => {
+                Some(format!("{marked} without a time, so it counts as {why}"))
+            }
+            (When::MarkedLate, None) => {
+                Some(format!("{marked} without a time; with its extension it counts as on time"))
+            }
+            (_, why) => why,
+        }
+    }
+}
+
+/// The change from the points that the tests gave to those that count.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Adjustment {
+    /// Days that the work was late, where that is known.
+    pub days_late: Option<u64>,
+    pub cost: Cost,
+    /// The points, where somebody set them by hand.
+    pub by_hand: Option<f64>,
+    pub bonus: Option<f64>,
+    /// Why, in one line, if anything is to be said.
+    pub why: Option<String>,
+}
+
+impl Adjustment {
+    /// The adjustment of a package that came at `when`, without its explanation.
+    pub fn new(deadline: &Deadline<'_>, when: When, exception: &Exception) -> Self {
+        Self {
+            days_late: deadline.days_late(when),
+            cost: deadline.cost(when),
+            by_hand: exception.points,
+            bonus: exception.bonus,
+            why: None,
+        }
+    }
+
+    /// The adjustment for a student without a package, who is not late and gets no bonus.
+    pub fn without_package(exception: &Exception) -> Self {
+        let bonus = exception.points.and(exception.bonus);
+        Self { by_hand: exception.points, bonus, ..Self::default() }
+    }
+
+    /// Adds the explanation, of which `lateness` is the part about the time.
+    pub fn explained(mut self, lateness: Option<String>, exception: &Exception) -> Self {
+        let reason = exception.reason.as_ref().map_or_else(String::new, |why| format!(": {why}"));
+        let by_exception = match (self.bonus, exception.bonus) {
+            _ if self.by_hand.is_some() => Some(format!("decided by hand{reason}")),
+            (Some(bonus), _) => Some(format!("{bonus:+} by hand{reason}")),
+            (None, Some(_)) => Some("a bonus counts only with a submission".to_owned()),
+            (None, None) => exception.reason.as_ref().map(|_| format!("an exception{reason}")),
+        };
+        let lateness = lateness.filter(|_| self.by_hand.is_none());
+        self.why = lateness.into_iter().chain(by_exception).reduce(|all, next| all + "; " + &next);
+        self
+    }
+
+    /// The points that count, where they are not the `earned` ones.
+    pub fn apply(&self, earned: f64) -> Option<f64> {
+        let off = self.cost.off;
+        let changed = self.by_hand.or((off > 0.0).then_some(earned * (1.0 - off)));
+        self.bonus.map(|bonus| (changed.unwrap_or(earned) + bonus).max(0.0)).or(changed)
+    }
+}

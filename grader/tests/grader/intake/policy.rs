@@ -1,0 +1,166 @@
+//! What a course states once: the hand-in and the branch that count, and the term's grace days.
+
+use std::fs::{self, File};
+
+use snapbox::{assert_data_eq, str};
+
+use super::repositories::{commit, git};
+use super::{LATE, package, put, rows, said};
+use crate::read;
+use crate::toolkit::dir_with_toolkit;
+
+#[test]
+#[ignore = "slow"]
+fn a_team_s_latest_or_best_upload_counts_and_each_is_explained() {
+    let dir = dir_with_toolkit();
+    let uploads = [
+        ("ann+2026-12-01 10.00", "good"),
+        ("bob+2026-12-02 10.00", "half"),
+        ("ann+2026-12-09 10.00", "bad"),
+    ];
+    put(&dir, &uploads.map(|(name, way)| package(&format!("class/{name}+raft/"), way)));
+    let names = format!("{LATE}[class]\nfile-names = '{{login}}+%Y-%m-%d %H.%M+{{file}}'\n");
+    dir.write("grader.toml", &names);
+    dir.write("list.csv", "login,group\nann,one\nbob,one\n");
+    dir.write("ex.csv", "login,due\nbob,+2 days\n");
+    let command = "class class --list list.csv --exceptions ex.csv --html";
+    said(&dir, &format!("{command} --answer all=accept"), 0);
+    assert_data_eq!(
+        rows(&dir),
+        str![[r#"
+ann||2.7|handed in 1 day late, which takes off 10 % (at 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST); of 3 uploads of the team, the latest that is not too late for any points counts
+bob||3.0|of 3 uploads of the team, the latest that is not too late for any points counts
+
+"#]]
+    );
+
+    assert!(said(&dir, &format!("{command} --explain ann"), 0).contains("too late for any points"));
+    assert_data_eq!(
+        said(&dir, "report class-grades --explain ann", 0),
+        str![[r#"
+ann: 2.7 of 4 points, graded
+  handed in 1 day late, which takes off 10 % (at 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST); of 3 uploads of the
+  team, the latest that is not too late for any points counts
+- upload ann+2026-12-01 10.00+raft
+    2026-12-01 10:00 EST, on time; 4 points
+    does not count: later work counts in its place
+* upload bob+2026-12-02 10.00+raft
+    2026-12-02 10:00 EST, 1 day late; 2.7 points (3 before the penalty)
+    counts: it is the latest work that can get points
+- upload ann+2026-12-09 10.00+raft
+    2026-12-09 10:00 EST, 8 days late; 0 points
+    does not count: it is too late for any points
+
+"#]]
+    );
+    let page = read(&dir.path("class-grades/index.html"));
+    assert!(page.contains("id=\"hand-ins\"") && page.contains("too late for any points"));
+    assert_data_eq!(
+        said(&dir, "report class-grades --explain anne", 2),
+        str![[r#"
+error: --explain: there is no submission `anne` in the class (did you mean `ann`?)
+
+"#]]
+    );
+
+    dir.write("grader.toml", &format!("{names}counts = 'best'\n"));
+    said(&dir, command, 0);
+    assert_data_eq!(rows(&dir), str![]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_named_branch_counts_and_so_does_a_commit_of_the_staff() {
+    let dir = dir_with_toolkit();
+    for student in ["ann", "bob"] {
+        commit(&dir, student, &[("01T08:00", "half")]);
+        git(&dir, student, "checkout -q -b lab3", "01T08:00");
+        commit(&dir, student, &[("01T09:00", if student == "ann" { "good" } else { "bad" })]);
+        if student == "bob" {
+            put(&dir, &[package("class/bob/", "good")]);
+            git(&dir, student, "commit -q -a -m fix --author=T<ta@example.edu>", "03T09:00");
+        }
+        git(&dir, student, "checkout -q -", "01T09:00");
+    }
+    dir.write("grader.toml", LATE);
+    assert!(said(&dir, "class class", 124).contains("set `branch` in [class]"));
+    let policy = "[class]\nbranch = 'lab3'\nstaff = ['ta@example.edu']\n";
+    dir.write("grader.toml", &format!("{LATE}{policy}"));
+    said(&dir, "class class", 0);
+    assert_data_eq!(
+        rows(&dir),
+        str![[r#"
+ann||4.0|commit f69e6c0f24; of the branch lab3
+bob||4.0|commit c3b0e08a52; of the branch lab3
+
+"#]]
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn grace_days_last_for_a_term_and_no_later_grade_changes_in_silence() {
+    let dir = dir_with_toolkit();
+    for lab in ["lab1", "class"] {
+        put(&dir, &["ann", "bob"].map(|name| package(&format!("{lab}/{name}/"), "good")));
+    }
+    dir.write("grader.toml", &format!("{LATE}grace-days = 3\n"));
+    dir.write("ex1.csv", "id,submitted\nann,2026-12-03 10:00\n");
+    dir.write("ex2.csv", "id,submitted\nann,2026-12-03 10:00\nbob,2026-12-02 10:00\n");
+    let first = "class lab1 --exceptions ex1.csv";
+    let second = "class class --exceptions ex2.csv";
+    said(&dir, first, 0);
+    said(&dir, &format!("{second} --earlier lab1-grades"), 0);
+    assert_data_eq!(
+        rows(&dir),
+        str![[r#"
+ann||3.6|handed in 2 days late, which uses 1 grace day, and the rest takes off 10 % (at 2026-12-03 10:00 EST, due 2026-12-01 23:59 EST)
+bob||4.0|handed in 1 day late, which uses 1 grace day (at 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST)
+
+"#]]
+    );
+    let days = || {
+        let mut table = csv::Reader::from_path(dir.path("class-grades/summary.csv")).expect("CSV");
+        let headings = table.headers().expect("headings").clone();
+        let used = headings.iter().position(|one| one == "grace_days_used").expect("a column");
+        let rows = table.records().map(|row| row.expect("a row"));
+        rows.map(|row| format!("{} used, {} left", &row[used], &row[used + 1])).collect::<Vec<_>>()
+    };
+    assert_eq!(days(), ["1 used, 0 left", "1 used, 2 left"]);
+    let report = read(&dir.path("class-grades/reports/bob/student.txt"));
+    assert!(report.contains("1 used") && report.contains("2 left"), "{report}");
+
+    dir.write("ex1.csv", "id,submitted,due\nann,2026-12-03 10:00,+2 days\n");
+    said(&dir, first, 0);
+    assert!(said(&dir, second, 124).contains("had used 2 grace days when it was graded"));
+    said(&dir, &format!("{second} --answer all=accept"), 0);
+    assert!(rows(&dir).starts_with("ann||4.0|"));
+    assert_eq!(days(), ["2 used, 1 left", "1 used, 2 left"]);
+
+    assert_data_eq!(
+        said(&dir, &format!("{second} --earlier lab0-grades"), 2),
+        str![[r#"
+error: --earlier: the class summary lab0-grades/summary.json cannot be read: No such file or directory (os error 2); name the grades folders of the term's earlier labs
+due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says
+
+"#]]
+    );
+    said(&dir, second, 0);
+}
+
+#[test]
+fn a_call_that_finds_the_folder_locked_writes_nothing() {
+    let dir = dir_with_toolkit();
+    put(&dir, &[package("class/ann/", "good")]);
+    fs::create_dir(dir.path("class-grades")).expect("a folder");
+    let lock = File::create(dir.path("class-grades/.lock")).expect("a file");
+    lock.lock().expect("locked");
+    assert_data_eq!(
+        said(&dir, "class class --no-run", 2),
+        str![[r#"
+error: another grader is writing to class-grades; wait for it, or choose another --out
+
+"#]]
+    );
+    assert_eq!(fs::read_dir(dir.path("class-grades")).expect("listed").count(), 1);
+}
