@@ -102,7 +102,8 @@ fn read(out: &Path) -> Result<LedgerFile> {
         Err(why) => protocol::harmless::line(&why),
     };
     Err(Stop::usage(format!(
-        "cannot read {}: {why}; restore it, or remove it to forget the work that today's download lacks",
+        "cannot read {}: {why}; restore it, or remove it to forget the work that \
+         today's download lacks",
         path.display()
     )))
 }

@@ -127,7 +127,8 @@ pub(crate) fn times(
         let remedy = match policy.late {
             Some(_) => "nothing says when they handed in; give the column `submitted` again",
             None => {
-                "there is no [late] in grader.toml; put it back, with `penalty = 0` if late work is free"
+                "there is no [late] in grader.toml; put it back, with `penalty = 0` if late \
+                 work is free"
             }
         };
         return Err(Stop::usage(format!(

@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 use grader_intake::roster::{Roster, RosterReader};
 use grader_ledger::decide::{Decision, decide};
 use grader_ledger::grade::Need;
+use grader_ledger::hand_in::{HandIn, Source};
 use grader_ledger::ledger::Ledger;
 use grader_ledger::policy::Policy;
 
@@ -185,7 +186,8 @@ impl DecidedClass {
         let shown = self.plan.summary.iter().flat_map(|class| &class.submissions);
         for answer in answers.drop_lapsed(shown.flat_map(|row| &row.questions)) {
             terminal::warn(&format!(
-                "--answer {answer} is not used: another answer or a new upload has removed its question"
+                "--answer {answer} is not used: another answer or a new upload has removed \
+                 its question"
             ));
         }
         answers.note_shared(self.decision.shared.clone());
@@ -200,8 +202,18 @@ impl DecidedClass {
             ledger.record_basis(&self.policy.students[grade.student], grade);
             let subject =
                 grade.counted.as_ref().and_then(|counted| ledger.hand_in(&counted.hand_in));
-            let subject =
-                subject.map(|hand_in| hand_in.subject()).filter(|digest| !digest.is_empty());
+            // By these, an export notices the download of another assignment.
+            let is_in_download = |digest: &&str| {
+                let accounts = ledger.accounts_of(&self.policy.students[grade.student]);
+                let mut all = accounts.flat_map(|(_, account)| account.hand_ins.values());
+                all.any(|one| {
+                    one.is_present
+                        && !matches!(one.source, Source::Repair { .. })
+                        && one.subject() == *digest
+                })
+            };
+            let subject = subject.map(HandIn::subject).filter(|digest| !digest.is_empty());
+            let subject = subject.filter(is_in_download);
             facts
                 .noted
                 .uploads

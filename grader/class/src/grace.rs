@@ -53,7 +53,8 @@ pub(crate) fn spent(
     let over: Vec<&str> = over.map(|(member, _)| &*member.id).collect();
     if !over.is_empty() {
         terminal::warn(&format!(
-            "the earlier labs use more than {allowed} grace days for {}; grade them again, in their order",
+            "the earlier labs use more than {allowed} grace days for {}; grade them again, \
+             in their order",
             protocol::cut(&over.join(", "))
         ));
     }
@@ -71,7 +72,9 @@ fn add_lab(all: &mut [GraceSpent], own: &[Keys], lab: &Class, name: &str) {
     for row in rows {
         let keys = keys(&student(row), prefix, row.name.as_deref(), &row.columns);
         for (index, keys) in index.iter_mut().zip(keys) {
-            keys.into_iter().for_each(|key| index.entry(key).or_default().push(row));
+            for key in keys {
+                index.entry(key).or_default().push(row);
+            }
         }
     }
     let used = |row: &Row| row.grace.map_or(0, |days| days.used);

@@ -54,6 +54,8 @@ pub(crate) fn take_results(
 fn can_be_read(done: &Done, folder: &Path) -> bool {
     let why =
         done.row.status.has_report().then(|| Report::read(&folder.join(JSON)).err()).flatten();
-    why.iter().for_each(|why| terminal::warn(&format!("{} is graded anew: {why}", done.row.id)));
+    if let Some(why) = &why {
+        terminal::warn(&format!("{} is graded anew: {why}", done.row.id));
+    }
     why.is_none()
 }

@@ -118,6 +118,24 @@ fn name_pattern(settings: &Settings) -> Result<Option<NamePattern>> {
     pattern.map(Some)
 }
 
+fn lab(settings: &Settings) -> Result<Lab> {
+    Ok(match &settings.go.tests {
+        Some(tests) => Lab::Go(Course::read(tests, &settings.go, None)?),
+        None if settings.build.rust_only => Lab::Rust,
+        None => Lab::Any,
+    })
+}
+
+fn grace_days(settings: &Settings, has_due: bool, earlier_labs: &[PathBuf]) -> Result<Option<u64>> {
+    let days = settings.late.grace_days;
+    if (days.is_some() && !has_due) || (days.is_none() && !earlier_labs.is_empty()) {
+        return Err(Stop::usage(
+            "grace days need both `due` and `grace-days` in [late] of grader.toml; set them",
+        ));
+    }
+    Ok(days)
+}
+
 impl ClassPlan {
     /// Resolves the flags, and locks the folder for the reports.
     pub fn new(mut args: ClassArgs, settings: &Settings) -> Result<Self> {
@@ -140,11 +158,7 @@ impl ClassPlan {
         let out = args.out.or_else(|| class.out.clone());
         let out = out.unwrap_or_else(|| beside(&args.folder, shard));
         let lock = FolderLock::take(&out)?;
-        let lab = match &settings.go.tests {
-            Some(tests) => Lab::Go(Course::read(tests, &settings.go, None)?),
-            None if settings.build.rust_only => Lab::Rust,
-            None => Lab::Any,
-        };
+        let lab = lab(settings)?;
         let starter = args.starter.starter.or_else(|| settings.starter.clone());
         let earlier = args.take_over.clone().unwrap_or_else(|| out.join(TAKEN_OVER));
         let taken_over = Class::read(&earlier).ok();
@@ -174,14 +188,7 @@ impl ClassPlan {
         };
         let earlier_labs =
             if args.earlier.is_empty() { class.earlier.clone() } else { args.earlier };
-        let grace_days = settings.late.grace_days;
-        if (grace_days.is_some() && late.is_none())
-            || (grace_days.is_none() && !earlier_labs.is_empty())
-        {
-            return Err(Stop::usage(
-                "grace days need both `due` and `grace-days` in [late] of grader.toml; set them",
-            ));
-        }
+        let grace_days = grace_days(settings, due.is_some(), &earlier_labs)?;
         Ok(Self {
             _lock: lock,
             download: args.folder,

@@ -217,15 +217,16 @@ fn checked_exceptions(
     let is_alias = |id: &&String| members.iter().any(|member| member.aliases.contains(&key(id)));
     ids.extend(gone.into_iter().filter(|id| !is_alias(id)).cloned());
     let without_row = leavers.iter().filter(|leaver| !today.overlap(&leaver.id));
-    let exceptions = match leavers.is_empty() {
-        true => plan.exceptions.by_id(members, &ids)?,
-        false => plan
-            .exceptions
-            .by_id(&members.iter().chain(without_row).cloned().collect::<Vec<_>>(), &ids)?,
+    let exceptions = if leavers.is_empty() {
+        plan.exceptions.by_id(members, &ids)?
+    } else {
+        plan.exceptions
+            .by_id(&members.iter().chain(without_row).cloned().collect::<Vec<_>>(), &ids)?
     };
     if plan.late.is_none() && exceptions.values().any(|exception| exception.due.is_some()) {
         return Err(Stop::usage(
-            "the exceptions have a column `due`, but [late] in grader.toml does not say when work is due",
+            "the exceptions have a column `due`, but [late] in grader.toml does not say when \
+             work is due",
         ));
     }
     let taken_over = plan.take_over.as_deref().map(journal::peek).transpose()?;

@@ -97,7 +97,7 @@ impl Recorder {
                     wanted.extend(is_new.then_some((id, Some(commit), &nothing)));
                 }
                 Need::Reading { hand_in, assumptions } => {
-                    wanted.push((hand_in.clone(), None, assumptions))
+                    wanted.push((hand_in.clone(), None, assumptions));
                 }
                 Need::Run { .. } => {}
             }
@@ -110,7 +110,7 @@ impl Recorder {
         for ((id, commit, _), reading) in wanted.into_iter().zip(readings) {
             match commit {
                 Some(commit) => {
-                    drop(ledger.record(&id.account, HandIn { readings: vec![reading?], ..commit }))
+                    drop(ledger.record(&id.account, HandIn { readings: vec![reading?], ..commit }));
                 }
                 None => ledger.record_reading(&id, reading?),
             }

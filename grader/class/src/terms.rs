@@ -121,7 +121,7 @@ fn write_download(term: &Term, hour: i64) {
                         format!(
                             "{}{late}_{id}_{}_raft",
                             name.to_lowercase(),
-                            (upload.hour + 1000) * 10 + number as i64
+                            (upload.hour + 1000) * 10 + (number as u64).cast_signed()
                         )
                     }
                     Platform::Moodle => {

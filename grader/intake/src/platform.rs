@@ -17,6 +17,9 @@ use crate::upload::Upload;
 /// The cells of a student's line in the list, by their headings.
 pub(crate) type Cells = BTreeMap<String, String>;
 
+/// The state of a submission, and the end of its extension.
+type StatusWithDue = (SubmissionStatus, Option<Moment>);
+
 /// A course platform. Each has a module in [`platforms`](crate::platforms), which sets the fields
 /// that differ from [`Platform::PLAIN`].
 pub struct Platform {
@@ -36,8 +39,8 @@ pub struct Platform {
     pub(crate) test_accounts: &'static [&'static str],
     /// Notes in each of its uploads the numbers under which it takes feedback back.
     pub(crate) note_origins: fn(&mut [&mut Upload]),
-    /// The state of a submission and the end of its extension, if the cells are of its own list.
-    pub(crate) read_status: fn(&Cells) -> Option<(SubmissionStatus, Option<Moment>)>,
+    /// The status in the cells, if they are of its own list.
+    pub(crate) read_status: fn(&Cells) -> Option<StatusWithDue>,
     pub importer: Option<Importer>,
 }
 

@@ -40,7 +40,7 @@ pub struct Commit {
     pub tree: String,
     /// The places of its parents in the history.
     pub parents: Vec<usize>,
-    /// Whether a platform made it by squashing a pull request, whose commits were earlier.
+    /// Whether its message says that it is a squashed branch, whose commits were earlier.
     pub is_squash: bool,
 }
 

@@ -212,7 +212,7 @@ impl Ledger {
             };
             let present = account.hand_ins.values().map(Box::as_ref).filter(is_read_each_time);
             facts.extend(present.map(|hand_in| hand_in.work().digest.as_str()));
-            let newest = account.history.iter().flat_map(|history| history.commits.first());
+            let newest = account.history.iter().filter_map(|history| history.commits.first());
             facts.extend(newest.map(|commit| commit.id.as_str()));
         }
         crate::doubt::id_of(&facts)

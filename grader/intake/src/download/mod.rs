@@ -230,7 +230,9 @@ fn read_names(items: &[Item], hints: &platform::Hints<'_>) -> Vec<Option<FileNam
         is_folder: item.is_folder,
     };
     let mut named: Vec<NamedItem> = items.iter().map(read).collect();
-    platforms::ALL.iter().for_each(|platform| (platform.check_names)(&mut named, hints));
+    for platform in platforms::ALL {
+        (platform.check_names)(&mut named, hints);
+    }
     named.into_iter().map(|item| item.facts).collect()
 }
 

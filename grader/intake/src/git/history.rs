@@ -17,7 +17,7 @@ const MAX_COMMITS: usize = 100_000;
 const MAX_COMPARED: usize = 10;
 
 /// The fields of a commit, with a zero byte between them. The subject is cut short.
-const FORMAT: &str = "--format=%ct %at %T %H %P%x00%D%x00%an%x00%ae%x00%ce%x00%<(12,ltrunc)%s";
+const FORMAT: &str = "--format=%ct %at %T %H %P%x00%D%x00%an%x00%ae%x00%<(12,ltrunc)%s";
 
 /// The history of `repository`, which is empty if git cannot read it. It has the commits `known` as
 /// long as git keeps them, although their branch was deleted.
@@ -57,14 +57,13 @@ pub fn read(repository: &Repository, known: &[&str]) -> io::Result<History> {
 
 /// Reads lines in the [`FORMAT`].
 fn parse(text: &str) -> History {
-    let fields = |line| <[&str; 6]>::try_from(str::splitn(line, 6, '\0').collect::<Vec<_>>()).ok();
-    let lines: Vec<[&str; 6]> = text.lines().filter_map(fields).collect();
+    let fields = |line| <[&str; 5]>::try_from(str::splitn(line, 5, '\0').collect::<Vec<_>>()).ok();
+    let lines: Vec<[&str; 5]> = text.lines().filter_map(fields).collect();
     let ids =
         lines.iter().enumerate().filter_map(|(at, line)| Some((line[0].split(' ').nth(3)?, at)));
     let places: BTreeMap<&str, usize> = ids.collect();
     let mut history = History::default();
-    for (at, [ids, references, author, email, committer, subject]) in lines.into_iter().enumerate()
-    {
+    for (at, [ids, references, author, email, subject]) in lines.into_iter().enumerate() {
         let mut words = ids.split(' ');
         let [time, authored] = [words.next(), words.next()].map(|word| {
             let time = word.and_then(|word| Timestamp::from_second(word.parse().ok()?).ok());
@@ -73,7 +72,7 @@ fn parse(text: &str) -> History {
         let [tree, id] =
             [words.next(), words.next()].map(|word| word.unwrap_or_default().to_owned());
         let parents: Vec<usize> = words.filter_map(|id| places.get(id).copied()).collect();
-        let is_squash = parents.len() == 1 && is_merge_by_platform(committer, subject);
+        let is_squash = parents.len() == 1 && tells_of_squash(subject);
         let [author, email] = [author, email].map(harmless::line);
         history.commits.push(Commit {
             id,
@@ -112,10 +111,10 @@ fn parse(text: &str) -> History {
     history
 }
 
-/// Whether a commit is what the button "Squash and merge" makes: its `committer` is the platform,
-/// and its `subject` ends with the number of a pull request, as in `Lab 3 (#2)`.
-fn is_merge_by_platform(committer: &str, subject: &str) -> bool {
+/// Whether the end of a `subject` is that of a squashed branch: `Lab 3 (#2)` on GitHub, or git's
+/// own `Squashed commit of the following:`.
+fn tells_of_squash(subject: &str) -> bool {
     let number = subject.trim_end().strip_suffix(')').and_then(|rest| rest.rsplit_once("(#"));
-    committer.starts_with("noreply@")
-        && number.is_some_and(|(_, number)| number.parse::<u64>().is_ok())
+    number.is_some_and(|(_, number)| number.parse::<u64>().is_ok())
+        || subject.trim_end().ends_with("following:")
 }

@@ -289,7 +289,9 @@ impl<'a, F: Finder> Doubts<'a, F> {
         {
             found[..=only].rotate_right(1);
             offers[..=only].rotate_right(1);
-            offers.iter_mut().for_each(|offer| offer.role = Role::IfBetter);
+            for offer in &mut offers {
+                offer.role = Role::IfBetter;
+            }
             // To accept means something else here than where each has a row.
             offers[0].hash.push_str(" first");
             *have_row_each = false;

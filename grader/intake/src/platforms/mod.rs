@@ -70,8 +70,9 @@ mod tests {
         ] {
             let read = read_name(name).map(|facts| {
                 let mut items = [NamedItem { facts: Some(facts), is_folder: false }];
-                ALL.iter()
-                    .for_each(|platform| (platform.check_names)(&mut items, &Hints::default()));
+                for platform in ALL {
+                    (platform.check_names)(&mut items, &Hints::default());
+                }
                 let FileName { platform, owner, user, is_late, file_id, original, .. } =
                     items[0].facts.clone().expect("kept");
                 let (is_late, rank) = (is_late == Some(true), file_id.unwrap_or(0));

@@ -52,7 +52,7 @@ pub(super) fn with_list(uploads: &[Upload], list: &List, answers: &Answers) -> E
     for (name, lines) in
         table.groups(names::plain).into_iter().filter(|(_, all)| all.len() <= MAX_TEAM)
     {
-        let accounts = lines.iter().flat_map(|line| class.members[*line].accounts.first());
+        let accounts = lines.iter().filter_map(|line| class.members[*line].accounts.first());
         let accounts: Vec<String> = accounts.cloned().collect();
         for &line in &lines {
             let member = &mut class.members[line];

@@ -253,9 +253,10 @@ impl Owners<'_> {
                     self.answers.resting_on(asked, &[&self.authors[at].upload.content()]);
                 asked.answers.insert(0, answer("partner", &format!("grade the work of {shown}")));
                 // Earlier versions asked in any case, and their answers still count.
-                let choice = match is_exact {
-                    true => Some(self.answers.former(&asked.id).unwrap_or("partner").to_owned()),
-                    false => self.answers.choice(&asked),
+                let choice = if is_exact {
+                    Some(self.answers.former(&asked.id).unwrap_or("partner").to_owned())
+                } else {
+                    self.answers.choice(&asked)
                 };
                 match choice.as_deref() {
                     Some(ACCEPT) => {}

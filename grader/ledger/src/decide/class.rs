@@ -89,7 +89,9 @@ pub(super) fn check_plausibility(ledger: &Ledger, policy: &Policy, grades: &mut 
         }
     }
     for doubt in &policy.doubts {
-        present.iter().for_each(|at| raise(ledger, &mut grades[*at], doubt.clone()));
+        for at in &present {
+            raise(ledger, &mut grades[*at], doubt.clone());
+        }
     }
 }
 

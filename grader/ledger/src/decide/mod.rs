@@ -99,9 +99,10 @@ fn folders<'a>(row: &RowContext<'a>) -> Result<Vec<&'a str>, Vec<Need>> {
         let ruling = row.ledger.rulings.get(&doubt.id).and_then(|answer| doubt.position(answer));
         ruling.is_some_and(|choice| choice < read.reading.works.len())
     });
-    let works = match read.reading.has_row_each && !is_chosen {
-        true => &read.reading.works[..],
-        false => std::slice::from_ref(read.work),
+    let works = if read.reading.has_row_each && !is_chosen {
+        &read.reading.works[..]
+    } else {
+        std::slice::from_ref(read.work)
     };
     Ok(works.iter().filter_map(|work| work.folder.as_deref()).collect())
 }

@@ -77,7 +77,7 @@ pub(super) fn evaluate<'a>(row: &RowContext<'a>, supposed: &[Supposition]) -> Ou
     let points = earned.map(|earned| rounded(adjustment.apply(earned).unwrap_or(earned)));
     let full_at = |cost| at_most(row, cost, &exception);
     let pending = if is_read { adjustment.cost } else { Cost::default() };
-    let at_most = scenario.untested.map(full_at).unwrap_or(0.0);
+    let at_most = scenario.untested.map_or(0.0, full_at);
     Outcome {
         at_most: at_most.max(points.unwrap_or_else(|| full_at(pending))),
         has_untested: scenario.untested.is_some(),

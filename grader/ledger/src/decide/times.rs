@@ -218,11 +218,10 @@ impl<'a> Scenario<'_, 'a> {
             .formerly(&[facts[0], facts[1], &shown(later)])
             .or_else(Role::IfBetter);
         let keep = "the same files came again, and keep their first time";
-        let choice = self.choose(match is_platforms {
-            true => doubt.or_accept(keep),
-            false => {
-                doubt.or("first", keep, Role::IfBetter).or_accept("the later time is the right one")
-            }
+        let choice = self.choose(if is_platforms {
+            doubt.or_accept(keep)
+        } else {
+            doubt.or("first", keep, Role::IfBetter).or_accept("the later time is the right one")
         });
         let later = later.timestamp();
         upload.when = When::At(if is_platforms || choice == Some(1) { first } else { later });
@@ -281,11 +280,10 @@ impl<'a> Scenario<'_, 'a> {
                 if has_package && (late.has_cost() || self.cost(upload.when).is_late) =>
             {
                 let platform = upload.hand_in.handed_in.platform.map(|name| name.to_string());
-                let (guess, if_accepted) = match self.cost(upload.when).is_late {
-                    true => ("is it one day", "one day for all"),
-                    false => {
-                        ("did it come within its extension", "all came within their extensions")
-                    }
+                let (guess, if_accepted) = if self.cost(upload.when).is_late {
+                    ("is it one day", "one day for all")
+                } else {
+                    ("did it come within its extension", "all came within their extensions")
                 };
                 let text = format!(
                     "{} marks this work as late, and does not say by how much: {guess}? If \

@@ -78,7 +78,9 @@ fn hand_in(source: Source, version: Version, handed_in: HandedIn) -> HandIn {
 fn clone(team: &Team, name: &str, hour: i64) -> Option<History> {
     let tips = team.branches_at(hour);
     let mut is_there = vec![false; team.commits.len()];
-    tips.values().for_each(|tip| is_there[*tip] = true);
+    for tip in tips.values() {
+        is_there[*tip] = true;
+    }
     for at in (0..is_there.len()).rev().collect::<Vec<_>>() {
         team.commits[at].parents.iter().for_each(|parent| is_there[*parent] |= is_there[at]);
     }
@@ -168,7 +170,7 @@ impl<'a> Class<'a> {
                     is_listed: true,
                     ..Student::default()
                 };
-                student.exception.due = (*days > 0).then(|| zoned(*days as i64 * 24));
+                student.exception.due = (*days > 0).then(|| zoned((*days).cast_signed() * 24));
                 for (attempt, upload) in
                     team.uploads_at(member, hour, platform).into_iter().enumerate()
                 {
@@ -188,7 +190,7 @@ impl<'a> Class<'a> {
                             student.listing.status =
                                 team.has_stated_times.then(|| SubmissionStatus {
                                     is_submitted: true,
-                                    is_late: upload.hour > *days as i64 * 24,
+                                    is_late: upload.hour > (*days).cast_signed() * 24,
                                     ..SubmissionStatus::default()
                                 });
                             name.clear();

@@ -185,7 +185,7 @@ impl Term {
         // The first team is plain, since a class in which nobody has work is refused.
         let teams = (0..3).map(|at| dice.team(platform, settings, at == 0, &mut calls)).collect();
         for _ in 0..dice.below(3) {
-            let hour = dice.below(7 * 24) as i64 - 24;
+            let hour = (dice.below(7 * 24) as u64).cast_signed() - 24;
             let other = dice.settings();
             calls.entry(hour).or_insert(other);
         }
@@ -281,11 +281,11 @@ impl Dice {
         if !is_plain && self.one_in(15) {
             return team;
         }
-        let days_late = if is_plain { 0 } else { self.one_of(&[0, 0, 0, 1, 2, 3]) };
+        let days_late: u64 = if is_plain { 0 } else { self.one_of(&[0, 0, 0, 1, 2, 3]) };
         let is_best =
             settings.counts.map_or(platform == Platform::Git, |counts| counts == Counts::Best);
         let passes = self.one_of(&[1, 2, 2, usize::from(is_best)]);
-        let hour = if is_plain { -100 } else { days_late as i64 * 24 - 12 };
+        let hour = if is_plain { -100 } else { days_late.cast_signed() * 24 - 12 };
         let meant = Meant { version: self.version(passes), hour, is_best };
         team.meant = (passes, days_late);
         let must_be_seen = match platform {
@@ -330,7 +330,9 @@ impl Dice {
             3 | 4 => Some((TOO_LATE, self.any_version())),
             _ => None,
         };
-        later.into_iter().for_each(|(hour, version)| upload(self, hour, version));
+        if let Some((hour, version)) = later {
+            upload(self, hour, version);
+        }
         let is_late = team.uploads.iter().any(|upload| upload.hour > 0);
         team.is_in_doubt = match platform {
             Platform::Canvas => is_late && !team.has_stated_times,
@@ -341,7 +343,7 @@ impl Dice {
         later.is_some()
     }
 
-    /// Adds the commits around the `meant` one. Returns whether a clone must be made right after it.
+    /// Adds the commits around the `meant` one. Returns whether a clone is made right after it.
     fn commits(&mut self, team: &mut Team, meant: Meant, settings: Settings) -> bool {
         team.commit("main", -30 * 24, Version::default()).is_by_staff = true;
         let branch =

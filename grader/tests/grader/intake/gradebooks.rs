@@ -155,7 +155,7 @@ fn from_moodle_back_to_moodle() {
         overview(&dir, "class class --list sheet.csv --export moodle", 0),
         str![[r#"
 class: a download from Moodle, with 2 uploads
-sheet.csv: 4 students, matched by `Identifier`, then by group; times from `Last modified (submission)`; only copied to the summary: `Group`, `Grade`, `Maximum grade`, `Last modified (grade)`, `Feedback comments`
+sheet.csv: 4 students, matched by `Identifier`, then by group; times from `Last modified (submission)`; only copied to the summary: `Grade`, `Maximum grade`, `Last modified (grade)`, `Feedback comments`
 due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says
 
 "#]]

@@ -65,7 +65,14 @@ error: --explain: there is no submission `anne` in the class (did you mean `ann`
 
     dir.write("grader.toml", &format!("{names}counts = 'best'\n"));
     said(&dir, command, 0);
-    assert_data_eq!(rows(&dir), str![]);
+    assert_data_eq!(
+        rows(&dir),
+        str![[r#"
+ann||4.0|of 3 uploads of the team, the best counts
+bob||4.0|of 3 uploads of the team, the best counts
+
+"#]]
+    );
 }
 
 #[test]
@@ -146,6 +153,31 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
 "#]]
     );
     said(&dir, second, 0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_late_squash_is_asked_about_unless_its_commits_were_seen() {
+    let dir = dir_with_toolkit();
+    for student in ["ann", "bob"] {
+        commit(&dir, student, &[("01T08:00", "bad")]);
+        git(&dir, student, "checkout -q -b lab3", "01T08:00");
+        commit(&dir, student, &[("02T09:00", "good")]);
+        git(&dir, student, "checkout -q -", "01T08:00");
+    }
+    let squash = |student| {
+        let steps = ["merge -q --squash lab3", "commit -q --no-edit", "branch -q -D lab3"];
+        for words in steps {
+            git(&dir, student, words, "04T09:00");
+        }
+    };
+    dir.write("grader.toml", &format!("{LATE}[class]\nbranch = 'lab3'\n"));
+    squash("ann");
+    said(&dir, "class class", 124);
+    squash("bob");
+    said(&dir, "class class", 124);
+    let rows = rows(&dir);
+    assert!(rows.starts_with("ann||2.8?|") && rows.contains("bob||3.6|"), "{rows}");
 }
 
 #[test]

@@ -46,7 +46,9 @@ pub(super) fn check(items: &mut [NamedItem], hints: &Hints<'_>) {
         item.facts = name.map(|name| likeliest(name, hints));
     }
     if !are_real(&items.iter().filter_map(|item| item.facts.as_ref()).collect::<Vec<_>>()) {
-        items.into_iter().for_each(|item| item.facts = None);
+        for item in items {
+            item.facts = None;
+        }
     }
 }
 

@@ -99,10 +99,14 @@ impl<'a> Scenario<'_, 'a> {
             "Commit {id} was written on time, and rebased or amended later: which time counts?"
         );
         let when = if self.cost_at(commit.authored).is_late { "earlier" } else { "on time" };
-        let doubt = Doubt::new(Topic::Commit, &[&self.row.id, &fact], &fact.replace("on time", when))
-            .or(WRITTEN, "when it was written", Role::IfBetter)
-            .or_accept("when it was last changed")
-            .shared_as("{} students have commits that were rebased or amended after the due time: which time counts?");
+        let doubt =
+            Doubt::new(Topic::Commit, &[&self.row.id, &fact], &fact.replace("on time", when))
+                .or(WRITTEN, "when it was written", Role::IfBetter)
+                .or_accept("when it was last changed")
+                .shared_as(
+                    "{} students have commits that were rebased or amended after the due time: \
+                 which time counts?",
+                );
         if self.choose(doubt).is_some() {
             dates.own = history.commits.iter().map(|commit| Some(commit.authored)).collect();
         }
@@ -122,7 +126,9 @@ impl<'a> Scenario<'_, 'a> {
             .or(EARLIER, "that of the commit before it", Role::IfDifferent)
             .or_accept("its date");
         if self.choose(doubt).is_some() {
-            future.into_iter().for_each(|at| dates.own[at] = None);
+            for at in future {
+                dates.own[at] = None;
+            }
         }
     }
 
@@ -192,7 +198,11 @@ impl<'a> Scenario<'_, 'a> {
                  clone lacks its commits: {advice}"
             );
             let doubt = Doubt::new(Topic::Commit, &[name, "squashed", id], &text)
-                .or(EARLIER, "yes, it has the time of the commit before the merge", Role::IfBetter)
+                .or(
+                    EARLIER,
+                    "yes, it counts as no later than the commit before the merge",
+                    Role::IfBetter,
+                )
                 .or_accept("no, it has the time of the merge")
                 .shared_as(&format!(
                     "Pull requests of {{}} students were squashed after the due time, and the \
@@ -240,7 +250,9 @@ impl<'a> Scenario<'_, 'a> {
                 .or_accept("no, it is the student's late work")
                 .shared_as(&format!("{{}} students have late commits {rest}"));
             if self.choose(doubt).is_some() {
-                places.into_iter().for_each(|at| dates.own[at] = None);
+                for at in places {
+                    dates.own[at] = None;
+                }
             }
         }
     }
@@ -277,7 +289,9 @@ impl<'a> Scenario<'_, 'a> {
         if self.choose(doubt).is_some() {
             return None;
         }
-        backdated.into_iter().for_each(|at| times[at] = floor);
+        for at in backdated {
+            times[at] = floor;
+        }
         Some(
             "its history was rewritten after a late commit was graded, whose time stands"
                 .to_owned(),

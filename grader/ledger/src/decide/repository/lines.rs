@@ -136,8 +136,9 @@ impl<'a> Scenario<'_, 'a> {
         // A branch that was ruled on stays a line of its own.
         let is_weighed = |branch: &&Branch| {
             ruling.is_some_and(|ruling| {
+                let is_same = |name: &str| local(name) == local(&branch.name);
                 ruling.weighed.contains(&history.commits[branch.tip].id)
-                    || matches!(&ruling.chosen, Line::Branch { name, .. } if local(name) == local(&branch.name))
+                    || matches!(&ruling.chosen, Line::Branch { name, .. } if is_same(name))
             })
         };
         let copied = history.branches.iter().filter(|branch| !is_weighed(branch));
@@ -161,7 +162,8 @@ impl<'a> Scenario<'_, 'a> {
             let own = self.own_places(repository, &branch, &is_merged);
             if own.is_empty() {
                 continue;
-            } else if seen.len() == MAX_BRANCHES {
+            }
+            if seen.len() == MAX_BRANCHES {
                 lines.has_more = true;
                 break;
             }
@@ -319,7 +321,9 @@ impl<'a> Scenario<'_, 'a> {
             });
             let is_squash = |one: &Commit| one.is_squash && Some(one.time) >= last.time();
             let squash = history.commits.iter().rposition(is_squash);
-            if squash.is_some() || head.candidates.iter().any(|one| one.digest() == last.digest()) {
+            let is_copy =
+                |one: &Candidate<'_>| one.digest() == last.digest() && one.time() >= last.time();
+            if squash.is_some() || head.candidates.iter().any(is_copy) {
                 // The squashed commit is the later one, whatever time it is given.
                 let is_earlier = |one: &Candidate<'_>| {
                     squash.is_none_or(|at| self.cost(one.when) < repository.cost(self, at))

@@ -68,9 +68,10 @@ impl<'a> Scenario<'_, 'a> {
             gone.clear();
         }
         let mut notes = Vec::new();
-        let times = match is_timed {
-            true => self.date_commits(files.account, history, &gone, &mut notes),
-            false => history.commits.iter().map(|commit| commit.time).collect(),
+        let times = if is_timed {
+            self.date_commits(files.account, history, &gone, &mut notes)
+        } else {
+            history.commits.iter().map(|commit| commit.time).collect()
         };
         let repository = Repository { history, head, folder, files, gone, times, is_timed };
         let mut commits = self.choose_line(&repository)?;
