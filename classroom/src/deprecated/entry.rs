@@ -172,7 +172,7 @@ pub fn mark_reassigned<S: Gradable>(entries: &mut [Entry<S>], graded: &dyn Grade
     }
 }
 
-impl<S> AsMember for Entry<S> {
+impl<S> AsMember<S> for Entry<S> {
     fn as_member(&self) -> Cow<'_, Member> {
         Cow::Owned(Member {
             id: self.student.clone(),

@@ -206,7 +206,10 @@ impl Call<'_> {
     ) -> Result<()> {
         let is_closed = journal.other_grader().is_some();
         if is_closed && !choice.again.is_empty() {
-            return Err(Stop::usage(needs_runs(choice.again.iter(), self.folders)));
+            return Err(Stop::usage(needs_runs(
+                choice.again.iter().map(String::as_str),
+                self.folders,
+            )));
         }
         let lines = journal.length();
         let mut zeros = 0;
@@ -407,19 +410,20 @@ fn warn_of_other_grader<'a>(
         journal.other_grader().unwrap_or_default(),
         folders.folder().display()
     ));
-    let mut waiting =
-        chosen.filter(|grade| grade.points.is_none()).map(|grade| &grade.row).peekable();
-    if waiting.peek().is_some() {
-        terminal::warn(&needs_runs(waiting, folders));
+    let waiting = chosen.filter(|grade| grade.points.is_none());
+    let mut students: Vec<&str> = waiting.filter_map(|grade| grade.row.split('/').next()).collect();
+    students.dedup();
+    if !students.is_empty() {
+        terminal::warn(&needs_runs(students.into_iter(), folders));
     }
 }
 
 /// Says that the rows `ids` cannot be run in this class, and what to do.
-fn needs_runs<'a>(ids: impl Iterator<Item = &'a String>, folders: &ReportFolders) -> String {
+fn needs_runs<'a>(ids: impl Iterator<Item = &'a str>, folders: &ReportFolders) -> String {
     format!(
         "new runs are needed for {}, but {} has the grades of another version of the grader; use \
          that version, or grade into another --out with --take-over (and --only for just these)",
-        ids.map(String::as_str).collect::<Vec<_>>().join(", "),
+        ids.collect::<Vec<_>>().join(", "),
         folders.folder().display()
     )
 }

@@ -117,16 +117,16 @@ impl Exceptions {
     /// # Errors
     /// When one is for nobody, for several, or for somebody who has one already, or when its
     /// columns name two students.
-    pub fn by_id<M: AsMember>(
+    pub fn by_id<S>(
         &self,
-        entries: &[M],
+        entries: &[impl AsMember<S>],
         ids: &[String],
     ) -> Result<BTreeMap<String, Exception>> {
         let mut all = BTreeMap::new();
         if self.lines.is_empty() {
             return Ok(all);
         }
-        let members: Vec<Cow<'_, Member>> = entries.iter().map(M::as_member).collect();
+        let members: Vec<Cow<'_, Member>> = entries.iter().map(AsMember::as_member).collect();
         let students = Students::of(&members, ids);
         for line in &self.lines {
             for student in students.meant_by(line)? {

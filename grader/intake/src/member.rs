@@ -32,8 +32,9 @@ pub struct Member {
     pub questions: Vec<Question>,
 }
 
-/// Something that stands for a student.
-pub trait AsMember {
+/// Something that stands for a student. `S` is the type of its package, which callers of the
+/// released interface may name.
+pub trait AsMember<S = ()> {
     fn as_member(&self) -> Cow<'_, Member>;
 }
 

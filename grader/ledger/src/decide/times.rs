@@ -10,6 +10,7 @@ use reports::units::plural;
 
 use super::scenario::{Candidate, RowContext, Scenario};
 use crate::doubt::{Doubt, Role, id_of};
+use crate::hand_in::Source;
 use crate::penalty::{Deadline, When};
 use crate::policy::{Student, SubmissionStatus};
 
@@ -138,7 +139,10 @@ impl<'a> Scenario<'_, 'a> {
             let by_platform = upload.when;
             if let Some(time) = stated.time() {
                 self.take_stated_time(upload, time, stated);
-            } else if upload.hand_in.is_present && upload.hand_in.stated_time.is_some() {
+            } else if upload.hand_in.is_present
+                && upload.hand_in.stated_time.is_some()
+                && !matches!(upload.hand_in.source, Source::Repair { .. })
+            {
                 self.basis.stated_times.push((upload.id(), None));
             }
             if let Some(listed) = stated.listed.filter(|_| stated.excepted.is_none()) {
