@@ -286,7 +286,11 @@ impl<'a> Scenario<'_, 'a> {
             }
             if *topic == Topic::Disputed {
                 let doubt = doubt.formerly(&[&self.row.student.id, &counted.work.digest, text]);
-                overrules_real_clock |= self.choose(doubt).is_some();
+                match self.choose(doubt.or_else(Role::IfBetter)) {
+                    // A run on the real clock that did not take place might have passed.
+                    Some(choice) if choice == answers.len() => self.suppose_untested(counted.when),
+                    choice => overrules_real_clock |= choice.is_some(),
+                }
             } else {
                 self.doubt_completeness(doubt.or_else(Role::IfBetter), counted.when);
             }
