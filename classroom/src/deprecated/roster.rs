@@ -219,7 +219,7 @@ fn entries<S: Gradable>(
     let Attempt { time, is_late, .. } = timed(attempt);
     let handed_in = &HandedIn { time, is_late, ..upload.handed_in.clone() };
     let notes: Vec<String> = handed_in.notes.iter().cloned().chain(notes).collect();
-    // Whoever renames the only package has handed in again, and is no other student.
+    // A renamed package is a new hand-in of the same student.
     let is_alone = found.len() + ruled_out.len() == 1;
     let parts = upload.parts.iter().map(|part| &part.path);
     let entry = |(at, one): (usize, Found<S>)| {

@@ -1,4 +1,4 @@
-//! What a class remembers from call to call: its ledger, its answers and its facts.
+//! Reads and stores the ledger, the answers and the facts of a class.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -24,7 +24,7 @@ use crate::terminal;
 /// Of those that must be there, one in this many is; where fewer are, it is the wrong folder.
 const ONE_IN: usize = 4;
 
-/// What today's download has for `member`.
+/// The content of today's download for `member`.
 fn works<'a>(member: &'a Member, ledger: &'a Ledger) -> impl Iterator<Item = &'a Work> {
     let accounts = member.accounts.iter().filter_map(|name| ledger.accounts.get(name));
     let hand_ins = accounts.flat_map(|account| account.hand_ins.values());

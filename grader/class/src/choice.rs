@@ -18,7 +18,7 @@ pub(crate) struct Choice {
     only: Option<BTreeSet<String>>,
     /// Those that are graded although they are done.
     pub(crate) again: BTreeSet<String>,
-    /// Those of which every hand-in is run and shown.
+    /// The rows whose hand-ins are all run and shown.
     pub(crate) explained: BTreeSet<String>,
 }
 
@@ -63,7 +63,7 @@ impl Choice {
     }
 }
 
-/// Those of `ids` that `words` name, each of which is a name or some between commas.
+/// The `ids` that `words` name. A word may have several names, separated by commas.
 pub(crate) fn named<'a>(
     flag: &str,
     words: &[String],

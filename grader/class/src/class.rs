@@ -33,7 +33,7 @@ pub struct ReadClass {
     pub(crate) leavers: Vec<String>,
 }
 
-/// What a decision needs to know about the tests.
+/// The facts about the tests that a decision needs.
 #[derive(Clone, Copy)]
 pub(crate) struct Tests {
     pub(crate) full_score: f64,
