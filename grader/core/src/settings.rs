@@ -221,7 +221,8 @@ impl Settings {
         let links = if package.is_some() { Links::Refused } else { Links::Followed };
         let bytes = files::bytes(path, SETTINGS_CAP, links)
             .map_err(|why| Stop::usage(format!("the settings file {shown} {why}")))?;
-        let mut text = files::decoded(&bytes).0.replace("\r\n", "\n").replace('\r', "\n");
+        let text = files::decoded(&bytes).0.replace("\r\n", "\n").replace('\r', "\n");
+        let mut text = reading::with_plain_spaces(&text);
         let mut settings: Self =
             parse(&text).map_err(|wrong| Stop::usage(format!("{shown}{wrong:#}")))?;
         if let Some(package) = package {
@@ -459,6 +460,13 @@ mod tests {
         for wrong in ["", "1,000", "1.000,5", "-1", "nan", "inf"] {
             assert!(wrong.parse::<Points>().is_err(), "{wrong}");
         }
+    }
+
+    #[test]
+    fn a_no_break_space_is_a_space_unless_it_is_quoted() {
+        let branch = |text| parse::<Settings>(text).expect("settings").class.branch;
+        assert_eq!(branch("[class]\nbranch\u{a0}=\u{a0}'lab'\u{a0}").as_deref(), Some("lab"));
+        assert_eq!(branch("[class]\nbranch = 'a\u{a0}b'").as_deref(), Some("a\u{a0}b"));
     }
 
     #[test]

@@ -11,11 +11,21 @@ use super::wording;
 use crate::files;
 use handin::time::Moment;
 
+/// The no-break spaces that come with text from a web page or a word processor.
+const NO_BREAK_SPACES: [char; 2] = ['\u{a0}', '\u{202f}'];
+
+/// `text` with ordinary spaces in place of no-break ones, unless it is valid TOML as it is.
+pub(super) fn with_plain_spaces(text: &str) -> String {
+    let is_broken = text.contains(NO_BREAK_SPACES) && text.parse::<toml::Table>().is_err();
+    if is_broken { text.replace(NO_BREAK_SPACES, " ") } else { text.to_owned() }
+}
+
 /// Reads a TOML file's text.
 ///
 /// # Errors
 /// What is wrong in which line, to be put right after the file's name: `:2: there is no key ...`.
 pub fn parse<T: DeserializeOwned>(text: &str) -> Result<T> {
+    let text = &with_plain_spaces(text);
     toml::from_str(text).map_err(|error| {
         let number = files::line_at(text, error.span().map_or(0, |span| span.start));
         let line = text.lines().nth(number - 1).unwrap_or_default().trim();
