@@ -360,7 +360,7 @@ fn test<'a>(
         points: test.worth().to_string(),
         verdict: Badge { word: test.words(), ..verdict(test.verdict) },
         outcome: outcome(test, suite.evidence),
-        rate: test.failure_rate.map(RateView::from),
+        rate: test.measured_rate().map(RateView::from),
         servers: test.servers,
         costs: costs(test, virtual_time),
         strip_words: strip_words(test),
