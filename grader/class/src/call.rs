@@ -8,7 +8,7 @@ use grader_core::plan::select::labs_of;
 use grader_ledger::grade::Grade;
 use jiff::Timestamp;
 use protocol::{Catalogue, cut};
-use reports::class::{self, Class, Row, Status, Topic};
+use reports::class::{self, Class, Row};
 use reports::counts::SuiteCounts;
 use reports::terminal::Options;
 use reports::units::plural;
@@ -16,13 +16,13 @@ use reports::{Aggregate, Shard};
 use runner::shares::Shares;
 
 use crate::choice::Choice;
-use crate::class::{DecidedClass, ReadClass, Tests, record_result};
+use crate::class::{DecidedClass, ReadClass, Tests};
 use crate::cli::values::Seed;
 use crate::examiner::Examiner;
 use crate::exit::{self, CLASS_UNFINISHED, PASSED, Result, Stop, WRITE_FAILED};
 use crate::export::Exports;
 use crate::folders::ReportFolders;
-use crate::journal::{self, Done, Grades, Journal, Terms};
+use crate::journal::{self, Grades, Journal, Terms};
 use crate::places::Places;
 use crate::plan::ClassPlan;
 use crate::publish::{Publisher, shows};
@@ -32,7 +32,7 @@ use crate::session::about;
 use crate::signals::Interrupt;
 use crate::terminal::{self, ProgressMode, Screen};
 use crate::workers::{self, WorkerPool};
-use crate::{checks, merge, overview, questions, summary};
+use crate::{checks, merge, overview, questions, summary, withdrawal};
 
 /// Stands for the full score in a call that builds nothing, until any work has a result.
 const UNKNOWN_SCORE: f64 = 1e9;
@@ -66,7 +66,7 @@ fn decide_without_runs(class: ReadClass) -> Result<(DecidedClass, Grades)> {
 /// Shows the open questions without building anything, and returns the exit code.
 pub fn show_questions(class: ReadClass) -> Result<u8> {
     let (class, _) = decide_without_runs(class)?;
-    Choice::new(&class.plan, &class.policy, &class.decision.grades)?;
+    Choice::new(&class)?;
     let row = |grade: &Grade| {
         let name = class.roster.members[grade.student].name.clone();
         questions::held(Row { name, ..Row::new(&grade.row) }, grade.questions.clone())
@@ -120,8 +120,11 @@ impl Call<'_> {
         let mut class = class.decide(&mut journal.grades, Tests { full_score, can_run })?;
         class.recorder.workspace.take_inventory();
         let places = &self.places(&class);
-        let choice = &Choice::new(&class.plan, &class.policy, &class.decision.grades)?;
-        self.withdraw_results(&mut class, choice, &mut journal)?;
+        let choice = &Choice::new(&class)?;
+        if !can_run && !choice.again.is_empty() {
+            return Err(Stop::usage(needs_runs(choice.again.iter().map(String::as_str), folders)));
+        }
+        withdrawal::withdraw_results(&mut class, choice, examiner, interrupt, &mut journal)?;
         let rescored = self.update_rows(&class, places, &mut journal)?;
 
         let chosen = || class.decision.grades.iter().filter(|grade| choice.has(grade));
@@ -193,104 +196,6 @@ impl Call<'_> {
         Places::new(
             own.chain(&self.places).cloned().chain([class.recorder.workspace.path().to_owned()]),
         )
-    }
-
-    /// Withdraws the results that `--again` names, those without a verdict, and the zeros that the
-    /// machine may have caused. That is written down, so whatever ends this call, the next one runs
-    /// the work again.
-    fn withdraw_results(
-        &self,
-        class: &mut DecidedClass,
-        choice: &Choice,
-        journal: &mut Journal,
-    ) -> Result<()> {
-        let is_closed = journal.other_grader().is_some();
-        if is_closed && !choice.again.is_empty() {
-            return Err(Stop::usage(needs_runs(
-                choice.again.iter().map(String::as_str),
-                self.folders,
-            )));
-        }
-        let lines = journal.length();
-        let mut zeros = 0;
-        let DecidedClass { plan, books, recorder, policy, decision, .. } = &mut *class;
-        for grade in decision.grades.iter().filter(|grade| choice.has(grade)) {
-            let Some(counted) = grade.package() else { continue };
-            let mut accounts = policy.students[grade.student].accounts.iter();
-            let Some(done) = accounts
-                .find_map(|account| journal.grades.result(account, &counted.work.digest))
-                .cloned()
-            else {
-                continue;
-            };
-            let results = &mut books
-                .ledger
-                .accounts
-                .entry(done.account.clone().unwrap_or_default())
-                .or_default()
-                .results;
-            let is_undetermined = !is_closed
-                && grade.questions.iter().any(|asked| asked.topic == Topic::Undetermined);
-            if choice.again.contains(&grade.row) || is_undetermined {
-                results.clear();
-                let row = journal
-                    .grades
-                    .get(&grade.row)
-                    .filter(|row| row.is_same_result(&done))
-                    .unwrap_or(&done);
-                journal.add(Done { digest: String::new(), ..row.clone() })?;
-                continue;
-            }
-            // Up to version 1.1, servers could fail by a link or by the name of an interpreter.
-            let may_be_wrong =
-                done.is_doubtful() || (is_closed && done.row.status == Status::DoesNotBuild);
-            let source = may_be_wrong.then(|| {
-                recorder.package(
-                    &books.ledger,
-                    &counted.hand_in,
-                    &counted.assumptions,
-                    &done.digest,
-                )
-            });
-            let Some(source) = source
-                .and_then(Result::ok)
-                .filter(|source| done.is_doubtful() || source.servers().is_some())
-            else {
-                continue;
-            };
-            let is_verified = match self.examiner.start(&source, &plan.tests) {
-                _ if self.interrupt.signal().is_some() => break,
-                Ok(()) => false,
-                Err(stop) if done.is_verified || stop.defect().is_some() => true,
-                Err(stop) => {
-                    let (id, why) = (&grade.row, stop.message);
-                    terminal::warn(&format!(
-                        "the zero that an earlier version gave {id} does not count: {why}"
-                    ));
-                    continue;
-                }
-            };
-            zeros += u64::from(!is_verified);
-            if is_verified != done.is_verified {
-                let done = Done { is_verified, ..done };
-                books
-                    .ledger
-                    .accounts
-                    .entry(done.account.clone().unwrap_or_default())
-                    .or_default()
-                    .results
-                    .remove(&done.digest);
-                record_result(&mut books.ledger, &done);
-                journal.add(done)?;
-            }
-        }
-        if zeros > 0 {
-            terminal::warn(&format!(
-                "withdrawn: {} that an earlier version gave to work that builds and starts now",
-                plural(zeros, "zero")
-            ));
-        }
-        if journal.length() == lines { Ok(()) } else { class.decide_again() }
     }
 
     /// Brings the rows that were written before up to date. Returns how many of them have other

@@ -9,7 +9,7 @@ use grader_intake::names;
 use grader_intake::roster::{ABSENT, Roster};
 use grader_ledger::decide::Decision;
 use grader_ledger::grade::Grade;
-use grader_ledger::hand_in::Work;
+use grader_ledger::hand_in::HandIn;
 use grader_ledger::ledger::Ledger;
 use grader_ledger::policy::Policy;
 use handin::time;
@@ -24,20 +24,11 @@ use crate::terminal;
 /// Of those that must be there, one in this many is; where fewer are, it is the wrong folder.
 const ONE_IN: usize = 4;
 
-/// The content of today's download for `member`.
-fn works<'a>(member: &'a Member, ledger: &'a Ledger) -> impl Iterator<Item = &'a Work> {
-    let accounts = member.accounts.iter().filter_map(|name| ledger.accounts.get(name));
-    let hand_ins = accounts.flat_map(|account| account.hand_ins.values());
-    hand_ins.filter(|hand_in| hand_in.is_present).map(|hand_in| hand_in.work())
-}
-
 /// Whether `member` has something that could be a submission, be it as it should be or not.
 fn is_there(member: &Member, ledger: &Ledger) -> bool {
-    works(member, ledger).any(|work| {
+    ledger.present(&member.accounts).map(HandIn::work).any(|work| {
         let path = Path::new(&work.path);
-        work.why_missing().is_none()
-            || path.is_file()
-            || path.join(Manifest::FILE).symlink_metadata().is_ok()
+        work.is_package() || path.is_file() || path.join(Manifest::FILE).symlink_metadata().is_ok()
     })
 }
 
@@ -51,7 +42,8 @@ pub(crate) fn roster(roster: &Roster, ledger: &Ledger, plan: &ClassPlan) -> Resu
     }
     let shown = plan.download.display();
     if found == 0 {
-        let why = works(&members[0], ledger).find_map(Work::why_missing).unwrap_or(ABSENT);
+        let mut first = ledger.present(&members[0].accounts);
+        let why = first.find_map(|hand_in| hand_in.work().why_missing()).unwrap_or(ABSENT);
         return Err(Stop::usage(format!(
             "nobody in {shown} has a submission ({why}); name the platform's download as it came, \
              or add --accept-missing to give everybody 0 points"

@@ -199,25 +199,18 @@ impl DecidedClass {
         let Books { ledger, facts, .. } = &mut self.books;
         facts.noted.uploads.clear();
         for grade in &self.decision.grades {
-            ledger.record_basis(&self.policy.students[grade.student], grade);
-            let subject =
+            let student = &self.policy.students[grade.student];
+            ledger.record_basis(student, grade);
+            // By these digests, an export notices the download of another assignment.
+            let counted =
                 grade.counted.as_ref().and_then(|counted| ledger.hand_in(&counted.hand_in));
-            // By these, an export notices the download of another assignment.
-            let is_in_download = |digest: &&str| {
-                let accounts = ledger.accounts_of(&self.policy.students[grade.student]);
-                let mut all = accounts.flat_map(|(_, account)| account.hand_ins.values());
-                all.any(|one| {
-                    one.is_present
-                        && !matches!(one.source, Source::Repair { .. })
-                        && one.subject() == *digest
-                })
+            let digest = counted.map_or("", HandIn::subject);
+            let is_upload = |one: &HandIn| {
+                one.subject() == digest && !matches!(one.source, Source::Repair { .. })
             };
-            let subject = subject.map(HandIn::subject).filter(|digest| !digest.is_empty());
-            let subject = subject.filter(is_in_download);
-            facts
-                .noted
-                .uploads
-                .extend(subject.map(|digest| (grade.row.clone(), digest.to_owned())));
+            if !digest.is_empty() && ledger.present(&student.accounts).any(is_upload) {
+                facts.noted.uploads.insert(grade.row.clone(), digest.to_owned());
+            }
         }
         facts.note_former_digests(self.recorder.finder.digests.kept());
         self.repairs.keep(ledger)?;
@@ -228,12 +221,7 @@ impl DecidedClass {
 /// Adds the result in `done` to `ledger`, unless it may be the machine's fault.
 pub(crate) fn record_result(ledger: &mut Ledger, done: &Done) {
     if let Some(account) = done.account.as_ref().filter(|_| !done.is_doubtful()) {
-        ledger
-            .accounts
-            .entry(account.clone())
-            .or_default()
-            .results
-            .insert(done.digest.clone(), done.result());
+        ledger.account_mut(account).results.insert(done.digest.clone(), done.result());
     }
 }
 

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Seek, SeekFrom, Write};
-use std::ops::Deref;
+
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -319,14 +319,6 @@ pub(crate) fn graded(folder: &Path, terms: &mut Terms, seed_given: bool) -> Resu
     Ok(grades)
 }
 
-impl Deref for Journal {
-    type Target = Grades;
-
-    fn deref(&self) -> &Grades {
-        &self.grades
-    }
-}
-
 impl Journal {
     /// Opens the journal in `folder`, or begins it with `terms`. The seed of a journal that was
     /// begun before stands, unless `seed_given`; so does its grader. All else must be the same.
@@ -448,10 +440,10 @@ mod tests {
         open(folder.path()).add(done("bob", "1")).expect("written");
         open(folder.path()).add(done("ann", "2")).expect("written");
         let journal = open(folder.path());
-        let digests: Vec<&str> = journal.all().map(|done| done.digest.as_str()).collect();
+        let digests: Vec<&str> = journal.grades.all().map(|done| done.digest.as_str()).collect();
         assert_eq!(digests, ["2", "1"]);
-        assert!(journal.get("bob").is_some() && journal.get("cy").is_none());
-        assert!(journal.result("ann", "1").is_some(), "an earlier result stays");
+        assert!(journal.grades.get("bob").is_some() && journal.grades.get("cy").is_none());
+        assert!(journal.grades.result("ann", "1").is_some(), "an earlier result stays");
     }
 
     #[test]
@@ -465,14 +457,14 @@ mod tests {
         for cut in whole.len()..longer.len() {
             std::fs::write(&path, &longer[..cut]).expect("written");
             let mut journal = open(folder.path());
-            assert!(journal.get("ann").is_some() && journal.get("bob").is_none());
+            assert!(journal.grades.get("ann").is_some() && journal.grades.get("bob").is_none());
             journal.add(done("bob", "1")).expect("written");
             drop(journal);
             assert_eq!(std::fs::read(&path).expect("read"), longer);
         }
         // Also where it died before the first line was whole.
         std::fs::write(&path, &longer[..10]).expect("written");
-        assert!(open(folder.path()).get("ann").is_none());
+        assert!(open(folder.path()).grades.get("ann").is_none());
     }
 
     #[test]

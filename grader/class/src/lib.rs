@@ -25,14 +25,14 @@
 //! | [`grace`], [`policy`] | the days that earlier labs used, and all else about each student |
 //! | [`rulings`], [`upgrade`] | answers as rulings, and the classes of earlier versions |
 //! | [`checks`] | mistakes of the instructor for which a call is refused |
-//! | [`repairs`] | the instructor's edits of uploads |
+//! | [`naming`], [`repairs`] | the rows that flags name, and the instructor's edits of uploads |
 //! | [`class`] | a class that is read, with its decision |
 //! | [`choice`] | the rows that one call grades |
 //! | [`examiner`], [`grade`], [`progress`] | builds and runs of one work |
 //! | [`pages`], [`places`], [`writer`] | the reports on one row |
 //! | [`publish`], [`merge`] | rows from grades, and results from other machines |
 //! | [`questions`], [`summary`], [`export`], [`feedback`] | what is written for the whole class |
-//! | [`runs`] | the runs that a decision needs |
+//! | [`withdrawal`], [`runs`] | the results that must go, and the runs that a decision needs |
 //! | [`overview`], [`call`] | one call, in order |
 
 #![allow(
@@ -63,6 +63,7 @@ mod grade;
 pub mod journal;
 pub mod lock;
 mod merge;
+mod naming;
 mod overview;
 mod pages;
 mod places;
@@ -78,6 +79,7 @@ mod rulings;
 mod runs;
 pub mod summary;
 mod upgrade;
+mod withdrawal;
 mod writer;
 
 #[cfg(test)]

@@ -9,6 +9,7 @@ use grader_intake::member::Member;
 use grader_intake::roster::Roster;
 use grader_intake::{list, names};
 use grader_ledger::doubt::Doubt;
+use grader_ledger::hand_in::HandIn;
 use grader_ledger::ledger::{Ledger, Owner};
 use grader_ledger::policy::{Policy, Student, Students};
 use jiff::Timestamp;
@@ -38,7 +39,7 @@ pub(crate) fn join_accounts(
         places.extend(member.listed_as.iter().chain([&member.id]).map(|id| (id.clone(), at)));
         for name in member.accounts.iter().filter(|name| in_download.contains(*name)) {
             let owner = Owner { id: member.id.clone(), listed_as: member.listed_as.clone() };
-            ledger.accounts.entry(name.clone()).or_default().owners.push(owner);
+            ledger.account_mut(name).owners.push(owner);
         }
     }
     let graded: names::Ids<'_> =
@@ -86,18 +87,13 @@ pub(crate) fn rename(roster: &mut Roster, at: usize, id: &str) {
 /// Withdraws the earlier work of each of `members` for whom today's download has no package.
 pub(crate) fn withdraw_missing(members: &[Member], ledger: &mut Ledger) {
     for member in members {
-        let hand_ins = member.accounts.iter().filter_map(|name| ledger.accounts.get(name));
-        let mut hand_ins = hand_ins.flat_map(|account| account.hand_ins.values());
-        if hand_ins.any(|hand_in| hand_in.is_present && hand_in.work().why_missing().is_none()) {
+        if ledger.present(&member.accounts).any(|hand_in| hand_in.work().is_package()) {
             continue;
         }
         for name in &member.accounts {
-            let hand_ins = ledger
-                .accounts
-                .get_mut(name)
-                .into_iter()
-                .flat_map(|account| account.hand_ins.values_mut());
-            hand_ins.for_each(|hand_in| hand_in.is_withdrawn = !hand_in.is_present);
+            for hand_in in ledger.account_mut(name).hand_ins.values_mut() {
+                hand_in.is_withdrawn = !hand_in.is_present;
+            }
         }
     }
 }
@@ -203,12 +199,8 @@ fn checked_exceptions(
     let mut ids: Vec<String> =
         members.iter().chain(&leavers).map(|member| member.id.clone()).collect();
     for member in members {
-        let hand_ins = member.accounts.iter().filter_map(|name| books.ledger.accounts.get(name));
-        let readings = hand_ins
-            .flat_map(|account| account.hand_ins.values())
-            .flat_map(|hand_in| &hand_in.readings);
-        let folders =
-            readings.flat_map(|reading| &reading.works).filter_map(|work| work.folder.as_ref());
+        let works = books.ledger.hand_ins(&member.accounts).flat_map(HandIn::works);
+        let folders = works.filter_map(|work| work.folder.as_ref());
         ids.extend(folders.map(|folder| format!("{}/{folder}", member.id)));
     }
     // The line of a row that has gone may stay, unless its id now stands for a member.

@@ -29,6 +29,9 @@ use crate::intake::finder::Finder;
 /// The folder for repairs, in that of the class's reports.
 pub(crate) const REPAIRS: &str = "repairs";
 
+/// Accounts that are read before they are recorded.
+const BATCH: usize = 256;
+
 /// All that is needed to read the work of a class.
 pub(crate) struct Recorder {
     pub(crate) finder: Finder,
@@ -72,13 +75,16 @@ impl Recorder {
     /// Records each upload of today's download, and the history of each repository.
     pub(crate) fn record_download(&self, ledger: &mut Ledger) -> Result<()> {
         let accounts: Vec<&String> = self.inboxes.keys().collect();
-        let arrivals = parallel::map(&accounts, |account| self.read_inbox(account, ledger));
-        for (account, arrival) in accounts.into_iter().zip(arrivals) {
-            let Arrival { hand_ins, history } = arrival?;
-            for hand_in in hand_ins {
-                ledger.record(account, hand_in);
+        // In batches, so that a large class is not in memory twice.
+        for batch in accounts.chunks(BATCH) {
+            let arrivals = parallel::map(batch, |account| self.read_inbox(account, ledger));
+            for (account, arrival) in batch.iter().zip(arrivals) {
+                let Arrival { hand_ins, history } = arrival?;
+                for hand_in in hand_ins {
+                    ledger.record(account, hand_in);
+                }
+                ledger.account_mut(account).history = history.map(Box::new);
             }
-            ledger.accounts.entry(account.clone()).or_default().history = history.map(Box::new);
         }
         Ok(())
     }
@@ -110,7 +116,7 @@ impl Recorder {
         for ((id, commit, _), reading) in wanted.into_iter().zip(readings) {
             match commit {
                 Some(commit) => {
-                    drop(ledger.record(&id.account, HandIn { readings: vec![reading?], ..commit }));
+                    ledger.record(&id.account, HandIn { readings: vec![reading?], ..commit });
                 }
                 None => ledger.record_reading(&id, reading?),
             }
@@ -137,8 +143,8 @@ impl Recorder {
         {
             return Ok(package);
         }
-        let mut works = hand_in.readings.iter().flat_map(|reading| &reading.works);
-        let copy = works.find(|work| work.digest == digest).and_then(|work| work.copy.as_ref());
+        let copy =
+            hand_in.works().find(|work| work.digest == digest).and_then(|work| work.copy.as_ref());
         let folder = copy.map(|copy| self.copies.restore(copy)).transpose()?;
         let contents = folder.map(|folder| self.open_folder(&folder, "kept", &Assumptions::new()));
         let package = contents.transpose()?.and_then(|contents| packages(contents).next());
@@ -176,14 +182,15 @@ impl Recorder {
                         .push("without git, its branches were not looked at".to_owned()),
                 }
             }
-            let readings = vec![self.reading(
-                account,
-                contents,
-                &Assumptions::new(),
-                inbox.root.is_none(),
-                ledger,
-            )?];
-            arrival.hand_ins.push(HandIn { source, handed_in, readings, ..HandIn::default() });
+            let names_rows = inbox.root.is_none();
+            let reading =
+                self.reading(account, contents, &Assumptions::new(), names_rows, ledger)?;
+            arrival.hand_ins.push(HandIn {
+                source,
+                handed_in,
+                readings: vec![reading],
+                ..HandIn::default()
+            });
         }
         Ok(arrival)
     }
@@ -260,7 +267,7 @@ impl Recorder {
                     .map(Ok);
             }
         };
-        let history = ledger.accounts[account].history.as_ref().expect("a commit has a repository");
+        let history = ledger.history(account).expect("a commit has a repository");
         let commit = hand_in.handed_in.commit.as_deref().unwrap_or_default();
         let repository = Repository::open(history.path.as_ref())
             .map_err(|error| without_git(account, &error))?;
@@ -325,9 +332,11 @@ impl Recorder {
             let folder = (names_rows && contents.found.len() > 1).then(|| names::of_path(inside));
             Ok(Work { folder, ..self.work(account, found, contents.is_work, ledger)? })
         };
+        let mut works: Vec<Work> = contents.found.iter().map(work).collect::<Result<_>>()?;
+        works.shrink_to_fit();
         Ok(Reading {
             assumptions: assumptions.clone(),
-            works: contents.found.iter().map(work).collect::<Result<_>>()?,
+            works,
             doubts: contents.doubts,
             which_work: contents.which_package.map(Box::new),
             has_row_each: contents.has_row_each,
@@ -361,10 +370,7 @@ impl Recorder {
         self.has_rust.fetch_or(package.package().is_some(), Ordering::Relaxed);
         self.has_servers.fetch_or(package.servers().is_some(), Ordering::Relaxed);
         let digest = self.finder.digest(package);
-        let hand_ins =
-            ledger.accounts.get(account).into_iter().flat_map(|known| known.hand_ins.values());
-        let mut known =
-            hand_ins.flat_map(|hand_in| &hand_in.readings).flat_map(|reading| &reading.works);
+        let mut known = ledger.hand_ins([account]).flat_map(HandIn::works);
         let copy = known.find_map(|work| work.copy.clone().filter(|_| work.digest == digest));
         let is_starter = !is_work && self.finder.is_starter(package);
         Ok(Work {

@@ -74,7 +74,7 @@ fn every_submission_is_found_and_every_folder_without_one() {
     let ids: Vec<&str> = found.iter().map(|(id, _)| id.as_str()).collect();
     assert_eq!(ids, ["ann", "bob smith", "cy", "dee", "eve", "fay/a", "fay/b"]);
     assert!(found[0].1.is_none() && found[1].1.is_none() && found[3].1.is_none());
-    assert!(found[2].1.as_ref().is_some_and(|why| why.ends_with("there is no Cargo.toml")));
+    assert!(found[2].1.as_ref().is_some_and(|why| why.contains("it has no code")));
     assert!(found[4].1.as_ref().is_some_and(|why| why.contains("has no [package]")));
 }
 

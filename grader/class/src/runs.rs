@@ -182,8 +182,7 @@ impl Runs<'_> {
         record_result(&mut class.books.ledger, &done);
         let recorded = self.write(job, done, class, journal);
         if recorded.is_err() && journal.grades.result(&job.account, &job.digest).is_none() {
-            let account = class.books.ledger.accounts.get_mut(&job.account);
-            account.map(|account| account.results.remove(&job.digest));
+            class.books.ledger.account_mut(&job.account).results.remove(&job.digest);
         }
         recorded
     }

@@ -13,12 +13,13 @@ use reports::{Report, html};
 use crate::exit::Result;
 use crate::folders::ReportFolders;
 use crate::journal::Grades;
+use crate::naming::{self, NamedRow};
 use crate::plan::ClassPlan;
 use crate::publish::{Publisher, shows};
+use crate::questions;
 use crate::results::JSON;
 use crate::session::about;
 use crate::terminal::Screen;
-use crate::{choice, questions};
 
 /// Why a row has an old grade.
 const HANDED_IN_AGAIN: &str = "handed in again since, and not graded again yet";
@@ -99,7 +100,11 @@ fn explained<'a>(
 
 /// Prints the explanation of each row of `class` that `names` name.
 pub fn print_explanations(class: &Class, names: &[String]) -> Result<()> {
-    let ids = choice::named("--explain", names, class.submissions.iter().map(|row| &*row.id))?;
+    let rows = class.submissions.iter();
+    let rows: Vec<_> = rows
+        .map(|row| NamedRow { id: &row.id, name: row.name.as_deref(), columns: &row.columns })
+        .collect();
+    let ids = naming::named("--explain", names, &rows)?;
     let options = Options { width: Screen::Stdout.width(), color: true };
     let rows = class.submissions.iter().filter(|row| ids.contains(&row.id));
     let texts: Vec<String> = rows.map(|row| class::explanation_to_text(row, options)).collect();

@@ -86,8 +86,7 @@ pub(crate) fn keep_ids(roster: &mut Roster, recorder: &Recorder, ledger: &Ledger
             continue;
         }
         let upload = &recorder.inboxes[&member.accounts[0]].upload;
-        let hand_ins = ledger.accounts[&member.accounts[0]].hand_ins.values();
-        let works = hand_ins.filter(|hand_in| hand_in.is_present).map(|hand_in| hand_in.work());
+        let works = ledger.present(&member.accounts[..1]).map(HandIn::work);
         let paths = works.filter(|work| work.folder.is_none()).map(|work| Path::new(&work.path));
         let paths = paths.filter(|_| grades.is_version_1 || member.handed_in.platform.is_some());
         let paths = paths.chain(upload.parts.iter().map(|part| part.path.as_path()));
@@ -162,7 +161,7 @@ impl Conversion<'_> {
     ) -> Result<Option<Pin>> {
         let ledger = &mut self.books.ledger;
         let fingerprint = student.map(|student| ledger.fingerprint(student)).unwrap_or_default();
-        let own = ledger.accounts.entry(account.to_owned()).or_default();
+        let own = ledger.account_mut(account);
         if own.owners.is_empty() {
             own.owners.push(Owner { id: done.row.id.clone(), listed_as: None });
         }
@@ -170,23 +169,20 @@ impl Conversion<'_> {
         let is_repaired = !handed_in.repaired.is_empty();
         let commit = handed_in.commit.clone().filter(|_| handed_in.time.is_some());
         let id = |key: &str| HandInId { account: account.to_owned(), key: key.to_owned() };
-        let today = own.hand_ins.iter().filter(|(_, hand_in)| hand_in.is_present).find_map(
-            |(key, hand_in)| {
-                let mut works = hand_in.readings.iter().flat_map(|reading| &reading.works);
-                Some((id(key), works.find(|work| work.digest == done.digest)?.clone()))
-            },
-        );
+        let today = ledger.present([account]).find_map(|hand_in| {
+            let work = hand_in.works().find(|work| work.digest == done.digest)?;
+            Some((id(&hand_in.key()), work.clone()))
+        });
         let Some(commit) = commit else {
             if today.is_none() && !is_repaired {
                 let upload = former_hand_in(done, Source::default(), self.stated_time(done));
-                let own = self.books.ledger.accounts.entry(account.to_owned()).or_default();
-                own.hand_ins.entry(upload.key()).or_insert(upload.into());
+                self.books.ledger.record_former(account, upload);
             }
             let today = today.filter(|_| !is_repaired);
             return Ok(today.map(|(hand_in, work)| Pin { hand_in, work, fingerprint }));
         };
         add_late_floor(ledger, account, &handed_in);
-        let history = ledger.accounts[account].history.as_ref();
+        let history = ledger.history(account);
         let is_in_clone = history.is_some_and(|history| history.position(&commit).is_some());
         let has_news = history.is_some_and(|history| has_newer_commit(history, &self.plan.out));
         if is_in_clone && !is_repaired && today.is_none() && !done.row.id.contains('/') {
@@ -211,13 +207,7 @@ impl Conversion<'_> {
         let pin = Pin { hand_in: id(&graded.key()), work: graded.work().clone(), fingerprint };
         let is_pinned = !has_news && (!is_repaired || today.is_some());
         if is_pinned || !is_in_clone {
-            ledger
-                .accounts
-                .entry(account.to_owned())
-                .or_default()
-                .hand_ins
-                .entry(graded.key())
-                .or_insert(graded.into());
+            ledger.record_former(account, graded);
         }
         Ok(is_pinned.then_some(pin))
     }
@@ -274,12 +264,7 @@ fn add_late_floor(ledger: &mut Ledger, account: &str, handed_in: &HandedIn) {
         readings: vec![Reading { works: vec![work], ..Reading::default() }],
         ..HandIn::default()
     };
-    ledger
-        .accounts
-        .entry(account.to_owned())
-        .or_default()
-        .hand_ins
-        .insert(removed.key(), removed.into());
+    ledger.account_mut(account).hand_ins.insert(removed.key(), removed.into());
 }
 
 /// Keeps the late penalties of rewritten histories when a class without a ledger is taken over.
@@ -288,7 +273,7 @@ pub(crate) fn take_over_floors(plan: &ClassPlan, members: &[Member], ledger: &mu
     for row in plan.taken_over.iter().filter(|_| is_old).flat_map(|class| &class.submissions) {
         let member = members.iter().find(|member| member.id == row.id);
         let Some(account) = member.and_then(|member| member.accounts.first()) else { continue };
-        let history = ledger.accounts.get(account).and_then(|account| account.history.as_ref());
+        let history = ledger.history(account);
         let commit = row.handed_in.commit.as_ref().filter(|_| row.handed_in.branch.is_none());
         let is_gone =
             history.zip(commit).is_some_and(|(history, id)| history.position(id).is_none());

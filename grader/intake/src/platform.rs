@@ -118,6 +118,8 @@ pub struct Importer {
     pub comment_column: Option<&'static str>,
     /// Whether it takes more points than the assignment has.
     pub(crate) takes_bonus: bool,
+    /// Whether its import may pass over a grade of 0.
+    pub(crate) may_skip_zero: bool,
     /// Whether a student sees feedback under the name of the file that was handed in.
     pub(crate) renames_feedback: bool,
     pub(crate) is_own_list: fn(&List) -> bool,

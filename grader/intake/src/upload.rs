@@ -165,6 +165,8 @@ impl Upload {
             .or_else(|| extraction.refusal.map(|why| format!("`{}` {why}", part.shown())));
         self.handed_in.is_late = self.handed_in.is_late.max(part.attempt.is_late);
         self.handed_in.time = self.handed_in.time.max(part.attempt.time);
+        // Most uploads have one part, and a class may have thousands.
+        self.parts.reserve_exact(usize::from(self.parts.is_empty()));
         self.parts.push(part);
     }
 }

@@ -32,7 +32,7 @@ pub struct Grade {
 impl Grade {
     /// The work that counts, if it is a package.
     pub fn package(&self) -> Option<&Counted> {
-        self.counted.as_deref().filter(|counted| counted.work.why_missing().is_none())
+        self.counted.as_deref().filter(|counted| counted.work.is_package())
     }
 
     pub fn has_package(&self) -> bool {

@@ -141,6 +141,11 @@ impl HandIn {
         &self.readings[0].works[0]
     }
 
+    /// The works in all its readings.
+    pub fn works(&self) -> impl Iterator<Item = &Work> {
+        self.readings.iter().flat_map(|reading| &reading.works)
+    }
+
     /// The digest on which a statement about it rests. That stays the same when the work is
     /// repaired, or when a ruling lets other files of the hand-in count.
     pub fn subject(&self) -> &str {
@@ -177,6 +182,11 @@ pub(crate) fn commit_key(commit: &str, folder: &str) -> String {
 impl Work {
     pub fn is_solution(&self) -> bool {
         self.kind == WorkKind::Solution
+    }
+
+    /// Whether there is anything to test.
+    pub fn is_package(&self) -> bool {
+        self.why_missing().is_none()
     }
 
     /// Why there is nothing to test, if there is nothing.

@@ -84,19 +84,22 @@ pub struct Pin {
 impl Ledger {
     /// Records that today's download has `hand_in` in `account`. Earlier readings of a hand-in that
     /// reads differently today are replaced, and all else is kept.
-    pub fn record(&mut self, account: &str, mut hand_in: HandIn) -> HandInId {
+    pub fn record(&mut self, account: &str, mut hand_in: HandIn) {
         let id = HandInId { account: account.to_owned(), key: hand_in.key() };
-        let hand_ins = &mut self.accounts.entry(id.account.clone()).or_default().hand_ins;
         hand_in.first_seen = self.download;
-        if let Some(known) = hand_ins.remove(&id.key) {
+        if let Some(known) = self.hand_in(&id) {
             hand_in.first_seen = known.first_seen;
             hand_in.last_eligible = known.last_eligible;
             hand_in.stated_time = hand_in.stated_time.or(known.stated_time);
         }
         hand_in.last_seen = self.download;
         hand_in.is_present = true;
-        hand_ins.insert(id.key.clone(), Box::new(hand_in));
-        id
+        self.account_mut(account).hand_ins.insert(id.key, Box::new(hand_in));
+    }
+
+    /// Records `hand_in`, which only an earlier download had, unless `account` has it already.
+    pub fn record_former(&mut self, account: &str, hand_in: HandIn) {
+        self.account_mut(account).hand_ins.entry(hand_in.key()).or_insert(Box::new(hand_in));
     }
 
     /// The `folder` of a `commit` in the repository of `account`, as a hand-in that is not read
@@ -108,7 +111,7 @@ impl Ledger {
         folder: &str,
         branch: Option<String>,
     ) -> HandIn {
-        let history = self.accounts[account].history.as_ref();
+        let history = self.history(account);
         HandIn {
             handed_in: HandedIn {
                 commit: Some(commit.to_owned()),
@@ -152,8 +155,7 @@ impl Ledger {
                 reading.which_work.as_ref().map_or(usize::MAX, |doubt| doubt.choices.len());
             (1..=choices).contains(&reading.works.len())
         };
-        let mut hand_ins = self.accounts.values().flat_map(|account| account.hand_ins.values());
-        hand_ins
+        self.hand_ins(self.accounts.keys())
             .all(|hand_in| !hand_in.readings.is_empty() && hand_in.readings.iter().all(is_whole))
     }
 
@@ -175,6 +177,33 @@ impl Ledger {
         if let Some(spent) = grade.basis.grace_spent {
             self.grace_spent.insert(student.id.clone(), spent);
         }
+    }
+
+    /// The account `name`, which is opened if it is new.
+    pub fn account_mut(&mut self, name: &str) -> &mut Account {
+        self.accounts.entry(name.to_owned()).or_default()
+    }
+
+    /// All that has ever come in the `accounts` with these names.
+    pub fn hand_ins(
+        &self,
+        accounts: impl IntoIterator<Item: AsRef<str>, IntoIter: Clone>,
+    ) -> impl Iterator<Item = &HandIn> + Clone {
+        let accounts = accounts.into_iter().filter_map(|name| self.accounts.get(name.as_ref()));
+        accounts.flat_map(|account| account.hand_ins.values().map(Box::as_ref))
+    }
+
+    /// The hand-ins that today's download has in these `accounts`.
+    pub fn present(
+        &self,
+        accounts: impl IntoIterator<Item: AsRef<str>, IntoIter: Clone>,
+    ) -> impl Iterator<Item = &HandIn> + Clone {
+        self.hand_ins(accounts).filter(|hand_in| hand_in.is_present)
+    }
+
+    /// The commits in `account`, if today's download has it as a repository.
+    pub fn history(&self, account: &str) -> Option<&History> {
+        self.accounts.get(account)?.history.as_deref()
     }
 
     pub fn hand_in(&self, id: &HandInId) -> Option<&HandIn> {
@@ -206,13 +235,12 @@ impl Ledger {
     /// A hash of all that today's download has for the team of `student`.
     pub fn fingerprint(&self, student: &Student) -> String {
         let mut facts: Vec<&str> = Vec::new();
-        for (_, account) in self.accounts_of(student) {
-            let is_read_each_time = |hand_in: &&HandIn| {
-                hand_in.is_present && !matches!(hand_in.source, Source::Commit { .. })
-            };
-            let present = account.hand_ins.values().map(Box::as_ref).filter(is_read_each_time);
+        for account in &student.accounts {
+            // A commit is read only when a decision needs it.
+            let present =
+                self.present([account]).filter(|one| !matches!(one.source, Source::Commit { .. }));
             facts.extend(present.map(|hand_in| hand_in.work().digest.as_str()));
-            let newest = account.history.iter().filter_map(|history| history.commits.first());
+            let newest = self.history(account).and_then(|history| history.commits.first());
             facts.extend(newest.map(|commit| commit.id.as_str()));
         }
         crate::doubt::id_of(&facts)

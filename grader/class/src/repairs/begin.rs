@@ -24,7 +24,7 @@ use crate::files::{self, Links, folder_name};
 use crate::journal::Grades;
 use crate::record::Recorder;
 use crate::terminal::{self, Screen};
-use crate::{choice, copies};
+use crate::{copies, naming};
 
 /// The rows of a class, for which repairs can begin.
 pub(crate) struct Rows<'a> {
@@ -123,7 +123,7 @@ impl Repairs {
     /// Copies the work of the rows that `names` name, and says what to do next.
     pub(crate) fn begin_named(&mut self, names: &[String], rows: &Rows<'_>) -> Result<()> {
         let grades = &rows.decision.grades;
-        let ids = choice::named("--repair", names, grades.iter().map(|grade| &*grade.row))?;
+        let ids = naming::named("--repair", names, &naming::rows(grades, rows.members))?;
         for grade in grades.iter().filter(|grade| ids.contains(&grade.row)) {
             let id = &grade.row;
             let original = rows.original(grade).ok_or_else(|| {
@@ -291,13 +291,9 @@ fn repair_of(original: &Original<'_>, edit: &Edit, inside: &Path, rows: &Rows<'_
     repair.files.extend(changed.map(|path| (path.to_string_lossy().into_owned(), String::new())));
     if let Some(done) = done {
         repair.handed_in.clone_from(&done.row.handed_in);
-        let hand_ins = rows
-            .ledger
-            .accounts
-            .get(&repair.account)
-            .into_iter()
-            .flat_map(|account| account.hand_ins.values());
-        let mut graded = hand_ins.filter(|hand_in| hand_in.work().digest == done.digest);
+        let account = repair.account.clone();
+        let mut graded =
+            rows.ledger.hand_ins([account]).filter(|one| one.work().digest == done.digest);
         repair.stated_time = graded.find_map(|hand_in| hand_in.stated_time);
     }
     repair

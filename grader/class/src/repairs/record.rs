@@ -77,11 +77,8 @@ impl Repairs {
 fn account_of(repair: &Repair, members: &[Member], ledger: &Ledger) -> Option<String> {
     let mut accounts = members.iter().flat_map(|member| &member.accounts);
     let is_of_row = |member: &&Member| repair.rows.keys().any(|row| names::is_in(row, &member.id));
-    let has_work = |name: &&String| {
-        let mut hand_ins =
-            ledger.accounts.get(*name).into_iter().flat_map(|account| account.hand_ins.values());
-        hand_ins.any(|hand_in| hand_in.work().digest == repair.upload)
-    };
+    let has_work =
+        |name: &&String| ledger.hand_ins([name]).any(|one| one.work().digest == repair.upload);
     let named = accounts.clone().find(|account| **account == repair.account);
     let of_row = || members.iter().find(is_of_row)?.accounts.first();
     // An answer may have given the row another id since version 1.2 noted it.

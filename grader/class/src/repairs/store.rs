@@ -8,6 +8,7 @@ use backend::work::{Files, Rules};
 use confine::walk;
 use grader_intake::stored;
 use grader_intake::unpack::edits::{Hashes, hashes};
+use grader_ledger::hand_in::HandIn;
 use grader_ledger::ledger::Ledger;
 use jiff::Timestamp;
 use protocol::harmless;
@@ -179,17 +180,15 @@ impl Repairs {
     /// Stores what was noted, with the time that `ledger` has for the work of each repair.
     pub(crate) fn keep(&mut self, ledger: &Ledger) -> Result<()> {
         for repair in self.noted.repairs.values_mut() {
-            let hand_ins = ledger
-                .accounts
-                .get(&repair.account)
-                .into_iter()
-                .flat_map(|account| account.hand_ins.values());
-            let mut hand_ins =
-                hand_ins.filter(|hand_in| hand_in.is_present && hand_in.handed_in.commit.is_none());
-            if let Some(original) = hand_ins.find(|hand_in| {
-                hand_in.work().digest == repair.upload && hand_in.handed_in.repaired.is_empty()
-            }) {
-                repair.stated_time = original.stated_time;
+            let is_original = |one: &&HandIn| {
+                one.work().digest == repair.upload
+                    && one.handed_in.commit.is_none()
+                    && one.handed_in.repaired.is_empty()
+            };
+            let original =
+                ledger.present([&repair.account]).find(is_original).map(|one| one.stated_time);
+            if let Some(stated_time) = original {
+                repair.stated_time = stated_time;
                 repair.rows.values_mut().for_each(BTreeMap::clear);
             }
         }

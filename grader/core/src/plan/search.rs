@@ -48,6 +48,7 @@ pub fn all(folder: &Path, root: &Path, depth: usize) -> Vec<Found<Package>> {
         let why = match () {
             () if is_go => IN_GO,
             () if !has_rust && files.iter().any(is_other) => IN_OTHER,
+            () if !has_rust => "it has no code in Rust, Go, Python or Java",
             () => "there is no Cargo.toml",
         };
         found.push(Found::nothing(folder, why));
@@ -195,7 +196,7 @@ mod tests {
         assert_eq!(found(&[("Cargo.toml", SUBMISSION), tool]), [Ok(String::new())]);
         assert_eq!(found(&[("a/b/Cargo.toml", SUBMISSION), tool]), [Ok("a/b".into())]);
         assert_eq!(found(&[workspace, ("raft/Cargo.toml", SUBMISSION), tool]), [Ok("raft".into())]);
-        let none = "no submission in ROOT: there is no Cargo.toml";
+        let none = "no submission in ROOT: it has no code in Rust, Go, Python or Java";
         assert_eq!(found(&[("notes.txt", "")]), [Err(none.into())]);
         let in_go = format!("no submission in ROOT: {IN_GO}");
         assert_eq!(found(&[("lab/raft/raft.go", "package raft")]), [Err(in_go)]);

@@ -1,4 +1,5 @@
-//! Puts files back into the folders that a platform or a student has dropped.
+//! Puts files where the commands of a package expect them: back into the folders that a platform or
+//! a student has dropped, and under names with the right capitals.
 
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
@@ -8,6 +9,25 @@ use backend::work::File;
 use super::starter::Contents;
 use crate::language::reach::{self, Texts, texts};
 use crate::language::syntax::{self, Syntax, words};
+
+/// Renames each of `files` that `commands` spell with other capitals, as Windows and macOS allow.
+/// Returns the new names.
+pub(super) fn restore_case(files: &mut Contents, commands: &[&str]) -> Vec<PathBuf> {
+    let words = commands.iter().flat_map(|command| command.split(is_between_paths));
+    let named: Vec<&Path> = words.map(|word| Path::new(word.trim_start_matches("./"))).collect();
+    let mut renamed = Vec::new();
+    for &name in named.iter().filter(|name| Syntax::of(name).is_some()) {
+        let twins = files.keys().filter(|own| own.as_os_str().eq_ignore_ascii_case(name));
+        if let [own] = &twins.cloned().collect::<Vec<_>>()[..]
+            && !named.contains(&own.as_path())
+            && let Some(file) = files.remove(own)
+        {
+            files.insert(name.to_owned(), file);
+            renamed.push(name.to_owned());
+        }
+    }
+    renamed
+}
 
 /// Moves those of `files` that belong elsewhere, and returns their new places. `commands` say where
 /// files are expected, and so do the places `expected`.

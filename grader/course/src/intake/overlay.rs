@@ -34,9 +34,11 @@ pub(super) fn complete(servers: &Servers, starters: &Starters) -> Option<Overlay
     let starter = likeliest(fitting, &own)?;
     let commands: Vec<&str> = servers.commands().collect();
     let mut package = Package::new(own, &starter);
+    let renamed = flattened::restore_case(&mut package.files, &commands);
     let moved = flattened::restore(&mut package.files, &commands, &[]);
     let mut missing = package.missing().into_iter();
-    if moved.is_empty() && !missing.any(|(path, _)| is_needed(path, &starter)) {
+    if renamed.is_empty() && moved.is_empty() && !missing.any(|(path, _)| is_needed(path, &starter))
+    {
         return None;
     }
     let both: Contents = starter.files.clone().into_iter().chain(package.files.clone()).collect();
@@ -57,7 +59,12 @@ pub(super) fn complete(servers: &Servers, starters: &Starters) -> Option<Overlay
     let moved = listed(moved.iter()).map(|it| format!("put back into their folders: {it}"));
     let supplied = listed(package.supplied.iter());
     let supplied = supplied.map(|it| format!("completed as in {}: {it}", starter.name));
-    let note = moved.into_iter().chain(supplied).reduce(|one, other| one + "; " + &other)?;
+    let renamed = listed(renamed.iter()).map(|names| format!("renamed as in node.toml: {names}"));
+    let note = renamed
+        .into_iter()
+        .chain(moved)
+        .chain(supplied)
+        .reduce(|one, other| one + "; " + &other)?;
     Some(Overlay { ours: package.ours(), files: with_packages(package.files, Some(servers)), note })
 }
 

@@ -148,7 +148,7 @@ impl Importer {
                 Err(why) => left_out.push(format!("{id} ({why})")),
             }
         }
-        let Changes { lines, refused, lowered, questions, record } =
+        let Changes { lines, refused, lowered, zeros, questions, record } =
             Changes::of(self, &sheet, wanted, facts, answers);
         let Sheet { ref list, grades, maximum, .. } = sheet;
         left_out.extend(refused);
@@ -159,6 +159,13 @@ impl Importer {
         if !lowered.is_empty() {
             let grades = plural(lowered.len() as u64, "grade");
             warnings.push(format!("{} lowers {grades}: {}", self.file(), lowered.join(", ")));
+        }
+        if self.may_skip_zero && !zeros.is_empty() {
+            warnings.push(format!(
+                "some versions of {} do not import a grade of 0; afterwards, check {}",
+                self.platform,
+                zeros.join(", ")
+            ));
         }
         let possible = Some(&list.points_possible).filter(|cells| !cells.is_empty());
         Ok(Export {

@@ -37,6 +37,8 @@ pub(crate) struct Changes {
     pub(crate) refused: Vec<String>,
     /// Each student who gets less than was exported or than the platform has, with both grades.
     pub(crate) lowered: Vec<String>,
+    /// Each student who gets 0, and does not have that on the platform yet.
+    pub(crate) zeros: Vec<String>,
     /// The open questions, by the ids of their rows.
     pub(crate) questions: BTreeMap<String, Question>,
     pub(crate) record: Exported,
@@ -61,6 +63,7 @@ impl Changes {
         let mut decisions = record.decide(sheet, &foreign.collect::<Vec<_>>(), &wanted, answers);
         let (mut lines, mut refused, mut lowered, mut questions) =
             (Vec::new(), Vec::new(), Vec::new(), BTreeMap::new());
+        let mut zeros = Vec::new();
         for change in &wanted {
             let Line { id, cells } = change.line;
             let (there, is_foreign) = (&cells[sheet.grades], record.is_foreign(sheet, change));
@@ -81,23 +84,32 @@ impl Changes {
                     let last = record.add(&cells[sheet.ids], &change.grade);
                     let before = is_foreign.then_some(there).into_iter().chain(&last);
                     lowered.extend(before.filter_map(|before| change.lowering(before)).take(1));
+                    if change.grade == "0" && !is_same(there, "0") {
+                        zeros.push(change.student());
+                    }
                     let mut cells = cells.clone();
                     cells[sheet.grades].clone_from(&change.grade);
                     lines.push(cells);
                 }
             }
         }
-        Self { lines, refused, lowered, questions, record }
+        Self { lines, refused, lowered, zeros, questions, record }
     }
 }
 
 impl Change<'_> {
+    /// "502 (Bob Ohm)".
+    fn student(&self) -> String {
+        let id = &self.line.id;
+        let name = self.rows.iter().find_map(|row| row.name.as_ref()).filter(|name| *name != id);
+        name.map_or_else(|| id.clone(), |name| format!("{id} ({name})"))
+    }
+
     /// The student and both grades, if the new grade is less than `before`.
     fn lowering(&self, before: &str) -> Option<String> {
-        let (from, to, id) = (points(before)?, points(&self.grade)?, &self.line.id);
-        let name = self.rows.iter().find_map(|row| row.name.as_ref()).filter(|name| *name != id);
-        let name = name.map(|name| format!(" ({name})")).unwrap_or_default();
-        (from > to).then(|| format!("{id}{name} from {from} to {to}"))
+        let from = points(before)?;
+        let to = points(&self.grade)?;
+        (from > to).then(|| format!("{} from {from} to {to}", self.student()))
     }
 }
 

@@ -67,7 +67,7 @@ fn describe(row: &RowContext<'_>, one: &Candidate<'_>, work: &Work, why: &str) -
         Source::WorkingTree => "the files in the clone".to_owned(),
         Source::Repair { name, .. } => format!("repair {name}"),
     };
-    let history = row.ledger.accounts[one.account].history.as_ref();
+    let history = row.ledger.history(one.account);
     let is_in_clone = history.zip(hand_in.handed_in.commit.as_ref());
     let is_in_clone = is_in_clone.is_some_and(|(history, id)| history.position(id).is_some());
     if !hand_in.is_present && !is_in_clone {

@@ -10,7 +10,7 @@ use super::selection::Selected;
 use super::times::Stated;
 use crate::doubt::{ACCEPT, Doubt, Role};
 use crate::grade::{Basis, Counted, Need};
-use crate::hand_in::{HandIn, Source};
+use crate::hand_in::{HandIn, Source, WorkKind};
 use crate::history::short;
 use crate::ledger::TestResult;
 use crate::penalty::{Adjustment, Cost, Deadline, When};
@@ -39,7 +39,7 @@ impl Outcome<'_> {
     }
 
     pub(super) fn has_package(&self) -> bool {
-        self.counted.as_ref().is_some_and(|counted| counted.work.why_missing().is_none())
+        self.counted.as_ref().is_some_and(|counted| counted.work.is_package())
     }
 }
 
@@ -63,7 +63,7 @@ pub(super) fn evaluate<'a>(row: &RowContext<'a>, supposed: &[Supposition]) -> Ou
         scenario.doubt_gaps(counted.as_mut());
         scenario.doubt_points_by_hand(counted.as_ref(), &mut exception);
     }
-    let package = counted.as_ref().filter(|counted| counted.work.why_missing().is_none());
+    let package = counted.as_ref().filter(|counted| counted.work.is_package());
     let mut adjustment = match package {
         Some(counted) => Adjustment::new(&scenario.deadline, counted.when, &exception),
         None => Adjustment::without_package(&exception),
@@ -224,10 +224,13 @@ impl<'a> Scenario<'_, 'a> {
                 handed_in.notes.push(note);
             }
         }
+        if read.work.kind == WorkKind::Starter {
+            handed_in.notes.push("it is the untouched starter".to_owned());
+        }
         if handed_in.commit.is_some() {
             handed_in.time = candidate.time().or(handed_in.time);
         }
-        let history = self.row.ledger.accounts[candidate.account].history.as_ref();
+        let history = self.row.ledger.history(candidate.account);
         if let Some(history) = history.filter(|_| candidate.hand_in.source == Source::WorkingTree) {
             handed_in.commit = history.head.map(|head| history.commits[head].id.clone());
         }
@@ -304,7 +307,7 @@ impl<'a> Scenario<'_, 'a> {
         let today = student.accounts.iter().filter_map(|account| self.row.newest_upload(account));
         let today = today.min_by_key(|one| one.hand_in.work().why_missing().is_some());
         let content = today.as_ref().map_or("", Candidate::digest);
-        let Some(counted) = counted.filter(|counted| counted.work.why_missing().is_none()) else {
+        let Some(counted) = counted.filter(|counted| counted.work.is_package()) else {
             self.doubt_absence(content);
             if let Some(Score { points, of }) =
                 student.earlier_score.filter(|_| !policy.accepts_missing)

@@ -29,12 +29,9 @@ impl ClassFacts {
         let mut with_time = 0;
         let mut groups = BTreeMap::<&str, BTreeSet<&str>>::new();
         for student in policy.students.iter() {
-            let accounts = ledger.accounts_of(student);
-            let hand_ins = accounts.clone().flat_map(|(_, account)| account.hand_ins.values());
-            let mut today = hand_ins.filter(|hand_in| {
-                hand_in.is_present
-                    && matches!(hand_in.source, Source::Upload { .. } | Source::WorkingTree)
-                    && hand_in.work().why_missing().is_none()
+            let mut today = ledger.present(&student.accounts).filter(|hand_in| {
+                matches!(hand_in.source, Source::Upload { .. } | Source::WorkingTree)
+                    && hand_in.work().is_package()
             });
             if let Some(group) = &student.group {
                 let digests = today.clone().map(|hand_in| hand_in.work().digest.as_str());

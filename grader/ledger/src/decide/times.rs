@@ -150,9 +150,7 @@ impl<'a> Scenario<'_, 'a> {
             }
             self.doubt_unknown_time(upload, stated);
         }
-        if let Some(status) =
-            stated.status.filter(|_| upload.hand_in.work().why_missing().is_none())
-        {
+        if let Some(status) = stated.status.filter(|_| upload.hand_in.work().is_package()) {
             self.compare_with_status(upload, status, stated);
         }
     }
@@ -278,7 +276,7 @@ impl<'a> Scenario<'_, 'a> {
     /// Raises a doubt if all that is known is a late mark, or nothing where others have a time.
     fn doubt_unknown_time(&mut self, upload: &mut Candidate<'a>, stated: Stated<'_>) {
         let row = self.row;
-        let has_package = upload.hand_in.work().why_missing().is_none();
+        let has_package = upload.hand_in.work().is_package();
         let doubt = match (upload.when, self.deadline.late) {
             (When::MarkedLate, Some(late))
                 if has_package && (late.has_cost() || self.cost(upload.when).is_late) =>

@@ -199,7 +199,7 @@ fn a_download_that_would_give_everybody_nothing_is_refused() {
     assert_data_eq!(
         refusals,
         str![[r#"
-error: nobody in class has a submission (no submission in class/ann: there is no Cargo.toml); name the platform's download as it came, or add --accept-missing to give everybody 0 points
+error: nobody in class has a submission (no submission in class/ann: it has no code in Rust, Go, Python or Java); name the platform's download as it came, or add --accept-missing to give everybody 0 points
 error: one.zip is a submission itself; name the folder that holds the class, or use `grader run -S`
 error: cut.zip cannot be unpacked (invalid Zip archive: Could not find EOCD); pack it again as a zip or tar.gz file
 error: cannot read export/submission_metadata.yml: line 2: expected a date and a time: `2026-03-01 23:59`, or with a time zone `2026-03-01T23:59-05:00`; export the submissions again

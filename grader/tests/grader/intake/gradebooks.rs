@@ -87,7 +87,7 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
 501|Lee, Ann|4.0|
 504|Excused|0.0|nothing was handed in
 505|By mail|0.0|nothing was handed in
-599|goneguy|0.0?|no submission in class-grades/submissions/599/files: there is no Cargo.toml
+599|goneguy|0.0?|no submission in class-grades/submissions/599/files: it has no code in Rust, Go, Python or Java
 
 "#]]
     );
@@ -154,6 +154,7 @@ fn from_moodle_back_to_moodle() {
     assert_data_eq!(
         overview(&dir, "class class --list sheet.csv --export moodle", 0),
         str![[r#"
+warning: some versions of Moodle do not import a grade of 0; afterwards, check 14 (Dee Fox)
 class: a download from Moodle, with 2 uploads
 sheet.csv: 4 students, matched by `Identifier`, then by group; times from `Last modified (submission)`; only copied to the summary: `Grade`, `Maximum grade`, `Last modified (grade)`, `Feedback comments`
 due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says

@@ -21,7 +21,7 @@ fn a_team_s_latest_or_best_upload_counts_and_each_is_explained() {
     put(&dir, &uploads.map(|(name, way)| package(&format!("class/{name}+raft/"), way)));
     let names = format!("{LATE}[class]\nfile-names = '{{login}}+%Y-%m-%d %H.%M+{{file}}'\n");
     dir.write("grader.toml", &names);
-    dir.write("list.csv", "login,group\nann,one\nbob,one\n");
+    dir.write("list.csv", "login,email,group\nann,al@u.edu,one\nbob,al@v.edu,one\n");
     dir.write("ex.csv", "login,due\nbob,+2 days\n");
     let command = "class class --list list.csv --exceptions ex.csv --html";
     said(&dir, &format!("{command} --answer all=accept"), 0);
@@ -55,6 +55,8 @@ ann: 2.7 of 4 points, graded
     );
     let page = read(&dir.path("class-grades/index.html"));
     assert!(page.contains("id=\"hand-ins\"") && page.contains("too late for any points"));
+    assert!(said(&dir, "report class-grades --explain AL@v.edu", 0).starts_with("bob: 3 of 4"));
+    assert!(said(&dir, "report class-grades --explain al", 2).contains("fits both ann and bob"));
     assert_data_eq!(
         said(&dir, "report class-grades --explain anne", 2),
         str![[r#"

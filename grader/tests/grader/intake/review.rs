@@ -96,7 +96,7 @@ ann/new|Ann|4.0|
 bob|Bob|3.0|handed in as $(bobby)
 cy|Cy|0.0|nothing was handed in
 dee|Dee|0.0|nothing was handed in
-eve|Eve|0.0|no submission in class/eve: there is no Cargo.toml
+eve|Eve|0.0|no submission in class/eve: it has no code in Rust, Go, Python or Java
 
 "#]]
     );

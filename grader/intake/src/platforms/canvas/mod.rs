@@ -28,6 +28,7 @@ pub(super) static PLATFORM: Platform = Platform {
         lists_all_assignments: true,
         comment_column: None,
         takes_bonus: true,
+        may_skip_zero: false,
         renames_feedback: true,
         is_own_list: gradebook::is_gradebook,
         sheet: gradebook::sheet,

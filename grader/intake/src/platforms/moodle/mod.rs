@@ -27,6 +27,8 @@ pub(super) static PLATFORM: Platform = Platform {
         lists_all_assignments: false,
         comment_column: Some(worksheet::COMMENTS),
         takes_bonus: false,
+        // Moodle's mod/assign/feedback/offline/locallib.php at 0bd8f1fd takes 0 for no change.
+        may_skip_zero: true,
         renames_feedback: false,
         is_own_list: worksheet::is_worksheet,
         sheet: worksheet::sheet,

@@ -273,7 +273,7 @@ impl<'a> Scenario<'_, 'a> {
         };
         let head_id = &repository.history.commits[repository.head].id;
         let committed = head.candidates.iter().find(|one| commit_of(one) == head_id);
-        let has_changes = today.hand_in.work().why_missing().is_none()
+        let has_changes = today.hand_in.work().is_package()
             && committed.is_some_and(|commit| {
                 commit.digest() != today.digest() || has_new_doubts(today, &head.candidates)
             });

@@ -47,7 +47,7 @@ impl<'a> Scenario<'_, 'a> {
         let row = self.row;
         let trees = row.hand_ins(account, |source| *source == Source::WorkingTree);
         let Some(files) = trees.max_by_key(Candidate::order) else { return Ok(Commits::default()) };
-        let Some(history) = row.ledger.accounts[account].history.as_deref() else {
+        let Some(history) = row.ledger.history(account) else {
             return Ok(self.without_clone(files, is_timed));
         };
         let Some(head) = history.head else { return Ok(self.without_commits(files, is_timed)) };
