@@ -78,7 +78,7 @@ impl ReadClass {
         let mut roster = reader.read(plan.list.as_ref())?;
         recorder.inboxes = std::mem::take(&mut roster.inboxes);
         recorder.folder.clone_from(&roster.download.folder);
-        recorder.needs_git = plan.late.is_some();
+        recorder.has_deadline = plan.late.is_some();
         recorder.record_download(&mut books.ledger)?;
         if !plan.accept_missing {
             checks::roster(&roster, &books.ledger, &plan)?;

@@ -128,10 +128,12 @@ pub(crate) fn new(
         let of_folders = exceptions.range(inside.clone()..).map_while(|(id, exception)| {
             Some((id.strip_prefix(&inside)?.to_owned(), exception.clone()))
         });
+        let has_clone = member.accounts.iter().any(|name| books.ledger.history(name).is_some());
         students.push(Student {
             id: member.id.clone(),
             accounts: member.accounts.clone(),
             group: member.group.clone(),
+            aliases: member.aliases.iter().filter(|_| has_clone).cloned().collect(),
             is_listed: member.listed_as.is_some(),
             listing,
             exception: exceptions::of(&exceptions, &member.id).cloned().unwrap_or_default(),

@@ -43,8 +43,8 @@ pub(crate) struct Recorder {
     pub(crate) folder: PathBuf,
     /// What today's download has in each account.
     pub(crate) inboxes: BTreeMap<String, Inbox>,
-    /// Whether git is needed, since commits are chosen by their times.
-    pub(crate) needs_git: bool,
+    /// Whether the class has a deadline, so that the times of commits and uploads matter.
+    pub(crate) has_deadline: bool,
     /// Whether any work is a package in Rust, and whether any is servers in another language.
     pub(crate) has_rust: AtomicBool,
     pub(crate) has_servers: AtomicBool,
@@ -66,7 +66,7 @@ impl Recorder {
             out,
             folder: PathBuf::new(),
             inboxes: BTreeMap::new(),
-            needs_git: false,
+            has_deadline: false,
             has_rust: AtomicBool::new(false),
             has_servers: AtomicBool::new(false),
         }
@@ -176,7 +176,7 @@ impl Recorder {
                         arrival.history = Some(history);
                         source = Source::WorkingTree;
                     }
-                    Err(error) if self.needs_git => return Err(without_git(account, &error)),
+                    Err(error) if self.has_deadline => return Err(without_git(account, &error)),
                     Err(_) => handed_in
                         .notes
                         .push("without git, its branches were not looked at".to_owned()),
@@ -185,10 +185,16 @@ impl Recorder {
             let names_rows = inbox.root.is_none();
             let reading =
                 self.reading(account, contents, &Assumptions::new(), names_rows, ledger)?;
+            // Such an upload gets its time from a list, which may be newer than the download.
+            let is_untimed = handed_in.platform.is_some() && handed_in.time.is_none();
+            let states =
+                (self.has_deadline && is_untimed).then(|| upload.content()).into_iter().collect();
+            let readings = vec![reading];
             arrival.hand_ins.push(HandIn {
                 source,
                 handed_in,
-                readings: vec![reading],
+                states,
+                readings,
                 ..HandIn::default()
             });
         }

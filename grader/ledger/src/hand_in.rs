@@ -1,6 +1,6 @@
 //! What a student handed in at one time, as a reader has reported it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use reports::class::HandedIn;
@@ -22,6 +22,10 @@ pub struct HandIn {
     /// For a commit, git's id of its files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tree: Option<String>,
+    /// For an upload, a hash of all its files in each state that a download has had. The states
+    /// differ only in files that are not tested, such as a report.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub states: BTreeSet<String>,
     /// The numbers of the first and the last download that had it.
     pub first_seen: u64,
     pub last_seen: u64,

@@ -90,6 +90,7 @@ impl Ledger {
         if let Some(known) = self.hand_in(&id) {
             hand_in.first_seen = known.first_seen;
             hand_in.last_eligible = known.last_eligible;
+            hand_in.states.extend(known.states.iter().cloned());
             hand_in.stated_time = hand_in.stated_time.or(known.stated_time);
         }
         hand_in.last_seen = self.download;

@@ -9,6 +9,7 @@ use reports::class::Question;
 use reports::score::{Scheme, Score};
 
 use crate::doubt::Doubt;
+use crate::history::Commit;
 
 /// All that a grade depends on besides the ledger.
 #[derive(Clone, Debug)]
@@ -61,6 +62,9 @@ pub struct Student {
     pub accounts: Vec<String>,
     /// The group in the list, if it is the only reason why the student has others' accounts.
     pub group: Option<Group>,
+    /// The student's addresses, logins and names in small letters; a name has only its letters.
+    /// They are needed only beside a repository.
+    pub aliases: Vec<String>,
     pub is_listed: bool,
     pub listing: Listing,
     pub exception: Exception,
@@ -127,6 +131,19 @@ pub struct GraceSpent {
     pub days: u64,
     /// A clause that says why the number may be wrong, if it may.
     pub doubt: Option<String>,
+}
+
+impl Student {
+    /// Whether the author of `commit` has the student's address, login or name.
+    pub(crate) fn has_made(&self, commit: &Commit) -> bool {
+        let email = commit.email.to_lowercase();
+        // GitHub's addresses look like `1234+login@users.noreply.github.com`.
+        let login = email.split('@').next().and_then(|mailbox| mailbox.rsplit('+').next());
+        let name = commit.author.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
+        self.aliases
+            .iter()
+            .any(|alias| [&*email, &name, login.unwrap_or_default()].contains(&&**alias))
+    }
 }
 
 impl Students {

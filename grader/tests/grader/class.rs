@@ -91,7 +91,7 @@ eve||graded|0|4|0|0|0|2|0|0|16|16||…|reports/eve|
 hal||does not build|0|4||0|0|0|0|0|0|0||…|reports/hal|`raft` in class/hal does not build: mismatched types
 ida||does not build|0|4||0|0|0|0|0|0|0||…|reports/ida|`raft` in class/ida does not build: cannot find value `submission` in crate `submission`; its lib.rs needs `pub fn submission() -> contracts::Submission`
 jo||no submission|0|4||0|0|0|0|0|0|0||…|reports/jo|is a symbolic link out of the folder of the submissions
-kim||no submission|0|4||0|0|0|0|0|0|0||…|reports/kim|no submission in class/kim: there is no Cargo.toml
+kim||no submission|0|4||0|0|0|0|0|0|0||…|reports/kim|no submission in class/kim: it has no code in Rust, Go, Python or Java
 no/nline||graded|4|4|4|2|0|0|0|0|16|0||…|reports/no-nline-21e7c92ba6cd6e65|
 
 "#]]

@@ -1,6 +1,7 @@
 //! Every hand-in of a row, and why it counts or not.
 
 use handin::time;
+use jiff::Timestamp;
 use reports::class::ListedHandIn;
 
 use super::outcome::rounded;
@@ -75,8 +76,13 @@ fn describe(row: &RowContext<'_>, one: &Candidate<'_>, work: &Work, why: &str) -
     }
     let deadline = row.deadline();
     let mut listed = ListedHandIn::new(&what, why);
+    let shown = |at: Timestamp| time::shown(&at.to_zoned(row.policy.zone.clone()));
+    let own_time = hand_in.handed_in.time.filter(|own| Some(*own) != one.time());
     listed.time = match one.when {
-        When::At(at) => Some(time::shown(&at.to_zoned(row.policy.zone.clone()))),
+        When::At(at) => Some(match own_time {
+            Some(own) => format!("{}, counted as {}", shown(own), shown(at)),
+            None => shown(at),
+        }),
         When::MarkedLate => Some("marked as late".to_owned()),
         _ => None,
     };
@@ -98,6 +104,8 @@ fn why_not(row: &RowContext<'_>, one: &Candidate<'_>, counted: Option<&Counted>)
     let is_last_of_its_day = !matches!(one.hand_in.source, Source::Commit { .. })
         || row.deadline().cost(one.when) != row.deadline().cost(counted.when);
     let is_outdone = counted.rule == rule(Counts::Best) && is_last_of_its_day;
+    let is_earlier = counted.rule == rule(Counts::Latest)
+        || one.order() < Candidate::new("", "", counting).order();
     match (&one.hand_in.source, &counting.source) {
         (_, Source::Repair { original, .. }) if *original == work.digest => "its repair counts",
         _ if work.kind == WorkKind::Starter => "it is the untouched starter",
@@ -113,9 +121,7 @@ fn why_not(row: &RowContext<'_>, one: &Candidate<'_>, counted: Option<&Counted>)
             "another branch counts"
         }
         _ if is_outdone => "it gives no more points",
-        _ if one.order() < Candidate::new("", "", counting).order() => {
-            "later work counts in its place"
-        }
+        _ if is_earlier => "later work counts in its place",
         _ => "it gives no more points",
     }
 }

@@ -3,6 +3,8 @@
 //! A time in the exceptions overrules one in the list, and that overrules the platform's. A hand-in
 //! has one time, whichever member of its team it was stated for.
 
+use std::collections::BTreeSet;
+
 use handin::time::shown;
 use jiff::{Timestamp, Zoned};
 use reports::class::Topic;
@@ -165,10 +167,14 @@ impl<'a> Scenario<'_, 'a> {
         if let Some(first) = self.earlier_time(digest, time).filter(|_| !upload.is_excepted) {
             return self.doubt_later_time(upload, first, time, stated.status.is_some());
         }
+        // Partners may hand in within one minute, so the list's time is noted for each account.
+        let is_partners = upload.account != row.student.accounts[0];
+        let whose = if is_partners { format!(" for {}", upload.account) } else { String::new() };
         if let Some(time) = stated.listed {
-            self.subject_of(listed(&time.with_time_zone(zone.clone())), digest);
+            self.subject_of(listed(&time.with_time_zone(zone.clone())) + &whose, digest);
         }
-        let is_own = self.subject_of(instant(time), digest) == digest;
+        let statement = instant(time) + if upload.is_excepted { "" } else { &whose };
+        let is_own = self.subject_of(statement, digest) == digest;
         let text = format!(
             "Its files have changed, but its time is still {}: does that hold? If not, download \
              the list again, or correct `submitted`.",
@@ -198,8 +204,9 @@ impl<'a> Scenario<'_, 'a> {
         let own = statements.iter().filter(|(_, subject)| *subject == digest);
         let own =
             own.filter_map(|(statement, _)| statement.strip_prefix("listed ")?.split_once(' '));
-        let times =
-            own.filter(|(_, other)| *other != written).filter_map(|(at, _)| at.parse().ok());
+        let times = own
+            .filter(|(_, other)| !other.starts_with(&written))
+            .filter_map(|(at, _)| at.parse().ok());
         times.min().filter(|first| *first < time.timestamp())
     }
 
@@ -213,6 +220,10 @@ impl<'a> Scenario<'_, 'a> {
         later: &Zoned,
         is_platforms: bool,
     ) {
+        if is_platforms && self.explains_later_time(upload, later) {
+            upload.when = When::At(first);
+            return;
+        }
         let facts = [&*self.row.id, upload.digest(), &instant(later)];
         let text = "The list has a later time for it than before, but its files are the same: is \
                     the download as new as the list? If not, download it again.";
@@ -230,6 +241,21 @@ impl<'a> Scenario<'_, 'a> {
         if choice == Some(0) {
             self.suppose_untested(When::At(later));
         }
+    }
+
+    /// Whether files that are not tested have changed in `upload` for each new time in the list, of
+    /// which `later` is the last. Then the download is as new as the list.
+    fn explains_later_time(&mut self, upload: &Candidate<'a>, later: &Zoned) -> bool {
+        let RowContext { ledger, student, .. } = *self.row;
+        let digest = upload.digest();
+        let prefix = format!("relisted {digest} ");
+        let today = format!("{prefix}{}", later.datetime());
+        let statements = ledger.statements.get(&student.id).into_iter().flatten();
+        let before = statements.filter(|(key, _)| key.starts_with(&prefix) && **key != today);
+        let twins = ledger.hand_ins([upload.account]).filter(|one| one.work().digest == digest);
+        let states: BTreeSet<&String> = twins.flat_map(|one| &one.states).collect();
+        self.subject_of(today.clone(), digest);
+        states.len() > before.count() + 1
     }
 
     /// The two ends of the times after `when`: the next day, and the last that can be.
@@ -364,7 +390,11 @@ impl<'a> Scenario<'_, 'a> {
             );
             let key = format!("unmarked {}", days.unwrap_or_default());
             let doubt = self.time_doubt(&key, digest, stated, &text).or_else(Role::IfDifferent);
-            (doubt.or_accept("the penalty stands"), by_status)
+            let for_many = format!(
+                "{platform} does not call the work of {{}} students late, but it counts as late: \
+                 are `due` and `time-zone` right?"
+            );
+            (doubt.or_accept("the penalty stands").shared_as(&for_many), by_status)
         } else if days == Some(0) && status.is_late {
             let text = format!(
                 "{platform} calls it late, but it counts as on time: are `due` and `time-zone` \
@@ -372,7 +402,11 @@ impl<'a> Scenario<'_, 'a> {
             );
             let doubt =
                 self.time_doubt("overdue", digest, stated, &text).or_else(Role::IfDifferent);
-            (doubt.or_accept("it was on time"), by_status)
+            let for_many = format!(
+                "{platform} calls the work of {{}} students late, but it counts as on time: are \
+                 `due` and `time-zone` right?"
+            );
+            (doubt.or_accept("it was on time").shared_as(&for_many), by_status)
         } else {
             return;
         };

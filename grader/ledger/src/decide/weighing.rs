@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use reports::class::{GraceDays, Question, Status, Topic};
+use reports::units::plural;
 
 use super::outcome::{Outcome, at_most, evaluate};
 use super::scenario::{RowContext, Supposition};
@@ -40,6 +41,10 @@ pub(super) fn grade(row: &RowContext<'_>) -> Grade {
     questions.splice(0..0, of_roster.cloned());
     let other_needs = weighing.needs;
     let lateness = base.counted.as_ref().filter(|_| base.has_package()).and_then(|counted| {
+        if base.deadline.cost(counted.when).grace_days > base.adjustment.cost.grace_days {
+            let days = plural(base.adjustment.days_late?, "day");
+            return Some(format!("handed in {days} late; work without points uses no grace days"));
+        }
         let platform = counted.handed_in.platform.map(|platform| platform.to_string());
         base.deadline.explain(counted.when, &platform.unwrap_or_default())
     });
@@ -261,6 +266,9 @@ impl<'r, 'a> Weighing<'r, 'a> {
         let earned = earned.map(|(_, result)| self.row.policy.scheme.score(&result.counts).points);
         if outcome.adjustment.cost.off * earned.unwrap_or(0.0) > 0.0 {
             words += " after the penalty";
+        }
+        if let days @ 1.. = outcome.adjustment.cost.grace_days {
+            words = format!("{words}, with {}", plural(days, "grace day"));
         }
         match outcome.status {
             _ if outcome.at_most > points || (matters && is_combined) => words + ", or more",

@@ -396,7 +396,9 @@ impl Dice {
         match way {
             0 => team.pushes.push(Push { hour, branch: "main", commit: Some(tip) }),
             1 | 2 => {
+                let is_by_staff = self.one_in(3);
                 let merge = team.commit("main", hour, meant.version);
+                merge.is_by_staff = is_by_staff;
                 merge.notes = notes;
                 merge.is_squash = way == 2;
                 merge.parents.extend((way == 1).then_some(tip));

@@ -6,8 +6,9 @@ use snapbox::{assert_data_eq, str};
 
 use super::repositories::{commit, git};
 use super::{LATE, package, put, rows, said};
-use crate::read;
+
 use crate::toolkit::dir_with_toolkit;
+use crate::{TestDir, read};
 
 #[test]
 #[ignore = "slow"]
@@ -104,6 +105,66 @@ bob||4.0|commit c3b0e08a52; of the branch lab3
 
 "#]]
     );
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_late_work_of_a_team_stays_late_whoever_commits_it() {
+    let dir = dir_with_toolkit();
+    for student in ["ann", "bob"] {
+        commit(&dir, student, &[("01T07:00", "bad"), ("01T08:00", "half")]);
+    }
+    git(&dir, "ann", "checkout -q -b lab3", "01T08:00");
+    commit(&dir, "ann", &[("02T20:00", "good")]);
+    git(&dir, "ann", "checkout -q -", "03T09:00");
+    git(&dir, "ann", "merge -q --squash lab3", "03T09:00");
+    git(&dir, "ann", "commit -q -m Lab(#1) --author=T<ta@example.edu>", "20T09:00");
+    put(&dir, &[package("class/bob/", "good")]);
+    git(&dir, "bob", "commit -q -a -m more --author=C<7+cy@users.example>", "02T20:00");
+    dir.write("grader.toml", &format!("{LATE}[class]\nstaff = ['ta@example.edu']\n"));
+    dir.write("list.csv", "login,group\nann,\nbob,one\ncy,one\n");
+    said(&dir, "class class --list list.csv", 0);
+    assert_eq!(points(&dir), ["3.6"; 3]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_worksheet_s_times_raise_one_question_and_only_if_they_are_in_doubt() {
+    let dir = dir_with_toolkit();
+    let upload = |name: &str| format!("class/{name}_assignsubmission_file/");
+    let names = ["Ann Lee_11", "Bob Ohm_12", "Cy Ray_13", "Dee Fox_14"];
+    for (name, way) in names.into_iter().zip(["good", "half", "half", "half"]) {
+        put(&dir, &[package(&(upload(name) + "lab/"), way)]);
+    }
+    let worksheet = |of_cy: &str, remark: &str| {
+        let text = format!(
+            "Identifier,Full name,Group,Status,Last modified (submission)\n\
+             Participant 11,Ann Lee,one,Submitted for grading,2026-12-01 10:00\n\
+             Participant 12,Bob Ohm,one,Submitted for grading,2026-12-01 10:00\n\
+             Participant 13,Cy Ray,two,Submitted for grading{remark},{of_cy}\n\
+             Participant 14,Dee Fox,six,Submitted for grading{remark},2026-12-02 10:00\n"
+        );
+        dir.write("list.csv", &text);
+    };
+    dir.write("grader.toml", LATE);
+    worksheet("2026-12-02 10:00", "");
+    let asked = said(&dir, "class class --list list.csv", 124);
+    assert!(asked.contains("2 questions for you"), "{asked}");
+    assert!(asked.contains("which is the latest") && asked.contains("of 2 students"), "{asked}");
+    said(&dir, "class class --list list.csv --answer all=accept", 0);
+
+    // A report that is added later explains a later time, but only once.
+    dir.write(&(upload("Cy Ray_13") + "report.pdf"), "%PDF-1.4");
+    worksheet("2026-12-02 11:00", " - 1 day late");
+    said(&dir, "class class --list list.csv", 0);
+    assert_eq!(points(&dir), ["4.0", "4.0", "2.7", "2.7"]);
+    worksheet("2026-12-02 12:00", " - 1 day late");
+    assert!(said(&dir, "class class --list list.csv", 124).contains("a later time"));
+}
+
+/// The points of each row.
+fn points(dir: &TestDir) -> Vec<String> {
+    rows(dir).lines().filter_map(|row| row.split('|').nth(2)).map(str::to_owned).collect()
 }
 
 #[test]

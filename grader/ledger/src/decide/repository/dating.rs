@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use reports::class::Topic;
 
-use crate::decide::scenario::{Candidate, Scenario};
+use crate::decide::scenario::{Candidate, RowContext, Scenario};
 use crate::doubt::{Doubt, Role};
 use crate::hand_in::Source;
 use crate::history::{CLOCK_ERROR, Commit, History, short};
@@ -72,7 +72,7 @@ impl<'a> Scenario<'_, 'a> {
         self.doubt_future(&mut dates);
         self.doubt_clocks(&mut dates);
         self.doubt_squashes(&mut dates, gone);
-        self.doubt_authors(&mut dates);
+        self.doubt_authors(&mut dates, gone);
         let mut times = dates.times();
         notes.extend(self.doubt_rewrite(account, history, gone, &mut times));
         times
@@ -214,25 +214,38 @@ impl<'a> Scenario<'_, 'a> {
         }
     }
 
-    /// A commit of the staff is a repair, and has the time of what it repairs.
-    fn doubt_authors(&mut self, dates: &mut Dates<'_>) {
-        let row = self.row;
-        let History { commits, name, .. } = dates.history;
+    /// A commit of the staff is a repair, and has the time of what it repairs. A commit that only
+    /// copies a branch is the student's work, whoever made it, even if that branch is `gone`.
+    fn doubt_authors(&mut self, dates: &mut Dates<'_>, gone: &[Candidate<'a>]) {
+        let RowContext { policy, facts, student, .. } = *self.row;
+        let History { commits, branches, name, .. } = dates.history;
+        let is_on_branch = |one: &Candidate<'_>| {
+            matches!(one.hand_in.source, Source::Commit { branch: Some(_), .. })
+        };
+        let is_copy = |at: usize| {
+            commits[at].is_squash
+                || branches.iter().any(|branch| branch.copied_by == Some(at))
+                || gone.iter().any(|one| {
+                    is_on_branch(one) && one.hand_in.tree.as_ref() == Some(&commits[at].tree)
+                })
+        };
+        let team = student.accounts.iter().flat_map(|account| policy.students.of_account(account));
         let mut students = BTreeSet::new();
         let mut late = BTreeMap::<&str, Vec<usize>>::new();
         for (at, commit) in commits.iter().enumerate().filter(|(_, one)| !one.parents.is_empty()) {
             let names = [&commit.email, &commit.author];
-            if row
-                .policy
-                .staff
-                .iter()
-                .any(|staff| names.iter().any(|name| name.eq_ignore_ascii_case(staff)))
-            {
-                dates.own[at] = None;
-            } else if self.cost_at(commit.time).is_late {
-                late.entry(&commit.email).or_default().push(at);
-            } else if !row.facts.common_authors.contains(&commit.email) {
+            let is_staff =
+                |name: &&String| policy.staff.iter().any(|staff| staff.eq_ignore_ascii_case(name));
+            let is_late = self.cost_at(commit.time).is_late;
+            if names.iter().any(is_staff) {
+                // A parent with a date in the future has no time to give.
+                let is_dated = commit.parents.iter().all(|at| dates.own[*at] <= Some(dates.latest));
+                dates.own[at].take_if(|_| is_dated && !is_copy(at));
+            } else if !is_late && !facts.common_authors.contains(&commit.email) {
                 students.extend(names);
+            } else if is_late && !is_copy(at) && !team.clone().any(|member| member.has_made(commit))
+            {
+                late.entry(&commit.email).or_default().push(at);
             }
         }
         for (email, places) in late.into_iter().filter(|_| !students.is_empty()) {

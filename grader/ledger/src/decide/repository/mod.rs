@@ -14,7 +14,7 @@ use super::scenario::{Candidate, Scenario};
 use crate::doubt::{Doubt, Role};
 use crate::grade::Need;
 use crate::hand_in::Source;
-use crate::history::History;
+use crate::history::{CLOCK_ERROR, History};
 use crate::penalty::When;
 use lines::Repository;
 
@@ -64,7 +64,8 @@ impl<'a> Scenario<'_, 'a> {
         };
         let mut gone: Vec<Candidate<'a>> = gone.filter(is_gone).collect();
         // Commits that are gone show what was there when, but only if their clocks were right.
-        if gone.iter().any(|one| one.hand_in.handed_in.time.is_none()) {
+        let latest = row.policy.now + CLOCK_ERROR;
+        if gone.iter().any(|one| one.hand_in.handed_in.time.is_none_or(|time| time > latest)) {
             gone.clear();
         }
         let mut notes = Vec::new();
