@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use grader_intake::names;
 use grader_intake::roster::{Roster, RosterReader};
 use grader_ledger::decide::{Decision, decide};
 use grader_ledger::grade::Need;
@@ -101,6 +102,10 @@ impl ReadClass {
     /// ledger, decides, and stores the books.
     pub(crate) fn decide(self, grades: &mut Grades, tests: Tests) -> Result<DecidedClass> {
         let Self { plan, mut books, recorder, mut roster, .. } = self;
+        // The uploads are recorded, and a large class needs their memory.
+        let uploads = std::mem::take(&mut roster.download.uploads).into_iter();
+        let names = uploads.map(|upload| names::of_path(&upload.name));
+        let in_download: BTreeSet<String> = names.chain(recorder.inboxes.keys().cloned()).collect();
         upgrade::read_version_1(grades, &recorder.out)?;
         upgrade::keep_ids(&mut roster, &recorder, &books.ledger, grades);
         if !plan.accept_missing {
@@ -109,7 +114,7 @@ impl ReadClass {
         upgrade::take_over_floors(&plan, &roster.members, &mut books.ledger);
         let mut repairs = Repairs::open(&plan)?;
         let mut settle = |roster: &mut Roster, books: &mut Books, grades: &Grades| -> Result<_> {
-            policy::join_accounts(roster, &mut books.ledger, grades, &plan);
+            policy::join_accounts(roster, &in_download, &mut books.ledger, grades, &plan);
             if plan.accept_missing {
                 policy::withdraw_missing(&roster.members, &mut books.ledger);
             }

@@ -22,16 +22,15 @@ use crate::journal::{self, Grades};
 use crate::plan::ClassPlan;
 
 /// Notes in `ledger` whose each account is today, and gives the members of `roster` the accounts
-/// that today's download lacks. Without a list, whoever was graded stays a member.
+/// that are not `in_download`. Without a list, whoever was graded stays a member.
 pub(crate) fn join_accounts(
     roster: &mut Roster,
+    in_download: &BTreeSet<String>,
     ledger: &mut Ledger,
     grades: &Grades,
     plan: &ClassPlan,
 ) {
-    let in_download = roster.download.uploads.iter().map(|upload| names::of_path(&upload.name));
-    let in_download: BTreeSet<String> = in_download.chain(roster.inboxes.keys().cloned()).collect();
-    for name in &in_download {
+    for name in in_download {
         ledger.accounts.get_mut(name).into_iter().for_each(|account| account.owners.clear());
     }
     let mut places = BTreeMap::new();

@@ -19,7 +19,7 @@ use grader_ledger::grade::Need;
 use grader_ledger::hand_in::{Assumptions, HandIn, HandInId, Reading, Source, Work, WorkKind};
 use grader_ledger::history::{History, short};
 use grader_ledger::ledger::Ledger;
-use reports::class::Topic;
+use reports::class::{HandedIn, Topic};
 use runner::parallel;
 
 use crate::copies::Copies;
@@ -160,7 +160,8 @@ impl Recorder {
         for (attempt, upload) in uploads.iter().enumerate() {
             let earlier = (attempt + 1 < uploads.len()).then_some(attempt as u64);
             let contents = self.open_upload(account, upload, earlier, &Assumptions::new())?;
-            let mut handed_in = upload.handed_in.clone();
+            // The address for feedback is always taken from the latest download.
+ let mut handed_in = HandedIn { origin: None, ..upload.handed_in.clone() };
             handed_in.time = contents.attempt.time.or(handed_in.time);
             handed_in.is_late = contents.attempt.is_late.or(handed_in.is_late);
             let name = upload.last_names().join(", ");

@@ -163,7 +163,7 @@ fn nothing_in_a_folder_keeps_a_class_waiting() {
         ("endless", "its Cargo.toml is a symbolic link; hand in the file itself"),
         ("sparse", "its Cargo.toml is longer than 1 MiB"),
         ("odd", "its Cargo.toml is not valid"),
-        ("journal.jsonl", "no Cargo.toml"),
+        ("journal.jsonl", "it has no code"),
     ] {
         assert!(why(of).contains(reason), "{of}: {}", why(of));
     }

@@ -112,8 +112,12 @@ fn places(files: &Contents) -> BTreeMap<PathBuf, PathBuf> {
         return BTreeMap::new();
     }
     let texts = texts(files);
+    let in_python = texts.iter().filter(|(path, _)| path.extension() == Some("py".as_ref()));
+    let lines = in_python.flat_map(|(_, text)| text.lines().map(str::trim_ascii_start));
+    let imports: Vec<&str> =
+        lines.filter(|line| line.starts_with("import") || line.starts_with("from")).collect();
     let folder = |path: &Path, text: &str| match Syntax::of(path)?.ending {
-        "py" => imported_from(path.file_stem()?.to_str()?, &texts),
+        "py" => imported_from(path.file_stem()?.to_str()?, &imports, &texts),
         "java" => {
             let name = text.lines().find_map(|line| line.strip_prefix("package "))?;
             Some(words(name.split(';').next()?).collect())
@@ -139,10 +143,9 @@ fn places(files: &Contents) -> BTreeMap<PathBuf, PathBuf> {
     folders.into_iter().map(|(path, folder)| (path.clone(), folder.join(path))).collect()
 }
 
-/// The package from which one of `texts` imports the module `stem`.
-fn imported_from(stem: &str, texts: &Texts) -> Option<PathBuf> {
+/// The package from which one of the `imports` in `texts` takes the module `stem`.
+fn imported_from(stem: &str, imports: &[&str], texts: &Texts) -> Option<PathBuf> {
     let package = |line: &str| {
-        let line = line.trim_start();
         let (from, names) = match line.strip_prefix("from ") {
             Some(rest) => rest.split_once(" import ")?,
             None => (line.strip_prefix("import ")?.split([' ', ',']).next()?, ""),
@@ -154,8 +157,7 @@ fn imported_from(stem: &str, texts: &Texts) -> Option<PathBuf> {
         let is_module = texts.contains_key(&Path::new(folder.iter().next()?).with_extension("py"));
         (!is_module && !package.starts_with('.')).then_some(folder)
     };
-    let sources = texts.iter().filter(|(path, _)| path.extension() == Some("py".as_ref()));
-    let lines = || sources.clone().flat_map(|(_, text)| text.lines());
+    let lines = || imports.iter().copied();
     // Whoever imports it by its bare name has it at the top.
     let is_bare = |line: &str| {
         let mut words = line.split_whitespace();

@@ -130,17 +130,19 @@ fn rename_lone_server(files: &mut Contents, starters: &[Starter]) -> Option<File
             && !file.bytes.contains(&0)
             && file.text().lines().any(imports)
     };
+    let has_own = starters.iter().any(|starter| !starter.is_ours());
+    let starters = starters.iter().filter(|starter| starter.is_ours() != has_own);
+    let given = starters.flat_map(|starter| &starter.files);
+    let is_taken = |place: &Path| files.keys().any(|own| own.file_name() == place.file_name());
+    if given.clone().any(|stub| is_taken(stub.0) && is_server(&stub)) {
+        return None;
+    }
     let mut servers = files.iter().filter(is_server);
     let (path, file) = servers.next().filter(|_| servers.next().is_none())?;
     let (path, file, text) = (path.clone(), file.clone(), file.text());
     let lines: BTreeSet<&str> = text.lines().filter(|line| line.contains("def ")).collect();
     let shared = |stub: &File| stub.text().lines().filter(|line| lines.contains(line)).count();
-    let has_own = starters.iter().any(|starter| !starter.is_ours());
-    let starters = starters.iter().filter(|starter| starter.is_ours() != has_own);
-    let stubs = || starters.clone().flat_map(|starter| &starter.files).filter(is_server);
-    let is_taken =
-        stubs().any(|(place, _)| files.keys().any(|it| it.file_name() == place.file_name()));
-    let (place, stub) = stubs().filter(|_| !is_taken).max_by_key(|(_, stub)| shared(stub))?;
+    let (place, stub) = given.filter(is_server).max_by_key(|(_, stub)| shared(stub))?;
     (shared(stub) > 1).then_some(())?;
     files.remove(&path);
     files.insert(path.with_file_name(place.file_name()?), file.clone());
@@ -293,7 +295,7 @@ impl<'a> Package<'a> {
 /// Whether two files have the same name, and are of the same package.
 fn is_like((path, file): (&Path, &File), (place, given): (&Path, &File)) -> bool {
     path.file_name() == place.file_name()
-        && syntax::package(&file.text()) == syntax::package(&given.text())
+        && (file == given || syntax::package(&file.text()) == syntax::package(&given.text()))
 }
 
 /// Whether a package may need the file `path` of `starter` to build and start.

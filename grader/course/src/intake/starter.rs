@@ -113,7 +113,7 @@ impl Starters {
         };
         let mut ours = Labs::all().each().flat_map(Lab::starter_files);
         let mut course = self.given.iter().filter(|(_, given)| !given.is_binary());
-        libraries.any(|library| is_version(library) || library.1 == text)
+        libraries.any(|library| library.1 == text || is_version(library))
             || ours.any(|(place, given)| is_unchanged(place.as_ref(), given, &text))
             || course.any(|(place, given)| is_unchanged(place, &given.text(), &text))
     }
