@@ -161,7 +161,7 @@ impl Recorder {
             let earlier = (attempt + 1 < uploads.len()).then_some(attempt as u64);
             let contents = self.open_upload(account, upload, earlier, &Assumptions::new())?;
             // The address for feedback is always taken from the latest download.
- let mut handed_in = HandedIn { origin: None, ..upload.handed_in.clone() };
+            let mut handed_in = HandedIn { origin: None, ..upload.handed_in.clone() };
             handed_in.time = contents.attempt.time.or(handed_in.time);
             handed_in.is_late = contents.attempt.is_late.or(handed_in.is_late);
             let name = upload.last_names().join(", ");

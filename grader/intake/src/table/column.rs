@@ -1,6 +1,6 @@
 //! The meanings of a table's headings, and the times in its columns.
 
-use anyhow::{Result, anyhow, bail};
+use anyhow::{Result, anyhow, bail, ensure};
 use jiff::{Span, Zoned};
 
 use handin::time::{Calendar, Meaning, Moment};
@@ -139,6 +139,12 @@ pub fn deadlines(
     due: Option<&Zoned>,
 ) -> Result<Vec<Option<Zoned>>> {
     let spans: Vec<Option<Span>> = cells.iter().map(|(_, text)| extension(text)).collect();
+    for ((place, text), span) in cells.iter().zip(&spans) {
+        ensure!(
+            span.is_some() || !text.starts_with('+'),
+            "{place}: expected an extension such as `+2 days` or `+36 hours`, not {text:?}"
+        );
+    }
     let dates = cells.iter().zip(&spans);
     let dates = dates.map(|((place, text), span)| (place.clone(), span.map_or(*text, |_| "")));
     let mut times = times(&dates.collect::<Vec<_>>(), calendar, Meaning::Due)?;

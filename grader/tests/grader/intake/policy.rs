@@ -23,8 +23,10 @@ fn a_team_s_latest_or_best_upload_counts_and_each_is_explained() {
     let names = format!("{LATE}[class]\nfile-names = '{{login}}+%Y-%m-%d %H.%M+{{file}}'\n");
     dir.write("grader.toml", &names);
     dir.write("list.csv", "login,email,group\nann,al@u.edu,one\nbob,al@v.edu,one\n");
-    dir.write("ex.csv", "login,due\nbob,+2 days\n");
     let command = "class class --list list.csv --exceptions ex.csv --html";
+    dir.write("ex.csv", "login,due\nbob,+1.5 days\n");
+    assert!(said(&dir, command, 2).contains("expected an extension such as `+2 days`"));
+    dir.write("ex.csv", "login,due\nbob,+2 days\n");
     said(&dir, &format!("{command} --answer all=accept"), 0);
     assert_data_eq!(
         rows(&dir),
