@@ -3,12 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use grader_ledger::grade::Grade;
-
 use reports::Shard;
 
 use crate::class::DecidedClass;
 use crate::exit::Result;
-
 use crate::naming::{named, rows};
 
 /// The rows that were named.

@@ -8,7 +8,6 @@
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Seek, SeekFrom, Write};
-
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 

@@ -6,7 +6,6 @@ use snapbox::{assert_data_eq, str};
 
 use super::repositories::{commit, git};
 use super::{LATE, package, put, rows, said};
-
 use crate::toolkit::dir_with_toolkit;
 use crate::{TestDir, read};
 
