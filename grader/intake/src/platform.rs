@@ -106,6 +106,7 @@ pub(crate) enum GroupIds {
 
 /// The part of a platform that imports grades and feedback.
 #[derive(Debug)]
+#[allow(clippy::struct_excessive_bools, reason = "the habits of a platform are independent")]
 pub struct Importer {
     /// Its name for `--export`, and in the names of its files.
     pub name: &'static str,
