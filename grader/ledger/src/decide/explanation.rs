@@ -1,5 +1,7 @@
 //! Every hand-in of a row, and why it counts or not.
 
+use std::collections::BTreeSet;
+
 use handin::time;
 use jiff::Timestamp;
 use reports::class::ListedHandIn;
@@ -36,6 +38,13 @@ pub(super) fn list(row: &RowContext<'_>, grade: &Grade) -> Vec<ListedHandIn> {
         }
         Source::Repair { .. } => one.hand_in.is_present,
         _ => true,
+    });
+    // A class of an earlier version may have a commit twice: as it was graded, and as it is read.
+    all.sort_by_key(|one| (!is_counted(one), !one.hand_in.is_present));
+    let mut seen = BTreeSet::new();
+    all.retain(|one| {
+        !matches!(one.hand_in.source, Source::Commit { .. })
+            || seen.insert((one.account, &one.hand_in.handed_in.commit, one.digest()))
     });
     for one in &mut all {
         one.when = match (counted, one.hand_in.stated_time) {
