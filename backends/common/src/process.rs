@@ -7,7 +7,8 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
 use confine::children::{self, Registered};
-use crossbeam_channel::{Sender, after, bounded, never, select};
+use crossbeam_channel::{Sender, after, bounded, never, select, tick};
+use runner::budget::{Budget, Overrun};
 use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::signals::Interrupt;
@@ -38,8 +39,18 @@ const MAX_LINE_BYTES: u64 = 16 << 20;
 /// Lines that wait to be read. Each may be as long as a line can be.
 const WAITING: usize = 2;
 
+/// How often to look whether a process that has closed its pipes has exited.
+const EXIT_INTERVAL: Duration = Duration::from_micros(500);
+
+const STARVED: &str = "it was stopped or had no processor for most of its time; try again when the \
+                       machine is less busy, or lower --jobs";
+
 /// Runs `command`, with its standard input empty, hands each line that it prints to `on_line`, and
-/// kills its whole process group when we are interrupted or it takes longer than `limit`.
+/// kills its whole process group when we are interrupted or it takes longer than `limit`. Time in
+/// which the machine holds it up does not count.
+///
+/// # Errors
+/// When the machine cannot start it, or hardly lets it run.
 pub fn run(
     command: &mut Command,
     interrupt: &Interrupt,
@@ -58,38 +69,65 @@ pub fn run_with(
     stdin: Stdio,
     interrupt: &Interrupt,
     limit: Option<Duration>,
-    mut on_line: impl FnMut(Line) -> ControlFlow<()>,
+    on_line: impl FnMut(Line) -> ControlFlow<()>,
 ) -> io::Result<End> {
+    let end = run_within(command, stdin, interrupt, limit.map(Budget::for_tool), on_line)?;
+    end.map_err(io::Error::other)
+}
+
+/// Like [`run_with`], within a `budget`. The inner error says that the process took too much memory
+/// or disk space.
+#[doc(hidden)]
+pub fn run_within(
+    command: &mut Command,
+    stdin: Stdio,
+    interrupt: &Interrupt,
+    mut budget: Option<Budget<'_>>,
+    mut on_line: impl FnMut(Line) -> ControlFlow<()>,
+) -> io::Result<Result<End, String>> {
     let command =
         command.process_group(0).stdin(stdin).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = children::spawn(command)?;
-    let (sender, lines) = bounded(WAITING);
+    let (sender, mut lines) = bounded(WAITING);
     let reading = read_lines(child.stdout.take(), Line::Out, sender.clone())
         .and_then(|()| read_lines(child.stderr.take(), Line::Err, sender));
     if let Err(error) = reading {
         kill(child)?;
         return Err(error);
     }
-    let late = limit.map_or_else(never, after);
-    loop {
+    let leader = Pid::from_child(&child);
+    let checks = if budget.is_some() { tick(Budget::INTERVAL) } else { never() };
+    // A process may close its pipes and go on, so its limits hold until it has exited.
+    let mut exit_check = never();
+    let end = loop {
         select! {
-            recv(lines) -> line => {
-                let Ok(line) = line else { return ended(child, interrupt) };
-                if on_line(line).is_break() {
-                    return kill(child).map(|()| End::Stopped);
+            recv(lines) -> line => match line.map(&mut on_line) {
+                Ok(ControlFlow::Continue(())) => {}
+                Ok(ControlFlow::Break(())) => break Ok(Ok(End::Stopped)),
+                Err(_) => {
+                    lines = never();
+                    exit_check = after(Duration::ZERO);
                 }
             },
-            recv(interrupt.receiver()) -> _ => return kill(child).map(|()| End::Interrupted),
-            recv(late) -> _ => return kill(child).map(|()| End::TimedOut),
+            recv(exit_check) -> _ => match child.try_wait()? {
+                Some(status) if interrupt.cancel().explains(status) => {
+                    return Ok(Ok(End::Interrupted));
+                }
+                Some(status) => return Ok(Ok(End::Exited(status))),
+                None => exit_check = after(EXIT_INTERVAL),
+            },
+            recv(interrupt.receiver()) -> _ => break Ok(Ok(End::Interrupted)),
+            recv(checks) -> _ => {
+                match budget.as_mut().and_then(|budget| budget.check(leader, interrupt.cancel())) {
+                    None => {}
+                    Some(Overrun::Starved) => break Err(io::Error::other(STARVED)),
+                    Some(Overrun::Space(why)) => break Ok(Err(why)),
+                    Some(_) => break Ok(Ok(End::TimedOut)),
+                }
+            },
         }
-    }
-}
-
-/// Waits for the end of a child that has closed both pipes.
-fn ended(mut child: Registered, interrupt: &Interrupt) -> io::Result<End> {
-    let status = child.wait()?;
-    let stopped = interrupt.cancel().explains(status);
-    Ok(if stopped { End::Interrupted } else { End::Exited(status) })
+    };
+    kill(child).and(end)
 }
 
 /// Reads `pipe` on a thread of its own until it ends.
@@ -147,6 +185,29 @@ mod tests {
         assert!(matches!(run(&interrupt), Ok(End::Exited(status)) if !status.success()));
         interrupt.cancel().cancel();
         assert!(matches!(run(&interrupt), Ok(End::Interrupted)));
+    }
+
+    fn shell(script: &str, limit_ms: u64) -> io::Result<End> {
+        let interrupt = Interrupt::listen().expect("signals");
+        let limit = Some(Duration::from_millis(limit_ms));
+        run(Command::new("sh").args(["-c", script]), &interrupt, limit, |_| {})
+    }
+
+    #[test]
+    fn a_process_that_is_held_up_keeps_its_time() {
+        let end = shell("(sleep 3; kill -CONT $$) & kill -STOP $$", 2500);
+        assert!(matches!(end, Ok(End::Exited(status)) if status.success()));
+    }
+
+    #[test]
+    fn a_child_that_never_gets_to_run_is_the_machines_fault() {
+        let error = shell("sh -c 'kill -STOP $$'; true", 700).err().expect("an error");
+        assert_eq!(error.to_string(), STARVED);
+    }
+
+    #[test]
+    fn sleeping_uses_up_the_time_even_without_pipes() {
+        assert!(matches!(shell("exec sleep 600 >&- 2>&-", 700), Ok(End::TimedOut)));
     }
 
     #[test]

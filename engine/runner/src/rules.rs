@@ -117,6 +117,11 @@ pub(crate) fn of_run(
     rules
 }
 
+/// Returns the limits that the kernel sets for a run of `program` that writes no file.
+pub fn limits(program: &Program, clock: Clock, allowance: &Allowance) -> Limits {
+    of_run(program, clock, allowance, Places::default()).limits
+}
+
 /// Returns the environment of a run, or where it is not confined, the variables that are added to
 /// ours.
 fn environment(program: &Program, scratch: Option<&Path>) -> Vec<(OsString, OsString)> {

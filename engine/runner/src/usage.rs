@@ -104,6 +104,24 @@ impl<'a> Meter<'a> {
         self.processes().iter().any(|process| stat(process, 0).is_some_and(|state| state == "T"))
     }
 
+    /// Whether no thread of the run wants a core, waits for a disk or is stopped at the moment.
+    pub(crate) fn is_asleep(&self) -> bool {
+        let processes = self.processes();
+        let tasks = processes.iter().flat_map(|pid| fs::read_dir(format!("/proc/{pid}/task")));
+        let ids = tasks.flatten().flatten().filter_map(|task| task.file_name().into_string().ok());
+        ids.filter_map(|id| stat(&id, 0)).all(|state| !matches!(&*state, "R" | "D" | "T" | "t"))
+    }
+
+    /// Processor time of the run's processes, and of the children that they have waited for.
+    pub(crate) fn cpu(&self) -> Duration {
+        /// The fields `utime`, `stime`, `cutime` and `cstime`, which count hundredths of a second.
+        const TIMES: [usize; 4] = [11, 12, 13, 14];
+        let processes = self.processes();
+        let fields = processes.iter().flat_map(|pid| TIMES.map(|field| stat(pid, field)));
+        let ticks: u64 = fields.filter_map(|field| field?.parse::<u64>().ok()).sum();
+        Duration::from_millis(10 * ticks)
+    }
+
     /// Publishes what the run's processes have had so far, if its judge wants to know. It began so
     /// long ago.
     pub(crate) fn publish(&self, elapsed: Duration) {
@@ -231,6 +249,18 @@ pub(crate) fn in_words(bytes: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_processor_time_of_children_that_have_ended_is_counted() {
+        // The kernel ends the child after a second of processor time.
+        let script = "(ulimit -c 0; ulimit -t 1; while :; do :; done) 2>/dev/null & wait";
+        let allowance = Allowance::for_test(protocol::Clock::Sim, 0.0);
+        let meter = Meter::new(rustix::process::getpid(), &allowance, None, None);
+        let before = meter.cpu();
+        std::process::Command::new("sh").args(["-c", script]).output().unwrap();
+        assert!(meter.cpu() >= before + Duration::from_millis(500));
+        assert!(!meter.is_asleep());
+    }
 
     #[test]
     fn bytes_are_told_in_words() {

@@ -5,11 +5,14 @@
 //! twice: first for the suites, before any of the submission's code runs, which could change the
 //! answer.
 
+use std::ops::ControlFlow;
 use std::path::Path;
+use std::process::Stdio;
 use std::time::Duration;
 
 use confine::{Limits, Rules, Sandbox, children};
 use protocol::{Catalogue, Offer, PROTOCOL, SuiteInfo, cut, harmless};
+use runner::budget::Budget;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
@@ -18,7 +21,7 @@ use crate::machine;
 use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
 
-/// Wall time for an answer. The submission's `submission()` runs on the way, and it may hang.
+/// Time for an answer. The submission's `submission()` runs on the way, and it may hang.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Limits for the program that is asked: much more than it needs.
@@ -65,7 +68,7 @@ pub(super) fn ask_both(
     };
     let suites = told.suites.into_iter();
     let suites = suites.map(|suite| SuiteInfo { implemented: implemented(&suite), ..suite });
-    Ok(Catalogue { suites: suites.collect(), submission: offer.submission, ..told })
+    Ok(Catalogue { suites: suites.collect(), submission: cut(&offer.submission), ..told })
 }
 
 /// The catalogue of a judge, of which no submission implements anything.
@@ -118,19 +121,23 @@ fn answer<T: DeserializeOwned>(
     let job = sandbox.job().map_err(|error| machine::fault("cannot confine the harness", error))?;
     let mut command = job.command(program, &Rules { limits: LIMITS, ..Rules::of_system() });
     let (mut answer, mut first_words, mut last_words) = (String::new(), None, None);
-    let end = process::run(command.args(words), interrupt, Some(TIMEOUT), |line| match line {
-        Line::Out(line) if answer.len() < MAX_ANSWER_BYTES => answer.push_str(&line),
-        Line::Out(_) => {}
-        Line::Err(line) => {
-            first_words.get_or_insert_with(|| line.clone());
-            last_words = Some(cut(&harmless::line(&cut(&line))));
+    let budget = Some(Budget::for_submission(TIMEOUT, None));
+    let end = process::run_within(command.args(words), Stdio::null(), interrupt, budget, |line| {
+        match line {
+            Line::Out(line) if answer.len() < MAX_ANSWER_BYTES => answer.push_str(&line),
+            Line::Out(_) => {}
+            Line::Err(line) => {
+                first_words.get_or_insert_with(|| line.clone());
+                last_words = Some(cut(&harmless::line(&cut(&line))));
+            }
         }
+        ControlFlow::Continue(())
     });
     children::end_orphans();
     if let Some(why) = first_words.as_deref().and_then(|words| job.refusal(words)) {
         return Err(machine::fault("cannot start the harness", why));
     }
-    match end.map_err(|error| machine::fault("cannot start the harness", error))? {
+    match end.map_err(|error| machine::fault("cannot start the harness", error))?.map_err(failed)? {
         End::Interrupted => return Err(interrupt.stop()),
         End::TimedOut | End::Stopped => {
             return Err(failed(format!("no answer within {} s", TIMEOUT.as_secs())));

@@ -23,7 +23,7 @@ use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
 use crate::terminal;
 
-/// Wall time for one call; the reference Raft takes three seconds. Some programs keep a compiler
+/// Time for one call; the reference Raft takes three seconds. Some programs keep a compiler
 /// busy for ever.
 const TIMEOUT: Duration = Duration::from_mins(2);
 

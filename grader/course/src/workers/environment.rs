@@ -104,7 +104,7 @@ impl Environment<'_> {
         grading.is_for_points = options.is_for_points;
         grading.warnings_fail = options.warnings_fail;
         if let Some(package) = source.package().filter(|_| grading.reads()) {
-            let _core = holder.take_for(Load::Core);
+            let _core = holder.take_untimed(Load::Core);
             grading.style = Some(self.tools().rust(|builder| builder.look(package))?);
         }
         let session = grading.session();
