@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use protocol::{Failure, FailureKind};
 
+use crate::refusal::{self, is_refusal};
 use crate::sources::Sources;
 use crate::traceback::{Frame, Traceback};
 
@@ -21,13 +22,6 @@ const HEADLINE_CHARS: usize = 160;
 
 /// Calls that end a process without a report.
 const EXITS: [&str; 5] = ["exit(", "Exit(", "SystemExit", "quit(", "log.Fatal"];
-
-/// The system's words, in lower case, when the sandbox refuses something.
-const REFUSALS: [&str; 4] =
-    ["permission denied", "operation not permitted", "read-only file system", "accessdenied"];
-const SANDBOX: &str = "a server runs in a sandbox: it cannot write files, start processes or use \
-                       the network. Print in place of a log file, and read it with `grader replay \
-                       --log`. Keep state with `save`";
 
 /// How a process has failed to answer.
 #[derive(Clone, Copy, Debug)]
@@ -64,9 +58,12 @@ impl Crash<'_> {
         let frames = cause.map_or(&[][..], |(exception, _)| &exception.frames);
         let location = frames.first().map(|frame| frame.place.clone());
         let (name, mut details) = (self.name, Vec::new());
-        let last_words = cause.map(|(it, _)| it.what.as_str()).or(self.printed.last().copied());
-        if self.is_confined && last_words.is_some_and(is_refusal) {
-            details.push(SANDBOX.to_owned());
+        let is_refused = match &traceback {
+            Some(traceback) => traceback.chain.iter().any(|error| is_refusal(&error.what)),
+            None => self.printed.last().is_some_and(|line| is_refusal(line)),
+        };
+        if self.is_confined && is_refused {
+            details.extend(refusal::explain(location.as_deref(), self.sources));
         }
         details.extend(stack(frames));
         let message = match (self.silence, cause) {
@@ -105,11 +102,6 @@ impl Crash<'_> {
         let lines = lines.into_iter().take(MOST_GUESSES);
         lines.map(|line| format!("{}: `{}` can end the process", line.place, line.code.trim()))
     }
-}
-
-fn is_refusal(text: &str) -> bool {
-    let text = text.to_lowercase();
-    REFUSALS.iter().any(|words| text.contains(words))
 }
 
 fn shortened(text: &str) -> String {

@@ -35,6 +35,8 @@ pub(super) fn start(of: &NodeCommand) -> io::Result<Spawner> {
             .current_dir(&of.folder)
             // The judge's settings are not meant for other people's programs.
             .env_remove("GLIBC_TUNABLES")
+            // Else `datetime.now()` differs from machine to machine.
+            .env("TZ", "UTC0")
             // Else a set of strings has another order in each process.
             .env("PYTHONHASHSEED", "0")
             .env("PYTHONDONTWRITEBYTECODE", "1")

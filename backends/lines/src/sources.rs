@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use confine::files::{self, Links};
 use confine::walk::{Entry, Walk};
-use protocol::harmless;
+use protocol::{cut, harmless};
 
 /// Bounds of the search, which is made after each failed run.
 const MOST_ENTRIES: usize = 1000;
@@ -79,6 +79,14 @@ impl Sources {
     pub(super) fn text(&self, file: &Path) -> String {
         let bytes = files::bytes(&self.folder.join(file), MOST_BYTES, Links::Refused);
         String::from_utf8_lossy(&bytes.unwrap_or_default()).into_owned()
+    }
+
+    /// Returns the code at `place`, which is `FILE:LINE`, if that is one of these files.
+    pub(super) fn line(&self, place: &str) -> Option<String> {
+        let (file, number) = place.rsplit_once(':')?;
+        let text = self.text(self.find(file)?);
+        let code = text.lines().nth(number.parse::<usize>().ok()?.checked_sub(1)?)?;
+        Some(harmless::line(&cut(code.trim())))
     }
 
     /// Returns the lines whose code `matches`, in sources that are neither tests nor our library's.

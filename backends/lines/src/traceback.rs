@@ -33,7 +33,7 @@ pub(super) struct Traceback {
     /// The index of the report's first line.
     pub(super) start: usize,
     /// The error that ended the program, then its cause, and so on. Never empty.
-    chain: Vec<Exception>,
+    pub(super) chain: Vec<Exception>,
 }
 
 impl Traceback {

@@ -151,7 +151,12 @@ const TELLING: &[c_long] = &[
     libc::SYS_pidfd_open,
     // Pipes and sockets are numbered for all processes of a core together.
     libc::SYS_pipe2,
-    libc::SYS_socketpair,
+    // A server may have a pair of sockets. Others would see its name, and count the descriptors
+    // that are on their way through it.
+    libc::SYS_bind,
+    libc::SYS_connect,
+    libc::SYS_sendmsg,
+    libc::SYS_sendmmsg,
     // Timers are counted for all processes of a user together.
     libc::SYS_timer_create,
     // The older way to set limits; the C library uses the newer one.
@@ -316,7 +321,7 @@ pub(super) fn treatments(caller: &Caller) -> Vec<(u32, Treatment)> {
             || (!caller.processes && is_in(&[FORKS]))
             || (!caller.sockets && is_in(&[SOCKETS]))
             || (caller.alone && is_in(&[TELLING, TELLING_HERE]))
-            || (!caller.looks && is_in(&[LOOKS]))
+            || (!caller.looks && is_in(&[LOOKS, &[libc::SYS_socketpair]]))
             || (caller.only_computes && !is_in(&[COMPUTING, COMPUTING_HERE]));
         match refused {
             // Where glibc asks how a thread's stack lies, it asks for this, too, by the thread's
@@ -448,6 +453,15 @@ fn telling() -> Conditions {
         #[cfg(target_arch = "x86_64")]
         (libc::SYS_open, only_a_path(1)),
         (libc::SYS_openat, only_a_path(2)),
+        // Java 17 makes one pair without flags before it opens a file's channel. Python's `asyncio`
+        // sets a flag, and is better refused than left to wait for a clock that stands still.
+        (
+            libc::SYS_socketpair,
+            vec![
+                all([is_not(0, libc::AF_UNIX as u64)]),
+                all([is_not(1, libc::SOCK_STREAM as u64)]),
+            ],
+        ),
         (libc::SYS_fcntl, locks.map(|lock| all([is(1, lock as u64)])).into()),
         (libc::SYS_clock_gettime, vec![all([of_process])]),
         (libc::SYS_getpriority, vec![all([is_not(1, 0)])]),

@@ -244,6 +244,13 @@ fn who_is_sealed_asks_about_nobody_else() {
     for call in [libc::SYS_pipe2, libc::SYS_socketpair, libc::SYS_timer_create] {
         assert_eq!(answer(&sealed, call, &[libc::AF_UNIX as u64]), REFUSE, "{call}");
     }
+    let server = Caller { looks: true, ..sealed };
+    let pair = [libc::AF_UNIX as u64, libc::SOCK_STREAM as u64];
+    assert_eq!(answer(&sealed, libc::SYS_socketpair, &pair), REFUSE);
+    assert_eq!(answer(&server, libc::SYS_socketpair, &pair), ALLOW);
+    for call in [libc::SYS_bind, libc::SYS_connect, libc::SYS_sendmsg, libc::SYS_sendmmsg] {
+        assert_eq!(answer(&server, call, &[]), REFUSE, "{call}");
+    }
 }
 
 #[test]
