@@ -131,6 +131,8 @@ impl Stop {
 
     /// An end because of a `defect` of the submission, which then gets no points.
     pub fn of_submission(defect: Defect, message: impl Display) -> Self {
+        // Such a message quotes the submission.
+        let message = protocol::cut(&format!("{message:#}"));
         Self { fault: Fault::Submission(defect), ..Self::new(defect.code(), message) }
     }
 
@@ -147,7 +149,7 @@ impl Stop {
     /// An end because `what`, a submission or a part of one, does not build for this `reason`.
     pub fn unbuilt(what: impl Display, reason: &str) -> Self {
         let stop = Self::does_not_build(format!("{what} does not build: {reason}"));
-        Self { reason: Some(reason.into()), ..stop }
+        Self { reason: Some(protocol::cut(reason).into()), ..stop }
     }
 
     /// Adds a `remedy` to the end of the message.

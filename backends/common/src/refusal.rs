@@ -31,6 +31,9 @@ impl std::fmt::Display for Refusal {
 /// Most refusals that are listed; a manifest may have a million.
 const REFUSALS_SHOWN: usize = 50;
 
+/// Characters of a name that are shown; it may be refused for its length.
+const NAME_CHARS: usize = 100;
+
 /// The end of a command whose submission `name` in `path` asks for what it may not have.
 pub fn refused(name: &str, path: &Path, refusals: &[Refusal]) -> Stop {
     let (why, details) = match refusals {
@@ -46,6 +49,7 @@ pub fn refused(name: &str, path: &Path, refusals: &[Refusal]) -> Stop {
             (format!("{} problems were found", many.len()), all)
         }
     };
+    let name = harmless::line(&name.chars().take(NAME_CHARS).collect::<String>());
     let stop = Stop::unbuilt(format_args!("`{name}` in {}", path.display()), &why);
     let mistakes = refusals.iter().take(REFUSALS_SHOWN).map(|Refusal { file, line, why }| {
         Mistake { file: path.join(file), line: *line, what: why.clone() }

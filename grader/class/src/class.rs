@@ -80,6 +80,7 @@ impl ReadClass {
         recorder.inboxes = std::mem::take(&mut roster.inboxes);
         recorder.folder.clone_from(&roster.download.folder);
         recorder.has_deadline = plan.late.is_some();
+        recorder.branch.clone_from(&plan.branch);
         recorder.record_download(&mut books.ledger)?;
         if !plan.accept_missing {
             checks::roster(&roster, &books.ledger, &plan)?;

@@ -45,6 +45,8 @@ pub(crate) struct Recorder {
     pub(crate) inboxes: BTreeMap<String, Inbox>,
     /// Whether the class has a deadline, so that the times of commits and uploads matter.
     pub(crate) has_deadline: bool,
+    /// The branch that the course grades, if it names one.
+    pub(crate) branch: Option<String>,
     /// Whether any work is a package in Rust, and whether any is servers in another language.
     pub(crate) has_rust: AtomicBool,
     pub(crate) has_servers: AtomicBool,
@@ -67,6 +69,7 @@ impl Recorder {
             folder: PathBuf::new(),
             inboxes: BTreeMap::new(),
             has_deadline: false,
+            branch: None,
             has_rust: AtomicBool::new(false),
             has_servers: AtomicBool::new(false),
         }
@@ -211,7 +214,8 @@ impl Recorder {
                 None
             }
         });
-        let history = history::read(&Repository::open(folder)?, chosen.as_slice())?;
+        let known: Vec<&str> = chosen.into_iter().chain(self.branch.as_deref()).collect();
+        let history = history::read(&Repository::open(folder)?, &known)?;
         Ok(History { name, path: folder.to_string_lossy().into_owned(), ..history })
     }
 

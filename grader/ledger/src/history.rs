@@ -24,6 +24,8 @@ pub struct History {
     pub is_shallow: bool,
     /// Whether the clone was made without the other branches.
     pub is_single_branch: bool,
+    /// Whether it has more branches and tags than were read.
+    pub has_more_branches: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]

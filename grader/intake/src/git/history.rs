@@ -1,9 +1,9 @@
 //! Reads the commits, branches and tags of a repository.
 
 use std::collections::BTreeMap;
-use std::io;
+use std::io::{self, Read};
 
-use grader_ledger::history::{Branch, Commit, History};
+use grader_ledger::history::{Branch, Commit, History, local};
 use jiff::Timestamp;
 use protocol::harmless;
 
@@ -13,6 +13,15 @@ use super::repository::Repository;
 /// Commits that are looked at.
 const MAX_COMMITS: usize = 100_000;
 
+/// Bytes of their list. A longer one counts as unreadable.
+const MAX_BYTES: u64 = 64 << 20;
+
+/// Branches and tags that are kept, the newest first.
+const MAX_BRANCHES: usize = 1000;
+
+/// Characters that are kept of the name of a branch or an author.
+const MAX_NAME_CHARS: usize = 255;
+
 /// Unmerged branches whose changes are compared with those of the checked-out one.
 const MAX_COMPARED: usize = 10;
 
@@ -20,7 +29,8 @@ const MAX_COMPARED: usize = 10;
 const FORMAT: &str = "--format=%ct %at %T %H %P%x00%D%x00%an%x00%ae%x00%<(12,ltrunc)%s";
 
 /// The history of `repository`, which is empty if git cannot read it. It has the commits `known` as
-/// long as git keeps them, although their branch was deleted.
+/// long as git keeps them, although their branch was deleted. A branch that is named in `known` is
+/// kept however many there are.
 pub fn read(repository: &Repository, known: &[&str]) -> io::Result<History> {
     let is_id = |id: &&str| id.len() >= 40 && id.bytes().all(|byte| byte.is_ascii_hexdigit());
     let most = format!("--max-count={MAX_COMMITS}");
@@ -35,10 +45,19 @@ pub fn read(repository: &Repository, known: &[&str]) -> io::Result<History> {
     for branches in [&with_known[..], &all, &["--branches", "--remotes"], &[]] {
         let (bytes, is_whole) = repository.git(&[&log[..], branches].concat(), |output| {
             let mut bytes = Vec::new();
-            output.read_to_end(&mut bytes).map(|_| bytes)
+            output.take(MAX_BYTES).read_to_end(&mut bytes).map(|_| bytes)
         })?;
-        let mut history = parse(&String::from_utf8_lossy(&bytes?));
-        let Some(head) = history.head.filter(|_| is_whole) else { continue };
+        let bytes = bytes?;
+        if !is_whole || bytes.len() as u64 == MAX_BYTES {
+            continue;
+        }
+        let mut history = parse(&String::from_utf8_lossy(&bytes));
+        let Some(head) = history.head else { continue };
+        let older = history.branches.split_off(history.branches.len().min(MAX_BRANCHES));
+        history.has_more_branches = !older.is_empty();
+        let is_known =
+            |branch: &Branch| known.iter().any(|name| local(name) == local(&branch.name));
+        history.branches.extend(older.into_iter().filter(is_known));
         history.is_shallow = repository.is_shallow();
         history.is_single_branch = repository.is_single_branch;
         let is_merged = history.ancestors(head);
@@ -73,7 +92,7 @@ fn parse(text: &str) -> History {
             [words.next(), words.next()].map(|word| word.unwrap_or_default().to_owned());
         let parents: Vec<usize> = words.filter_map(|id| places.get(id).copied()).collect();
         let is_squash = parents.len() == 1 && tells_of_squash(subject);
-        let [author, email] = [author, email].map(harmless::line);
+        let [author, email] = [author, email].map(bounded);
         history.commits.push(Commit {
             id,
             time,
@@ -96,7 +115,7 @@ fn parse(text: &str) -> History {
                 && !name.ends_with("HEAD")
                 && name != "grafted"
             {
-                let name = harmless::line(name);
+                let name = bounded(name);
                 history.branches.push(Branch {
                     name,
                     tip: at,
@@ -109,6 +128,11 @@ fn parse(text: &str) -> History {
     // Of several names for one commit, a branch's is the better.
     history.branches.sort_by_key(|branch| (branch.tip, branch.is_tag));
     history
+}
+
+/// A `name` from the repository, harmless and short.
+fn bounded(name: &str) -> String {
+    harmless::line(&name.chars().take(MAX_NAME_CHARS).collect::<String>())
 }
 
 /// Whether the end of a `subject` is that of a squashed branch: `Lab 3 (#2)` on GitHub, or git's

@@ -89,3 +89,28 @@ raft-cy||2.7|handed in 1 day late, which takes off 10 % (at 2026-12-02 09:00 EST
 "#]]
     );
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_names_and_the_number_of_branches_are_bounded() {
+    let dir = dir_with_toolkit();
+    commit(&dir, "ann", &[("01T09:00", "bad")]);
+    git(&dir, "ann", "branch start", "01T09:00");
+    for (branch, way, time) in [("lab3", "half", "01T10:00"), ("new", "good", "01T11:00")] {
+        git(&dir, "ann", &format!("checkout -q -b {branch} start"), time);
+        commit(&dir, "ann", &[(time, way)]);
+    }
+    git(&dir, "ann", "checkout -q start", "01T12:00");
+    let tip = read(&dir.path("class/ann/.git/refs/heads/new"));
+    let line = |number| format!("{} refs/heads/z{number}{}", tip.trim(), "x".repeat(3000));
+    let lines: Vec<String> = (1000..3000).map(line).collect();
+    dir.write("class/ann/.git/packed-refs", &(lines.join("\n") + "\n"));
+    dir.write("grader.toml", LATE);
+    let screen = said(&dir, "class class", 124);
+    let summary = read(&dir.path("class-grades/summary.json"));
+    assert!(screen.len() < 10_000 && !summary.contains(&"x".repeat(300)), "{screen}");
+    // The course's branch is older than all those, and still counts.
+    dir.write("grader.toml", &format!("{LATE}[class]\nbranch = 'lab3'\n"));
+    said(&dir, "class class", 0);
+    assert!(rows(&dir).starts_with("ann||3.0|"), "{}", rows(&dir));
+}

@@ -153,7 +153,10 @@ impl<'a> Scenario<'_, 'a> {
         let chosen = ruling.map(|ruling| &ruling.chosen);
         let deleted = self.deleted_branches(repository, &mut head);
         let files = self.working_tree(repository, &head, ruling);
-        let mut lines = Lines { all: [head].into_iter().chain(files).collect(), has_more: false };
+        let mut lines = Lines {
+            all: [head].into_iter().chain(files).collect(),
+            has_more: history.has_more_branches,
+        };
         let mut seen = Vec::new();
         for (branch, is_chosen) in self.other_branches(repository, &is_merged, chosen) {
             if seen.contains(&branch.tip) {
