@@ -78,7 +78,7 @@ func (asked *request) carryOut(about string) *record {
 		left = order.carryOut(asked.setUp(about), os.Stderr)
 		told.Failure = left.failure(asked.Limits)
 	}
-	told.Failure = left.explainLocks(told.Failure)
+	told.Failure = tested.excuse(explainMissingProgram(left.explainLocks(told.Failure)))
 	told.WallSeconds, told.VirtualSeconds = time.Since(begun).Seconds(), left.seconds()
 	used := left.state.UserTime() + left.state.SystemTime()
 	told.CPUSeconds = max(used, left.trace.ProcessorTime).Seconds()

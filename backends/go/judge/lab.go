@@ -5,10 +5,8 @@ package graderharness
 import (
 	"archive/zip"
 	"encoding/json"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 )
 
 // A lab is what the judge has to know of a submission. It is an argument of its program.
@@ -51,6 +49,8 @@ type lab struct {
 	Programs []string `json:"programs"`
 	// Unbuilt is the failure of all its tests, where there is no test binary.
 	Unbuilt *failure `json:"unbuilt"`
+	// Obstacle says why a correct submission may fail here, if it may.
+	Obstacle string `json:"obstacle"`
 	// Flags are options that the tests get.
 	Flags []string `json:"flags"`
 	// ForeignFlags are the names of those that the course's sources do not mention.
@@ -61,6 +61,18 @@ type lab struct {
 
 // tested is the lab that is judged.
 var tested lab
+
+// excuse returns what becomes of a run's failure, which may be nil, in a lab with an obstacle.
+func (l lab) excuse(failed *failure) *failure {
+	if failed == nil || l.Obstacle == "" ||
+		failed.Kind == "not-implemented" || failed.Kind == "needs-real-clock" {
+		return failed
+	}
+	details := append([]string{"without it: " + failed.Message}, failed.Details...)
+	return &failure{
+		Kind: "undetermined", Message: l.Obstacle, Location: failed.Location, Details: details,
+	}
+}
 
 // labFolder returns the path of the lab's own folder in this run.
 func labFolder() string {
@@ -105,15 +117,7 @@ func (asked *request) setUp(about string) site {
 	}
 	folder := filepath.Join(top, tested.Folder)
 	must(os.MkdirAll(folder, 0o777))
-	for _, place := range slices.Sorted(maps.Keys(tested.Links)) {
-		link := filepath.Join(top, place)
-		must(os.MkdirAll(filepath.Dir(link), 0o777))
-		program := linked(tested.Links[place], filepath.Base(tested.Links[place]))
-		// A guessed place may be taken by a folder.
-		if err := os.Symlink(program, link); !os.IsExist(err) {
-			must(err)
-		}
-	}
+	linkPrograms(top)
 	for alias, folder := range tested.Aliases {
 		// The lab may have something else of that name.
 		_ = os.Symlink(filepath.Base(folder), filepath.Join(top, alias))

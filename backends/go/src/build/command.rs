@@ -14,7 +14,7 @@ use crate::harness::TOOL_LIMITS;
 use crate::machine;
 use crate::process::{self, End, Line};
 
-/// Wall time for a call that also compiles Go's own library, which takes a minute.
+/// Time for a call that also compiles Go's own library, which takes a minute.
 const TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Threads that `go` and its compilers need at least.
@@ -40,7 +40,7 @@ pub(super) struct Go<'a> {
     pub(super) folder: &'a Path,
     /// The folder with the sources, and for what is made.
     pub(super) stage: &'a Path,
-    /// Wall time for the call. Some sources keep a compiler busy for ever.
+    /// Time for the call. Some sources keep a compiler busy for ever.
     pub(super) timeout: Duration,
 }
 
@@ -75,7 +75,7 @@ impl<'a> Go<'a> {
         let end =
             process::run_with(command, Stdio::null(), interrupt, Some(self.timeout), |line| {
                 if let Line::Err(line) = line {
-                    errors.push(line);
+                    errors.push(protocol::cut(&line));
                 }
                 if errors.len() < MOST_LINES {
                     ControlFlow::Continue(())

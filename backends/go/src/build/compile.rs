@@ -24,7 +24,7 @@ use crate::cache::{short_name, touch};
 use crate::exit::{MACHINE, Result, Stop};
 use crate::machine;
 
-/// Wall time to compile a submission, once Go's own library is compiled; and with C, for which that
+/// Time to compile a submission, once Go's own library is compiled; and with C, for which that
 /// is compiled again.
 const TIMEOUT: Duration = Duration::from_mins(3);
 const TIMEOUT_WITH_C: Duration = Duration::from_mins(10);

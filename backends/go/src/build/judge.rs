@@ -39,6 +39,7 @@ const FILES: &[(&str, &str)] = &[
     ("one.go", go_source!("judge/one.go")),
     ("output.go", go_source!("judge/output.go")),
     ("watchdog.go", go_source!("judge/watchdog.go")),
+    ("programs.go", go_source!("judge/programs.go")),
     ("protocol.go", go_source!("judge/protocol.go")),
     ("recording.go", go_source!("judge/recording.go")),
     ("std/std.go", go_source!("judge/std/std.go")),

@@ -163,7 +163,7 @@ impl GoBuilder<'_> {
     }
 
     /// A harness whose runs all end with `failure`.
-    fn failing(&self, failure: &Failure, judge: &Path) -> Result<Harness> {
+    pub(super) fn failing(&self, failure: &Failure, judge: &Path) -> Result<Harness> {
         let (program, placed) = self.failing_program(failure, judge)?;
         Ok(Harness::new(program, (vec![placed], None), &self.base.sandbox, joined(&[], "")))
     }

@@ -47,16 +47,18 @@ struct About<'a> {
     flags: &'a [String],
     foreign_flags: Vec<&'a str>,
     knows_level: bool,
+    obstacle: Option<String>,
 }
 
 impl GoBuilder<'_> {
     /// The program that makes the runs of `lab`, which was compiled in `stage`, and the files that
-    /// it is started from.
+    /// it is started from. With an `obstacle`, a run that fails is undetermined for that reason.
     pub(super) fn program(
         &self,
         lab: &Lab,
         catalogue: &Catalogue,
         flags: &[String],
+        obstacle: Option<String>,
         (stage, judge): (&Path, &Path),
     ) -> Result<(Program, Vec<Placed>)> {
         let sandbox = &self.base.sandbox;
@@ -115,6 +117,7 @@ impl GoBuilder<'_> {
             programs,
             flags,
             foreign_flags: foreign_flags(lab, flags),
+            obstacle,
             knows_level: lab.files.values().any(|file| file.text.contains("\"vlevel\"")),
         };
         let about = serde_json::to_string(&about).map_err(|error| self.failed(&error.into()))?;

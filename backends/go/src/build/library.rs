@@ -73,6 +73,7 @@ pub fn fill(
         interrupt,
         shows: false,
         checked: Mutex::default(),
+        hidden: Vec::new(),
     };
     builder.fill(cache, &mut Activity::unseen())
 }

@@ -35,6 +35,8 @@
 //! | `command` | one call of `go` |
 //! | `library` | Go's standard library, compiled once |
 //! | `errors` | what it says of a package that does not build |
+//! | `hidden` | takes hidden tests out of those errors |
+//! | `cgo` | the packages that do not work without C |
 //! | `runtime` | changes Go's runtime, so that a run follows from its seed |
 //! | `judge` | the program that judges runs |
 //! | `sample` | a known-good lab, with which the machine is tried |
@@ -48,12 +50,14 @@ macro_rules! go_source {
 }
 
 pub mod carried;
+mod cgo;
 mod command;
 mod compile;
 mod data;
 mod dependencies;
 mod errors;
 mod fetch;
+mod hidden;
 mod home;
 mod hooks;
 mod imports;
@@ -81,6 +85,7 @@ pub mod toolchain;
 pub mod variables;
 mod versions;
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fmt::Write;
 use std::io;
@@ -90,6 +95,7 @@ use std::time::Instant;
 
 use backend::work;
 use protocol::Catalogue;
+use regex_lite::Regex;
 use reports::remarks::{Note, Subject};
 use runner::Program;
 use sha2::{Digest, Sha256};
@@ -133,6 +139,8 @@ pub struct GoBuilder<'a> {
     shows: bool,
     /// The packages in which [`check_course`](Self::check_course) has found nothing wrong.
     checked: Mutex<Vec<PathBuf>>,
+    /// Patterns for the ids of the tests that no error may quote.
+    hidden: Vec<Regex>,
 }
 
 /// A remark for reports.
@@ -153,7 +161,24 @@ impl<'a> GoBuilder<'a> {
         let runtime = Runtime::of(&toolchain, clock)?;
         let target = base.target.clone();
         let checked = Mutex::default();
-        Ok(Self { toolchain, runtime, race, target, base, interrupt, shows, checked })
+        Ok(Self {
+            toolchain,
+            runtime,
+            race,
+            target,
+            base,
+            interrupt,
+            shows,
+            checked,
+            hidden: Vec::new(),
+        })
+    }
+
+    /// The same, whose errors quote no test with an id that matches one of `hidden`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn hiding(self, hidden: Vec<Regex>) -> Self {
+        Self { hidden, ..self }
     }
 
     /// The program of `package` with its tests, and the judge. Of a whole course, those of the labs
@@ -233,11 +258,19 @@ impl<'a> GoBuilder<'a> {
             machine::check_files(OPEN_FILES)?;
         }
         let network = Network::of(&lab, &self.base.sandbox)?;
-        let stage = self.build(&lab, folder, judge)?;
-        let (program, placed) = self.program(&lab, &catalogue, flags, (stage.path(), judge))?;
+        let stage = match self.build(&lab, folder, &catalogue, judge) {
+            Err(stop) if stop.defect().is_some() => {
+                let failure = self.cgo(&lab, judge)?.excuse(&stop).ok_or(stop)?;
+                return Ok(Harness { catalogue, ..self.failing(&failure, judge)? });
+            }
+            built => built?,
+        };
+        let cgo = self.cgo(&lab, judge)?;
+        let (program, placed) =
+            self.program(&lab, &catalogue, flags, cgo.obstacle(), (stage.path(), judge))?;
         adopt_orphans();
         let untried = runtime::remark_on_untried(&self.toolchain, self.runtime.is_some());
-        let notes = lab.notes.into_iter().chain(network.note).chain(untried);
+        let notes = cgo.note().into_iter().chain(lab.notes).chain(network.note).chain(untried);
         let notes = notes.chain(self.race.then(|| RACES.to_owned())).collect();
         let program = Program { network: network.is_allowed, ..program };
         let files = (placed, Some(stage));
@@ -258,7 +291,7 @@ impl<'a> GoBuilder<'a> {
         }
         let judge = self.judge(&mut Activity::unseen())?;
         let start = Instant::now();
-        self.build(&lab, &package.folder, &judge)?;
+        self.build(&lab, &package.folder, &labs::catalogue(&lab, &BTreeMap::new())?, &judge)?;
         Ok(start.elapsed().as_secs_f64())
     }
 
@@ -378,7 +411,13 @@ impl<'a> GoBuilder<'a> {
     }
 
     /// Compiles `lab`, whose package lies in `folder`, and returns the folder with its executables.
-    fn build(&self, lab: &Lab, folder: &Path, judge: &Path) -> Result<TempDir> {
+    fn build(
+        &self,
+        lab: &Lab,
+        folder: &Path,
+        catalogue: &Catalogue,
+        judge: &Path,
+    ) -> Result<TempDir> {
         let stage = self.stage()?;
         let answer = self.compile(lab, stage.path(), judge)?;
         if answer.is_ok {
@@ -388,7 +427,8 @@ impl<'a> GoBuilder<'a> {
         if let Some(newer) = newer.as_ref().filter(|_| errors::need_newer_go(&answer.errors, lab)) {
             return Err(machine::fault("the lab's modules need a newer Go", newer));
         }
-        let diagnosis = errors::read(&errors::plain(&answer.errors, lab.has_course));
+        let lines = errors::plain(&answer.errors, lab.has_course);
+        let diagnosis = errors::read(&hidden::redact(lines, lab, catalogue, &self.hidden));
         let stop = does_not_build(folder, CompileError::Errors(diagnosis)).with_notes(&lab.notes);
         let stop = stop.with_notes(newer.as_slice());
         Err(Stop { on_files: lab.on_files.clone().into(), ..stop })

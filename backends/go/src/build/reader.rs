@@ -31,6 +31,9 @@ use crate::plan::{is_of_library, is_source, is_test};
 const MAX_FILES: usize = 1000;
 const MAX_BYTES: usize = 16 << 20;
 
+/// Most bytes of the import path of another module's package.
+const MAX_IMPORT_BYTES: usize = 500;
+
 impl Lab {
     /// Reads the lab of `package`.
     ///
@@ -277,6 +280,8 @@ impl<'a> Reader<'a> {
         let has_host = import.split('/').next().is_some_and(|host| host.contains('.'));
         let is_other = has_host && !Path::new(import).starts_with(&self.module);
         plain(import).is_some()
+            && import.len() <= MAX_IMPORT_BYTES
+            && self.foreign.len() < MAX_FILES
             && import.starts_with(char::is_alphanumeric)
             && !import.contains("...")
             && (self.settings.requires(import) || (is_other && import.contains('/')))
@@ -435,7 +440,7 @@ impl<'a> Reader<'a> {
 
 /// A remark on `files`, if there are any.
 fn remark(files: &[String], what: &str) -> Option<String> {
-    (!files.is_empty()).then(|| format!("{what}: {}", files.join(", ")))
+    (!files.is_empty()).then(|| protocol::cut(&format!("{what}: {}", files.join(", "))))
 }
 
 /// Whether the file says that it belongs to no package, as a program beside one does.

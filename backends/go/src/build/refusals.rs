@@ -157,7 +157,8 @@ pub(super) fn warning(lab: &Lab) -> Option<String> {
     let more =
         if others.is_empty() { String::new() } else { format!(" (and {} more)", others.len()) };
     Some(format!(
-        "this gets no points from a course's tests, unless the course allows it: {first}{more}"
+        "if you added this, a course's tests may give you no points; if it was handed out, keep \
+         it: {first}{more}"
     ))
 }
 

@@ -17,10 +17,24 @@ const MAX_BYTES: usize = 1000;
 
 /// Whether `go test` without options compiles `file`, which has this `text`.
 pub(crate) fn is_built(file: &Path, text: &str) -> bool {
+    is_built_if(file, text, is_set)
+}
+
+/// Like [`is_built`], where cgo is turned on.
+pub(crate) fn is_built_with_cgo(file: &Path, text: &str) -> bool {
+    is_built_if(file, text, |tag| tag == "cgo" || is_set(tag))
+}
+
+/// Says whether a build tag is set.
+type Tags = fn(&str) -> bool;
+
+fn is_built_if(file: &Path, text: &str, is_set: Tags) -> bool {
     let head = || text.lines().map(str::trim).take_while(|line| !line.starts_with("package "));
     let holds = match head().find_map(|line| line.strip_prefix("//go:build ")) {
         Some(constraint) if constraint.len() > MAX_BYTES => true,
-        Some(constraint) => any_of(&mut constraint.chars().filter(|it| *it != ' ').peekable()),
+        Some(constraint) => {
+            any_of(&mut constraint.chars().filter(|it| *it != ' ').peekable(), is_set)
+        }
         // In the older form, a blank means "or" and a comma "and".
         None => head().filter_map(|line| line.strip_prefix("// +build ")).all(|line| {
             let holds = |tag: &str| is_set(tag.trim_start_matches('!')) != tag.starts_with('!');
@@ -45,30 +59,30 @@ fn is_set(tag: &str) -> bool {
 }
 
 /// Evaluates `a || b`.
-fn any_of(rest: &mut Peekable<impl Iterator<Item = char>>) -> bool {
-    let mut holds = all_of(rest);
+fn any_of(rest: &mut Peekable<impl Iterator<Item = char>>, is_set: Tags) -> bool {
+    let mut holds = all_of(rest, is_set);
     while rest.next_if_eq(&'|').and_then(|_| rest.next()).is_some() {
-        holds |= all_of(rest);
+        holds |= all_of(rest, is_set);
     }
     holds
 }
 
 /// Evaluates `a && b`.
-fn all_of(rest: &mut Peekable<impl Iterator<Item = char>>) -> bool {
-    let mut holds = operand(rest);
+fn all_of(rest: &mut Peekable<impl Iterator<Item = char>>, is_set: Tags) -> bool {
+    let mut holds = operand(rest, is_set);
     while rest.next_if_eq(&'&').and_then(|_| rest.next()).is_some() {
-        holds &= operand(rest);
+        holds &= operand(rest, is_set);
     }
     holds
 }
 
 /// Evaluates `!a`, `(a)` or a tag.
-fn operand(rest: &mut Peekable<impl Iterator<Item = char>>) -> bool {
+fn operand(rest: &mut Peekable<impl Iterator<Item = char>>, is_set: Tags) -> bool {
     if rest.next_if_eq(&'!').is_some() {
-        return !operand(rest);
+        return !operand(rest, is_set);
     }
     if rest.next_if_eq(&'(').is_some() {
-        let holds = any_of(rest);
+        let holds = any_of(rest, is_set);
         rest.next();
         return holds;
     }

@@ -14,11 +14,15 @@ use crate::build::imports::{PROGRAM_FOLDER, beside};
 use crate::build::lab::{Executable, File, Wanted, name};
 use crate::cache::short_name;
 use crate::folders;
-use crate::plan::syntax::{GoFile, texts};
+use crate::plan::syntax::{GoFile, Kind, texts, tokens};
 use crate::plan::{is_foreign, is_test};
 
 /// Deeper folders have no programs.
 const MAX_DEPTH: usize = 6;
+
+/// The usual names of a folder for programs, and the most such folders.
+const BIN: [&str; 3] = ["bin", "_bin", "build"];
+const MAX_FOLDERS: usize = 20;
 
 impl Reader<'_> {
     /// Takes the programs that are named in the files so far, and those that they name in turn.
@@ -26,9 +30,14 @@ impl Reader<'_> {
         let mut open = self.all_programs();
         loop {
             let paths = paths_in(self.files.values());
+            let folders = self.program_folders(&paths);
             let mut named = Vec::new();
             for one in &open {
-                let places = self.places_of(one, &paths);
+                let mut places = self.places_of(one, &paths);
+                if !places.is_empty() {
+                    let guesses = folders.iter().map(|folder| folder.join(name(&one.output)));
+                    places.extend(guesses.filter(|place| !self.has(place)));
+                }
                 named.extend(places.into_iter().map(|output| Wanted { output, ..one.clone() }));
             }
             if named.is_empty() {
@@ -37,6 +46,35 @@ impl Reader<'_> {
             open.retain(|one| named.iter().all(|taken| taken.source != one.source));
             named.into_iter().try_for_each(|wanted| self.take_program(wanted))?;
         }
+    }
+
+    /// The folders of the lab in which tests that mention `paths` expect a Makefile to have put
+    /// programs: those from which they start one, and those that are called like `bin`.
+    fn program_folders(&self, paths: &BTreeSet<String>) -> BTreeSet<PathBuf> {
+        let mut folders = BTreeSet::new();
+        let commands: Vec<String> =
+            self.files.values().flat_map(|file| commands_in(&file.text)).collect();
+        // Tests that call `go build` make their folders themselves.
+        if commands.iter().any(|command| command == "go") {
+            return folders;
+        }
+        let started = commands.iter().filter_map(|command| Some(command.rsplit_once('/')?.0));
+        folders.extend(
+            started
+                .filter(|path| !matches!(*path, "" | "."))
+                .filter_map(|path| beside(&self.inside, path)),
+        );
+        let is_of_system =
+            |path: &str| path.starts_with("/usr/") || matches!(path, "/bin/sh" | "/bin/bash");
+        for path in paths.iter().filter(|path| !is_of_system(path)) {
+            // The string may be only a part of the path, as in `root + "/bin/" + name`.
+            let path = Path::new(path.trim_start_matches("%s").trim_start_matches('/'));
+            let is_bin = |folder: &&Path| BIN.iter().any(|bin| folder.ends_with(bin));
+            for folder in path.ancestors().filter(is_bin).filter_map(Path::to_str) {
+                folders.extend(self.inside.ancestors().filter_map(|from| beside(from, folder)));
+            }
+        }
+        folders.into_iter().take(MAX_FOLDERS).collect()
     }
 
     /// Where tests that mention `paths` look for the program `one`; nowhere if they do not need it.
@@ -88,6 +126,8 @@ impl Reader<'_> {
             }
             if mains < 2 && !files.is_empty() && folder != Path::new("") {
                 add(folder.clone(), &name(&folder), mains == 0);
+            } else if mains == 1 {
+                add(folder.clone(), &name(self.module.as_ref()), false);
             }
         }
         all
@@ -132,6 +172,19 @@ impl Reader<'_> {
         self.programs.push(Executable { package, output, is_plugin });
         Ok(())
     }
+}
+
+/// The strings with which the source `text` names a program to start, as in `exec.Command("a/b")`.
+fn commands_in(text: &str) -> Vec<String> {
+    let tokens = tokens(text);
+    let program = |at: usize| match tokens[at].text {
+        "Command" | "StartProcess" | "LookPath" => tokens.get(at + 2),
+        "CommandContext" => tokens[at..].iter().take(20).skip_while(|token| !token.is(",")).nth(1),
+        _ => None,
+    };
+    let calls = (1..tokens.len()).filter(|at| tokens[*at].is("("));
+    let strings = calls.filter_map(|at| program(at - 1)).filter(|token| token.kind == Kind::Text);
+    strings.map(|token| token.text.trim_matches(['"', '`']).to_owned()).collect()
 }
 
 /// The texts in `files` that may be paths: those without blanks, and the words with a slash in

@@ -1,0 +1,65 @@
+//! A dependency that needs cgo is named, and costs no points.
+
+use needs::needs;
+
+use super::written::write;
+use super::{BUILD_FAILED, TESTS_FAILED, UNDETERMINED, dir, failure, grader, reported};
+
+const COURSE: [(&str, &str); 5] = [
+    ("go.mod", "module lab\ngo 1.22\nrequire a.org/db v1.0.0\nreplace a.org/db => ./db\n"),
+    ("db/go.mod", "module a.org/db\ngo 1.22\n"),
+    ("db/c.go", "package db\nimport \"C\"\nfunc Open() string { return \"\" }\n"),
+    ("db/go.go", "//go:build !cgo\n\npackage db\nfunc Open() string { return \"requires cgo\" }\n"),
+    (
+        "kv/kv_test.go",
+        "package kv\nimport \"testing\"\n\
+         func TestOpen(t *testing.T) { if Open() != \"\" { t.Fatal(Open()) } }\n\
+         func TestOther(t *testing.T) {}\n",
+    ),
+];
+
+const SOLUTION: [(&str, &str); 1] =
+    [("kv/kv.go", "package kv\nimport \"a.org/db\"\nfunc Open() string { return db.Open() }\n")];
+
+#[needs(go)]
+#[test]
+fn failures_count_only_if_the_dependency_works_without_c() {
+    let dir = dir();
+    write(&dir, "mine", &[&COURSE[..], &SOLUTION].concat());
+    let is_excused = |passes: u64| {
+        let report = reported(&dir, "-S mine/kv", UNDETERMINED);
+        let message = failure(&report)["message"].to_string();
+        assert!(message.starts_with("\"`a.org/db` needs cgo"), "{report:#}");
+        assert_eq!(report["totals"]["pass"], passes, "{report:#}");
+    };
+    // The second call takes what the first has kept.
+    is_excused(1);
+    is_excused(1);
+
+    dir.write("mine/db/go.go", &COURSE[3].1.replace("requires cgo", "wrong"));
+    let report = reported(&dir, "-S mine/kv", TESTS_FAILED);
+    assert!(report["notes"][0].to_string().contains("is built without cgo"), "{report:#}");
+
+    std::fs::remove_file(dir.path("mine/db/go.go")).expect("removed");
+    is_excused(0);
+    dir.write("mine/db/go.go", COURSE[3].1);
+    dir.write("mine/kv/more.go", "package kv\nfunc f() { if }\n");
+    grader(&dir, "run -S mine/kv").assert().code(BUILD_FAILED);
+}
+
+#[needs(go)]
+#[test]
+#[ignore = "slow"]
+fn no_grade_is_given() {
+    let dir = dir();
+    write(&dir, "course", &COURSE);
+    write(&dir, "class/ann", &SOLUTION);
+    let on_gradescope = "run -S class/ann --tests course --gradescope results.json";
+    grader(&dir, on_gradescope).assert().code(UNDETERMINED);
+    assert!(!dir.path("results.json").exists());
+    let class = grader(&dir, "class class --tests course --count 1");
+    class.assert().code(testkit::exit::CLASS_UNFINISHED);
+    let summary = crate::read_json(&dir.path("class-grades/summary.json"));
+    let row = &summary["submissions"][0];
+    assert!(row["questions"].to_string().contains("needs cgo"), "{row:#}");
+}

@@ -1,0 +1,40 @@
+//! Tests find the lab's programs where a Makefile would have put them.
+
+use needs::needs;
+
+use super::written::write;
+use super::{TESTS_FAILED, dir, failure, reported};
+
+const TESTS: &str = r#"package test
+import ("fmt"; "os"; "os/exec"; "path/filepath"; "testing")
+func starts(t *testing.T, command *exec.Cmd) {
+	if out, err := command.CombinedOutput(); string(out) != "ready\n" { t.Fatal(err) }
+}
+func TestRenamed(t *testing.T) { starts(t, exec.Command("_bin/other-name")) }
+func TestLiteral(t *testing.T) { starts(t, exec.Command("_bin/EchoExec")) }
+func TestAnyFolder(t *testing.T) { starts(t, exec.CommandContext(t.Context(), "made/EchoExec")) }
+func TestJoined(t *testing.T) { starts(t, exec.Command(filepath.Join("..", "bin", "EchoExec"))) }
+func TestFormatted(t *testing.T) { starts(t, exec.Command(fmt.Sprintf("./build/%s", "EchoExec"))) }
+func TestInstalled(t *testing.T) { starts(t, exec.Command("EchoExec")) }
+func TestDataOfThatName(t *testing.T) {
+	if text, err := os.ReadFile("testdata/EchoExec"); string(text) != "data" { t.Fatal(err) }
+}
+"#;
+
+#[needs(go)]
+#[test]
+fn a_program_is_where_the_tests_look_for_it() {
+    let dir = dir();
+    let files = [
+        ("go.mod", "module store\n\ngo 1.24\n"),
+        ("cmd/EchoExec/main.go", "package main\nfunc main() { println(\"ready\") }\n"),
+        ("test/start_test.go", TESTS),
+        ("test/testdata/EchoExec", "data"),
+        ("test/_bin/EchoExec", "\x7fELF from an earlier `make test`"),
+    ];
+    write(&dir, "store", &files);
+    let report = reported(&dir, "-S store", TESTS_FAILED);
+    assert_eq!(report["totals"]["pass"], 6, "{report:#}");
+    let why = failure(&report)["details"][0].to_string();
+    assert!(why.contains("runs no Makefile") && why.contains(" _bin/EchoExec"), "{why}");
+}
