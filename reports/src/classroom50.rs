@@ -8,14 +8,15 @@ use crate::account::{self, words};
 use crate::format::Format;
 use crate::model::{Report, SuiteReport, TestReport};
 use crate::score::{Scheme, Score};
-use crate::second_opinion::for_staff;
+use crate::visible::{HIDDEN_ROW, remark_rows};
 
 /// The format `--classroom50`.
 pub const FORMAT: Format = Format {
     name: "classroom50",
     help: "Write a result for Classroom 50; if the submission does not build, it says why",
     render: |report, options| {
-        render(report, options.points.scheme, options.assignment.expect(NEEDED), Timestamp::now())
+        let rows = all_rows(report, options.points.scheme, &|id| options.hides(id));
+        written(options.assignment.expect(NEEDED), Timestamp::now(), rows)
     },
     render_ungraded: Some(|ungraded| {
         let about = ungraded.assignment.expect(NEEDED);
@@ -85,10 +86,30 @@ struct Row {
 
 /// The result as JSON, ending in a newline. It is of the moment `now`.
 pub fn render(report: &Report, scheme: &Scheme, about: &About, now: Timestamp) -> String {
-    let mut tests: Vec<Row> = report.suites.iter().flat_map(|suite| rows(suite, scheme)).collect();
-    let remarks = account::overruns(report).into_iter().chain(for_staff(report));
-    tests.extend(remarks.map(|(name, output)| pointless(name, output)));
-    written(about, now, tests)
+    written(about, now, all_rows(report, scheme, &|_| false))
+}
+
+/// The rows of `report`, with one for all tests that are `hidden`.
+fn all_rows(report: &Report, scheme: &Scheme, hidden: &dyn Fn(&str) -> bool) -> Vec<Row> {
+    let mut shown = Vec::new();
+    let mut withheld = Vec::new();
+    for suite in &report.suites {
+        for (at, row) in rows(suite, scheme).into_iter().enumerate() {
+            // A row after those of the tests is about all of them.
+            let tests = suite.tests.get(at..=at).unwrap_or(&suite.tests);
+            let is_hidden = tests.iter().all(|test| hidden(&test.id));
+            if is_hidden { withheld.push(row) } else { shown.push(row) }
+        }
+    }
+    shown.extend((!withheld.is_empty()).then(|| Row {
+        test_name: HIDDEN_ROW.0.to_owned(),
+        passed: withheld.iter().all(|row| row.passed),
+        score: withheld.iter().map(|row| row.score).sum(),
+        max_score: withheld.iter().map(|row| row.max_score).sum(),
+        output: HIDDEN_ROW.1.to_owned(),
+    }));
+    shown.extend(remark_rows(report, hidden).into_iter().map(|(name, text)| pointless(name, text)));
+    shown
 }
 
 /// The result of a submission of which no test was run: no points, and why.

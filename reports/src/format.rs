@@ -43,6 +43,13 @@ pub struct Options<'a> {
     pub assignment: Option<&'a classroom50::About>,
 }
 
+impl Options<'_> {
+    /// Whether students may not see the test `id` now.
+    pub(crate) fn hides(&self, id: &str) -> bool {
+        (self.points.visibility)(id) != gradescope::Visibility::Visible
+    }
+}
+
 /// A submission of which no test was run.
 #[derive(Clone, Copy, Debug)]
 pub struct Ungraded<'a> {

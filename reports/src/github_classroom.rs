@@ -10,14 +10,14 @@ use crate::counts::SuiteCounts;
 use crate::format::Format;
 use crate::model::{Report, SuiteReport, TestReport};
 use crate::score::Scheme;
-use crate::second_opinion::for_staff;
 use crate::verdict::TestVerdict;
+use crate::visible::{HIDDEN_ROW, remark_rows};
 
 /// The format `--github-classroom`.
 pub const FORMAT: Format = Format {
     name: "github-classroom",
     help: "Write a result for the reporter of the retired GitHub Classroom",
-    render: |report, options| render(report, options.points.scheme),
+    render: |report, options| render_hiding(report, options.points.scheme, &|id| options.hides(id)),
     render_ungraded: Some(|ungraded| render_failure(ungraded.reason, ungraded.details)),
 };
 
@@ -57,10 +57,23 @@ enum Status {
 
 /// The value of `<STEP-ID>_RESULTS`: base64 of JSON, in one line.
 pub fn render(report: &Report, scheme: &Scheme) -> String {
+    render_hiding(report, scheme, &|_| false)
+}
+
+/// Like [`render`], with one row for all tests that are `hidden`.
+fn render_hiding(report: &Report, scheme: &Scheme, hidden: &dyn Fn(&str) -> bool) -> String {
     let all = report.suites.iter();
     let all = all.flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)));
-    let mut tests: Vec<Row> = all.map(|(suite, of)| test(suite, of, scheme)).collect();
-    let remarks = account::overruns(report).into_iter().chain(for_staff(report));
+    let rows = |are_hidden: bool| {
+        let meant = all.clone().filter(move |(_, of)| hidden(&of.id) == are_hidden);
+        meant.map(|(suite, of)| test(suite, of, scheme))
+    };
+    let mut tests: Vec<Row> = rows(false).collect();
+    tests.extend(rows(true).map(|row| row.status).max().map(|status| Row {
+        score: rows(true).map(|row| row.score).sum(),
+        ..pointless(status, HIDDEN_ROW.0.to_owned(), HIDDEN_ROW.1.to_owned())
+    }));
+    let remarks = remark_rows(report, hidden).into_iter();
     tests.extend(remarks.map(|(name, message)| pointless(Status::Fail, name, message)));
     encoded(scheme.score(&SuiteCounts::of(report)).rounded().of, tests)
 }

@@ -2,9 +2,10 @@
 
 use crate::model::{Report, SuiteReport, TestReport, Totals};
 use crate::remarks::Subject;
-use crate::replay;
 use crate::sample::{micros, seconds};
 use crate::score::Score;
+use crate::second_opinion::for_staff;
+use crate::{account, replay};
 
 /// `report` without the tests whose full ids are `hidden`, and without all that tells of them:
 /// points, sums, notes, and how long suites took of which they are a part.
@@ -43,6 +44,24 @@ pub fn without(report: &Report, hidden: impl Fn(&str) -> bool) -> Report {
         score: marks,
         ..report.clone()
     }
+}
+
+/// The name and the text of the row that stands for all hidden tests, on a platform that shows
+/// every row.
+pub(crate) const HIDDEN_ROW: (&str, &str) =
+    ("hidden tests", "The points for all hidden tests together.");
+
+/// The names and texts of such a platform's rows without points.
+pub(crate) fn remark_rows(report: &Report, hidden: &dyn Fn(&str) -> bool) -> Vec<(String, String)> {
+    let shown = without(report, hidden);
+    let disputes = for_staff(report).map(|(name, all)| {
+        let mut text = for_staff(&shown).map(|(_, text)| text).unwrap_or_default();
+        if text != all {
+            text.insert_str(0, "A hidden test needs a review. ");
+        }
+        (name, text)
+    });
+    account::overruns(&shown).into_iter().chain(disputes).collect()
 }
 
 /// Whether a note on `subject` may tell of a test of `report` that is `hidden`, as some are.

@@ -5,6 +5,7 @@ mod assignment;
 mod go_places;
 mod lateness;
 
+use std::borrow::Cow;
 use std::cell::Cell;
 use std::env;
 use std::fs::File;
@@ -15,8 +16,9 @@ use go_labs::settings::Disputes;
 use reports::classroom50::{self, About};
 use reports::format::{Format, Options, Ungraded};
 use reports::github::{Mistake, annotations};
+use reports::remarks::Subject;
 use reports::units::plural;
-use reports::{Report, Writer, gradescope, junit};
+use reports::{Report, Writer, github_classroom, gradescope, junit, visible};
 
 use crate::cli::OutputArgs;
 use crate::exit::{self, Defect, Result, Stop};
@@ -126,6 +128,23 @@ impl Outputs {
         Screen::beside(on_stdout.map(|(_, writer)| writer))
     }
 
+    /// Whether the screen is the log of a job on GitHub, which students can read.
+    pub fn has_public_log(&self) -> bool {
+        let on_github = [classroom50::FORMAT.name, github_classroom::FORMAT.name];
+        self.github || self.files.iter().any(|(format, _)| on_github.contains(&format.name))
+    }
+
+    /// `report` as the screen may show it: without hidden tests, if students can read that.
+    pub fn for_screen<'a>(&self, report: &'a Report, marking: &Marking) -> Cow<'a, Report> {
+        let is_hidden = |id: &str| marking.visibility(id) != gradescope::Visibility::Visible;
+        if !self.has_public_log() || !report.tests().any(|test| is_hidden(&test.id)) {
+            return Cow::Borrowed(report);
+        }
+        let mut shown = visible::without(report, is_hidden);
+        shown.add_note("hidden tests count, but are not shown here", Subject::Session);
+        Cow::Owned(shown)
+    }
+
     /// Whether nothing is written.
     pub fn is_empty(&self) -> bool {
         self.files.is_empty() && !self.github
@@ -165,6 +184,7 @@ impl Outputs {
             ));
         }
         if self.github {
+            let report = &*self.for_screen(report, marking);
             let root = in_repository(report.submission.path.as_deref());
             let lines = annotations(&go_places::from_submission(report), &root);
             written = written.and(self.screen().command(&lines));

@@ -26,7 +26,7 @@ use crate::files::{self, Links, SETTINGS_CAP, absolute};
 use crate::package;
 use crate::terminal::{self, Color, ProgressMode};
 pub use download::DownloadSettings;
-pub use reading::parse;
+pub use reading::{excerpt, parse};
 use reading::{text, word};
 use tables::Change;
 pub use tables::{

@@ -40,7 +40,8 @@ pub(crate) fn merge(args: MergeArgs, base: &Base) -> Result<u8> {
     }
     let marking = Marking::new(&base.settings)?;
     let report = report::marked(&report, &outputs, &marking)?;
-    let shown = outputs.screen().print(&outputs.screen().render(&report, base.detail));
+    let text = outputs.screen().render(&outputs.for_screen(&report, &marking), base.detail);
+    let shown = outputs.screen().print(&text);
     let written = outputs.write(&report, &marking);
     if !base.settings.history.off {
         run::keep(&report, base);

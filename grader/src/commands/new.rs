@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::setup::graded_by;
+use super::setup::{graded_by, warn_of_autograders};
 use crate::build::compiler::TOOLCHAIN_FILE;
 use crate::build::packaged;
 use crate::build::prebuilt::BuildFor;
@@ -12,11 +12,12 @@ use crate::files::absolute;
 use crate::lab::{Lab, Labs};
 use crate::plan::Base;
 use crate::scaffold::draft::{Draft, File};
+use crate::scaffold::hidden::Hidden;
 use crate::scaffold::installer::Installer;
 use crate::scaffold::renewal::Record;
 use crate::scaffold::{ci, course, folder, link, lock, name};
 use crate::signals::Interrupt;
-use crate::terminal::Screen;
+use crate::terminal::{self, Screen};
 use crate::{build, proof};
 
 /// Makes a submission to begin with.
@@ -44,13 +45,17 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
     let lock = std::fs::read(&lock)
         .map_err(|error| Stop::new(SETUP, format!("cannot read {}: {error}", lock.display())))?;
 
-    let draft = Draft { labs, name: &name, lock: &lock, language };
+    let has_workflow = services.iter().any(|service| !service.is_autograder());
+    let copies_tests = has_workflow || labs.each().any(|lab| lab.folder.is_some());
+    let hidden = if copies_tests { Hidden::find(base)? } else { Hidden::default() };
+    let has_tests = hidden.test_in(labs).is_none();
+    let draft = Draft { labs, name: &name, lock: &lock, language, has_tests };
     let mut files = match language {
         Some(language) => draft.files_in(language, &examples(labs, base)?),
         None => draft.files(),
     };
     files.extend(toolchain);
-    let copies = course::for_students(labs)?.into_iter();
+    let copies = course::for_students(labs, has_tests)?.into_iter();
     if language.is_some() {
         // The API is only there to be read. A file in Rust could be taken for a solution.
         let api = copies.filter(|file| file.path.starts_with("api/src/"));
@@ -60,7 +65,8 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
         proof::autograder::check_starter(labs, base)?;
     }
     let project = draft.project();
-    let installer = Installer::new(&project, &base.settings)?;
+    let mut installer = Installer::new(&project, &base.settings)?;
+    installer.hidden = hidden;
     let for_machines = ci::files(&installer, &services, &graded_by(&project, &services, base)?)?;
     files.push(Record::of(&for_machines, &base.settings, None).file());
     files.extend(for_machines);
@@ -72,6 +78,17 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
         lock::prune(folder);
         Ok(())
     })?;
+
+    if let Some(test) = installer.hidden.test_in(labs).filter(|_| language.is_none()) {
+        terminal::warn(&format!(
+            "the starter gets no tests, because the lab's suite/ has the hidden test `{test}`; to \
+             hand out the others, move hidden tests to a crate of their own in `labs`"
+        ));
+    }
+    if let Some(note) = installer.hidden.note().filter(|_| has_workflow) {
+        terminal::tell(&format!("note: {note}\n"));
+    }
+    warn_of_autograders(&path, &services, base);
 
     let path = reports::replay::line([path.into_os_string()]);
     let mut suite = draft.first_suite().to_owned();

@@ -33,7 +33,7 @@ use crate::session::queue::Order;
 use crate::session::second_opinion::{Budget, RealClock};
 use crate::session::{Session, probe, timelines};
 use crate::signals::Interrupt;
-use crate::terminal::{self, Activity, Detail, Screen};
+use crate::terminal::{self, Activity, Detail, ProgressMode, Screen};
 
 /// Rows of the [`heading`] in a narrow window, and of the gap below it.
 const HEADING_ROWS: usize = 3;
@@ -129,7 +129,7 @@ impl Call<'_> {
         };
         grading.interim = Some(&write);
         grading.part = part.as_ref();
-        grading.progress = base.progress;
+        grading.progress = self.progress();
         let deadline =
             plan.session_time.map(|time| Deadline::new(time, start + harness.toolkit_time));
         grading.deadline = if is_graded { deadline.map(Deadline::for_points) } else { deadline };
@@ -143,6 +143,16 @@ impl Call<'_> {
         }
         self.deliver(&report, part, &harness, &interrupt)?;
         Ok(interrupt.signal().map_or_else(|| self.code(&report), exit::interrupted))
+    }
+
+    /// Whether the screen must not name some tests.
+    fn hides_tests(&self) -> bool {
+        self.outputs.has_public_log() && !self.base.hidden.is_empty()
+    }
+
+    /// How progress is shown. It names tests and their failures.
+    fn progress(&self) -> ProgressMode {
+        if self.hides_tests() { ProgressMode::None } else { self.base.progress }
     }
 
     /// Builds the submission and its judge.
@@ -219,14 +229,14 @@ impl Call<'_> {
         interrupt: &Interrupt,
     ) -> Report {
         let session = grading.session();
-        if self.base.detail != Detail::Failures {
+        if self.base.detail != Detail::Failures && !self.hides_tests() {
             let screen = self.outputs.screen();
             let heading = heading(&session, &grading, &about);
             // Whether the screen takes anything is seen at the end, when the results are safe.
             let _ = screen.print(&screen.wrapped(&heading));
         }
         let shares = Shares::new(session.jobs.shares());
-        let mut reporter = ProgressReporter::new(self.base.progress);
+        let mut reporter = ProgressReporter::new(self.progress());
         let (cancel, deadline) = (interrupt.cancel(), grading.deadline);
         let folder = logs.folder().to_owned();
         let (holder, aftermath) = (shares.join(), interrupt.cancel_aftermath());
@@ -277,7 +287,7 @@ impl Call<'_> {
         // A session without a run says nothing of any test, and would hide the one before.
         let is_kept =
             part.is_none() && plan.is_kept && report.totals.runs > 0 && keep(report, base);
-        let shown = self.show(report, is_kept, &next);
+        let shown = self.show(&outputs.for_screen(report, &plan.marking), is_kept, &next);
         if let (Some(part), Some(path)) = (part, &plan.part) {
             // A part without an end tells `grader merge` that its runs are incomplete.
             if is_over {

@@ -1,6 +1,7 @@
 //! `grader setup`.
 
 use std::fmt::Write;
+use std::path::Path;
 
 use protocol::harmless;
 use reports::units;
@@ -14,11 +15,12 @@ use crate::lab::Labs;
 use crate::plan::Base;
 use crate::scaffold::ci;
 use crate::scaffold::draft::File;
+use crate::scaffold::hidden::Hidden;
 use crate::scaffold::installer::Installer;
 use crate::scaffold::project::{Kind, Project};
 use crate::scaffold::renewal::{Change, Record};
 use crate::signals::Interrupt;
-use crate::terminal::Screen;
+use crate::terminal::{self, Screen};
 use crate::workers::environment::{Builder, Environment};
 use crate::{build, machine, proof};
 
@@ -45,14 +47,19 @@ pub(crate) fn setup(args: SetupArgs, base: &Base) -> Result<u8> {
     let is_wanted = |it: &Ci| named.contains(it) || record.has(*it, &path);
     let services: Vec<Ci> = Ci::all().filter(is_wanted).collect();
 
-    let installer = Installer::new(&project, &base.settings)?;
+    let mut installer = Installer::new(&project, &base.settings)?;
     // A workflow may have been renamed, and still use the folder `ci`.
     let has_other = path.join(ci::ARCHIVE).exists() && services.iter().all(|it| it.is_autograder());
     let proved: Vec<Ci> = services.iter().copied().chain(has_other.then_some(Ci::GitHub)).collect();
+    let has_workflow = proved.iter().any(|service| !service.is_autograder());
+    if project.kind != Kind::GoCourse && (has_workflow || path.join("suite").is_dir()) {
+        installer.hidden = Hidden::find(base)?;
+    }
+    let earlier_leak = installer.hidden.leak_in(&path);
     let graded_by = graded_by(&project, &proved, base)?;
     let mut files = ci::files(&installer, &services, &graded_by)?;
     if has_other {
-        files.extend(ci::for_workflows(&installer, &graded_by));
+        files.extend(ci::for_workflows(&installer)?);
     }
     let new = Record::of(&files, &base.settings, lab);
     let stale = record.remove_stale(&path, &new)?;
@@ -62,11 +69,42 @@ pub(crate) fn setup(args: SetupArgs, base: &Base) -> Result<u8> {
     if has_other {
         text.push_str("note: ci/ is renewed, but no workflow: none has the usual name\n");
     }
-    for note in notes(&project, &installer, &services, base) {
+    let on_workflow = installer.hidden.note().filter(|_| has_workflow);
+    for note in notes(&project, &installer, &services, base).into_iter().chain(on_workflow) {
         let _ = writeln!(text, "note: {note}");
     }
     Screen::Stdout.print(&text)?;
+    if let Some((file, test)) = installer.hidden.leak_in(&path) {
+        terminal::warn(&format!(
+            "{} still has the hidden test `{test}`; remove it before students get this folder",
+            path.join(file).display()
+        ));
+    } else if let Some((file, test)) = earlier_leak {
+        terminal::warn(&format!(
+            "{} had the hidden test `{test}`; if you committed that, it stays in git's history",
+            path.join(file).display()
+        ));
+    }
+    warn_of_autograders(&path, &services, base);
     Ok(PASSED)
+}
+
+/// Warns of each autograder in `folder` through which students could read hidden tests.
+pub(super) fn warn_of_autograders(folder: &Path, services: &[Ci], base: &Base) {
+    if base.hidden.is_empty() {
+        return;
+    }
+    if services.contains(&Ci::Gradescope) {
+        let zip = folder.join(Ci::Gradescope.file());
+        terminal::warn(&format!("{} has your hidden tests; keep it from students", zip.display()));
+    }
+    if services.contains(&Ci::Classroom50) {
+        terminal::warn(&format!(
+            "{} has your hidden tests, and Classroom 50 publishes an autograder's files; to keep a \
+             test secret, run it only in `grader class`",
+            folder.join("classroom50").display()
+        ));
+    }
 }
 
 /// The files by which `services` grade `project`. What is wrong with the course's own tests and

@@ -5,9 +5,11 @@ set -euo pipefail
 root=${AUTOGRADER_ROOT:-/autograder}
 grader=$root/toolkit/target/release/grader
 bash "$root/source/install.sh" "$root/toolkit"
-# What apt has downloaded would stay in the image.
-apt-get clean
-rm -rf /var/lib/apt/lists/*
+# What apt has downloaded would stay in the image. On somebody's own machine, it may stay.
+if [[ ! -v AUTOGRADER_ROOT ]]; then
+    apt-get clean
+    rm -rf /var/lib/apt/lists/*
+fi
 
 # Whether it works here shows now, and not with the first submission.
 {% if go_tests %}

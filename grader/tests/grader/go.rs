@@ -5,6 +5,7 @@
 
 mod assembly;
 mod bugs;
+mod cgo;
 mod class;
 mod clock;
 mod course_code;
@@ -15,6 +16,7 @@ mod forgeries;
 mod gradescope;
 mod guide;
 mod habits;
+mod hidden;
 mod install;
 mod kv;
 mod labs;
@@ -24,6 +26,7 @@ mod mapreduce;
 mod modules;
 mod network;
 mod places;
+mod programs;
 mod race;
 mod second_opinion;
 mod seeds;
@@ -242,7 +245,7 @@ fn what_a_course_would_refuse_is_named_in_the_students_own_run() {
     assert!(!notes().contains("no points"));
     dir.write("lab/raft/fast.go", "package raft\nimport _ \"unsafe\"\n");
     let notes = notes();
-    assert!(notes.contains("unless the course allows it: fast.go:2: imports `unsafe`"), "{notes}");
+    assert!(notes.contains("handed out, keep it: fast.go:2: imports `unsafe`"), "{notes}");
 }
 
 /// Its set-up is run. What it does with the result of the tests is its own affair.

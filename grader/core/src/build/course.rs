@@ -30,6 +30,9 @@ const JUDGE: &str = "judge";
 /// The folder with the copy of a crate that is compiled.
 const SOURCES: &str = "sources";
 
+/// The argument with which that judge prints `PACKAGE SUITE/TEST` for each of the course's tests.
+const LIST_ORIGINS: &str = "list-origins";
+
 /// A course's crates, built.
 pub(super) struct Course {
     /// The APIs, which submissions may depend on, by package.
@@ -69,6 +72,7 @@ pub(super) fn build(folders: &[PathBuf], tools: Tools<'_>, target: &Path) -> Res
     let mut builder = Builder { tools, cache: target.join("grader/courses"), files: Vec::new() };
     let mut uses = vec![builder.library("contracts"), builder.library("harness")];
     let (mut apis, mut labs) = (BTreeMap::new(), Vec::new());
+    let mut packages = Vec::new();
     for own in crates.map_err(Stop::usage)?.concat() {
         let unit = builder.unit(&own)?;
         let file = builder.build(&unit)?;
@@ -76,14 +80,24 @@ pub(super) fn build(folders: &[PathBuf], tools: Tools<'_>, target: &Path) -> Res
         if own.is_api {
             apis.insert(own.name, file);
         } else {
+            packages.push(own.name.clone());
             builder.tools.only_for_suites.insert(own.name);
             labs.push(format!("{}::LAB", unit.name));
             uses.push((unit.name, file));
         }
     }
+    let origins = packages.iter().zip(&labs).map(|(package, lab)| {
+        format!(
+            "for suite in {lab}.suites {{ for test in suite.tests {{\n\
+             println!(\"{package} {{}}/{{}}\", suite.id, test.id);\n}} }}"
+        )
+    });
     let source = format!(
         "pub fn main(submission: fn() -> contracts::Submission) -> std::process::ExitCode {{\n\
+         if std::env::args_os().nth(1).is_some_and(|word| word == {LIST_ORIGINS:?}) {{\n\
+         {}\nreturn std::process::ExitCode::SUCCESS;\n}}\n\
          harness::main_with(&[{}], submission)\n}}\n",
+        origins.collect::<Vec<_>>().join("\n"),
         labs.join(", ")
     );
     let error = "a crate of tests in `labs` has no `pub const LAB: labkit::Lab`; add one";
@@ -96,6 +110,20 @@ pub(super) fn build(folders: &[PathBuf], tools: Tools<'_>, target: &Path) -> Res
     let error = "the course's judge does not link";
     let judge = builder.build(&Unit::generated(JUDGE, source, uses, error))?;
     Ok(Course { apis, files, harness, judge })
+}
+
+/// Asks a course's `judge` for the full ids of the tests in each crate, by its package's name.
+pub(super) fn tests_by_crate(judge: &Path) -> Result<BTreeMap<String, Vec<String>>> {
+    let answer = Command::new(judge).arg(LIST_ORIGINS).output().map_err(failed)?;
+    if !answer.status.success() {
+        return Err(machine::fault("cannot list the course's tests", answer.status));
+    }
+    let mut tests = BTreeMap::<String, Vec<String>>::new();
+    let text = String::from_utf8_lossy(&answer.stdout);
+    for (package, id) in text.lines().filter_map(|line| line.split_once(' ')) {
+        tests.entry(package.to_owned()).or_default().push(id.to_owned());
+    }
+    Ok(tests)
 }
 
 /// A crate to compile.

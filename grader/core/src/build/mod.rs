@@ -369,10 +369,19 @@ impl RustBuilder<'_> {
                 with_exploration(catalogue),
             )
         };
-        servers::greet(&harness, servers, self.interrupt)
-            .map_err(|it| servers::noted(it, &notes))?;
-        starts::shorten(&mut harness, servers, kept.as_deref(), self)?;
+        let greeting = servers::greet(&harness, servers, self);
+        if !starts::shorten(&mut harness, servers, greeting.is_ok(), kept.as_deref(), self)? {
+            greeting.map_err(|stop| servers::noted(stop, &notes))?;
+        }
         changed(harness, self.settings)
+    }
+
+    /// The full ids of the tests in each of the course's crates, by the name of its package.
+    pub fn tests_by_crate(&self) -> Result<BTreeMap<String, Vec<String>>> {
+        if self.settings.labs.is_empty() {
+            return Ok(BTreeMap::new());
+        }
+        course::tests_by_crate(self.artifacts.judge()?)
     }
 
     /// The suites that submissions are graded by.

@@ -30,6 +30,7 @@ use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 use crate::package::Package;
 use crate::plan::Base;
+use crate::plan::marking::Patterns;
 use crate::plan::toolkit::Toolkit;
 use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
@@ -52,6 +53,8 @@ pub struct RustBuilder<'a> {
     pub for_debugger: bool,
     /// The toolchain that the settings name for Go.
     pub go: Option<&'a Path>,
+    /// The tests that a submission must not see outside their own runs.
+    pub hidden: &'a Patterns,
 }
 
 /// The programs of a submission.
@@ -71,7 +74,17 @@ impl<'a> RustBuilder<'a> {
         let Artifacts { toolkit, settings, interrupt, .. } = *artifacts;
         let (sandbox, for_debugger) = (&base.sandbox, base.for_debugger);
         let go = base.settings.go.toolchain.as_deref();
-        Self { toolkit, artifacts, sandbox, settings, interrupt, shows: false, for_debugger, go }
+        Self {
+            toolkit,
+            artifacts,
+            sandbox,
+            settings,
+            interrupt,
+            shows: false,
+            for_debugger,
+            go,
+            hidden: &base.hidden,
+        }
     }
 }
 

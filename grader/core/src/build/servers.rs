@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::io;
+use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
+use std::process::Stdio;
 use std::time::Duration;
 
 use backend::work::{self, Files};
@@ -15,9 +17,10 @@ use confine::walk::Walk;
 use confine::{Job, Protection, Rules, Sandbox, children};
 use go_labs::build::{library, servers as go};
 use protocol::{
-    Catalogue, Clock, EXAMPLES, GREETING, NodeCommand, Request, SuiteInfo, SuiteKind, harmless,
+    Catalogue, Clock, EXAMPLES, GREETING, NodeCommand, Request, SuiteInfo, SuiteKind, cut, harmless,
 };
 use reports::github::Mistake;
+use runner::budget::Budget;
 use runner::{Allowance, Ending, Program, RunResult, run_once};
 use tempfile::TempDir;
 use xxhash_rust::xxh3::xxh3_64;
@@ -26,7 +29,7 @@ use super::cache::{prune, touch};
 use super::rust::RustBuilder;
 use super::{Harness, TOOL_LIMITS, list, place};
 use crate::exit::{Result, Stop};
-use crate::lab::{Lab, Labs};
+use crate::lab::{Lab, Labs, RAFT};
 use crate::machine;
 use crate::package::SERVERS;
 use crate::plan::command::Servers;
@@ -35,15 +38,19 @@ use crate::plan::command::program::{
 };
 use crate::plan::submission::Source;
 use crate::process::{self, End, Line};
+use crate::settings::excerpt;
 use crate::signals::Interrupt;
 use crate::trace::TraceFile;
 
-/// Wall time for a build.
+/// Time for a build.
 const TIMEOUT: Duration = Duration::from_mins(5);
 
 /// Lines of a build's output, and of a server's, that are shown.
 const MOST_LINES: usize = 1000;
 const LAST_WORDS: usize = 20;
+
+/// Bytes of a build's output that are shown.
+const MOST_BYTES: usize = 64 << 10;
 
 /// Seconds that a conversation may take.
 const CONVERSATION_S: f64 = 60.0;
@@ -67,6 +74,7 @@ pub(super) fn prepare(
     kept: Option<&Path>,
     builder: &RustBuilder<'_>,
 ) -> Result<Ready> {
+    servers.check_length().map_err(|why| wrong(servers, why))?;
     let sandbox = builder.sandbox;
     let is_readable = |folder| !sandbox.has_ids() || (sandbox.is_open(folder) && is_public(folder));
     // A command that a person typed may name any file on this machine, so it starts where it is.
@@ -77,7 +85,7 @@ pub(super) fn prepare(
     let notes: Vec<String> = note_on(&files).into_iter().chain(packages).collect();
     let stage = open_folder("servers-", sandbox.temp()).map_err(no_room)?;
     if let Some(text) = &servers.build {
-        let built = kept.map(|it| it.join(super::digest(Ok(&Source::Command(servers.clone())))));
+        let built = kept.map(|kept| kept.join(build_key(text, servers, builder)));
         if let Some(built) = built.as_ref().filter(|built| built.is_dir()) {
             touch(built);
             files = all_in(built)?;
@@ -106,6 +114,20 @@ pub(super) fn prepare(
     let mut ready = ready.map_err(|stop| noted(stop, &notes))?;
     ready.notes.extend(notes.into_iter().chain(servers.machines_packages(&files, &ready.reads)));
     Ok(ready)
+}
+
+/// The name under which the products of the build command `text` are kept. It changes with the
+/// compiler, since one Java may not run what another has compiled.
+fn build_key(text: &str, servers: &Servers, builder: &RustBuilder<'_>) -> String {
+    let go = uses_go(text, &servers.folder).then(|| go::commands(builder.go).ok()?).flatten();
+    let path = search_path(go);
+    let compilers = [text, "go", "javac"].map(|command| {
+        let found = resolved_in(&path, command, &servers.folder, true, builder.sandbox).ok()?;
+        let program = found.command.program.canonicalize().ok()?;
+        Some((program.metadata().ok()?.modified().ok()?, program))
+    });
+    let sources = super::digest(Ok(&Source::Command(servers.clone())));
+    format!("{sources}-{:016x}", xxh3_64(format!("{compilers:?}").as_bytes()))
 }
 
 /// The `servers` whose files are in `folder`.
@@ -259,23 +281,29 @@ impl Build<'_> {
         let mut program = job.command(&self.command.program, &self.rules());
         let mut lines = Vec::new();
         let program = program.args(&self.command.arguments);
-        let end = process::run(program, interrupt, Some(TIMEOUT), |line| {
+        let mut bytes = 0;
+        let budget = Some(Budget::for_submission(TIMEOUT, self.temp.parent()));
+        let end = process::run_within(program, Stdio::null(), interrupt, budget, |line| {
             let (Line::Out(line) | Line::Err(line)) = line;
-            if lines.len() < MOST_LINES {
+            if lines.len() < MOST_LINES && bytes < MOST_BYTES {
+                let line = cut(&line);
+                bytes += line.len();
                 lines.push(line);
             }
+            ControlFlow::Continue(())
         });
         children::end_orphans();
-        let why = match end.map_err(failed)? {
-            End::Interrupted => return Err(interrupt.stop()),
-            End::Exited(status) if status.success() => return Ok(()),
-            End::Exited(status) => format!("it ended with {status}"),
-            End::TimedOut | End::Stopped => format!("it took over {} s", TIMEOUT.as_secs()),
+        let why = match end.map_err(|error| machine::fault("cannot run a build", error))? {
+            Ok(End::Interrupted) => return Err(interrupt.stop()),
+            Ok(End::Exited(status)) if status.success() => return Ok(()),
+            Ok(End::Exited(status)) => format!("it ended with {status}"),
+            Ok(End::TimedOut | End::Stopped) => format!("it took over {} s", TIMEOUT.as_secs()),
+            Err(why) => why,
         };
         if let Some(why) = lines.first().and_then(|line| job.refusal(line)) {
             return Err(machine::fault("cannot start a build", why));
         }
-        let text = harmless::line(self.text);
+        let text = excerpt(self.text);
         let is_for_shell =
             |word: &String| matches!(&**word, "&&" | "|" | ">") || word.contains("*.");
         let needs_shell = !self.command.program.ends_with("sh")
@@ -404,17 +432,31 @@ pub fn is_event(line: &str) -> bool {
     line.starts_with("{\"now\":")
 }
 
-/// The first test that a conversation with `servers` can be made of.
-pub(super) fn first_test<'a>(servers: &Servers, catalogue: &'a Catalogue) -> Option<&'a str> {
-    servers.implements.iter().flat_map(|kind| tests_of(kind, catalogue)).next()
+/// The test that a conversation with `servers` is made of: the first that is not hidden, or else
+/// the first of all.
+pub(super) fn first_test<'a>(
+    servers: &Servers,
+    catalogue: &'a Catalogue,
+    builder: &RustBuilder<'_>,
+) -> Option<&'a str> {
+    let tests = servers.implements.iter().flat_map(|kind| tests_of(kind, catalogue));
+    tests.min_by_key(|id| builder.hidden.is_match(id))
 }
 
 /// Makes sure that the command of `servers` starts one: that it answers the first event.
-pub(super) fn greet(harness: &Harness, servers: &Servers, interrupt: &Interrupt) -> Result<()> {
-    let Some(test) = first_test(servers, &harness.catalogue) else { return Ok(()) };
-    let result = converse(&harness.program(), (GREETING, test), None, interrupt)?;
+pub(super) fn greet(harness: &Harness, servers: &Servers, builder: &RustBuilder<'_>) -> Result<()> {
+    let Some(test) = first_test(servers, &harness.catalogue, builder) else { return Ok(()) };
+    let result = converse(&harness.program(), (GREETING, test), None, builder.interrupt)?;
     let Some(failure) = result.failure() else { return Ok(()) };
-    let text = harmless::line(&servers.command);
+    // Only in a course's own lab does the first event carry a value that the test chose.
+    if builder.hidden.is_match(test) && !servers.implements.iter().any(|kind| kind == RAFT) {
+        return Err(Stop::does_not_build(format!(
+            "`{}` does not start; all tests are hidden, so its output is shown only with settings \
+             that hide none",
+            excerpt(&servers.command)
+        )));
+    }
+    let text = excerpt(&servers.command);
     let message = format!("`{text}` does not start: {}", failure.message);
     let place = failure.location.as_deref().and_then(|place| place.rsplit_once(':'));
     let mistake = place.map(|(file, line)| Mistake {
@@ -429,5 +471,5 @@ pub(super) fn greet(harness: &Harness, servers: &Servers, interrupt: &Interrupt)
 
 /// Lines that a submission has printed.
 fn printed(lines: &[String]) -> String {
-    lines.iter().map(|line| harmless::line(line) + "\n").collect()
+    lines.iter().map(|line| cut(&harmless::line(line)) + "\n").collect()
 }

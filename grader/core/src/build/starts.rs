@@ -3,6 +3,9 @@
 //! All that is prepared lies in the session's own copy of one submission, and is made of that copy.
 //! So it is never stale, and no other submission gets it. Where a step fails, the servers start as
 //! their command says.
+//!
+//! A step may run the submission's code. So it has a run's limits and gets no event of a hidden
+//! test, and only compiled code is taken from it.
 
 mod java;
 mod python;
@@ -10,17 +13,17 @@ mod python;
 use std::fs;
 use std::path::Path;
 use std::process::Stdio;
-use std::time::Duration;
 
 use backend::work::{self, Files};
 use confine::place::open_folder;
 use confine::walk::Entry;
-use confine::{Rules, children};
-use protocol::{GREETING, NodeCommand};
+use confine::{Limits, Rules, children};
+use protocol::{Clock, GREETING, NodeCommand};
 use runner::Program;
+use runner::budget::Budget;
 
 use super::rust::RustBuilder;
-use super::{Harness, TOOL_LIMITS, servers};
+use super::{Harness, servers};
 use crate::exit::Result;
 use crate::lab::RAFT;
 use crate::plan::command::Servers;
@@ -33,51 +36,57 @@ const FOLDER: &str = ".lab-start";
 /// Raft's first test has only an election. This one adds commands.
 const RAFT_COMMANDS: &str = "part2/consensus-with-quorum";
 
-/// Wall time for one step.
-const TIMEOUT: Duration = Duration::from_mins(1);
-
-/// Servers that have answered a greeting.
+/// Servers whose start is being prepared.
 struct Start<'a> {
     servers: &'a Servers,
     /// The judge, with the servers' `command`.
     program: &'a Program,
     command: &'a NodeCommand,
-    /// A test that they can run, and that uses much of their code.
-    test: &'a str,
+    /// A test that they can run and that uses much of their code, unless all are hidden.
+    test: Option<&'a str>,
     builder: &'a RustBuilder<'a>,
     /// The files that were added to the copy.
     added: Files,
 }
 
 /// Gives `harness` a faster command for its `servers`, if there is one that answers a greeting.
-/// Products that take long stay in `kept`, if there is that.
+/// Returns whether there is. Products that take long stay in `kept`, if there is that.
+///
+/// Python is tried even if its own command `has_answered` no greeting, since only the faster one
+/// loads our library first.
 ///
 /// # Errors
 /// When we are interrupted.
 pub(super) fn shorten(
     harness: &mut Harness,
     servers: &Servers,
+    has_answered: bool,
     kept: Option<&Path>,
     builder: &RustBuilder<'_>,
-) -> Result<()> {
+) -> Result<bool> {
     let Harness { program, catalogue, files: (_, copy), .. } = harness;
-    let (Some(command), Some(test)) = (&program.command, servers::first_test(servers, catalogue))
+    let (Some(command), Some(test)) =
+        (&program.command, servers::first_test(servers, catalogue, builder))
     else {
-        return Ok(());
+        return Ok(false);
     };
-    // Without a copy they start in the student's own folder. A debugger needs Python's `site`.
-    if copy.is_none() || builder.for_debugger {
-        return Ok(());
+    // Without a copy they start in the student's own folder. A program of the submission's may
+    // only be called like Python or Java.
+    if copy.is_none() || command.program.starts_with(&command.folder) {
+        return Ok(false);
     }
     let test = servers::tests_of(RAFT, catalogue)
         .into_iter()
         .find(|id| *id == RAFT_COMMANDS && servers.implements.iter().any(|kind| kind == RAFT))
+        .filter(|id| !builder.hidden.is_match(id))
         .unwrap_or(test);
-    let mut start = Start { servers, program, command, test, builder, added: Files::default() };
+    let shown = Some(test).filter(|id| !builder.hidden.is_match(id));
+    let mut start =
+        Start { servers, program, command, test: shown, builder, added: Files::default() };
     let name = command.program.file_name().unwrap_or_default().to_string_lossy();
     let arguments = match usual_name(&name) {
         Some(PYTHON) => python::arguments(&mut start),
-        Some("java") => java::arguments(&mut start, kept),
+        Some("java") if has_answered && !builder.for_debugger => java::arguments(&mut start, kept),
         _ => None,
     };
     let faster = arguments.map(|arguments| Program {
@@ -88,7 +97,9 @@ pub(super) fn shorten(
         let greeted = servers::converse(faster, (GREETING, test), None, builder.interrupt);
         greeted.is_ok_and(|result| result.passed())
     };
-    match faster.filter(answers) {
+    let faster = faster.filter(answers);
+    let is_faster = faster.is_some();
+    match faster {
         Some(faster) => *program = faster,
         None => {
             for path in start.added.taken.keys() {
@@ -96,7 +107,7 @@ pub(super) fn shorten(
             }
         }
     }
-    builder.interrupt.signal().map_or(Ok(()), |_| Err(builder.interrupt.stop()))
+    builder.interrupt.signal().map_or(Ok(is_faster), |_| Err(builder.interrupt.stop()))
 }
 
 impl Start<'_> {
@@ -108,22 +119,34 @@ impl Start<'_> {
     }
 
     /// Runs the servers' program with the `arguments` that are made for a new folder, and returns
-    /// the files that it leaves there. It may write to that folder, and else do what a server may.
-    fn run(&self, input: Stdio, arguments: impl FnOnce(&str) -> Vec<String>) -> Option<Files> {
+    /// the files that it leaves there. It may write to that folder, which begins with the files
+    /// `given`, and else do what a server may.
+    fn run(
+        &self,
+        input: Stdio,
+        given: &Files,
+        arguments: impl FnOnce(&str) -> Vec<String>,
+    ) -> Option<Files> {
         let RustBuilder { sandbox, interrupt, .. } = *self.builder;
         let (job, stage) = (sandbox.job().ok()?, open_folder("start-", sandbox.temp()).ok()?);
         let made = stage.path().join("made");
-        fs::create_dir(&made).and_then(|()| job.give(&made)).ok()?;
+        fs::create_dir(&made)
+            .and_then(|()| given.write(&made))
+            .and_then(|()| job.give(&made))
+            .ok()?;
         let mut rules = Rules::of_server(&self.program.sources);
         rules.write.push(made.clone());
-        rules.limits = TOOL_LIMITS;
+        let allowance = servers::allowance();
+        let limits = runner::limits(self.program, Clock::Sim, &allowance);
+        rules.limits = Limits { file_bytes: allowance.disk_bytes, ..limits };
         rules.folder = Some(self.command.folder.clone());
         let mut program = job.command(&self.command.program, &rules);
         program.args(arguments(made.to_str()?));
         let go_on = |_| std::ops::ControlFlow::Continue(());
-        let end = process::run_with(&mut program, input, interrupt, Some(TIMEOUT), go_on);
+        let budget = Budget::for_submission(allowance.wall, Some(&made));
+        let end = process::run_within(&mut program, input, interrupt, Some(budget), go_on);
         children::end_orphans();
-        matches!(end, Ok(End::Exited(status)) if status.success()).then_some(())?;
+        matches!(end, Ok(Ok(End::Exited(status))) if status.success()).then_some(())?;
         servers::all_in(&made).ok()
     }
 }

@@ -18,6 +18,12 @@ use crate::machine::tools::Tool;
 use crate::package::SERVERS;
 use crate::settings;
 
+/// Characters of a command in a [`SERVERS`]. A build may name a few hundred sources.
+const MAX_COMMAND_CHARS: usize = 10_000;
+
+/// Entries of its `implements`.
+const MAX_CONTRACTS: usize = 100;
+
 /// How the servers of a submission are started.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Servers {
@@ -89,9 +95,18 @@ impl Servers {
         let shown = file.display();
         let NodeManifest { command, build, mut implements } =
             settings::parse(text).map_err(|wrong| anyhow!("{shown}{wrong:#}"))?;
+        // One character more than the limit is enough for `check_length` to refuse a command.
+        let bounded = |text: String| text.chars().take(MAX_COMMAND_CHARS + 1).collect();
+        let command = bounded(command);
+        let build = build.map(bounded);
+        ensure!(
+            implements.len() <= MAX_CONTRACTS,
+            "{shown}: `implements` has over {MAX_CONTRACTS} entries; name each contract once"
+        );
         let folder = folder.canonicalize().with_context(|| shown.to_string())?;
         let known: Vec<&str> = Labs::all().each().flat_map(Lab::kinds_in_any_language).collect();
         if let Some(unknown) = implements.iter().find(|it| !known.contains(&it.as_str())) {
+            let unknown = settings::excerpt(unknown);
             bail!(
                 "{shown}: `implements` has {unknown:?}; name any of {}, or give the grader.toml of \
                  the lab's course with --config",
@@ -104,6 +119,17 @@ impl Servers {
             implements.insert(0, RAFT.to_owned());
         }
         Ok(Self { command, build, folder, is_own: true, implements })
+    }
+
+    /// Refuses a command that is too long.
+    pub(crate) fn check_length(&self) -> anyhow::Result<()> {
+        for (key, text) in [("command", Some(&self.command)), ("build", self.build.as_ref())] {
+            ensure!(
+                !self.is_own || text.is_none_or(|text| text.chars().count() <= MAX_COMMAND_CHARS),
+                "`{key}` has over {MAX_COMMAND_CHARS} characters; put it into a script"
+            );
+        }
+        Ok(())
     }
 
     /// The command that builds them, if there is one, and the one that starts them.

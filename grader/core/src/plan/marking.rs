@@ -131,7 +131,7 @@ impl Marking {
 
 /// Regular expressions for the full ids of tests.
 #[derive(Clone, Debug, Default)]
-pub struct Patterns(Vec<Regex>);
+pub struct Patterns(pub(super) Vec<Regex>);
 
 impl Patterns {
     /// Reads those under `key` of the settings file.
@@ -140,6 +140,12 @@ impl Patterns {
         read.map(Self).map_err(|error| {
             Stop::usage(format!("`{key}` in grader.toml is not a regular expression: {error}"))
         })
+    }
+
+    /// Reads those of the tests that students never see, or only later.
+    pub(super) fn ever_hidden(settings: &Settings) -> Result<Self> {
+        let Marking { hidden, after_due_date, after_published, .. } = Marking::new(settings)?;
+        Ok(Self([hidden.0, after_due_date.0, after_published.0].concat()))
     }
 
     /// Whether there is none.

@@ -56,6 +56,8 @@ pub struct Base {
     pub date: StartDate,
     /// Whether a package in Rust is built for a debugger.
     pub for_debugger: bool,
+    /// The tests that students do not see, or not yet.
+    pub hidden: marking::Patterns,
     /// The current folder when the command began.
     folder: PathBuf,
     /// The toolkit, if it was named.
@@ -89,6 +91,7 @@ impl Base {
         }
         let date = StartDate::default();
         Ok(Self {
+            hidden: marking::Patterns::ever_hidden(&settings)?,
             settings,
             sandbox,
             progress,
@@ -131,7 +134,7 @@ impl Base {
             target: self.toolkit()?.target().join("grader"),
             date: self.date,
         };
-        GoBuilder::new(base, race, interrupt, shows)
+        Ok(GoBuilder::new(base, race, interrupt, shows)?.hiding(self.hidden.0.clone()))
     }
 
     /// The store of past sessions.

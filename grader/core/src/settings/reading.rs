@@ -5,6 +5,7 @@ use std::str::FromStr;
 
 use anyhow::{Result, anyhow};
 pub(super) use backend::settings::word;
+use protocol::{cut, harmless};
 use serde::de::{self, Deserialize, DeserializeOwned, Deserializer};
 
 use super::wording;
@@ -20,6 +21,15 @@ pub(super) fn with_plain_spaces(text: &str) -> String {
     if is_broken { text.replace(NO_BREAK_SPACES, " ") } else { text.to_owned() }
 }
 
+/// The beginning of a line or a value, to be quoted in a message.
+pub fn excerpt(text: &str) -> String {
+    const MOST_CHARS: usize = 200;
+    match text.char_indices().nth(MOST_CHARS) {
+        Some((end, _)) => harmless::line(&text[..end]) + "…",
+        None => harmless::line(text),
+    }
+}
+
 /// Reads a TOML file's text.
 ///
 /// # Errors
@@ -29,7 +39,8 @@ pub fn parse<T: DeserializeOwned>(text: &str) -> Result<T> {
     toml::from_str(text).map_err(|error| {
         let number = files::line_at(text, error.span().map_or(0, |span| span.start));
         let line = text.lines().nth(number - 1).unwrap_or_default().trim();
-        anyhow!(":{number}: {}, in `{line}`", wording::plain(error.message()))
+        let why = harmless::line(&wording::plain(&cut(error.message())));
+        anyhow!(":{number}: {why}, in `{}`", excerpt(line))
     })
 }
 

@@ -14,6 +14,7 @@ use crate::plan::command::Servers;
 use crate::plan::command::packages::python_modules;
 use crate::plan::command::program::{is_installed, resolved, split, usual_name};
 use crate::plan::submission::Source;
+use crate::settings::excerpt;
 
 /// A clause on what may have caused a failure, and one on its remedy.
 type Doubt = (String, &'static str);
@@ -46,7 +47,9 @@ fn missing_program(servers: &Servers, files: &Texts, sandbox: &Sandbox) -> Optio
             Ok(Some(named)) if named != "python" && named != "py" && !is_in_folder => {
                 Some(format!("this machine's `{}` stood in for `{named}`", usual_name(&named)?))
             }
-            Err(_) if !is_in_folder => Some(format!("this machine cannot start `{program}`")),
+            Err(_) if !is_in_folder => {
+                Some(format!("this machine cannot start `{}`", excerpt(&program)))
+            }
             _ => None,
         };
         if let Some(why) = why {
@@ -97,7 +100,7 @@ fn missing_import(servers: &Servers, files: &Files, sandbox: &Sandbox) -> Option
         let syntax = Syntax::of(file)?;
         syntax.libraries(&texts[*file]).find(|name| !is_there(syntax.ending, name))
     })?;
-    Some((format!("it imports `{missing}`, which is not there"), "add it to the upload"))
+    Some((format!("it imports `{}`, which is not there", excerpt(missing)), "add it to the upload"))
 }
 
 /// A file of `source` that only its mode, its size or a link keeps from being read.

@@ -168,7 +168,8 @@ fn is_rust(file: &Path) -> bool {
 
 /// The manifest and the sources that `grader new` writes.
 fn ours(labs: Labs, name: &str) -> Texts {
-    let files = Draft { labs, name, lock: &[], language: None }.files().into_iter();
+    let files =
+        Draft { labs, name, lock: &[], language: None, has_tests: true }.files().into_iter();
     let files = files.filter(|file| file.path == Manifest::FILE || file.path.starts_with("src/"));
     files.map(|file| (file.path.into(), String::from_utf8_lossy(&file.contents).into())).collect()
 }

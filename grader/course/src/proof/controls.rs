@@ -92,7 +92,7 @@ pub(super) fn starter_of(labs: Labs, stage: &Path) -> Result<Option<Control>> {
     };
     let name = format!("my-{}", lab.name);
     let path = stage.join(&name);
-    let files = Draft { labs, name: &name, lock: &[], language: None }.files();
+    let files = Draft { labs, name: &name, lock: &[], language: None, has_tests: true }.files();
     folder::make(&path, &files, |_| Ok(()))?;
     let (source, folder) = (Source::Package(Package { name, path }), folder.join("starter"));
     Ok(Some(Control { role: Role::Starter, source, folder, lab: Some(lab) }))

@@ -62,9 +62,13 @@ pub(super) fn installation(installer: &Installer<'_>, script: &str) -> [File; 2]
 
 /// The settings file of an autograder for a lab of ours or of the course, and the course's labs.
 pub fn graded_by(project: &Project, settings: &Settings) -> Result<Vec<File>> {
+    course::for_autograder(usual_settings(project), settings)
+}
+
+/// The settings for `project` that hold unless the course has others.
+fn usual_settings(project: &Project) -> String {
     let values = context! { suites => project.suites(), source => !project.is_in_rust() };
-    let usual = render(include_str!("../../../templates/ci/grader.toml"), values);
-    course::for_autograder(usual, settings)
+    render(include_str!("../../../templates/ci/grader.toml"), values)
 }
 
 /// The settings by which services grade `project`. `None` where the course has neither settings for
@@ -96,11 +100,11 @@ pub fn of_service(service: Ci, installer: &Installer<'_>, graded_by: &[File]) ->
     let files = match service {
         Ci::GitHub => {
             let text = with_grader(include_str!("../../../templates/ci/github.yml"), GITHUB);
-            workflow(service.file(), &text, installer, graded_by)
+            workflow(service.file(), &text, installer)?
         }
         Ci::GitLab => {
             let text = with_grader(include_str!("../../../templates/ci/gitlab.yml"), GITLAB);
-            workflow(service.file(), &text, installer, graded_by)
+            workflow(service.file(), &text, installer)?
         }
         Ci::Gradescope => {
             vec![File::new(service.file(), gradescope::zip(installer, &with_starter()))]
@@ -112,12 +116,16 @@ pub fn of_service(service: Ci, installer: &Installer<'_>, graded_by: &[File]) ->
 }
 
 /// The folder `ci`, which the workflows of both services use.
-pub fn for_workflows(installer: &Installer<'_>, graded_by: &[File]) -> Vec<File> {
+pub fn for_workflows(installer: &Installer<'_>) -> Result<Vec<File>> {
+    let Installer { project, settings, hidden, .. } = installer;
     let mut files = installation(installer, SCRIPT).to_vec();
     if has_course(installer) {
-        files.extend(within("ci/course", graded_by));
+        hidden.check_workflow(project)?;
+        let suites = workflow_suites(installer);
+        let course = course::for_workflow(&usual_settings(project), settings, hidden, &suites)?;
+        files.extend(within("ci/course", &course));
     }
-    files
+    Ok(files)
 }
 
 /// Whether the workflows need the course's settings and labs.
@@ -125,20 +133,26 @@ fn has_course(Installer { project, settings, .. }: &Installer<'_>) -> bool {
     project.kind != Kind::GoCourse && settings.build.has_course()
 }
 
-fn workflow(path: &str, text: &str, installer: &Installer<'_>, graded_by: &[File]) -> Vec<File> {
-    let config = if has_course(installer) { "--config ci/course/grader.toml " } else { "" };
+/// The starter's suites, as far as the course grades them.
+fn workflow_suites(installer: &Installer<'_>) -> Vec<&'static str> {
     let mut suites = installer.project.suites();
     let is_graded = |id: &&str| installer.settings.suite.iter().any(|named| named == id);
     if suites.iter().any(is_graded) {
         suites.retain(is_graded);
     }
+    suites
+}
+
+fn workflow(path: &str, text: &str, installer: &Installer<'_>) -> Result<Vec<File>> {
+    let config = if has_course(installer) { "--config ci/course/grader.toml " } else { "" };
+    let suites = workflow_suites(installer);
     let options = match installer.project.kind {
         // The student's own tests are run. They are many, and take longer than ours.
         Kind::GoCourse => "--count 5".to_owned(),
         _ => format!("{config}--suite {} --count 20", suites.join(",")),
     };
     let values = context! { script => SCRIPT, options, ..installer.values() };
-    [vec![File::new(path, render(text, values))], for_workflows(installer, graded_by)].concat()
+    Ok([vec![File::new(path, render(text, values))], for_workflows(installer)?].concat())
 }
 
 /// The prebuilt `grader` is too large for this platform, so the archive has only sources.

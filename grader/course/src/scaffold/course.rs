@@ -10,6 +10,7 @@ use minijinja::context;
 use toml::Table;
 
 use super::draft::File;
+use super::hidden::Hidden;
 use super::{name, template};
 use crate::exit::{Result, Stop};
 use crate::lab::{self, Labs, course, is_name};
@@ -58,13 +59,16 @@ pub fn new_lab(name: &str) -> Result<Vec<File>> {
     Ok(files.chain([File::new(".gitignore", "/target\n/toolkit\n")]).collect())
 }
 
-/// The API and the suite of a course's lab, so that `cargo test` works in a student's package.
-pub fn for_students(labs: Labs) -> Result<Vec<File>> {
+/// The API of a course's lab. `with_suite` adds its tests, so that `cargo test` works in a
+/// student's package.
+pub fn for_students(labs: Labs, with_suite: bool) -> Result<Vec<File>> {
     let mut files = Vec::new();
     for folder in labs.each().filter_map(|lab| lab.folder.as_deref()) {
         files.extend(copy(folder, "")?);
     }
-    files.retain(|file| file.path.starts_with("api/") || file.path.starts_with("suite/"));
+    files.retain(|file| {
+        file.path.starts_with("api/") || (with_suite && file.path.starts_with("suite/"))
+    });
     Ok(files)
 }
 
@@ -95,8 +99,26 @@ pub(super) fn for_autograder(usual: String, settings: &Settings) -> Result<Vec<F
     let Some(own) = carried(settings)? else { return Ok(vec![File::new(FILE, usual)]) };
     let mut all: Table = usual.parse().expect("a tested template");
     all.extend(own);
+    with_labs(all, settings.build.labs.iter())
+}
+
+/// The same for a workflow that runs `suites`. Students can read it, so it has nothing `hidden`.
+pub(super) fn for_workflow(
+    usual: &str,
+    settings: &Settings,
+    hidden: &Hidden,
+    suites: &[&str],
+) -> Result<Vec<File>> {
+    let mut all: Table = usual.parse().expect("a tested template");
+    all.extend(carried(settings)?.unwrap_or_default());
+    hidden.remove_from(&mut all, suites);
+    with_labs(all, settings.build.labs.iter().filter(|folder| !hidden.has_folder(folder)))
+}
+
+/// Copies of the folders `labs`, and a file with `all` settings that names them.
+fn with_labs<'a>(mut all: Table, labs: impl Iterator<Item = &'a PathBuf>) -> Result<Vec<File>> {
     let (mut files, mut places) = (Vec::new(), Vec::new());
-    for folder in &settings.build.labs {
+    for folder in labs {
         let place = format!(
             "labs/{}-{}",
             places.len() + 1,

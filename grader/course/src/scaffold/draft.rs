@@ -41,6 +41,8 @@ pub struct Draft<'a> {
     pub lock: &'a [u8],
     /// Language of the package; none for Rust.
     pub language: Option<&'static Language>,
+    /// Whether `cargo test` runs the lab's tests. It cannot if they are kept from students.
+    pub has_tests: bool,
 }
 
 impl Draft<'_> {
@@ -95,7 +97,7 @@ impl Draft<'_> {
             File::new("src/lib.rs", self.render(include_str!("../../../templates/common/lib.rs"))),
         ];
         let suites = self.render(include_str!("../../../templates/common/suites.rs"));
-        files.push(File::new("tests/suites.rs", suites));
+        files.extend(self.has_tests.then(|| File::new("tests/suites.rs", suites)));
         for lab in self.labs.with_bases() {
             for (path, text) in lab.starter_files() {
                 // The module that it joins does not declare it.
@@ -141,6 +143,7 @@ impl Draft<'_> {
             suites => self.suites(),
             own_suite => own_suite.map(|own| &*own.name),
             own_library => own_suite.map(|own| own.name.replace('-', "_")),
+            has_tests => self.has_tests,
             in_rust => self.language.is_none(),
             source => self.language.map(|language| language.source),
             rust_version => env!("CARGO_PKG_RUST_VERSION"),
@@ -160,7 +163,7 @@ mod tests {
 
     fn draft(labs: &str) -> Vec<File> {
         let labs = Labs::named(labs).expect("a lab");
-        Draft { labs, name: "my-lab", lock: b"", language: None }.files()
+        Draft { labs, name: "my-lab", lock: b"", language: None, has_tests: true }.files()
     }
 
     fn text(files: &[File], path: &str) -> String {

@@ -8,6 +8,7 @@ use reports::replay;
 
 use super::bundle;
 use super::draft::File;
+use super::hidden::Hidden;
 use super::project::{Kind, Project};
 use super::template::render;
 use crate::build::packaged;
@@ -22,6 +23,8 @@ pub struct Installer<'a> {
     pub(super) project: &'a Project,
     /// The course's settings.
     pub(super) settings: &'a Settings,
+    /// The parts of the course that a workflow does not get.
+    pub hidden: Hidden,
     /// The argument of `grader/build/all.sh`.
     pub(super) part: &'static str,
     /// The archive, which takes a second to pack.
@@ -42,7 +45,7 @@ impl<'a> Installer<'a> {
             Kind::Servers(..) => "nothing",
             Kind::Rust(_) => "node",
         };
-        Ok(Self { project, settings, part, archive: OnceCell::new() })
+        Ok(Self { project, settings, hidden: Hidden::default(), part, archive: OnceCell::new() })
     }
 
     /// Turns this into an installer for machines that may have to build anything.

@@ -15,6 +15,7 @@
 //! | [`renewal`] | how those files are written into a folder that has work in it |
 //! | [`earlier`] | which of them an earlier version wrote |
 //! | [`course`] | a new lab, and copies of a course's own labs and tests |
+//! | [`hidden`] | which of those students do not get |
 //! | [`gradescope`] | the archive for Gradescope |
 //! | [`cluster`] | files for several machines that share the work of one command |
 //! | [`template`] | how a template is filled in |
@@ -31,6 +32,7 @@ pub mod draft;
 mod earlier;
 pub mod folder;
 pub mod gradescope;
+pub mod hidden;
 pub mod installer;
 pub mod link;
 pub mod lock;

@@ -1,7 +1,7 @@
 """Compile a server in the current folder, without running any of it.
 
 Arguments: the folder for the products, the server's script or "", the name of the script's
-product, and the modules. A source with an error or a warning is left to each start, which shows it.
+product, and the modules. A module with an error or a warning is left to each start, which shows it.
 """
 
 import sys
@@ -36,12 +36,34 @@ def parse(text: "bytes | str", file: str) -> _ast.Module:
     return compile(text, file, "exec", _ast.PyCF_ONLY_AST)  # type: ignore[return-value]
 
 
+def uses_library(folder: str) -> bool:
+    """Whether a source imports the `lab_server.py` in `folder`, and under this name."""
+    for source in (script, *modules):
+        with open(source, "rb") as file:
+            lines = [line.replace(b",", b" ").split() for line in file]
+        for words in lines:
+            is_plain = words[:1] == [b"import"] and b"lab_server" in words
+            if is_plain or words[:2] == [b"from", b"lab_server"]:
+                return os.path.isfile(os.path.join(folder, "lab_server.py"))
+    return False
+
+
 def as_script(text: bytes, script: str) -> object:
     """Python keeps no bytecode for a script. This code runs as if `script` had been started."""
     file = os.path.join(os.getcwd(), script) if sys.version_info >= (3, 9) else script
     folder = os.path.dirname(os.path.realpath(script))
     places = sys.path, sys.prefix, sys.exec_prefix
     disguise = DISGUISE.format(file=file, script=script, folder=folder, places=places)
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("ignore")
+        warnings.simplefilter("always", SyntaxWarning)
+        compile(text, file, "exec")
+    for it in caught:
+        shown = warnings.formatwarning(it.message, it.category, it.filename, it.lineno)
+        disguise += f"__import__('sys').stderr.write({shown!r})\n"
+    if uses_library(folder):
+        # It simulates clocks and random numbers, also for the modules that are imported before it.
+        disguise += "__import__('lab_server')\n"
     tree, first = parse(text, file), 0
     # A docstring and imports from `__future__` must stay at the top.
     for statement in tree.body:
@@ -68,8 +90,9 @@ def write(source: str, product: str, is_script: bool) -> None:
         out.write(b"".join([MAGIC_NUMBER, *header, marshal.dumps(code)]))  # type: ignore[arg-type]
 
 
-warnings.simplefilter("error")
+warnings.simplefilter("ignore")
 products, script, main, *modules = sys.argv[1:]
 write(script, os.path.join(products, main), True)
+warnings.simplefilter("error")
 for module in modules:
     write(module, os.path.join(products, cache_from_source(module)), False)

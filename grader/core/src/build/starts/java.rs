@@ -65,14 +65,16 @@ pub(super) fn arguments(start: &mut Start<'_>, kept: Option<&Path>) -> Option<Ve
     start.add(only(&jar_path, jar))?;
 
     let archive = kept.as_ref().and_then(|file| fs::read(file).ok()).or_else(|| {
-        let mut listed = start.run(sample(start)?.into(), |folder| {
+        let events =
+            start.test.map_or(Some(Stdio::null()), |test| Some(sample(start, test)?.into()))?;
+        let mut listed = start.run(events, &Files::default(), |folder| {
             command(&[&format!("-XX:DumpLoadedClassList={folder}/{LIST}")], &class_path, main)
         })?;
-        let list = format!("{FOLDER}/{LIST}");
-        start.add(only(&list, listed.taken.remove(Path::new(LIST))?.bytes))?;
-        let mut dumped = start.run(Stdio::null(), |folder| {
+        // The server could have written anything into the list, so no graded run may read it.
+        let list = only(LIST, listed.taken.remove(Path::new(LIST))?.bytes);
+        let mut dumped = start.run(Stdio::null(), &list, |folder| {
             // Without Java's own list, a class that the sample misses would load slower than ever.
-            let list = format!("-XX:ExtraSharedClassListFile={list}");
+            let list = format!("-XX:ExtraSharedClassListFile={folder}/{LIST}");
             let archive = format!("-XX:SharedArchiveFile={folder}/{ARCHIVE}");
             command(&["-Xshare:dump", &list, &archive], &jar_path, &[])
         })?;
@@ -83,7 +85,7 @@ pub(super) fn arguments(start: &mut Start<'_>, kept: Option<&Path>) -> Option<Ve
     start.add(only(&format!("{FOLDER}/{ARCHIVE}"), archive))?;
     // Java would pass over an archive that does not fit in silence, and then share no class at all.
     let check = command(&[&shared, "-Xshare:on"], &class_path, &["-version".into()]);
-    let fits = start.run(Stdio::null(), |_| check).is_some();
+    let fits = start.run(Stdio::null(), &Files::default(), |_| check).is_some();
     if let Some(file) = kept.filter(|_| !fits) {
         let _ = fs::remove_file(file);
     }
@@ -133,11 +135,11 @@ fn only(path: &str, bytes: Vec<u8>) -> Files {
     files
 }
 
-/// A file with the events of the busiest server in a run of the test, always with the same seed.
-fn sample(start: &Start<'_>) -> Option<fs::File> {
+/// A file with the events of the busiest server in a run of `test`, always with the same seed.
+fn sample(start: &Start<'_>, test: &str) -> Option<fs::File> {
     let trace = TraceFile::temporary().ok()?;
     let allowance = Allowance { cpu: Some(SAMPLE_CPU), ..servers::allowance() };
-    let (asked, file) = ((CONVERSATION, start.test), Some(trace.path().to_owned()));
+    let (asked, file) = ((CONVERSATION, test), Some(trace.path().to_owned()));
     servers::converse_within(&allowance, start.program, asked, file, start.builder.interrupt)
         .ok()?;
     let said = fs::read_to_string(trace.path()).ok()?;

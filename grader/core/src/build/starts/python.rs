@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::process::Stdio;
 
+use backend::work::Files;
+
 use super::{FOLDER, Start, files_in};
 use crate::language::reach;
 
@@ -20,15 +22,17 @@ pub(super) fn arguments(start: &mut Start<'_>) -> Option<Vec<String>> {
     let texts = reach::texts(&files.taken);
     let sources = reach::from_commands(&texts, &servers.commands().collect::<Vec<_>>());
     let main = format!("{FOLDER}/main.pyc");
-    let made = start.run(Stdio::null(), |folder| {
+    let made = start.run(Stdio::null(), &Files::default(), |folder| {
         let words = ["-c", include_str!("bytecode.py"), folder, script, &main];
         let sources = sources.iter().filter_map(|path| path.to_str());
         words.into_iter().chain(sources).map(str::to_owned).collect()
     })?;
     if made.taken.contains_key(Path::new(&main)) {
         arguments[first] = main;
-        // An installed package may need the code that `site` runs for it.
-        if servers.machines_packages(&files, &program.sources).is_none() {
+        // A debugger or an installed package may need the code that `site` runs for it.
+        if !start.builder.for_debugger
+            && servers.machines_packages(&files, &program.sources).is_none()
+        {
             arguments.insert(0, "-S".into());
         }
     }
