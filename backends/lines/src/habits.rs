@@ -25,6 +25,8 @@ struct Library {
     varying: Habits,
     /// Habits that wait for the machine's clock, or work between two events.
     waiting: Habits,
+    /// Habits that write a file. A server may catch the error, and fail only later.
+    writing: &'static [&'static str],
     /// The remedy for all that a search cannot find.
     remedy: &'static str,
 }
@@ -42,6 +44,7 @@ const LIBRARIES: [Library; 3] = [
             (&["Thread(", "asyncio.create_task("], "`self.go`"),
             (&["pdb.set_trace("], "`breakpoint()` and `grader replay --debug`"),
         ],
+        writing: &[", \"w\"", ", 'w'", ", \"wb\"", ", 'wb'", ".write_text(", ".write_bytes("],
         remedy: "an answer may depend on nothing but events: use `self.random` and `self.now`. \
                  The modules `random` and `time` work only with the latest lab_server.py",
     },
@@ -58,6 +61,7 @@ const LIBRARIES: [Library; 3] = [
             (&["\tgo "], "`node.Go`"),
             (&["make(chan ", "sync.NewCond(", "sync.WaitGroup"], "`node.Until`"),
         ],
+        writing: &["os.Create(", ".WriteFile("],
         remedy: "an answer may depend on nothing but events: use `node.Random` and `node.Now`, \
                  and sort the keys of a map before you `range` over it",
     },
@@ -69,13 +73,14 @@ const LIBRARIES: [Library; 3] = [
             (&["currentTimeMillis(", "nanoTime(", "Instant.now(", "DateTime.now("], "`now()`"),
         ],
         waiting: &[(&["Thread.sleep(", "new Thread(", "new Timer(", "Executors."], "`setTimer`")],
+        writing: &["Files.write", "newBufferedWriter(", "FileWriter(", "FileOutputStream("],
         remedy: "an answer may depend on nothing but events: use `random()` and `now()`, and loop \
                  over a `TreeMap` or a list, not over `Map.of`, `Set.of` or hashed enums",
     },
 ];
 
 /// Returns lines for a failure of the servers in `folder`: the places where they wait outside the
-/// simulation. If they `vary`, also the places that may cause that, and a general remedy.
+/// simulation or write a file. If they `vary`, also the places that may cause that, and a remedy.
 pub fn advice(folder: &Path, vary: bool) -> Vec<String> {
     let sources = Sources::read(folder);
     let library = LIBRARIES.iter().find(|library| Some(library.language) == sources.language);
@@ -92,9 +97,11 @@ pub fn advice(folder: &Path, vary: bool) -> Vec<String> {
 impl Library {
     /// Returns what is wrong with a line of `code` that has a habit, and the replacement.
     fn habit(&self, code: &str, vary: bool) -> Option<(&'static str, &'static str)> {
+        let writing = [(self.writing, "`save` for state, and print in place of a log")];
         let kinds = [
             (if vary { self.varying } else { &[] }, "differs from run to run"),
             (self.waiting, "is not simulated"),
+            (&writing, "writes a file, which the sandbox refuses"),
         ];
         kinds.iter().find_map(|(habits, why)| {
             let has = |texts: &[&str]| texts.iter().any(|text| code.contains(text));

@@ -55,6 +55,7 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     warn_of_missing_protections(&harness, world.clock);
     fix_addresses();
 
+    base.hint_at_course();
     let planned = planned(&harness, &args, &world)?;
     views.check_clock(planned.clock)?;
     debugger.iter().try_for_each(|_| Debugger::check(&planned, &source))?;

@@ -86,6 +86,7 @@ impl Call<'_> {
     /// not reach its reader.
     fn grade(&self, start: Instant) -> Result<u8> {
         let Self { plan, base, outputs } = *self;
+        base.hint_at_course();
         base.hint_at_settings(&plan.source);
         self.check_before_build()?;
         let logs = Logs::prepare(plan.logs.as_deref().map(absolute), || match &plan.part {

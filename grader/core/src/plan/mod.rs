@@ -200,6 +200,17 @@ impl Base {
         Ok(source)
     }
 
+    /// Tells a student of the course's tests in the current folder, if no settings add any.
+    pub fn hint_at_course(&self) {
+        const FILE: &str = "ci/course/grader.toml";
+        let is_chosen = self.settings.file.as_ref().is_some_and(|file| file.is_named);
+        if !is_chosen && !self.settings.build.has_course() && self.folder.join(FILE).is_file() {
+            terminal::tell(&format!(
+                "note: for your course's own tests and limits, add --config {FILE}\n"
+            ));
+        }
+    }
+
     /// Warns where somebody may believe that settings beside the submission count, and they do not.
     pub fn hint_at_settings(&self, source: &Source) {
         let Some(package) = source.package() else { return };

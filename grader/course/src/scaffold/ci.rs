@@ -133,12 +133,18 @@ fn has_course(Installer { project, settings, .. }: &Installer<'_>) -> bool {
     project.kind != Kind::GoCourse && settings.build.has_course()
 }
 
-/// The starter's suites, as far as the course grades them.
-fn workflow_suites(installer: &Installer<'_>) -> Vec<&'static str> {
+/// The starter's suites and those of the course's public scenarios, as far as they are graded.
+fn workflow_suites<'a>(installer: &Installer<'a>) -> Vec<&'a str> {
     let mut suites = installer.project.suites();
     let is_graded = |id: &&str| installer.settings.suite.iter().any(|named| named == id);
     if suites.iter().any(is_graded) {
         suites.retain(is_graded);
+    }
+    let public = installer.settings.build.scenarios().filter(|(id, _)| !installer.hidden.has(id));
+    for suite in public.filter_map(|(id, _)| id.split('/').next()).filter(is_graded) {
+        if !suites.contains(&suite) {
+            suites.push(suite);
+        }
     }
     suites
 }

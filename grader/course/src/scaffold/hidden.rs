@@ -103,6 +103,11 @@ impl Hidden {
         Ok(())
     }
 
+    /// Whether students do not get the test or the suite `id`.
+    pub(super) fn has(&self, id: &str) -> bool {
+        self.ids.contains(id)
+    }
+
     /// Whether students do not get this `folder` of `labs`.
     pub(super) fn has_folder(&self, folder: &Path) -> bool {
         self.folders.contains_key(folder)
@@ -135,14 +140,17 @@ impl Hidden {
         if self.ids.is_empty() {
             return;
         }
-        // Points would add up to another total, and the seed fixes the runs of hidden tests.
         let had_pattern = settings.contains_key("test");
-        for key in ["hidden", "results", "points", "seed", "test"] {
+        // Points would add up to another total than in the grade.
+        for key in ["hidden", "results", "points", "test"] {
             settings.remove(key);
         }
         for key in ["suites", "tests"] {
             if let Some(Value::Table(table)) = settings.get_mut(key) {
                 table.retain(|id, _| !self.ids.contains(id));
+                for keys in table.iter_mut().filter_map(|(_, keys)| keys.as_table_mut()) {
+                    keys.remove("points");
+                }
             }
         }
         settings.insert("suite".to_owned(), suites.to_vec().into());
