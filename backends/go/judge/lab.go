@@ -68,7 +68,7 @@ func (l lab) excuse(failed *failure) *failure {
 		failed.Kind == "not-implemented" || failed.Kind == "needs-real-clock" {
 		return failed
 	}
-	details := append([]string{"without it: " + failed.Message}, failed.Details...)
+	details := append([]string{"the test failed with: " + failed.Message}, failed.Details...)
 	return &failure{
 		Kind: "undetermined", Message: l.Obstacle, Location: failed.Location, Details: details,
 	}

@@ -70,6 +70,12 @@ impl Course {
             names.collect::<Vec<_>>().join(", ")
         };
         match (packages.iter().find(is_named), named) {
+            // Work is looked for in the tested package, so everybody would seem to have none.
+            (Some(package), _) if course.has_only_tests(package) => Err(wrong(&format!(
+                "are in `{}`, where students write nothing, and only tests beside their code can \
+                 replace theirs; copy yours into each submission, and run it without --tests",
+                package.display()
+            ))),
             (Some(package), _) => {
                 // Whoever has chosen a package need not hear of the others.
                 let is_passed_over =
@@ -118,6 +124,11 @@ impl Course {
                 Ok(Self { package, labs, left_out, ..course })
             }
         }
+    }
+
+    /// Whether `package` is a folder for tests of other packages, which lacks nothing itself.
+    fn has_only_tests(&self, package: &Path) -> bool {
+        (package.ends_with("test") || package.ends_with("tests")) && !self.is_written(package)
     }
 
     /// The course for each of its labs alone.

@@ -3,7 +3,7 @@
 use needs::needs;
 
 use super::written::write;
-use super::{TESTS_FAILED, dir, failure, reported};
+use super::{TESTS_FAILED, USAGE, dir, failure, grader, reported};
 
 const TESTS: &str = r#"package test
 import ("fmt"; "os"; "os/exec"; "path/filepath"; "testing")
@@ -37,4 +37,9 @@ fn a_program_is_where_the_tests_look_for_it() {
     assert_eq!(report["totals"]["pass"], 6, "{report:#}");
     let why = failure(&report)["details"][0].to_string();
     assert!(why.contains("runs no Makefile") && why.contains(" _bin/EchoExec"), "{why}");
+
+    // With the course's tests, this layout is refused, and nobody gets 0 for it.
+    write(&dir, "course", &[files[0], files[2]]);
+    grader(&dir, "run -S store --tests course --gradescope results.json").assert().code(USAGE);
+    assert!(!dir.path("results.json").exists());
 }
