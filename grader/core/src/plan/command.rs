@@ -93,6 +93,8 @@ impl Servers {
     /// The servers in `folder` by the `text` of the manifest `file`.
     pub fn parse(text: &str, folder: &Path, file: &Path) -> anyhow::Result<Self> {
         let shown = file.display();
+        // A command that was pasted from a web page may have no-break spaces.
+        let text = &text.replace("\r\n", "\n").replace('\r', "\n").replace('\u{a0}', " ");
         let NodeManifest { command, build, mut implements } =
             settings::parse(text).map_err(|wrong| anyhow!("{shown}{wrong:#}"))?;
         // One character more than the limit is enough for `check_length` to refuse a command.
@@ -193,6 +195,7 @@ mod tests {
         assert!(Servers::own(folder.path()).is_none());
         let servers = own("build = 'go build'\ncommand = './raft'\n").expect("valid");
         assert_eq!((&*servers.command, servers.build.as_deref()), ("./raft", Some("go build")));
+        assert_eq!(own("build = 'go\u{a0}build'\rcommand = './raft'\r").expect("valid"), servers);
         let why = own("command = './raft'\nread = ['/']\n").expect_err("no such key").to_string();
         assert!(why.contains("node.toml:2: there is no key `read` here"), "{why}");
         let why = own("build = 'make'\n").expect_err("none").to_string();
