@@ -117,16 +117,17 @@ func (asked *request) setUp(about string) site {
 	}
 	folder := filepath.Join(top, tested.Folder)
 	must(os.MkdirAll(folder, 0o777))
-	linkPrograms(top)
-	for alias, folder := range tested.Aliases {
-		// The lab may have something else of that name.
-		_ = os.Symlink(filepath.Base(folder), filepath.Join(top, alias))
-	}
+	// Our stand-ins come first, so that no program of the lab takes their names in PATH.
 	if tested.RunsGo {
 		linked(os.Args[0], "go")
 	}
 	if tested.Seeded && asked.Clock == simulated {
 		linked(os.Args[0], "id")
+	}
+	linkPrograms(top)
+	for alias, folder := range tested.Aliases {
+		// The lab may have something else of that name.
+		_ = os.Symlink(filepath.Base(folder), filepath.Join(top, alias))
 	}
 	at := site{program: asked.Node.Path, folder: folder, programs: tested.Programs}
 	at.link = linked(at.program, filepath.Base(at.program))

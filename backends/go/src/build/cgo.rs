@@ -13,7 +13,7 @@ use sha2::{Digest, Sha256};
 
 use super::imports::VENDOR;
 use super::lab::{File, Lab};
-use super::{GoBuilder, stage};
+use super::{GoBuilder, labs, stage};
 use crate::cache::{short_name, touch};
 use crate::exit::{Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
@@ -71,11 +71,8 @@ impl Cgo {
 
     /// The end of all runs of a lab whose build has ended with `stop`, if cgo may be the cause.
     pub(super) fn excuse(&self, stop: &Stop) -> Option<Failure> {
-        /// Lines of the compiler that are shown.
-        const MOST_LINES: usize = 20;
         let message = self.obstacle().filter(|_| !stop.details.contains(": syntax error: "))?;
-        let lines = stop.details.lines().filter(|line| !line.is_empty()).take(MOST_LINES);
-        let details = lines.map(cut).collect();
+        let details = labs::compiler_lines(stop);
         Some(Failure { details, ..Failure::new(FailureKind::Undetermined, message) })
     }
 }
@@ -101,7 +98,7 @@ impl GoBuilder<'_> {
         Ok(cgo)
     }
 
-    /// Those in other modules. The answer is kept, since asking `go` takes longer than many runs.
+    /// Finds the packages of other modules that use cgo. The answer is kept, since `go` is slow.
     fn cgo_in_modules(&self, lab: &Lab, judge: &Path) -> Result<Cgo> {
         let key = format!("{:?}", (self.key(), lab.settings.content(), &lab.local, &lab.foreign));
         let folder =

@@ -212,8 +212,13 @@ fn joined(parts: &[Part], submission: &str) -> Catalogue {
 fn failure(folder: &Path, stop: &Stop) -> Failure {
     let why = stop.reason.as_deref().unwrap_or(&stop.message);
     let message = format!("`{}` does not build: {why}", folder.display());
-    let lines = stop.details.lines().filter(|line| !line.is_empty()).take(MOST_LINES);
-    let details = lines.map(protocol::cut).collect();
+    let details = compiler_lines(stop);
     let step = Some(reports::unbuilt::STEP.to_owned());
     Failure { step, details, ..Failure::new(FailureKind::Check, protocol::cut(&message)) }
+}
+
+/// Returns the first lines that the compiler printed in a build that ended with `stop`.
+pub(super) fn compiler_lines(stop: &Stop) -> Vec<String> {
+    let lines = stop.details.lines().filter(|line| !line.is_empty()).take(MOST_LINES);
+    lines.map(protocol::cut).collect()
 }

@@ -174,7 +174,7 @@ impl<'a> GoBuilder<'a> {
         })
     }
 
-    /// The same, whose errors quote no test with an id that matches one of `hidden`.
+    /// Returns a builder whose errors quote no test with an id that matches one of `hidden`.
     #[doc(hidden)]
     #[must_use]
     pub fn hiding(self, hidden: Vec<Regex>) -> Self {

@@ -33,7 +33,8 @@ fn is_built_if(file: &Path, text: &str, is_set: Tags) -> bool {
     let holds = match head().find_map(|line| line.strip_prefix("//go:build ")) {
         Some(constraint) if constraint.len() > MAX_BYTES => true,
         Some(constraint) => {
-            any_of(&mut constraint.chars().filter(|it| *it != ' ').peekable(), is_set)
+            let mut expression = constraint.chars().filter(|letter| *letter != ' ').peekable();
+            any_of(&mut expression, is_set)
         }
         // In the older form, a blank means "or" and a comma "and".
         None => head().filter_map(|line| line.strip_prefix("// +build ")).all(|line| {

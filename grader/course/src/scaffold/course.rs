@@ -102,7 +102,8 @@ pub(super) fn for_autograder(usual: String, settings: &Settings) -> Result<Vec<F
     with_labs(all, settings.build.labs.iter())
 }
 
-/// The same for a workflow that runs `suites`. Students can read it, so it has nothing `hidden`.
+/// Returns the settings file and the labs for a workflow that runs `suites`. Students can read
+/// these files, so they have no `hidden` test.
 pub(super) fn for_workflow(
     usual: &str,
     settings: &Settings,

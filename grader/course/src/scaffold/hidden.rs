@@ -35,7 +35,7 @@ pub struct Hidden {
 }
 
 impl Hidden {
-    /// Finds them. A course that hides tests and has tests of its own needs its judge for that.
+    /// Finds the hidden parts of the course. This may build its judge.
     pub fn find(base: &Base) -> Result<Self> {
         if base.hidden.is_empty() || !base.settings.build.has_course() {
             return Ok(Self::default());

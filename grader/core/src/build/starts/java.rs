@@ -139,8 +139,9 @@ fn only(path: &str, bytes: Vec<u8>) -> Files {
 fn sample(start: &Start<'_>, test: &str) -> Option<fs::File> {
     let trace = TraceFile::temporary().ok()?;
     let allowance = Allowance { cpu: Some(SAMPLE_CPU), ..servers::allowance() };
-    let (asked, file) = ((CONVERSATION, test), Some(trace.path().to_owned()));
-    servers::converse_within(&allowance, start.program, asked, file, start.builder.interrupt)
+    let request = (CONVERSATION, test);
+    let file = Some(trace.path().to_owned());
+    servers::converse_within(&allowance, start.program, request, file, start.builder.interrupt)
         .ok()?;
     let said = fs::read_to_string(trace.path()).ok()?;
     let events: Vec<&str> = said.split_inclusive('\n').filter(|it| servers::is_event(it)).collect();
