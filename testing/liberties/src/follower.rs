@@ -1,11 +1,12 @@
 //! A follower.
 
 use contracts::raft::{
-    AppendEntriesArgs, AppendEntriesReply, InstallSnapshotArgs, InstallSnapshotReply, LogIndex,
-    ServerId, Term,
+    AppendEntriesArgs, AppendEntriesReply, Entry, InstallSnapshotArgs, InstallSnapshotReply,
+    LogIndex, ServerId, Term,
 };
 use labrt::time::Instant;
 
+use crate::bug::Bug;
 use crate::liberty::Liberty::{
     AcceptsHeartbeatsUnread, CountsItself, DropsADeadTail, DropsConflictsEarly, IgnoresSnapshots,
     NotesTheLeaderAsItsVote, RefusesBelowItsCommit, RefusesEntries, StoresSomeEntries,
@@ -19,7 +20,10 @@ impl State {
     fn hears(&mut self, leader: ServerId, term: Term) -> bool {
         self.observe(term);
         if term < self.saved.term {
-            return false;
+            return !self.leads() && self.may.has_bug(Bug::AcceptsOldLeaders);
+        }
+        if self.may.has_bug(Bug::ClearsItsVoteForALeader) {
+            self.saved.voted_for = None;
         }
         if self.may.has(NotesTheLeaderAsItsVote) && self.saved.voted_for != Some(leader) {
             (self.saved.voted_for, self.is_changed) = (Some(leader), true);
@@ -54,7 +58,9 @@ impl State {
         }
         match self.saved.log.term_at(prev) {
             None => return (false, self.saved.log.last_index() + 1),
-            Some(term) if term != args.prev_log_term => {
+            Some(term)
+                if term != args.prev_log_term && !may.has_bug(Bug::IgnoresThePreviousTerm) =>
+            {
                 if may.has(DropsConflictsEarly) {
                     self.change().log.drop_after(prev - 1);
                 }
@@ -71,18 +77,36 @@ impl State {
             self.change().log.drop_after(prev);
         }
         let last = prev + args.entries.len() as LogIndex;
-        for (index, entry) in (prev + 1..).zip(args.entries) {
-            if self.saved.log.term_at(index) != Some(entry.term) {
-                let log = &mut self.change().log;
-                log.drop_after(index - 1);
-                log.entries.push(entry);
-            }
-        }
+        self.store(prev, args.entries);
         self.must_save |= last > commit;
         let is_majority = self.majority() == 2 && self.saved.log.term_at(last) == Some(args.term);
         let counts_itself = is_majority && may.has(CountsItself);
-        self.commit(if counts_itself { last } else { last.min(args.leader_commit) });
+        let checked = if may.has_bug(Bug::CommitsBeyondTheRequest) {
+            self.saved.log.last_index()
+        } else {
+            last
+        };
+        self.commit(if counts_itself { last } else { checked.min(args.leader_commit) });
         (true, last + 1)
+    }
+
+    /// Puts `entries` into the log after `prev`.
+    fn store(&mut self, prev: LogIndex, entries: Vec<Entry>) {
+        let grows = prev + entries.len() as LogIndex > self.saved.log.last_index();
+        let skips_saving = self.may.has_bug(Bug::AcknowledgesUnsavedEntries)
+            || !grows && self.may.has_bug(Bug::SavesOnlyLongerLogs);
+        for (index, entry) in (prev + 1..).zip(entries) {
+            let keeps_own = match self.saved.log.term_at(index) {
+                None => false,
+                Some(own) if own == entry.term => !self.may.has_bug(Bug::TruncatesWhatMatches),
+                Some(_) => self.may.has_bug(Bug::KeepsConflictingEntries),
+            };
+            if !keeps_own {
+                let saved = if skips_saving { &mut self.saved } else { self.change() };
+                saved.log.drop_after(index - 1);
+                saved.log.entries.push(entry);
+            }
+        }
     }
 
     pub(crate) fn install_snapshot(&mut self, args: &InstallSnapshotArgs) -> InstallSnapshotReply {

@@ -6,6 +6,7 @@ use contracts::raft::{
 };
 use labrt::time::{Duration, Instant};
 
+use crate::bug::Bug;
 use crate::liberty::Liberty::{
     AddsBlanks, AddsHiddenBlanks, CommitsWhatAllHold, ForgetsItsFollowers, RefusesCommands,
     SendsBareHeartbeats, SplitsRequests, StepsDown, StepsDownAlone,
@@ -28,8 +29,14 @@ pub(crate) struct Follower {
 impl State {
     pub(crate) fn lead(&mut self) {
         let next = self.change().log.last_index() + 1;
-        self.role =
-            Role::Leader(vec![Follower { next, matched: 0, heard: Instant::now() }; self.servers]);
+        let mut followers =
+            vec![Follower { next, matched: 0, heard: Instant::now() }; self.servers];
+        if self.may.has_bug(Bug::KeepsMatchIndices) {
+            for (follower, former) in followers.iter_mut().zip(&self.former_followers) {
+                follower.matched = former.matched;
+            }
+        }
+        self.role = Role::Leader(followers);
         self.add_blanks(1);
         self.beat();
     }
@@ -44,7 +51,7 @@ impl State {
     }
 
     fn append(&mut self, command: Command) {
-        let saved = self.change();
+        let saved = self.change_unless(Bug::StartsUnsavedEntries);
         saved.log.entries.push(Entry { term: saved.term, command });
     }
 
@@ -125,14 +132,18 @@ impl State {
         self.observe(reply.term);
         let last = self.saved.log.last_index();
         let Role::Leader(followers) = &mut self.role else { return };
-        if term != self.saved.term || reply.term != term || reply.next_index == 0 {
+        let is_current =
+            term == self.saved.term || self.may.has_bug(Bug::CountsStaleAcknowledgements);
+        if !is_current || reply.term != term || reply.next_index == 0 {
             return;
         }
         let follower = &mut followers[peer];
         follower.heard = Instant::now();
         if reply.success {
-            follower.matched = follower.matched.max(reply.next_index - 1);
-            follower.next = follower.next.max(reply.next_index);
+            let held =
+                if self.may.has_bug(Bug::MatchesItsWholeLog) { last } else { reply.next_index - 1 };
+            follower.matched = follower.matched.max(held);
+            follower.next = follower.next.max(reply.next_index.min(last + 1));
         } else {
             follower.next = reply.next_index.min(last + 1);
         }
@@ -147,8 +158,9 @@ impl State {
         let others = self.others().map(|id| followers[id].matched);
         let mut held: Vec<LogIndex> = others.chain([self.saved.log.last_index()]).collect();
         held.sort_unstable();
-        let index = held[self.servers - self.majority()];
-        if self.saved.log.term_at(index) == Some(self.saved.term) {
+        let index = held[self.servers - self.majority_unless(Bug::CommitsWithHalf)];
+        let is_own = self.saved.log.term_at(index) == Some(self.saved.term);
+        if is_own || self.may.has_bug(Bug::CommitsOlderTerms) {
             self.commit(index);
         } else if self.may.has(CommitsWhatAllHold) {
             self.commit(held[0]);

@@ -2,10 +2,12 @@
 //! need not take the same ones.
 
 use rand::RngExt;
+use strum::{EnumString, VariantArray};
 
 /// Something that Figure 2 does not do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Liberty {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, EnumString, VariantArray)]
+#[non_exhaustive]
+pub enum Liberty {
     // Any server.
     /// Answers with zeros and does nothing, as if the request were lost.
     IgnoresRequests,
@@ -82,33 +84,6 @@ pub(crate) enum Liberty {
     AddsHiddenBlanks,
     /// Commits an entry of an earlier term that every server holds (§5.4.2).
     CommitsWhatAllHold,
-}
-
-/// The liberties of one life: a bit for each.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Liberties(u64);
-
-impl Liberties {
-    /// Draws a half or a quarter of them.
-    pub(crate) fn draw() -> Self {
-        let mut rng = labrt::rand::rng();
-        let fewer = if rng.random() { rng.random() } else { u64::MAX };
-        Self(rng.random::<u64>() & fewer)
-    }
-
-    /// Whether the server always takes `liberty`.
-    pub(crate) fn has(self, liberty: Liberty) -> bool {
-        self.0 & (1 << liberty as u32) != 0
-    }
-
-    /// Whether it takes `liberty` now, which it does at one of so many `occasions`.
-    pub(crate) fn takes(self, liberty: Liberty, occasions: u32) -> bool {
-        let takes = self.has(liberty) && labrt::rand::rng().random_ratio(1, occasions);
-        if takes {
-            tracing::debug!("takes a liberty: {liberty:?}");
-        }
-        takes
-    }
 }
 
 /// A number from 0 to `most`.
