@@ -1,7 +1,7 @@
 //! Properties that went unobserved although a run had occasion to check them: one line for its
 //! readers, and the course's rule for the points where that was the submission's own choice.
 
-use protocol::{NOT_SHOWN, Observation, Watched};
+use protocol::{NOT_REACHED, NOT_SHOWN, Observation, Watched};
 use raft_trace::{AFTER_A_VIOLATION, Property};
 use serde::{Deserialize, Serialize};
 
@@ -24,7 +24,7 @@ pub enum Unobserved {
 }
 
 /// What kept `property` out of sight in some run: a choice of the submission, or whatever Raft's
-/// checkers could not follow.
+/// checkers could not follow. A situation that did not arise counts only if no run reached it.
 fn hidden_by(property: &PropertyReport) -> Option<&str> {
     let no_occasion = Watched::default();
     let is_news = |reason: &&str| {
@@ -32,6 +32,9 @@ fn hidden_by(property: &PropertyReport) -> Option<&str> {
             && no_occasion.observation(None) != Observation::NotObserved(reason)
     };
     property.avoidable.as_deref().or_else(|| {
+        if property.reasons.iter().any(|given| given.reason == NOT_REACHED) {
+            return (property.held == 0).then_some(NOT_REACHED);
+        }
         Property::named(&property.property)?;
         property.reasons.iter().map(|reason| &*reason.reason).find(is_news)
     })

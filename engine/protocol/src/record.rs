@@ -39,6 +39,9 @@ pub struct Watched {
 /// solution may keep to itself. It does not make an exploration undetermined.
 pub const NOT_SHOWN: &str = "the servers do not report the events that would show it";
 
+/// The reason in [`Watched::not_observed`] of a test whose situation did not arise.
+pub const NOT_REACHED: &str = "the test could not bring about the situation that it needs";
+
 /// Result of one run for one property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Observation<'a> {

@@ -15,6 +15,12 @@ use super::violation::{SafetyResult, Violation};
 use crate::traffic::Position;
 
 impl Checkers {
+    /// The candidate that `voter` was seen to vote for in `term`.
+    #[doc(hidden)]
+    pub fn vote_in(&self, voter: ServerId, term: Term) -> Option<ServerId> {
+        self.servers[voter].votes.get(&term).map(|vote| vote.candidate)
+    }
+
     /// A candidate asks for a vote, and so means to vote for itself.
     pub(crate) fn asks_for_votes(
         &mut self,

@@ -5,11 +5,10 @@
 //! its first, second or third save, and then asks it for what it may have lost.
 
 use labkit::Result;
-use labrt::thread;
 use raft_api::ServerId;
 
 use super::agree::random_command;
-use super::{Cluster, election_time};
+use super::{Cluster, election_time, filters};
 
 /// A step that changes term, vote and log saves each of them once at most.
 const MOST_SAVES: u32 = 3;
@@ -26,9 +25,10 @@ enum NewTerm {
 /// The steps of [`votes`].
 pub const VOTES_STEPS: &[&str] = &[
     "1. Agree on five servers",
-    "2. Crash two followers, and restart the leader, so that the other three elect a leader",
+    "2. Hold back a follower's vote request, crash it and another, and let the other three elect a \
+     leader",
     "3. Let one of them enter a later term, and crash it after its first, second or third save",
-    "4. Restart it with the two followers alone, which stand in the term in which it has voted",
+    "4. Restart it, and let that follower ask in the term in which it has voted",
     "5. Bring all servers back, and agree on five",
 ];
 
@@ -38,27 +38,34 @@ pub fn votes(cluster: &Cluster) -> Result {
     let causes = [NewTerm::Timeout, NewTerm::Ballot, NewTerm::Heartbeat, NewTerm::Reply];
     cluster.step(1);
     cluster.agree_on_any(5)?;
-    rounds(cluster, &causes, |cause, nth| {
+    rounds(cluster, "term and vote are saved together", &causes, |cause, nth| {
         cluster.step(2);
         let leader = cluster.one_leader()?;
         let mut late = vec![cluster.after(leader, 1), cluster.after(leader, 2)];
+        let before = cluster.term_of(leader);
+        let ballot = cluster.hold_ballot(late[0], before)?;
         for server in &late {
             cluster.crash(*server);
         }
+        // A winner's blank entry would give the voter another reason to refuse the late request.
+        let blanks = cluster.hold(filters::entries());
         cluster.restart(leader)?;
-        let winner = cluster.one_leader()?;
+        cluster.heal_links();
+        let winner = cluster.leader_after(before)?;
+        let term = cluster.term_of(winner);
 
         cluster.step(3);
         let voter = leave_term(cluster, winner, &mut late, cause, nth)?;
 
         cluster.step(4);
+        let has_crashed = !cluster.is_running(voter);
         cluster.disconnect_all(cluster.connected());
         cluster.heal_links();
-        cluster.ask_again(voter, &late)?;
+        blanks.discard();
+        let asked_in = cluster.ask_again(voter, &late, ballot.as_ref())?;
 
         cluster.step(5);
-        cluster.connect_all(cluster.servers());
-        cluster.agree_on_any(5).map(drop)
+        cluster.reunite().map(|()| has_crashed && asked_in == Some(term))
     })
 }
 
@@ -75,29 +82,31 @@ fn leave_term(
     followers.retain(|server| *server != winner);
     let [voter, other] = [followers[0], followers[1]];
     let victim = if matches!(cause, NewTerm::Reply) { winner } else { voter };
-    if matches!(cause, NewTerm::Heartbeat) {
-        let term = cluster.term_of(winner);
-        cluster.crash(voter);
-        late.pop().into_iter().chain([winner]).try_for_each(|server| cluster.restart(server))?;
-        cluster.leader_after(term)?;
-        cluster.start(voter)?;
-    }
-    cluster.crash_after_save(&[victim], nth, 2 * election_time(), || match cause {
-        NewTerm::Timeout => cluster.disconnect(voter),
-        NewTerm::Ballot => {
-            cluster.cut(winner, other);
-            cluster.cut(other, winner);
+    let term = cluster.term_of(winner);
+    match cause {
+        NewTerm::Ballot if !cluster.pre_votes() => cluster.cut_both_ways(winner, other),
+        NewTerm::Timeout | NewTerm::Ballot => {
+            cluster.silence_all_but(if matches!(cause, NewTerm::Timeout) { voter } else { other });
+            // A leader grants no pre-vote.
+            cluster.restart(winner)?;
         }
-        NewTerm::Heartbeat => cluster.connect(voter),
+        NewTerm::Heartbeat => {
+            cluster.crash(voter);
+            late.pop()
+                .into_iter()
+                .chain([winner])
+                .try_for_each(|server| cluster.restart(server))?;
+            cluster.leader_after(term)?;
+            cluster.start(voter)?;
+        }
         NewTerm::Reply => {
-            // The other server stands for election unheard, and then answers the leader.
-            cluster.cut(other, winner);
-            cluster.cut(other, voter);
-            cluster.disconnect(other);
-            thread::sleep(2 * election_time());
-            cluster.connect(other);
+            cluster.disconnect(winner);
+            late.pop().into_iter().try_for_each(|server| cluster.restart(server))?;
+            cluster.leader_after(term)?;
+            cluster.silence_all_but(winner);
         }
-    });
+    }
+    cluster.crash_after_save(&[victim], nth, 2 * election_time(), || cluster.connect(victim));
     Ok(victim)
 }
 
@@ -122,7 +131,7 @@ pub const ENTRIES_STEPS: &[&str] = &[
 /// them, and elects a leader that replaces them.
 pub fn entries(cluster: &Cluster) -> Result {
     let causes = [NewEntries::Started, NewEntries::Appended, NewEntries::Replaced];
-    rounds(cluster, &causes, |cause, nth| {
+    rounds(cluster, "each save has all committed entries", &causes, |cause, nth| {
         cluster.step(1);
         let behind = cluster.after(cluster.one_leader()?, 1);
         cluster.disconnect(behind);
@@ -132,6 +141,7 @@ pub fn entries(cluster: &Cluster) -> Result {
         let (victim, other) = change_log(cluster, behind, cause, nth)?;
 
         cluster.step(3);
+        let has_crashed = !cluster.is_running(victim);
         cluster.disconnect(other);
         cluster.restart_and_ask(victim)?;
         cluster.connect(behind);
@@ -139,7 +149,7 @@ pub fn entries(cluster: &Cluster) -> Result {
 
         cluster.step(4);
         cluster.connect(other);
-        cluster.agree_on_any(3).map(drop)
+        cluster.agree_on_any(3).map(|_| has_crashed)
     })
 }
 
@@ -172,12 +182,15 @@ fn change_log(
 }
 
 /// Plays a round for each cause and each of its saves.
-fn rounds<C: Copy>(cluster: &Cluster, causes: &[C], round: impl Fn(C, u32) -> Result) -> Result {
-    let all = (1..=MOST_SAVES).flat_map(|nth| causes.iter().map(move |cause| (*cause, nth)));
-    for (number, (cause, nth)) in (1..).zip(all) {
-        cluster.ctx().round(number, MOST_SAVES * causes.len() as u32);
-        round(cause, nth)?;
-    }
-    cluster.ctx().rounds_over();
-    Ok(())
+fn rounds<C: Copy>(
+    cluster: &Cluster,
+    property: &'static str,
+    causes: &[C],
+    round: impl Fn(C, u32) -> Result<bool>,
+) -> Result {
+    let count = causes.len() as u32;
+    cluster.steer(property, MOST_SAVES * count, |number| {
+        let before = number - 1;
+        round(causes[(before % count) as usize], 1 + before / count % MOST_SAVES)
+    })
 }

@@ -16,6 +16,7 @@ use scenario::Trigger;
 
 use super::demands::Watcher;
 use super::hashes::command_hash;
+use super::held_ballots::Ballot;
 use super::remarks;
 use super::safety::{Inspector, Safety};
 use super::situations::Situations;
@@ -40,6 +41,8 @@ pub(super) struct Observers {
     senders: Lock<BTreeMap<u32, ServerId>>,
     /// InstallSnapshot requests that have left.
     pub(super) snapshots: Lock<Vec<Sent>>,
+    /// The latest ballot of each candidate.
+    pub(super) ballots: Lock<BTreeMap<ServerId, Ballot>>,
 }
 
 impl Observers {
@@ -58,6 +61,7 @@ impl Observers {
             situations,
             senders: Lock::default(),
             snapshots: Lock::default(),
+            ballots: Lock::default(),
         }
     }
 
@@ -85,6 +89,18 @@ impl Observers {
         if snapshots.len() < KEPT {
             snapshots.push(sent);
         }
+    }
+
+    /// Keeps a request for a vote in `term` that leaves.
+    pub(super) fn keep_ballot(&self, term: Term, sent: Sent) {
+        let mut ballots = self.ballots.lock();
+        let fresh = || Ballot { term, requests: Vec::new() };
+        let ballot = ballots.entry(sent.from.server).or_insert_with(fresh);
+        if ballot.term != term {
+            *ballot = fresh();
+        }
+        ballot.requests.retain(|earlier| earlier.to != sent.to);
+        ballot.requests.push(sent);
     }
 
     /// Whether the traffic is wanted: by those who watch it, or to write it down.

@@ -4,6 +4,8 @@ use labkit::Result;
 use labrt::thread;
 
 use super::{Cluster, election_time};
+pub use crate::dropped::{DROPPED_STEPS, dropped_entries};
+pub use crate::rivals::{ELECTIONS_STEPS, restarts_in_elections};
 
 /// How all servers are restarted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -86,116 +88,6 @@ pub fn basic_persistence(cluster: &Cluster, restart: RestartAll) -> Result {
 
     cluster.step(12);
     cluster.agree(16, 3)?;
-    Ok(())
-}
-
-/// How often [`restarts_in_elections`] does what it does.
-const ELECTIONS: u32 = 12;
-
-/// The steps of [`restarts_in_elections`].
-pub const ELECTIONS_STEPS: &[&str] = &[
-    "1. Agree on three servers",
-    "2. Crash a follower, which misses the next election",
-    "3. Restart the leader, so that there is one",
-    "4. Crash the new leader, and restart its voter and the server that was away",
-    "5. Wait for a leader; votes from the election before must not count",
-    "6. Start the third server and agree",
-];
-
-/// Three servers. An election is held without one of them; then the winner goes, its voter
-/// restarts, and meets the server that was away, which may stand in the very term in which the
-/// voter has voted.
-pub fn restarts_in_elections(cluster: &Cluster) -> Result {
-    for round in 1..=ELECTIONS {
-        cluster.ctx().round(round, ELECTIONS);
-        cluster.step(1);
-        cluster.agree(i64::from(round), 3)?;
-
-        cluster.step(2);
-        let leader = cluster.one_leader()?;
-        let away = cluster.after(leader, 1);
-        cluster.crash(away);
-
-        cluster.step(3);
-        cluster.restart(leader)?;
-        let winner = cluster.one_leader()?;
-
-        cluster.step(4);
-        cluster.crash(winner);
-        let others = [cluster.after(winner, 1), cluster.after(winner, 2)];
-        for server in others {
-            cluster.start(server)?;
-        }
-        cluster.connect_all(others);
-
-        cluster.step(5);
-        cluster.one_leader()?;
-
-        cluster.step(6);
-        cluster.restart(winner)?;
-    }
-    cluster.ctx().rounds_over();
-    cluster.agree(0, 3)?;
-    Ok(())
-}
-
-/// Commands that nobody commits in [`dropped_entries`].
-const DROPPED: usize = 5;
-
-/// The steps of [`dropped_entries`].
-pub const DROPPED_STEPS: &[&str] = &[
-    "1. Agree on three servers; call the leader A",
-    "2. Disconnect A, and start five commands there, which nobody commits",
-    "3. Restart A, still disconnected, with these commands in its log",
-    "4. Agree on the two others",
-    "5. Reconnect A, which drops the five, and agree on three servers",
-    "6. Crash another server (the leader, unless it is A), and restart A, which must not bring the \
-     five back",
-    "7. Agree on two servers",
-    "8. Restart the other",
-];
-
-/// Three servers. One comes back with entries that have to go, and restarts once more when they are
-/// gone.
-pub fn dropped_entries(cluster: &Cluster) -> Result {
-    const ROUNDS: u32 = 3;
-    let mut commands = 1..;
-    let mut agree = |n| cluster.agree(commands.next().unwrap_or_default(), n);
-
-    for round in 1..=ROUNDS {
-        cluster.ctx().round(round, ROUNDS);
-        cluster.step(1);
-        agree(3)?;
-        let a = cluster.one_leader()?;
-
-        cluster.step(2);
-        cluster.disconnect(a);
-        cluster.submit_any(a, DROPPED);
-
-        cluster.step(3);
-        cluster.start(a)?;
-
-        cluster.step(4);
-        agree(2)?;
-
-        cluster.step(5);
-        cluster.connect(a);
-        agree(3)?;
-
-        cluster.step(6);
-        let other = Some(cluster.one_leader()?).filter(|leader| *leader != a);
-        let other = other.unwrap_or_else(|| cluster.after(a, 1));
-        cluster.crash(other);
-        cluster.restart(a)?;
-
-        cluster.step(7);
-        agree(2)?;
-
-        cluster.step(8);
-        cluster.restart(other)?;
-    }
-    cluster.ctx().rounds_over();
-    agree(3)?;
     Ok(())
 }
 

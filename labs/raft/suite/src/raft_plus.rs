@@ -165,6 +165,7 @@ pub const SUITE: Suite = Suite {
             course_name: "TestRestartsInElectionsPlus",
             description: "A server that has voted restarts, and meets a candidate of the same term",
             steps: persistence::ELECTIONS_STEPS,
+            time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, cluster(3), persistence::restarts_in_elections),
             ..Test::DEFAULT
         },
@@ -183,6 +184,7 @@ pub const SUITE: Suite = Suite {
             description: "A voter restarts between the ballots of four candidates, and keeps its \
                           term and its vote",
             steps: remembered::MANY_CANDIDATES_STEPS,
+            time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, cluster(5), remembered::many_candidates),
             ..Test::DEFAULT
         },
@@ -200,8 +202,9 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "dropped-entries",
             course_name: "TestDroppedEntriesPlus",
-            description: "Entries that a server gave up do not come back when it restarts",
+            description: "A former leader gives up the entries that conflict, for good, and no others",
             steps: persistence::DROPPED_STEPS,
+            time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, cluster(3), persistence::dropped_entries),
             ..Test::DEFAULT
         },
@@ -229,6 +232,7 @@ pub const SUITE: Suite = Suite {
             description: "An entry of an earlier term that a majority holds is not applied, since \
                           the next leader may replace it",
             steps: steered::FIGURE8_STEPS,
+            time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, cluster(3), steered::figure8),
             ..Test::DEFAULT
         },
@@ -245,6 +249,7 @@ pub const SUITE: Suite = Suite {
             course_name: "TestSecondCandidatePlus",
             description: "A candidate that comes late to an election does not win it a second time",
             steps: steered::SECOND_CANDIDATE_STEPS,
+            time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, cluster(3), steered::second_candidate),
             ..Test::DEFAULT
         },
@@ -261,6 +266,7 @@ pub const SUITE: Suite = Suite {
             course_name: "TestReturningLeaderPlus",
             description: "A leader that is elected again forgets what its followers held before",
             steps: overtaken::RETURNING_LEADER_STEPS,
+            time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, cluster(5), overtaken::returning_leader),
             ..Test::DEFAULT
         },

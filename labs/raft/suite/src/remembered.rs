@@ -15,7 +15,7 @@ use raft_api::{ServerId, Term};
 use rand::RngExt;
 use scenario::Trigger;
 
-use super::{Cluster, election_time};
+use super::{Cluster, election_time, filters, late_votes};
 
 /// Between two looks at a term that is about to change.
 const LOOK: Duration = Duration::from_millis(1);
@@ -27,15 +27,17 @@ const CALLED: Duration = Duration::from_millis(250);
 
 impl Cluster {
     /// Waits until `server` is in `term` or a later one and has said so, for an election's time at
-    /// the most.
-    fn enters(&self, server: ServerId, term: Term) {
+    /// the most. Returns whether it is.
+    fn enters(&self, server: ServerId, term: Term) -> bool {
         let began = Instant::now();
         while self.state(server).is_some_and(|(now, _)| now < term)
             && began.elapsed() < election_time()
         {
             thread::sleep(LOOK);
         }
+        let has_entered = began.elapsed() < election_time();
         thread::sleep(ANSWERED);
+        has_entered
     }
 
     /// Restarts `server`, and has it say its term before anybody can tell it a later one.
@@ -70,8 +72,7 @@ pub fn new_terms(cluster: &Cluster) -> Result {
     let mut commands = 1..;
     let mut agree = |n| cluster.agree(commands.next().unwrap_or_default(), n);
 
-    for round in 1..=ROUNDS {
-        cluster.ctx().round(round, ROUNDS);
+    cluster.steer("a new term survives a restart", ROUNDS, |round| {
         cluster.step(1);
         agree(3)?;
 
@@ -91,7 +92,7 @@ pub fn new_terms(cluster: &Cluster) -> Result {
         cluster.step(4);
         cluster.reliable(false);
         cluster.restart(away)?;
-        cluster.enters(away, term);
+        let is_told = cluster.enters(away, term);
 
         cluster.step(5);
         cluster.restart_and_ask(away)?;
@@ -111,7 +112,7 @@ pub fn new_terms(cluster: &Cluster) -> Result {
             cluster.cut(other, old);
         }
         cluster.connect(old);
-        cluster.enters(old, term);
+        let is_answered = cluster.enters(old, term);
 
         cluster.step(9);
         cluster.heal_links();
@@ -119,8 +120,8 @@ pub fn new_terms(cluster: &Cluster) -> Result {
 
         cluster.step(10);
         cluster.restart_and_ask(old)?;
-    }
-    cluster.ctx().rounds_over();
+        Ok(is_told && is_answered)
+    })?;
     agree(3)?;
     Ok(())
 }
@@ -136,9 +137,10 @@ const PAUSE_MS: std::ops::RangeInclusive<u64> = 10..=130;
 pub const MANY_CANDIDATES_STEPS: &[&str] = &[
     "1. Agree on five servers",
     "2. Crash one, and agree on the other four",
-    "3. Let four of them, including that one, reach only the fifth",
+    "3. Let four of them, including that one, ask only the fifth for its vote",
     "4. Restart the fifth again and again, and sometimes one of the others",
     "5. Heal the network, and agree on five servers",
+    "6. Restart a voter, and let a candidate ask it whose log is shorter, or longer but older",
 ];
 
 /// Five servers. Four stand for election, none of which can win, and ask one voter, who crashes
@@ -154,9 +156,15 @@ pub fn many_candidates(cluster: &Cluster) -> Result {
     cluster.agree(2, 4)?;
 
     cluster.step(3);
-    for from in cluster.servers() {
-        for to in cluster.servers().filter(|to| *to != voter && *to != from) {
-            cluster.cut(from, to);
+    let term = cluster.term_of(voter);
+    let candidates = || cluster.servers().filter(|server| *server != voter);
+    let ballots = cluster.hold(filters::ballots().sent_to_any(candidates()));
+    if cluster.pre_votes() {
+        // The candidates need each other's pre-votes.
+        cluster.restart(leader)?;
+    } else {
+        for from in cluster.servers() {
+            candidates().filter(|to| *to != from).for_each(|to| cluster.cut(from, to));
         }
     }
     cluster.restart(behind)?;
@@ -170,9 +178,13 @@ pub fn many_candidates(cluster: &Cluster) -> Result {
     }
 
     cluster.step(5);
+    cluster.steered_into("a voter is safe among many candidates", cluster.term_of(voter) > term);
+    ballots.discard();
     cluster.heal_links();
     cluster.agree(3, 5)?;
-    Ok(())
+
+    cluster.step(6);
+    late_votes::outdated_candidates(cluster)
 }
 
 /// How often [`right_after`] restarts a server.
@@ -191,8 +203,8 @@ pub fn right_after(cluster: &Cluster) -> Result {
     cluster.step(1);
     cluster.agree(0, 5)?;
 
-    for (moment, trigger) in (1..=MOMENTS).zip(Trigger::ALL.into_iter().cycle()) {
-        cluster.ctx().round(moment, MOMENTS);
+    cluster.steer("a server saves before it answers", MOMENTS, |moment| {
+        let trigger = Trigger::ALL[(moment - 1) as usize % Trigger::ALL.len()];
         cluster.step(2);
         let leader = cluster.one_leader()?;
         if trigger == Trigger::Follows {
@@ -202,13 +214,12 @@ pub fn right_after(cluster: &Cluster) -> Result {
         }
 
         cluster.step(3);
-        if let Some(server) = cluster.next(trigger, election_time()) {
-            cluster.restart_and_ask(server)?;
-        }
-    }
-    cluster.ctx().rounds_over();
+        let Some(server) = cluster.next(trigger, election_time()) else { return Ok(false) };
+        cluster.restart_and_ask(server)?;
+        Ok(matches!(trigger, Trigger::Votes | Trigger::Follows))
+    })?;
 
     cluster.step(4);
-    cluster.agree(i64::from(MOMENTS) + 1, 5)?;
+    cluster.agree_on_any(5)?;
     Ok(())
 }

@@ -46,9 +46,15 @@ impl Outgoing {
 impl SendTap for Outgoing {
     fn sent(&self, call: u32, method: &str, message: &[u8]) {
         let (request, unread) = self.observers.read(method, message);
-        if let Request::Install(_) = request {
-            let Self { from, to, .. } = *self;
-            self.observers.keep(Sent { from, to, method: method.into(), request: message.into() });
+        let Self { from, to, .. } = *self;
+        let sent = || Sent { from, to, method: method.into(), request: message.into() };
+        match &request {
+            Request::Install(_) => self.observers.keep(sent()),
+            // A crashed server's threads may run on, but their requests never existed.
+            Request::Vote(args) if self.observers.safety.note(|checkers| checkers.lives(from)) => {
+                self.observers.keep_ballot(args.term, sent());
+            }
+            _ => {}
         }
         self.asked.lock().insert(call, (&request).into());
         self.observers.unread_leaves(self.from.server, call, method, &unread);

@@ -18,6 +18,7 @@ pub const LOST_ANSWERS_STEPS: &[&str] = &[
     "5. Crash the leader",
     "6. Expect no new leader, although all may have voted",
     "7. Stop losing replies, restart the leader and agree on five servers",
+    "8. Hold back a candidate's votes until it stands again; they must not elect it",
 ];
 
 /// Five servers, on a network whose unreliability is that requests arrive and answers do not.
@@ -63,5 +64,7 @@ pub fn lost_answers(cluster: &Cluster) -> Result {
     cluster.start(leader)?;
     cluster.connect(leader);
     cluster.agree(21, 5)?;
-    Ok(())
+
+    cluster.step(8);
+    crate::late_votes::outdated_votes(cluster)
 }

@@ -13,8 +13,8 @@ use labrt::time::Duration;
 use raft_api::compacting::Compaction;
 use raft_api::{APPEND_ENTRIES, INSTALL_SNAPSHOT, ServerId};
 
-use super::{EVERY, UNWEIGHTED, next_snapshot, rounds, setup};
-use crate::overtaken::DELIVERY;
+use super::{EVERY, UNWEIGHTED, next_snapshot, setup};
+use crate::steering::DELIVERY;
 use crate::{Cluster, election_time, on_cluster};
 
 /// Entries that a log has after the last index of a snapshot.
@@ -32,7 +32,7 @@ pub(super) const LATE_SNAPSHOTS: Test = Test {
     steps: &[
         "1. Hold a follower's acknowledgements until the leader takes a snapshot",
         "2. Deliver the snapshot: before these, after them, or after a restart",
-        "3. Hold back AppendEntries until the follower asks for votes and so shows its log",
+        "3. Hold back AppendEntries until an election shows the follower's log",
         "4. Agree on three servers",
     ],
     run: |ctx| on_cluster(ctx, setup(3, EVERY), late_snapshots),
@@ -40,7 +40,7 @@ pub(super) const LATE_SNAPSHOTS: Test = Test {
 };
 
 fn late_snapshots(cluster: &Cluster) -> Result {
-    rounds(cluster, 3, |round| {
+    cluster.steer("entries after a late snapshot stay", 3, |round| {
         cluster.step(1);
         let leader = cluster.one_leader()?;
         let follower = cluster.after(leader, 1);
@@ -50,8 +50,16 @@ fn late_snapshots(cluster: &Cluster) -> Result {
         let snapshot = next_snapshot(index);
         let replies = |from| Messages::replies().from(from).method(APPEND_ENTRIES);
         let acknowledgements = cluster.hold(replies(follower));
-        let majority = cluster.hold(replies(cluster.third(leader, follower)));
-        cluster.submit_any(leader, (snapshot + BEYOND - index) as usize);
+        let third = cluster.third(leader, follower);
+        let majority = cluster.hold(replies(third));
+        let term = cluster.term_of(leader);
+        cluster.submit_any(leader, (snapshot - index) as usize);
+        if cluster.pre_votes() {
+            // A follower that has lost entries gets a pre-vote only from one that lacks them, too.
+            thread::sleep(DELIVERY);
+            cluster.cut(leader, third);
+        }
+        cluster.submit_any(leader, BEYOND as usize);
         thread::sleep(heartbeat());
 
         cluster.step(2);
@@ -78,16 +86,16 @@ fn late_snapshots(cluster: &Cluster) -> Result {
             cluster.connect(follower);
             (is_sent, repairs)
         };
-        cluster.steered_into("entries after a late snapshot stay", is_reached);
 
         cluster.step(3);
-        cluster.await_candidate();
+        let is_shown = cluster.await_election(follower, term);
         repairs.discard();
+        cluster.heal_links();
 
         cluster.step(4);
         cluster.agree_on_any(3)?;
         cluster.restart(follower)?;
-        cluster.agree_on_any(3).map(drop)
+        cluster.agree_on_any(3).map(|_| is_reached && is_shown)
     })
 }
 
@@ -106,7 +114,7 @@ pub(super) const CONFLICTING_LOGS: Test = Test {
 };
 
 fn conflicting_logs(cluster: &Cluster) -> Result {
-    rounds(cluster, 3, |round| {
+    cluster.steer("a snapshot replaces a log that conflicts", 3, |round| {
         cluster.step(1);
         let old = cluster.one_leader()?;
         let index = cluster.agree_on_any(3)?;
@@ -130,7 +138,6 @@ fn conflicting_logs(cluster: &Cluster) -> Result {
             .hold(to_old(APPEND_ENTRIES).matching(move |_, _| was_sent.load(Ordering::Relaxed)));
         cluster.connect(old);
         let is_installed = cluster.reaches(old, snapshot, 2 * election_time());
-        cluster.steered_into("a snapshot replaces a log that conflicts", is_installed);
 
         cluster.step(3);
         thread::sleep(DELIVERY);
@@ -138,13 +145,17 @@ fn conflicting_logs(cluster: &Cluster) -> Result {
         if round == 3 {
             cluster.start(old)?;
         }
-        cluster.await_candidate();
+        if cluster.pre_votes() {
+            cluster.silence_all_but(old);
+            cluster.connect(old);
+        }
+        let is_shown = cluster.await_election(old, cluster.latest_term());
 
         cluster.step(4);
         repairs.discard();
         cluster.heal();
         cluster.connect(old);
-        cluster.agree_on_any(3).map(drop)
+        cluster.agree_on_any(3).map(|_| is_installed && is_shown)
     })
 }
 
@@ -233,7 +244,7 @@ pub(super) const LATE_REPLIES: Test = Test {
 };
 
 fn late_replies(cluster: &Cluster) -> Result {
-    rounds(cluster, 2, |round| {
+    cluster.steer("late replies to snapshots do no harm", 2, |round| {
         cluster.step(1);
         let leader = cluster.one_leader()?;
         let follower = cluster.after(leader, 1);
@@ -254,11 +265,10 @@ fn late_replies(cluster: &Cluster) -> Result {
         }
 
         cluster.step(3);
-        cluster.steered_into("late replies to snapshots do no harm", is_reached);
         replies.release();
         cluster.agree_on_any(2)?;
         cluster.restart(follower)?;
-        cluster.agree_on_any(3).map(drop)
+        cluster.agree_on_any(3).map(|_| is_reached)
     })
 }
 

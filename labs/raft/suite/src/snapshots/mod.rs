@@ -22,7 +22,7 @@ use rand::seq::SliceRandom;
 
 use crate::agree::random_command;
 use crate::limits::STORED_BYTES;
-use crate::overtaken::wait_until;
+use crate::steering::wait_until;
 use crate::{Cluster, Demands, Setup, election_time, on_cluster};
 
 /// Commands between two snapshots.

@@ -1,0 +1,104 @@
+//! Workload: a former leader must give up the entries that conflict, and no others (§5.3).
+//!
+//! With pre-votes, a server that has lost an entry never stands against those that have it. So one
+//! more server lacks that entry here, and the election between these two shows the loss.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use labkit::Result;
+use labrt::thread;
+
+use crate::agree::random_command;
+use crate::steering::wait_until;
+use crate::{Cluster, election_time, filters};
+
+/// Commands that nobody commits.
+const DROPPED: usize = 5;
+
+/// The steps of [`dropped_entries`].
+pub const DROPPED_STEPS: &[&str] = &[
+    "1. Agree on three servers; call the leader A",
+    "2. Disconnect A, and start five commands there, which nobody commits",
+    "3. Restart A, still disconnected, with these commands in its log",
+    "4. Agree on the two others; call their leader B",
+    "5. Crash C, and reconnect A, which drops the five for an entry that C lacks",
+    "6. Crash B, and restart C and A, which must not bring the five back",
+    "7. Agree on A and C",
+    "8. Restart B",
+    "9. Agree without one server, and restart all",
+    "10. Hold back each new leader's entries, so that it is deposed before it commits any",
+    "11. Agree on three servers",
+];
+
+/// Three servers. One comes back with entries that have to go, and restarts once more when they are
+/// gone.
+pub fn dropped_entries(cluster: &Cluster) -> Result {
+    cluster.steer("a repaired log is saved", 3, |_| repaired_log(cluster))?;
+    cluster.steer("a deposed leader keeps its entries", 1, |_| short_reigns(cluster))
+}
+
+fn repaired_log(cluster: &Cluster) -> Result<bool> {
+    cluster.step(1);
+    cluster.agree_on_any(3)?;
+    let a = cluster.one_leader()?;
+
+    cluster.step(2);
+    cluster.disconnect(a);
+    let has_tail = cluster.submit(a, &random_command()).is_some();
+    cluster.submit_any(a, DROPPED - 1);
+
+    cluster.step(3);
+    cluster.start(a)?;
+
+    cluster.step(4);
+    cluster.agree_on_any(2)?;
+    let b = cluster.one_leader()?;
+
+    cluster.step(5);
+    let c = cluster.third(a, b);
+    cluster.crash(c);
+    // The entry comes with the repair, since a later one would make A save once more.
+    let started = cluster.submit(b, &random_command());
+    cluster.connect(a);
+    let is_applied =
+        || started.is_some_and(|entry| cluster.committed(entry.index).servers.contains(&a));
+    if !wait_until(election_time(), is_applied) {
+        cluster.agree_patiently()?;
+    }
+
+    cluster.step(6);
+    cluster.crash(b);
+    cluster.restart(a)?;
+    cluster.restart(c)?;
+
+    cluster.step(7);
+    cluster.agree_patiently()?;
+
+    cluster.step(8);
+    cluster.restart(b)?;
+    Ok(has_tail)
+}
+
+/// After a restart, a leader does not know which of its entries are committed.
+fn short_reigns(cluster: &Cluster) -> Result<bool> {
+    cluster.step(9);
+    cluster.agree_on_any(3)?;
+    cluster.crash(cluster.after(cluster.one_leader()?, 1));
+    cluster.agree_on_any(2)?;
+    cluster.disconnect_all(cluster.servers());
+    cluster.servers().try_for_each(|server| cluster.restart(server))?;
+
+    cluster.step(10);
+    // An earlier leader's requests pass, so that a reply deposes it.
+    let latest = AtomicU64::new(0);
+    let entries = cluster.hold(filters::appends(move |append| {
+        append.term >= latest.fetch_max(append.term, Ordering::Relaxed)
+    }));
+    let first = cluster.leader_after(0)?;
+    let is_deposed = wait_until(3 * election_time(), || !cluster.leads(first));
+    thread::sleep(2 * election_time());
+
+    cluster.step(11);
+    entries.discard();
+    cluster.agree_patiently().map(|()| is_deposed)
+}
