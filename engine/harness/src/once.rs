@@ -113,6 +113,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
         watched: tally.watched.iter().map(watched).collect(),
         history: tally.history.clone(),
         situations: tally.situations.clone(),
+        leads: context.map(Context::leads).unwrap_or_default(),
         virtual_s: stats.time.as_secs_f64(),
         wall_s: start.elapsed().as_secs_f64(),
         cpu_s: cpu_s(),

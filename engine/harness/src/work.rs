@@ -49,7 +49,9 @@ impl Work {
             Self::Test(_, test) => own_limits(test),
             Self::Scenario(explorer, scenario) => {
                 let safety_s = f64::from(scenario.until.0) / 1000.0;
-                let time_s = safety_s + explorer.recovery_s + MARGIN_S;
+                // First a majority catches up, and then the rest.
+                let catch_up_s = 2.0 * scenario.catch_up_time().as_secs_f64();
+                let time_s = safety_s + explorer.recovery_s + catch_up_s + MARGIN_S;
                 Limits { time_s: Some(time_s), ..Limits::default() }
             }
         }

@@ -3,6 +3,7 @@
 mod harness;
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -10,8 +11,8 @@ use std::sync::Arc;
 use labapi::Submission;
 use labrpc::Network;
 use labrt::waits::{self, Thread, explained};
-use protocol::Locks;
 use protocol::trace::TraceEvent;
+use protocol::{Lead, Locks};
 
 use crate::Failure;
 use crate::bookkeeping::Lock;
@@ -127,6 +128,7 @@ struct State {
     /// The networks of the scenarios that the test has played.
     networks: Vec<Network>,
     tally: Tally,
+    leads: BTreeSet<Lead>,
     step: Option<Cow<'static, str>>,
     round: Option<Round>,
 }
@@ -324,6 +326,12 @@ impl Context {
     pub fn add_coverage(&self, situations: impl IntoIterator<Item = u32>) {
         let situations: Vec<_> = situations.into_iter().collect();
         self.with(|state| state.tally.situations.extend(situations));
+    }
+
+    /// Notes a sign of a bug, at which `grader explore` aims further scenarios.
+    #[doc(hidden)]
+    pub fn add_lead(&self, lead: Lead) {
+        self.with(|state| state.leads.insert(lead));
     }
 
     /// Sets the `lines` that a later failure shows first among its details, in place of earlier

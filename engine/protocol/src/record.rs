@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use crate::{Cause, Clock, Failure, Request};
@@ -66,6 +68,19 @@ impl Watched {
     }
 }
 
+/// A sign of a bug that has done no harm yet. An exploration aims further scenarios at it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Lead {
+    /// A server has changed or lost its vote.
+    ForgottenVote,
+    /// A server has acted in an earlier term than it had shown.
+    ForgottenTerm,
+    /// A server seems to lack an entry that it has acknowledged.
+    ForgottenEntry,
+}
+
 /// Report on one run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Record {
@@ -104,6 +119,9 @@ pub struct Record {
     /// an exploration, which looks for new ones.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub situations: Vec<u32>,
+    /// The leads among its warnings.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub leads: BTreeSet<Lead>,
     /// Seconds on the clock in use.
     pub virtual_s: f64,
     /// Wall seconds.
@@ -145,6 +163,7 @@ impl Record {
             watched: Vec::new(),
             history: Vec::new(),
             situations: Vec::new(),
+            leads: BTreeSet::new(),
             virtual_s: 0.0,
             wall_s: 0.0,
             cpu_s: 0.0,

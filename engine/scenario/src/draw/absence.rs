@@ -4,12 +4,15 @@
 //! follower. So these scenarios have one fault at a time, each aimed at the server that the one
 //! before has hit, and they end while its harm lasts.
 
-use super::{Draw, OptionalFault, Options, Timeline, mix};
+use super::{Draw, OptionalFault, Options, Timeline, mix, storage};
 use crate::event::{Action, Back, Holds, Messages, Millis, Trigger, Victim};
 use crate::{MAX_UNTIL, Scenario};
 
 /// By then there is mostly a leader, in milliseconds.
 pub(super) const ELECTED_MS: u32 = 800;
+
+/// The share of scenarios with a long log. Each costs about as much as ten others.
+const LONG_LOG_PERCENT: u32 = 4;
 
 /// A way in which a server falls behind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,7 +38,7 @@ impl Absence {
         (Self::Crashed, 1, None),
         (Self::Unheard, 1, Some(OptionalFault::Link)),
         (Self::CandidateDisconnected, 1, None),
-        (Self::LeaderDisconnected, 3, None),
+        (Self::LeaderDisconnected, 1, None),
         (Self::LeaderPaused, 2, Some(OptionalFault::Pause)),
     ];
 
@@ -87,19 +90,30 @@ pub(super) fn scenario(mut draw: Draw, servers: usize, options: &Options) -> Sce
 
 /// Adds all events, and returns the millisecond of the last.
 fn add(timeline: &mut Timeline, snapshots: u32, allowed: &[OptionalFault]) -> u32 {
-    let (absence, server) = (Absence::draw(&mut timeline.draw, allowed), timeline.server());
     let count = timeline.draw.log(1, 4);
     timeline.at(ELECTED_MS, Action::Submit { to: Victim::Leader, count });
     let mut at = ELECTED_MS + timeline.draw.within(0..300);
+    if timeline.draw.percent(LONG_LOG_PERCENT) {
+        at = storage::long_log(timeline, at);
+    }
+    match timeline.draw.within(0..100) {
+        0..15 => storage::interrupted_saves(timeline, at),
+        15..40 => storage::repaired_log(timeline, at, count, snapshots),
+        _ => absent_server(timeline, at, snapshots, allowed),
+    }
+}
+
+/// A server leaves at `at` or earlier, and comes back. Returns the millisecond of the last event.
+fn absent_server(
+    timeline: &mut Timeline,
+    mut at: u32,
+    snapshots: u32,
+    allowed: &[OptionalFault],
+) -> u32 {
+    let (absence, server) = (Absence::draw(&mut timeline.draw, allowed), timeline.server());
     let (fault, repair) = absence.actions(server);
-    match absence {
-        Absence::LeaderDisconnected if timeline.draw.percent(60) => {
-            return repaired_log(timeline, at, snapshots);
-        }
-        Absence::LeaderDisconnected | Absence::LeaderPaused => {
-            return deposed_leaders(timeline, at, snapshots, [&fault, &repair], allowed);
-        }
-        _ => {}
+    if matches!(absence, Absence::LeaderDisconnected | Absence::LeaderPaused) {
+        return deposed_leaders(timeline, at, snapshots, [&fault, &repair], allowed);
     }
 
     let is_candidate = absence == Absence::CandidateDisconnected;
@@ -175,29 +189,6 @@ fn deposed_leaders(
         timeline.at(at, Action::Release(Holds::Oldest));
     }
     at
-}
-
-/// A leader that is cut off gathers entries, which its successor replaces. Soon after that, and
-/// mostly after a snapshot, it restarts: a later save would hide what this one has got wrong.
-fn repaired_log(timeline: &mut Timeline, mut at: u32, snapshots: u32) -> u32 {
-    let submit = |timeline: &mut Timeline, at, count| {
-        timeline.at(at, Action::Submit { to: Victim::Leader, count });
-    };
-    timeline.at(at, Action::Disconnect(Victim::Leader));
-    let lost = timeline.draw.log(1, 6 + 2 * snapshots);
-    submit(timeline, at, lost);
-    at += ELECTED_MS;
-    // After few the log is repaired by entries, after many by a snapshot.
-    let missed = timeline.draw.log(1, 3 + snapshots);
-    submit(timeline, at, missed);
-    at += timeline.draw.log(5, 100);
-    timeline.at(at, Action::Connect(Back::Longest));
-    at += timeline.draw.within(100..300);
-    if timeline.draw.percent(70) {
-        let count = timeline.draw.within(1..=2 + snapshots);
-        submit(timeline, at, count);
-    }
-    timeline.restart_soon(at)
 }
 
 /// `server`, which has come back at `at`, soon leaves again. The first messages of its visit are

@@ -15,15 +15,19 @@
 //! | `faults` | the faults that every lab gets, and their repairs |
 //! | `optional` | the faults that a lab asks for |
 //! | `absence` | scenarios around one server that falls behind |
+//! | `storage` | episodes that test what a server has stored |
+//! | `aimed` | scenarios that follow a lead |
 //! | `service` | scenarios with clients |
-//! | `succession` | scenarios with clients around one change of leader |
+//! | `succession` | scenarios with clients around a change of leader |
 //! | `tailor` | a lab's roles, and the faults that it excludes |
 
 mod absence;
+mod aimed;
 mod faults;
 mod mix;
 mod optional;
 mod service;
+mod storage;
 mod succession;
 mod tailor;
 mod workload;
@@ -100,7 +104,7 @@ const UNTIL_MS: (u32, u32) = (400, 5_000);
 
 /// The share of scenarios that follow one server which falls behind. They are short and have few
 /// messages, so they take far less than this share of the time.
-const ABSENCE_PERCENT: u32 = 50;
+const ABSENCE_PERCENT: u32 = 60;
 
 impl Scenario {
     /// The scenario of this seed.

@@ -14,8 +14,8 @@ pub(super) const REGULARS: usize = 4;
 const UNTIL_MS: (u32, u32) = (1_500, 6_000);
 /// About when there is a first leader, in milliseconds.
 const FIRST_MS: u32 = 600;
-/// The share of scenarios that follow one change of leader.
-const SUCCESSION_PERCENT: u32 = 25;
+/// The share of scenarios that follow a change of leader.
+const SUCCESSION_PERCENT: u32 = 33;
 
 /// Adds an episode that begins at this millisecond, with the optional faults that are allowed.
 type Episode = fn(&mut Timeline, u32, &[OptionalFault]);

@@ -1,4 +1,4 @@
-//! Scenarios for a service that follow one change of leader, from the calls that are under way
+//! Scenarios for a service that follow a change of leader, from the calls that are under way
 //! before it to the repair of the old leader's log.
 //!
 //! Among random calls, most clients are stuck in one when a leader is lost. Here each has a part:
@@ -8,7 +8,10 @@
 use super::absence::ELECTED_MS;
 use super::service::{REGULARS, call};
 use super::{OptionalFault, Timeline};
-use crate::event::{Access, Action, Holds, Victim};
+use crate::event::{Access, Action, Back, Holds, Victim};
+
+/// The share of these scenarios in which the old leader gets to lead again.
+const COMEBACK_PERCENT: u32 = 25;
 
 /// Adds all events, and returns the millisecond of the last.
 pub(super) fn add(timeline: &mut Timeline, snapshots: u32, allowed: &[OptionalFault]) -> u32 {
@@ -20,6 +23,9 @@ pub(super) fn add(timeline: &mut Timeline, snapshots: u32, allowed: &[OptionalFa
     // Every client learns who leads.
     timeline.at(ELECTED_MS, call(Victim::Clients, Access::Write, 1));
     let begins = ELECTED_MS + timeline.draw.within(200..400);
+    if timeline.draw.percent(COMEBACK_PERCENT) {
+        return comeback(timeline, begins, writer, stranded, allowed);
+    }
     let during = timeline.draw.log(30, 500);
     let holds = timeline.draw.percent(80) && allowed.contains(&OptionalFault::Hold);
     if holds {
@@ -54,4 +60,32 @@ pub(super) fn add(timeline: &mut Timeline, snapshots: u32, allowed: &[OptionalFa
         (back + timeline.draw.within(100..300), timeline.draw.log(1, 2 + snapshots));
     timeline.at(repaired, call(writer, Access::Write, count));
     timeline.restart_soon(repaired)
+}
+
+/// The successor crashes before anybody learns that its entry is committed. So the old leader may
+/// lead again, and apply that entry where a stranded client waits. Returns the last millisecond.
+fn comeback(
+    timeline: &mut Timeline,
+    lost: u32,
+    writer: Victim,
+    stranded: &[Victim],
+    allowed: &[OptionalFault],
+) -> u32 {
+    timeline.at(lost, Action::Partition(vec![[&[Victim::Leader], stranded].concat()]));
+    let back = lost + ELECTED_MS;
+    for client in stranded {
+        let access = if timeline.draw.percent(30) { Access::Read } else { Access::Write };
+        let at = back - timeline.draw.log(1, ELECTED_MS);
+        timeline.at(at, call(*client, access, 1));
+    }
+    timeline.at(back, Action::Heal);
+    let deposed = back + timeline.draw.within(100..200);
+    if timeline.draw.percent(70) && allowed.contains(&OptionalFault::Hold) {
+        timeline.hold_replies_to_leader(deposed, 150);
+    }
+    timeline.at(deposed, call(writer, Access::Write, 1));
+    let crash = deposed + timeline.draw.log(5, 150);
+    timeline.at(crash, Action::Crash(Victim::Leader));
+    timeline.at(crash + ELECTED_MS, Action::Start(Back::Longest));
+    crash + ELECTED_MS
 }

@@ -132,7 +132,7 @@ pub fn replay(origin: &Origin, ended: &Ended) -> String {
     line(origin, &ended.drawn, Mark::of(hash, Some(&ended.failure)))
 }
 
-fn line(origin: &Origin, drawn: &DrawnRun, mark: Mark) -> String {
+pub(super) fn line(origin: &Origin, drawn: &DrawnRun, mark: Mark) -> String {
     ReplayLine {
         origin,
         what: ReplayTarget::Scenario(&drawn.scenario),

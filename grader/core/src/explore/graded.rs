@@ -15,6 +15,7 @@ use super::shrink::{Shrunk, shrink};
 use crate::build::exploration::TEST;
 use crate::cli::values::Extent;
 use crate::session::collect::Collector;
+use crate::session::replay_line::Origin;
 use crate::terminal::Progress;
 
 /// For how long its suite explores where nobody says it.
@@ -40,7 +41,7 @@ pub fn explore(
     let mut findings = Findings::default();
     each(search, workers, cancel, |run, drawn, result| {
         if !is_violation(&result) {
-            collector.explored(&outcome(run, &drawn, &result));
+            collector.explored(&outcome(&collector.origin, run, &drawn, &result));
         }
         findings.take(run, drawn, result);
         show_findings(progress, &findings);
@@ -53,7 +54,8 @@ pub fn explore(
 }
 
 /// A run that passed, or of which nothing can be said.
-fn outcome(run: u64, drawn: &DrawnRun, result: &RunResult) -> RunOutcome {
+fn outcome(origin: &Origin, run: u64, drawn: &DrawnRun, result: &RunResult) -> RunOutcome {
+    let has_warned = result.record.as_ref().is_some_and(|record| !record.warnings.is_empty());
     RunOutcome {
         test: TEST.to_owned(),
         iteration: run,
@@ -65,7 +67,11 @@ fn outcome(run: u64, drawn: &DrawnRun, result: &RunResult) -> RunOutcome {
         cpu_s: None,
         log: None,
         output: Vec::new(),
-        replay: String::new(),
+        replay: if has_warned {
+            account::line(origin, drawn, result.mark())
+        } else {
+            String::new()
+        },
     }
 }
 

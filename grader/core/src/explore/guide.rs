@@ -5,6 +5,9 @@
 //! do with inputs that reach rare branches. The others are drawn, so that a search never gets
 //! stuck.
 //!
+//! Once a run has shown a [lead](Lead), a quarter of the runs are aimed at it, in place of some that
+//! go on from rare situations. A safe Raft can show leads, too, so they never get more.
+//!
 //! Runs are made in rounds. What a round found is used from the round after the next one on: by
 //! then it is complete, however many runs there are at a time, so the same seed makes the same
 //! search.
@@ -12,11 +15,11 @@
 //! A shard learns from its own runs only. So it makes the same search on any machine, whatever the
 //! others find.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use protocol::Record;
+use protocol::{Lead, Record};
 use runner::RunResult;
 
 use super::drawn::{DrawnRun, policy_of};
@@ -27,6 +30,8 @@ use crate::plan::seeds;
 const ROUND: u64 = 16;
 /// Number of situations drawn. The rarest of them gives the run from which another goes on.
 const DRAWN: u64 = 6;
+/// One of so many runs is aimed at a lead.
+const AIMED_ONE_IN: u64 = 4;
 /// Time between two checks whether all is over, while a worker waits for a round.
 const LOOK: Duration = Duration::from_millis(50);
 
@@ -47,6 +52,8 @@ struct State {
     situations: BTreeMap<u32, Situation>,
     /// The keys of `situations`, sorted, so that drawing one does not walk the map.
     keys: Vec<u32>,
+    /// The latest run that has shown each lead.
+    leads: BTreeMap<Lead, Arc<DrawnRun>>,
     /// The runs that have ended in rounds that are not in use yet, by how many began before them.
     ended: BTreeMap<u64, Ended>,
 }
@@ -57,6 +64,7 @@ struct Ended {
     drawn: Arc<DrawnRun>,
     rpcs: u64,
     situations: Vec<u32>,
+    leads: BTreeSet<Lead>,
 }
 
 /// A situation, and the runs that got into it.
@@ -99,9 +107,9 @@ impl<'a> Guide<'a> {
 
     /// Learns from a run.
     pub(super) fn learn(&self, run: u64, drawn: &DrawnRun, result: &RunResult) {
-        let told = |record: &Record| (record.rpcs, record.situations.clone());
-        let (rpcs, situations) = result.record.as_ref().map(told).unwrap_or_default();
-        self.take_in(run, Ended { drawn: Arc::new(drawn.clone()), rpcs, situations });
+        let told = |record: &Record| (record.rpcs, record.situations.clone(), record.leads.clone());
+        let (rpcs, situations, leads) = result.record.as_ref().map(told).unwrap_or_default();
+        self.take_in(run, Ended { drawn: Arc::new(drawn.clone()), rpcs, situations, leads });
     }
 
     fn take_in(&self, run: u64, ended: Ended) {
@@ -137,7 +145,8 @@ impl State {
     }
 
     fn take(&mut self, ended: &Ended) {
-        let Ended { drawn, rpcs, situations } = ended;
+        let Ended { drawn, rpcs, situations, leads } = ended;
+        self.leads.extend(leads.iter().map(|lead| (*lead, Arc::clone(drawn))));
         for situation in situations {
             let known = self.situations.entry(*situation).or_insert_with(|| {
                 self.keys.push(*situation);
@@ -157,8 +166,11 @@ impl State {
         if let Some(scenario) = &search.scenario {
             return DrawnRun { scenario: Arc::clone(scenario), ..fresh };
         }
-        let lead = |what| self.rare(seeds::of_run(fresh.seed, what, 0));
-        let Some((from, other)) = lead("from").zip(lead("other")).filter(|_| turn % 2 == 1) else {
+        if let Some(aimed) = self.aimed(turn, &fresh, search) {
+            return aimed;
+        }
+        let rare = |what| self.rare(seeds::of_run(fresh.seed, what, 0));
+        let Some((from, other)) = rare("from").zip(rare("other")).filter(|_| turn % 2 == 1) else {
             return fresh;
         };
         let scenario = from.scenario.changed(fresh.seed, &other.scenario);
@@ -166,6 +178,18 @@ impl State {
             if fresh.seed.is_multiple_of(2) { from.policy } else { policy_of(fresh.seed) }
         });
         DrawnRun { policy, ..fresh.with(scenario) }
+    }
+
+    /// A run that is aimed at a lead, if there is one and this turn is for it.
+    fn aimed(&self, turn: u64, fresh: &DrawnRun, search: &Search) -> Option<DrawnRun> {
+        let place = (turn / AIMED_ONE_IN).checked_rem(self.leads.len() as u64)?;
+        let (lead, from) =
+            self.leads.iter().nth(place as usize).filter(|_| turn % AIMED_ONE_IN == 1)?;
+        let scenario = from.scenario.aimed_at(*lead, fresh.seed, &search.options);
+        // Only the same schedule shows the lead again, and only other ones elect other leaders.
+        let repeats_it = scenario.network == from.scenario.network
+            && scenario.events.first() == from.scenario.events.first();
+        Some(if repeats_it { from.with(scenario) } else { fresh.with(scenario) })
     }
 
     /// A run that got into a rare situation; none before anything is known.
@@ -210,7 +234,9 @@ mod tests {
             let hash = xxh3_64(drawn.scenario.to_string().as_bytes()) as u32;
             let situations = vec![hash % 5, hash % 100, hash];
             let drawn = Arc::new(drawn);
-            guide.take_in(run, Ended { drawn, rpcs: u64::from(hash % 1000), situations });
+            let leads =
+                hash.is_multiple_of(20).then_some(Lead::ForgottenEntry).into_iter().collect();
+            guide.take_in(run, Ended { drawn, rpcs: u64::from(hash % 1000), situations, leads });
         }
     }
 

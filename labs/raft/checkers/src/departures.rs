@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use protocol::Lead;
 use raft_trace::Property;
 
 use crate::{Checkers, ServerId, Violation};
@@ -31,6 +32,20 @@ impl Checkers {
     /// unsafe by itself. A cluster gets at most one for each property.
     pub fn take_warnings(&mut self) -> Vec<String> {
         std::mem::take(&mut self.departures.warnings)
+    }
+
+    /// Returns what the departures so far suggest that servers forget.
+    #[doc(hidden)]
+    pub fn leads_so_far(&self) -> Vec<Lead> {
+        let lead = |(property, _): &(Property, ServerId)| match property {
+            Property::OneVoteATerm => Some(Lead::ForgottenVote),
+            Property::TermsNeverGoBack | Property::StaleTermsAreRefused => {
+                Some(Lead::ForgottenTerm)
+            }
+            Property::AcknowledgedEntriesStay => Some(Lead::ForgottenEntry),
+            _ => None,
+        };
+        self.departures.latest.keys().filter_map(lead).collect()
     }
 
     /// Notes a `departure` of the first of its servers.

@@ -92,6 +92,7 @@ pub fn explore(ctx: &Context, scenario: &Scenario) -> Result {
     player.workload.rejoined();
     player.play(scenario)?;
     let hanging = if scenario.network.hangs { HANGING } else { Duration::ZERO };
+    let deadline = RECOVERY + hanging + scenario.catch_up_time();
     let committed = cluster.applied().commands().len();
     player.record_event(&format!("the network heals; committed so far: {committed}"));
     player.heal_network();
@@ -102,13 +103,13 @@ pub fn explore(ctx: &Context, scenario: &Scenario) -> Result {
     if majority.len() < cluster.size() && 2 * majority.len() > cluster.size() {
         ctx.at("While a minority is away");
         let command = last_command(&mut player, &majority);
-        let agreed = cluster.agree_within(command, majority.len(), RECOVERY + hanging);
+        let agreed = cluster.agree_within(command, majority.len(), deadline);
         agreed.map_err(|failure| no_progress("while a minority is away", failure))?;
     }
     ctx.at("After everything has healed");
     player.heal_all()?;
     let command = last_command(&mut player, &cluster.connected());
-    let agreed = cluster.agree_within(command, cluster.size(), RECOVERY + hanging);
+    let agreed = cluster.agree_within(command, cluster.size(), deadline);
     agreed.map_err(|failure| no_progress("after everything has healed", failure))?;
     ctx.add_coverage(cluster.situations());
     let threads = cluster.threads();

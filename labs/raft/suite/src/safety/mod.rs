@@ -67,6 +67,9 @@ impl Safety {
             self.note(|it| (f(it), it.take_elected(), it.take_warnings()));
         for warning in warnings {
             self.warn(warning);
+            for lead in self.note(|checkers| checkers.leads_so_far()) {
+                self.ctx.add_lead(lead);
+            }
         }
         for (server, term) in elected {
             let text = format_args!("server {server} leads term {term}");

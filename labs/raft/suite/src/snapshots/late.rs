@@ -15,7 +15,7 @@ use raft_api::{APPEND_ENTRIES, INSTALL_SNAPSHOT, ServerId};
 
 use super::{EVERY, UNWEIGHTED, next_snapshot, setup};
 use crate::steering::DELIVERY;
-use crate::{Cluster, election_time, on_cluster};
+use crate::{Cluster, election_time, filters, on_cluster};
 
 /// Entries that a log has after the last index of a snapshot.
 const BEYOND: u64 = 3;
@@ -30,7 +30,7 @@ pub(super) const LATE_SNAPSHOTS: Test = Test {
     course_name: "TestLateSnapshotsSnapshots",
     description: "A snapshot of a prefix of the log leaves the entries after it",
     steps: &[
-        "1. Hold a follower's acknowledgements until the leader takes a snapshot",
+        "1. Hold a follower's acknowledgements or entries until the leader takes a snapshot",
         "2. Deliver the snapshot: before these, after them, or after a restart",
         "3. Hold back AppendEntries until an election shows the follower's log",
         "4. Agree on three servers",
@@ -49,7 +49,9 @@ fn late_snapshots(cluster: &Cluster) -> Result {
         let index = cluster.agree_on_any(3)?;
         let snapshot = next_snapshot(index);
         let replies = |from| Messages::replies().from(from).method(APPEND_ENTRIES);
-        let acknowledgements = cluster.hold(replies(follower));
+        // A leader that does not wait for replies sends a snapshot only after a refusal.
+        let late = if round > 3 { filters::entries().to(follower) } else { replies(follower) };
+        let acknowledgements = cluster.hold(late);
         let third = cluster.third(leader, follower);
         let majority = cluster.hold(replies(third));
         let term = cluster.term_of(leader);
@@ -124,7 +126,9 @@ fn conflicting_logs(cluster: &Cluster) -> Result {
         let beyond = if round == 2 { 0 } else { BEYOND };
         cluster.submit_any(old, (snapshot + beyond - index) as usize);
         let agreed = cluster.agree_on_any(2)?;
-        cluster.advance(snapshot.saturating_sub(agreed) as usize)?;
+        // The old leader gets no pre-vote if the others have an entry after the snapshot.
+        let last = if cluster.pre_votes() { snapshot } else { snapshot + 1 };
+        cluster.advance(last.saturating_sub(agreed + 1) as usize)?;
 
         cluster.step(2);
         let is_sent = Arc::new(AtomicBool::new(false));
