@@ -265,9 +265,9 @@ struct Tally {
     warnings: Distinct,
     /// The earliest iteration with a warning, and its seed.
     warned: Option<(u64, u64)>,
-    /// The earliest run that has passed with a violation, and its replay line, by the warning's
-    /// shape.
-    violating: BTreeMap<String, (u64, String)>,
+    /// The earliest run that has passed with a warning and a replay line, and that line, by the
+    /// warning's shape.
+    warning_replays: BTreeMap<String, (u64, String)>,
     servers: u32,
     /// Runs that count and were on the real clock.
     real_clock_runs: u64,
@@ -284,13 +284,18 @@ impl Tally {
         if let Some(record) = &outcome.record {
             self.servers = self.servers.max(record.servers);
             self.warnings.add(outcome.iteration, record.warnings.iter().map(String::as_str));
-            let violates = outcome.failure.is_none() && record.watched.iter().any(|it| it.violated);
-            if let Some(warning) = record.warnings.last().filter(|_| violates) {
+            let has_replay = outcome.failure.is_none() && !outcome.replay.is_empty();
+            // After a violation, the line is for the last warning, which reports it.
+            let violates = record.watched.iter().any(|watched| watched.violated);
+            let replayed = record.warnings.iter().rev().take(if violates { 1 } else { usize::MAX });
+            for warning in replayed.filter(|_| has_replay) {
                 let this = (outcome.iteration, outcome.replay.clone());
-                if self.violating.len() < DISTINCT_CAP {
-                    self.violating.entry(shape(&cut(warning))).or_insert_with(|| this.clone());
+                if self.warning_replays.len() < DISTINCT_CAP {
+                    self.warning_replays
+                        .entry(shape(&cut(warning)))
+                        .or_insert_with(|| this.clone());
                 }
-                if let Some(earliest) = self.violating.get_mut(&shape(&cut(warning))) {
+                if let Some(earliest) = self.warning_replays.get_mut(&shape(&cut(warning))) {
                     *earliest = this.min(earliest.clone());
                 }
             }
@@ -339,7 +344,8 @@ impl Tally {
             crate::replay::add_rate(&mut failure.replay, failure.runs, runs + errors);
         }
         let warning = |(message, runs): (String, u64)| {
-            let replay = self.violating.get(&shape(&message)).map(|(_, replay)| replay.clone());
+            let replay =
+                self.warning_replays.get(&shape(&message)).map(|(_, replay)| replay.clone());
             Warning { message, runs, replay }
         };
         TestReport {

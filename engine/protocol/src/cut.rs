@@ -134,6 +134,7 @@ mod tests {
             watched: more.iter().take(16).map(watched).collect(),
             warnings: details.clone(),
             history: details.iter().chain(&more).cloned().collect(),
+            leads: [crate::Lead::ForgottenVote].into(),
             situations: vec![u32::MAX; 2 * SITUATIONS],
             failure: Some(Failure {
                 property: Some(message.as_str().into()),

@@ -288,8 +288,10 @@ pub(super) fn warnings(page: &mut Page, report: &Report) {
 /// `part2/re-election, as with seed 7, and 2 other tests`
 fn names_of(tests: &[&TestReport]) -> String {
     let Some((first, others)) = tests.split_first() else { return String::new() };
-    // With several warnings, that run may have given another one.
-    let seed = first.warned_seed.filter(|_| first.warnings.len() == 1);
+    // With several warnings, that run may have given another one. A replay line has its own seed.
+    let seed = first
+        .warned_seed
+        .filter(|_| matches!(&first.warnings[..], [only] if only.replay.is_none()));
     let seed = seed.map(|seed| format!(", as with seed {seed}")).unwrap_or_default();
     match others.len() as u64 {
         0 => format!("{}{seed}", first.id),

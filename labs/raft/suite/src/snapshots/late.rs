@@ -53,12 +53,14 @@ fn late_snapshots(cluster: &Cluster) -> Result {
         let late = if round > 3 { filters::entries().to(follower) } else { replies(follower) };
         let acknowledgements = cluster.hold(late);
         let third = cluster.third(leader, follower);
-        let majority = cluster.hold(replies(third));
+        let last_replies = filters::acknowledgements(snapshot).from(third);
+        let majority =
+            cluster.hold(if cluster.pre_votes() { last_replies } else { replies(third) });
         let term = cluster.term_of(leader);
         cluster.submit_any(leader, (snapshot - index) as usize);
         if cluster.pre_votes() {
             // A follower that has lost entries gets a pre-vote only from one that lacks them, too.
-            thread::sleep(DELIVERY);
+            majority.wait_for(1, heartbeat());
             cluster.cut(leader, third);
         }
         cluster.submit_any(leader, BEYOND as usize);
