@@ -6,19 +6,23 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use labkit::Result;
+use labkit::cluster::Messages;
 use labrt::thread;
+use raft_api::LogIndex;
 
 use crate::agree::random_command;
-use crate::steering::wait_until;
+use crate::steering::{DELIVERY, wait_until};
 use crate::{Cluster, election_time, filters};
 
 /// Commands that nobody commits.
 const DROPPED: usize = 5;
+/// Commands whose acknowledgements their leader never gets.
+const UNCONFIRMED: usize = 4;
 
 /// The steps of [`dropped_entries`].
 pub const DROPPED_STEPS: &[&str] = &[
     "1. Agree on three servers; call the leader A",
-    "2. Disconnect A, and start five commands there, which nobody commits",
+    "2. Disconnect A amid four commands, and start five more there, which nobody commits",
     "3. Restart A, still disconnected, with these commands in its log",
     "4. Agree on the two others; call their leader B",
     "5. Crash C, and reconnect A, which drops the five for an entry that C lacks",
@@ -43,7 +47,12 @@ fn repaired_log(cluster: &Cluster) -> Result<bool> {
     let a = cluster.one_leader()?;
 
     cluster.step(2);
+    // A does not learn that these are committed, so its repair may begin before the logs part.
+    let replies = cluster.hold(Messages::replies().to(a));
+    cluster.submit_any(a, UNCONFIRMED);
+    thread::sleep(DELIVERY);
     cluster.disconnect(a);
+    replies.discard();
     let has_tail = cluster.submit(a, &random_command()).is_some();
     cluster.submit_any(a, DROPPED - 1);
 
@@ -59,12 +68,17 @@ fn repaired_log(cluster: &Cluster) -> Result<bool> {
     cluster.crash(c);
     // The entry comes with the repair, since a later one would make A save once more.
     let started = cluster.submit(b, &random_command());
+    let index = started.map_or(LogIndex::MAX, |entry| entry.index);
+    let acknowledgements = cluster.hold(filters::acknowledgements(index).from(a));
     cluster.connect(a);
-    let is_applied =
-        || started.is_some_and(|entry| cluster.committed(entry.index).servers.contains(&a));
-    if !wait_until(election_time(), is_applied) {
+    let is_repaired = wait_until(2 * election_time(), || {
+        acknowledgements.count() > 0 || cluster.applied().progress()[a] >= index
+    });
+    acknowledgements.release();
+    if !is_repaired {
         cluster.agree_patiently()?;
     }
+    thread::sleep(DELIVERY);
 
     cluster.step(6);
     cluster.crash(b);
