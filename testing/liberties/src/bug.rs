@@ -68,6 +68,8 @@ pub enum Bug {
     TruncatesWhatMatches,
     /// Commits entries beyond the end of a request.
     CommitsBeyondTheRequest,
+    /// Acknowledges entries beyond the end of a request.
+    AcknowledgesItsWholeLog,
 
     // Leaders.
     /// Commits an entry of an earlier term by counting its replicas.

@@ -87,7 +87,8 @@ impl State {
             last
         };
         self.commit(if counts_itself { last } else { checked.min(args.leader_commit) });
-        (true, last + 1)
+        let claims_all = may.has_bug(Bug::AcknowledgesItsWholeLog);
+        (true, 1 + if claims_all { self.saved.log.last_index() } else { last })
     }
 
     /// Puts `entries` into the log after `prev`.

@@ -5,8 +5,8 @@
 //! do with inputs that reach rare branches. The others are drawn, so that a search never gets
 //! stuck.
 //!
-//! Once a run has shown a [lead](Lead), a quarter of the runs are aimed at it, in place of some that
-//! go on from rare situations. A safe Raft can show leads, too, so they never get more.
+//! Once a run has shown a [lead](Lead), a quarter of the runs are aimed at it, in place of some
+//! that go on from rare situations. A safe Raft can show leads, too, so they never get more.
 //!
 //! Runs are made in rounds. What a round found is used from the round after the next one on: by
 //! then it is complete, however many runs there are at a time, so the same seed makes the same

@@ -48,7 +48,14 @@ impl Checkers {
             seen.handling.iter_mut().for_each(|other| other.disturbed = true);
         }
         let terms = seen.terms;
-        seen.handling.push(Handling { ticket, leader_term: append.term, terms, held, disturbed });
+        seen.handling.push(Handling {
+            ticket,
+            leader_term: append.term,
+            last,
+            terms,
+            held,
+            disturbed,
+        });
         ticket
     }
 

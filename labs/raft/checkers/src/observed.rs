@@ -25,7 +25,8 @@ impl Checkers {
         seen.life = life.number;
         seen.alive = true;
         seen.terms_at_start = seen.terms;
-        seen.handling.clear();
+        seen.interrupted.append(&mut seen.handling);
+        seen.interrupted.retain(|request| request.leader_term >= seen.terms.bound);
         seen.ballots.clear();
         seen.inside = None;
         (seen.unanswered, seen.timer_restart) = (None, None);

@@ -35,6 +35,14 @@ impl Checkers {
         let (life, term) =
             (Incarnation { server: to, number: receiver.life }, receiver.terms.shown);
         self.acknowledgement_comes(life, from, term, held);
+        // A server may report entries before it has answered the request that brought them.
+        let sender = &self.servers[from];
+        let unanswered = sender.handling.iter().chain(&sender.interrupted);
+        let current =
+            unanswered.filter(|request| request.leader_term == term && request.terms.bound <= term);
+        if let Some(last) = current.map(|request| request.last).max() {
+            self.acknowledged(from, term, last);
+        }
     }
 
     /// An opaque message with this `hash` comes to `to`.

@@ -11,7 +11,7 @@ use labrt::thread;
 use raft_api::LogIndex;
 
 use crate::agree::random_command;
-use crate::steering::{DELIVERY, wait_until};
+use crate::steering::{BACKLOG, DELIVERY, wait_until};
 use crate::{Cluster, election_time, filters};
 
 /// Commands that nobody commits.
@@ -21,10 +21,10 @@ const UNCONFIRMED: usize = 4;
 
 /// The steps of [`dropped_entries`].
 pub const DROPPED_STEPS: &[&str] = &[
-    "1. Agree on three servers; call the leader A",
+    "1. Agree on three servers, in round 3 after 70 commands; call the leader A",
     "2. Disconnect A amid four commands, and start five more there, which nobody commits",
     "3. Restart A, still disconnected, with these commands in its log",
-    "4. Agree on the two others; call their leader B",
+    "4. Agree on the two others, in round 3 also after a restart; call their leader B",
     "5. Crash C, and reconnect A, which drops the five for an entry that C lacks",
     "6. Crash B, and restart C and A, which must not bring the five back",
     "7. Agree on A and C",
@@ -37,13 +37,18 @@ pub const DROPPED_STEPS: &[&str] = &[
 /// Three servers. One comes back with entries that have to go, and restarts once more when they are
 /// gone.
 pub fn dropped_entries(cluster: &Cluster) -> Result {
-    cluster.steer("a repaired log is saved", 3, |_| repaired_log(cluster))?;
+    cluster.steer("a repaired log is saved", 3, |round| repaired_log(cluster, round == 3))?;
     cluster.steer("a deposed leader keeps its entries", 1, |_| short_reigns(cluster))
 }
 
-fn repaired_log(cluster: &Cluster) -> Result<bool> {
+/// If the log `is_long`, the repair may take several requests, of which the first only repeat what
+/// A has. They must not make it commit the entries after them.
+fn repaired_log(cluster: &Cluster, is_long: bool) -> Result<bool> {
     cluster.step(1);
-    cluster.agree_on_any(3)?;
+    if is_long {
+        cluster.submit_any(cluster.one_leader()?, BACKLOG);
+    }
+    cluster.agree_patiently()?;
     let a = cluster.one_leader()?;
 
     cluster.step(2);
@@ -61,6 +66,11 @@ fn repaired_log(cluster: &Cluster) -> Result<bool> {
 
     cluster.step(4);
     cluster.agree_on_any(2)?;
+    if is_long {
+        // The next leader first tries an index at which A has another entry.
+        cluster.restart(cluster.one_leader()?)?;
+        cluster.agree_patiently()?;
+    }
     let b = cluster.one_leader()?;
 
     cluster.step(5);
@@ -96,7 +106,7 @@ fn repaired_log(cluster: &Cluster) -> Result<bool> {
 /// After a restart, a leader does not know which of its entries are committed.
 fn short_reigns(cluster: &Cluster) -> Result<bool> {
     cluster.step(9);
-    cluster.agree_on_any(3)?;
+    cluster.agree_patiently()?;
     cluster.crash(cluster.after(cluster.one_leader()?, 1));
     cluster.agree_on_any(2)?;
     cluster.disconnect_all(cluster.servers());

@@ -202,7 +202,7 @@ pub const SUITE: Suite = Suite {
         Test {
             id: "dropped-entries",
             course_name: "TestDroppedEntriesPlus",
-            description: "A former leader gives up the entries that conflict, for good, and no others",
+            description: "A former leader drops conflicting entries for good, and keeps the others",
             steps: persistence::DROPPED_STEPS,
             time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, cluster(3), persistence::dropped_entries),
@@ -241,6 +241,7 @@ pub const SUITE: Suite = Suite {
             course_name: "TestDeposedLeaderPlus",
             description: "A deposed leader commits nothing with a follower of its successor",
             steps: steered::DEPOSED_LEADER_STEPS,
+            time_limit_s: 300.0,
             run: |ctx| on_cluster(ctx, cluster(3), steered::deposed_leader),
             ..Test::DEFAULT
         },

@@ -11,12 +11,10 @@ use raft_api::ServerId;
 use super::agree::random_command;
 use super::{Cluster, election_time, filters};
 pub use crate::rivals::{SECOND_CANDIDATE_STEPS, second_candidate};
-use crate::steering::DELIVERY;
+use crate::steering::{BACKLOG, DELIVERY, NO_TIMEOUT};
 
 /// Rounds of each workload: a correct Raft may leave the script, and a faulty one, too.
 const ROUNDS: u32 = 3;
-/// More entries than most Rafts that limit their requests put into one.
-const BACKLOG: usize = 70;
 
 /// The steps of [`figure8`].
 pub const FIGURE8_STEPS: &[&str] = &[
@@ -87,22 +85,26 @@ fn backlog(cluster: &Cluster, leader: ServerId) -> Result<bool> {
 
 /// The steps of [`deposed_leader`].
 pub const DEPOSED_LEADER_STEPS: &[&str] = &[
-    "1. Agree on three servers; call the leader A",
-    "2. Hold back an entry of A, disconnect A, wait for a new leader B, and agree on B and C",
-    "3. Disconnect B, reconnect A, and let its entries reach C, which must refuse them",
-    "4. Reconnect B, and agree on three servers",
+    "1. Let a deposed leader with a longer log accept a heartbeat, and hold back its reply",
+    "2. Start a command that reaches nobody, and deliver the reply: nothing may be committed",
+    "3. Agree on three servers; call the leader A",
+    "4. Hold back an entry of A, disconnect A, wait for a new leader B, and agree on B and C",
+    "5. Disconnect B, reconnect A, and let its entries reach C, which must refuse them",
+    "6. Reconnect B, and agree on three servers",
 ];
 
 /// Three servers, of which a deposed leader meets a follower of its successor. If the follower
 /// accepts its entries, or the leader counts a refusal, it commits a second command at an index
 /// (§5.1).
 pub fn deposed_leader(cluster: &Cluster) -> Result {
+    // In the first round, the new leader's log is empty.
+    cluster.steer("a reply counts only for its request", 2, |_| stale_tail(cluster))?;
     cluster.steer("a deposed leader's entries are refused", ROUNDS, |round| {
-        cluster.step(1);
+        cluster.step(3);
         cluster.agree_on_any(3)?;
         let a = cluster.one_leader()?;
 
-        cluster.step(2);
+        cluster.step(4);
         let term = cluster.term_of(a);
         // A leader that hears nobody may step down before it can meet a follower.
         let late = cluster.hold(filters::entries().from(a));
@@ -115,7 +117,7 @@ pub fn deposed_leader(cluster: &Cluster) -> Result {
         let b = cluster.leader_after(term)?;
         cluster.agree_on_any(2)?;
 
-        cluster.step(3);
+        cluster.step(5);
         cluster.disconnect(b);
         // First, so that A's first message that arrives has the entry.
         let is_reached = cluster.submit(a, &random_command()).is_some() || late.count() > 0;
@@ -123,8 +125,27 @@ pub fn deposed_leader(cluster: &Cluster) -> Result {
         cluster.connect(a);
         thread::sleep(election_time());
 
-        cluster.step(4);
+        cluster.step(6);
         cluster.connect(b);
         cluster.agree_on_any(3).map(|_| is_reached)
     })
+}
+
+/// When the reply to a heartbeat arrives, both logs are longer than the part that it vouches for.
+fn stale_tail(cluster: &Cluster) -> Result<bool> {
+    cluster.step(1);
+    let old = cluster.one_leader()?;
+    cluster.disconnect(old);
+    cluster.submit_any(old, 3);
+    let leader = cluster.leader_after(cluster.term_of(old))?;
+    let late = cluster.hold(filters::acknowledgements(0).from(old).to(leader));
+    cluster.connect(old);
+    let is_held = late.wait_for(1, election_time());
+
+    cluster.step(2);
+    cluster.disconnect(leader);
+    let started = cluster.submit(leader, &random_command());
+    late.release();
+    thread::sleep(NO_TIMEOUT);
+    cluster.reunite().map(|()| is_held && started.is_some())
 }

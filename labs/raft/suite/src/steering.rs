@@ -12,6 +12,8 @@ use super::{Cluster, election_time, name_servers};
 pub(crate) const DELIVERY: Duration = Duration::from_millis(20);
 /// Shorter than any election timeout that tolerates ten heartbeats a second.
 pub(crate) const NO_TIMEOUT: Duration = Duration::from_millis(100);
+/// More entries than most Rafts that limit their requests put into one.
+pub(crate) const BACKLOG: usize = 70;
 /// Time for the election of a certain server, while others stand in vain.
 const ELECTED: Duration = Duration::from_secs(20);
 /// A test plays up to so many more rounds if none has reached its situation.

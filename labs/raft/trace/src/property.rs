@@ -113,7 +113,9 @@ impl Property {
             Self::StateMachineSafety => {
                 "how the AppendEntries handler stores and commits, and the applier"
             }
-            Self::CommitRule => "where that server raises its commit index",
+            Self::CommitRule => {
+                "where that server raises its commit index, and a leader its match indices"
+            }
             Self::MatchIndex => "how a leader handles the reply to an AppendEntries",
             Self::NoGaps => "the code that applies committed entries",
             Self::TermsNeverGoBack => "where the term is set, saved and restored",

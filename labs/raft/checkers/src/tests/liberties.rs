@@ -167,3 +167,22 @@ fn messages_of_another_convention_accuse_nobody() {
     cluster.answer(1, &append(2, 0, at(1, 1), &[2], 1), true).unwrap();
     assert!(hidden(&cluster).unwrap().contains("entries that no leader has made"));
 }
+
+#[test]
+fn an_extra_field_may_report_entries_whose_request_is_not_answered_yet() {
+    for restarts in [false, true] {
+        let mut cluster = Cluster::new();
+        cluster.elect(0, 1, 1, NOTHING).unwrap();
+        let request = append(1, 0, NOTHING, &[1], 0);
+        cluster.0.leader_sends(0, &request).unwrap();
+        cluster.0.learns_from(1, 0);
+        violates(cluster.applies(0, 1), CommitRule, "it takes a majority");
+
+        cluster.0.append_comes(1, &request);
+        if restarts {
+            cluster.restart(1);
+        }
+        cluster.0.learns_from(1, 0);
+        cluster.applies(0, 1).unwrap();
+    }
+}
