@@ -22,11 +22,11 @@ const UNCONFIRMED: usize = 4;
 /// The steps of [`dropped_entries`].
 pub const DROPPED_STEPS: &[&str] = &[
     "1. Agree on three servers, in round 3 after 70 commands; call the leader A",
-    "2. Disconnect A amid four commands, and start five more there, which nobody commits",
+    "2. Disconnect A amid four commands, and start a few more there, which nobody commits",
     "3. Restart A, still disconnected, with these commands in its log",
     "4. Agree on the two others, in round 3 also after a restart; call their leader B",
-    "5. Crash C, and reconnect A, which drops the five for an entry that C lacks",
-    "6. Crash B, and restart C and A, which must not bring the five back",
+    "5. Crash C, and reconnect A, which drops them for an entry that C lacks",
+    "6. Crash B, and restart C and A, which must not bring them back",
     "7. Agree on A and C",
     "8. Restart B",
     "9. Agree without one server, and restart all",
@@ -37,13 +37,16 @@ pub const DROPPED_STEPS: &[&str] = &[
 /// Three servers. One comes back with entries that have to go, and restarts once more when they are
 /// gone.
 pub fn dropped_entries(cluster: &Cluster) -> Result {
-    cluster.steer("a repaired log is saved", 3, |round| repaired_log(cluster, round == 3))?;
+    cluster.steer("a repaired log is saved", 3, |round| {
+        // In round 2, the repair does not change the length of the log.
+        repaired_log(cluster, if round == 2 { 2 } else { DROPPED }, round == 3)
+    })?;
     cluster.steer("a deposed leader keeps its entries", 1, |_| short_reigns(cluster))
 }
 
 /// If the log `is_long`, the repair may take several requests, of which the first only repeat what
 /// A has. They must not make it commit the entries after them.
-fn repaired_log(cluster: &Cluster, is_long: bool) -> Result<bool> {
+fn repaired_log(cluster: &Cluster, dropped: usize, is_long: bool) -> Result<bool> {
     cluster.step(1);
     if is_long {
         cluster.submit_any(cluster.one_leader()?, BACKLOG);
@@ -59,7 +62,7 @@ fn repaired_log(cluster: &Cluster, is_long: bool) -> Result<bool> {
     cluster.disconnect(a);
     replies.discard();
     let has_tail = cluster.submit(a, &random_command()).is_some();
-    cluster.submit_any(a, DROPPED - 1);
+    cluster.submit_any(a, dropped - 1);
 
     cluster.step(3);
     cluster.start(a)?;

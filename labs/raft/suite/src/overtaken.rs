@@ -73,8 +73,8 @@ fn late_request(cluster: &Cluster, has_entry: bool) -> Result<bool> {
 pub(crate) const RETURNING_LEADER_STEPS: &[&str] = &[
     "1. Agree on five servers; call the leader A",
     "2. Cut A and B off from the others, start commands on A, and hold back the last reply of B",
-    "3. Agree on the other three, and then with A and B, which replaces those commands",
-    "4. Let A win an election, and disconnect B, C and D",
+    "3. Agree on the other three, and then with A, which replaces those commands",
+    "4. Let A win an election, and disconnect C and D",
     "5. Start a command on A, which only E gets, and deliver the reply: nothing may be committed",
     "6. Reconnect the others, and agree on five servers",
 ];
@@ -104,14 +104,13 @@ fn leads_again(cluster: &Cluster) -> Result<bool> {
     cluster.disconnect_all([a, b]);
     cluster.heal_links();
     cluster.agree_on_any(3)?;
-    cluster.connect_all([a, b]);
-    // If A leads now, it may send B nothing until the held reply has come.
-    let index = cluster.agree_on_any(4)?;
-    wait_until(4 * election_time(), || cluster.committed(index).servers.contains(&a));
+    // B stays away, or its next reply would correct what A remembers of it.
+    cluster.connect(a);
+    cluster.agree_patiently()?;
 
     cluster.step(4);
     let is_elected = cluster.elect(a);
-    cluster.disconnect_all([b, c, d]);
+    cluster.disconnect_all([c, d]);
 
     cluster.step(5);
     let started = cluster.submit(a, &random_command()).filter(|_| is_elected);

@@ -95,9 +95,9 @@ pub const SECOND_CANDIDATE_STEPS: &[&str] = &[
     "2. Let both followers stand in the same term, and hold back their vote requests",
     "3. Deliver one to the third server, which may have heard of that term before",
     "4. Deliver the other: at once, after a restart, or after a vote in a later term",
-    "5. Hold back the vote request of one follower, and let the other two elect a leader",
-    "6. Let that follower ask the leader's voter, and then both after a restart",
-    "7. Bring all servers back, and agree on three",
+    "5. Bring all servers back, and agree on three",
+    "6. Hold back the vote request of one follower, and let the other two elect a leader",
+    "7. Let that follower ask the leader and its voter, before and after a restart",
 ];
 
 /// The voter's history when the second request for its vote arrives.
@@ -116,7 +116,7 @@ pub fn second_candidate(cluster: &Cluster) -> Result {
     cluster.step(1);
     cluster.agree_on_any(3)?;
     let and_reunite = |is_reached| {
-        cluster.step(7);
+        cluster.step(5);
         cluster.reunite().map(|()| is_reached)
     };
     for (property, history) in [
@@ -127,7 +127,9 @@ pub fn second_candidate(cluster: &Cluster) -> Result {
     ] {
         cluster.steer_with_ballots(property, || and_reunite(two_ballots(cluster, history)?))?;
     }
-    cluster.steer("votes stay after an election", 2, |_| and_reunite(after_election(cluster)?))
+    cluster.steer("votes stay after an election", 3, |round| {
+        and_reunite(after_election(cluster, round == 2)?)
+    })
 }
 
 fn two_ballots(cluster: &Cluster, history: Voter) -> Result<bool> {
@@ -173,9 +175,10 @@ fn two_ballots(cluster: &Cluster, history: Voter) -> Result<bool> {
     Ok(is_reached)
 }
 
-/// A candidate comes when the election of its term is over.
-fn after_election(cluster: &Cluster) -> Result<bool> {
-    cluster.step(5);
+/// A candidate comes when the election of its term is over. If the winner `may_resign`, it first
+/// hears nobody for a while, which makes some leaders step down within their term.
+fn after_election(cluster: &Cluster, may_resign: bool) -> Result<bool> {
+    cluster.step(6);
     let leader = cluster.one_leader()?;
     let before = cluster.term_of(leader);
     let late = cluster.after(leader, 1);
@@ -191,7 +194,12 @@ fn after_election(cluster: &Cluster) -> Result<bool> {
     follows.wait_for(1, 2 * NO_TIMEOUT);
     follows.release();
 
-    cluster.step(6);
+    cluster.step(7);
+    if let Some(ballot) = ballot.as_ref().filter(|_| may_resign) {
+        cluster.disconnect(winner);
+        wait_until(3 * election_time(), || !cluster.leads(winner));
+        cluster.deliver_ballot(ballot, winner);
+    }
     cluster.crash(winner);
     blanks.discard();
     let is_in_term = cluster.term_of(voter) == term;

@@ -24,7 +24,6 @@ pub const FIGURE8_STEPS: &[&str] = &[
     "4. Reconnect A, which is elected and copies its old entry to C, but must not commit it",
     "5. Disconnect A and reconnect B, which is elected and replaces that entry; agree on B and C",
     "6. Reconnect A, and agree on three servers",
-    "7. If blank entries prevent this, restart A with 70 entries that no other server has",
 ];
 
 /// Three servers go through Figure 8 of the paper. A leader that commits an entry of an earlier
@@ -35,7 +34,7 @@ pub fn figure8(cluster: &Cluster) -> Result {
         cluster.agree_on_any(3)?;
         let a = cluster.one_leader()?;
         if round > ROUNDS {
-            cluster.step(7);
+            cluster.ctx().at("Restart A with a long log that no other server has");
             return backlog(cluster, a);
         }
 
@@ -67,8 +66,8 @@ pub fn figure8(cluster: &Cluster) -> Result {
     })
 }
 
-/// Lets `leader` win again with many old entries. Returns whether it sends some of them ahead of
-/// its blank entry.
+/// Blank entries prevent Figure 8 with short logs, so `leader` wins again with many old entries.
+/// Returns whether it sends some of them ahead of its blank entry.
 fn backlog(cluster: &Cluster, leader: ServerId) -> Result<bool> {
     cluster.disconnect_all([leader, cluster.after(leader, 1)]);
     cluster.submit_any(leader, BACKLOG);

@@ -153,7 +153,7 @@ const DEMANDS: &[(&str, &str, Demand, &str)] = &[
 
 #[test]
 fn a_server_that_refuses_its_leader_is_not_blamed_for_lost_entries() {
-    for test in ["raft-plus/restarts-right-after", "raft-plus/second-candidate"] {
+    for test in ["raft-plus/restarts-right-after", "raft-plus/restarts-in-elections"] {
         let Run { failed, warnings, .. } =
             run(closed("follows-only-whom-it-voted-for"), find(test), 1);
         assert_eq!(failed, None);
