@@ -284,9 +284,10 @@ impl Tally {
         if let Some(record) = &outcome.record {
             self.servers = self.servers.max(record.servers);
             self.warnings.add(outcome.iteration, record.warnings.iter().map(String::as_str));
-            let has_replay = outcome.failure.is_none() && !outcome.replay.is_empty();
-            // After a violation, the line is for the last warning, which reports it.
             let violates = record.watched.iter().any(|watched| watched.violated);
+            let is_explored = !record.history.is_empty() && !outcome.replay.is_empty();
+            let has_replay = outcome.failure.is_none() && (violates || is_explored);
+            // After a violation, the line is for the last warning, which reports it.
             let replayed = record.warnings.iter().rev().take(if violates { 1 } else { usize::MAX });
             for warning in replayed.filter(|_| has_replay) {
                 let this = (outcome.iteration, outcome.replay.clone());
