@@ -110,7 +110,8 @@ fn absent_server(
     snapshots: u32,
     allowed: &[OptionalFault],
 ) -> u32 {
-    let (absence, server) = (Absence::draw(&mut timeline.draw, allowed), timeline.server());
+    let absence = Absence::draw(&mut timeline.draw, allowed);
+    let server = timeline.server();
     let (fault, repair) = absence.actions(server);
     if matches!(absence, Absence::LeaderDisconnected | Absence::LeaderPaused) {
         return deposed_leaders(timeline, at, snapshots, [&fault, &repair], allowed);
