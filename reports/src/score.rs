@@ -204,6 +204,12 @@ impl Scheme {
         let Some(points) = self.suites.get(&suite.suite) else { return f64::from(test.weight) };
         let others = suite.tests.iter().filter(|test| !self.tests.contains_key(&test.test));
         let weights: u32 = others.map(|test| test.weight).sum();
+        // In Go, the exploration is a suite's only test, and has no weight.
+        if let [_] = suite.tests[..]
+            && suite.suite == "explore"
+        {
+            return *points;
+        }
         points * f64::from(test.weight) / f64::from(weights.max(1))
     }
 }

@@ -53,7 +53,8 @@ pub fn all(catalogue: &Catalogue) -> Vec<String> {
 pub struct Harness {
     /// The program that makes its runs.
     pub program: Program,
-    /// The harnesses of a whole course's labs, which make the runs of their own tests.
+    /// The harnesses that make the runs of their own tests: those of a whole course's labs in Go,
+    /// and the one that plays scenarios.
     pub parts: Vec<Harness>,
     /// The files that this is started from. They are gone when it is dropped.
     pub files: (Vec<Placed>, Option<TempDir>),

@@ -31,7 +31,7 @@ pub trait Buildable {
     }
 
     /// Whether our suites test it, through contracts. Otherwise it shares a process with the tests
-    /// of a course: its runs cannot be explored, and may need the real clock.
+    /// of a course, and its runs may need the real clock.
     fn has_contracts(&self) -> bool {
         true
     }

@@ -93,7 +93,8 @@ func goroutines(lines []string) []goroutine {
 // the file belongs to the submission or its tests. The compiler has left away where they are.
 func ofSubmission(file string) (string, bool) {
 	folder, ok := tested.Folders[path.Dir(file)]
-	return path.Join(folder, path.Base(file)), ok && path.Base(file) != entry
+	name := path.Base(file)
+	return path.Join(folder, name), ok && name != entry && name != "grader_player_test.go"
 }
 
 // short returns the function of a line such as lab/raft.(*Raft).tick(0xc000132000).

@@ -115,6 +115,10 @@ func (asked *request) setUp(about string) site {
 		must(os.CopyFS(top, data))
 		must(data.Close())
 	}
+	if asked.Scenario != "" {
+		tested.Functions[asked.Test] = "TestGraderScenario"
+		must(os.WriteFile(filepath.Join(top, "grader-scenario.json"), []byte(asked.Scenario), 0o666))
+	}
 	folder := filepath.Join(top, tested.Folder)
 	must(os.MkdirAll(folder, 0o777))
 	// Our stand-ins come first, so that no program of the lab takes their names in PATH.

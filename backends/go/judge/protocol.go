@@ -26,6 +26,9 @@ type request struct {
 	Node   struct {
 		Path string `json:"path"`
 	} `json:"node"`
+
+	// Scenario is for the player, in the form of its scenario.go.
+	Scenario string `json:"scenario"`
 }
 
 // limits of one run. None of them stands for the test's own.

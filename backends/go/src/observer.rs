@@ -5,9 +5,10 @@ use std::io::{self, BufRead, BufWriter, Write};
 use std::time::Duration;
 
 use protocol::{Clock, Failure, FailureKind, Request, Verdict, cut, harmless};
-use recording::{Findings, Stalls};
+use recording::{Findings, Played, Review, Stalls};
 use runner::{Amendment, Ending, Observer, RunResult};
 
+use crate::scenarios;
 use crate::settings::Violations;
 
 /// Reads the recordings of a lab's runs.
@@ -17,6 +18,8 @@ pub(crate) struct Recorder {
     pub(crate) unseeded: Option<String>,
     pub(crate) raft: RaftInLab,
     pub(crate) violations: Violations,
+    /// Whether its scenarios may take snapshots.
+    pub(crate) has_snapshots: bool,
 }
 
 /// Whether the sources of a lab have a Raft, so that people expect its checkers to run.
@@ -28,6 +31,10 @@ pub(crate) enum RaftInLab {
     Hooked,
 }
 
+/// The most details of a later failure that are shown beside a violation.
+const LATER_LINES: usize = 4;
+
+const PASSES: &str = "the course's test itself passes";
 const REAL_CLOCK: &str = "runs on the real clock are not recorded";
 const NO_HANDLER: &str =
     "grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none";
@@ -35,6 +42,15 @@ const NO_PEERS: &str = "grader follows a Raft only if it is made with its number
                         ends, as in `Make(peers []*ClientEnd, me int, …)`, and not over `net/rpc`";
 
 impl Observer for Recorder {
+    fn translate(&self, request: &mut Request) -> io::Result<()> {
+        let Some(text) = &mut request.scenario else { return Ok(()) };
+        let scenario = text.parse().map_err(io::Error::other)?;
+        let played = scenarios::translate(&scenario, self.has_snapshots);
+        *text = played.map_err(io::Error::other)?.to_string();
+        request.limits.time_s.get_or_insert(scenarios::time_limit(&scenario).as_secs_f64());
+        Ok(())
+    }
+
     fn wants(&self, request: &Request) -> bool {
         let is_read = self.violations != Violations::Ignore || request.trace.is_some();
         self.unseeded.is_none() && request.clock == Clock::Sim && is_read
@@ -49,13 +65,21 @@ impl Observer for Recorder {
             RaftInLab::Hooked if review.has_only_strangers => Findings::unobserved(NO_PEERS),
             _ => review.findings,
         };
-        let (violations, warnings, stalls) = (self.violations, review.warnings, review.stalls);
+        let Review { warnings, stalls, explanation, played, .. } = review;
+        let violations = self.violations;
+        let played = request.scenario.is_some().then_some(played);
         Ok(Box::new(move |result| {
+            if let Some(played) = &played {
+                word_players_failure(result, played);
+            }
             // Such runs are recorded only for a replay, which must fail in the same words.
             if violations != Violations::Ignore {
-                diagnose(result, stalls);
+                diagnose(result, stalls, explanation);
             }
             violations.amend(result, findings, &warnings);
+            if let Some(played) = played {
+                add_scenario(result, played);
+            }
         }))
     }
 
@@ -99,7 +123,7 @@ impl Violations {
                 record.history = violation.details;
                 return;
             }
-            (Ending::Passed, _) => beneath(violation, "the course's test itself passes".to_owned()),
+            (Ending::Passed, _) => beneath(violation, PASSES.to_owned()),
             (Ending::Failed(testers), record) => {
                 let place =
                     testers.location.as_ref().map(|it| format!(" (at {it})")).unwrap_or_default();
@@ -108,7 +132,11 @@ impl Violations {
                 let hangs = testers.kind == FailureKind::EndlessLoop
                     || (record.is_none() && !testers.kind.says_nothing());
                 let kind = if hangs { testers.kind } else { violation.kind };
-                Failure { kind, step: testers.step.clone(), ..beneath(violation, line) }
+                let mut failure = beneath(violation, line);
+                // The two may be unrelated, so the callers of a panic and the like stay in sight.
+                let own = testers.details.iter().take(LATER_LINES).map(|line| format!("  {line}"));
+                failure.details.splice(1..1, own);
+                Failure { kind, step: testers.step.clone(), ..failure }
             }
         };
         if let Some(record) = &mut result.record {
@@ -118,17 +146,51 @@ impl Violations {
     }
 }
 
-/// Adds why the Rafts made no progress to the failure of a test that gave up or was late. It is a
-/// detail, since the kind and the message decide which failures are the same.
-fn diagnose(result: &mut RunResult, stalls: Stalls) {
+/// Adds the `explanation` of a history, or else why the Rafts made no progress, to the failure of a
+/// test that gave up or was late. These are details, since the kind and the message decide which
+/// failures are the same.
+fn diagnose(result: &mut RunResult, stalls: Stalls, mut explanation: Vec<String>) {
+    use FailureKind::{Check, Liveness, TimeLimit};
     let (Ending::Failed(failure), Some(record)) = (&mut result.ending, &mut result.record) else {
         return;
     };
-    if matches!(failure.kind, FailureKind::Check | FailureKind::TimeLimit)
-        && let Ok(end) = Duration::try_from_secs_f64(record.virtual_s)
-        && let Some(diagnosis) = stalls.diagnose(end)
-    {
-        failure.details.insert(0, cut(&harmless::line(&diagnosis)));
+    if matches!(failure.kind, Check | Liveness | TimeLimit) {
+        if explanation.is_empty() {
+            let end = Duration::try_from_secs_f64(record.virtual_s).ok();
+            explanation.extend(end.and_then(|end| stalls.diagnose(end)));
+        }
+        failure.details.splice(0..0, explanation.iter().map(|line| cut(&harmless::line(line))));
+        record.failure = Some(failure.clone());
+    }
+}
+
+/// If the player has failed its test, replaces that failure by the reason in its notes. A violation
+/// needs no second failure.
+fn word_players_failure(result: &mut RunResult, played: &Played) {
+    let is_players = result.failure().is_some_and(|failure| {
+        failure.kind == FailureKind::Check
+            && failure.location.as_ref().is_some_and(|place| place.starts_with("player.go:"))
+    });
+    if is_players && played.violated_s.is_some() {
+        result.ending = Ending::Passed;
+    } else if let Some(stuck) = played.stuck.as_ref().filter(|_| is_players) {
+        result.ending = Ending::Failed(Failure::new(FailureKind::Liveness, stuck).harmless());
+    }
+}
+
+/// Adds the account of a scenario to its run. As in Rust, that ends with the first violation.
+fn add_scenario(result: &mut RunResult, played: Played) {
+    let Some(record) = &mut result.record else { return };
+    record.history = played.history.iter().map(|line| harmless::line(line)).collect();
+    record.virtual_s = played.violated_s.unwrap_or(record.virtual_s);
+    record.situations = played.situations;
+    record.leads = played.leads;
+    record.servers = played.servers;
+    record.rpcs = played.rpcs;
+    record.commits = played.commits;
+    if let Ending::Failed(failure) = &mut result.ending {
+        failure.details.retain(|line| line != PASSES);
+        failure.step = played.step.map(|step| harmless::line(&step));
         record.failure = Some(failure.clone());
     }
 }

@@ -3,7 +3,9 @@
 //! A request passes through the course's network, so only its content shows that it is the same at
 //! both ends. Equal requests can be swapped without changing what anybody saw.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{HashMap, HashSet, VecDeque};
+
+use protocol::trace::TraceEvent;
 
 use crate::groups::Groups;
 use crate::lanes::Lanes;
@@ -17,6 +19,8 @@ pub(crate) struct Deliveries {
     pub(crate) calls: HashMap<usize, usize>,
     /// The calls that had failed before their handlers began.
     pub(crate) late: HashSet<usize>,
+    /// The handlers whose requests were held or repeated, by the events at which they begin.
+    pub(crate) copies: HashMap<usize, TraceEvent>,
 }
 
 impl Deliveries {
@@ -32,6 +36,9 @@ impl Deliveries {
         let (mut calls, mut waiting) = (HashMap::new(), HashMap::<u64, Vec<usize>>::new());
         // The last call of each request to an end that has failed without a handler.
         let (mut failed, mut late) = (HashMap::<u64, Vec<usize>>::new(), HashSet::new());
+        // Our player names each request before its handler begins.
+        let mut announced = HashMap::<_, VecDeque<_>>::new();
+        let mut copies = HashMap::new();
         for (place, event) in story.events.iter().enumerate() {
             match event.what {
                 What::Sends(call) => waiting.entry(story.calls[call].hash).or_default().push(call),
@@ -46,10 +53,23 @@ impl Deliveries {
                         equal.push(call);
                     }
                 }
+                What::Arrives(call, way) => {
+                    announced
+                        .entry((story.calls[call].hash, receivers[call]))
+                        .or_default()
+                        .push_back((call, way));
+                }
                 What::Handles(hash) => {
                     let Some(lane) = lanes.of(event.node).filter(|it| *it < lanes.servers) else {
                         continue;
                     };
+                    if let Some((call, way)) =
+                        announced.get_mut(&(hash, Some(lane))).and_then(VecDeque::pop_front)
+                    {
+                        calls.insert(place, call);
+                        copies.extend((way != TraceEvent::Handle).then_some((place, way)));
+                        continue;
+                    }
                     let may_lead_here = |call: &usize| {
                         let known = receivers[*call].or_else(|| named.get(target(*call)?).copied());
                         known.is_none_or(|known| known == lane)
@@ -78,6 +98,6 @@ impl Deliveries {
         for (call, receiver) in receivers.iter_mut().enumerate() {
             *receiver = receiver.or_else(|| named.get(target(call)?).copied());
         }
-        Self { receivers, calls, late }
+        Self { receivers, calls, late, copies }
     }
 }

@@ -1,6 +1,6 @@
 //! How the Rafts of a run, which no contract binds, are read.
 //!
-//! A message whose numbers fit no log is unreadable, and so never a violation.
+//! A message whose numbers fit no log is never a violation.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -78,6 +78,22 @@ impl Dialect {
         json: &[u8],
         sender: ServerId,
     ) -> (Request<'a>, Unread) {
+        let (request, unread) = self.unchecked_request(method, json, sender);
+        if fits_a_log(&request) {
+            return (request, unread);
+        }
+        let why = "names a term or an entry that no log can have, such as an entry of term 0: a \
+                   mistake, or a numbering of its own";
+        (Request::Other(request.method()), Unread::Unreadable(why.to_owned()))
+    }
+
+    /// Like [`request`](Self::request), but its numbers need not fit a log.
+    pub(crate) fn unchecked_request<'a>(
+        &self,
+        method: &'a str,
+        json: &[u8],
+        sender: ServerId,
+    ) -> (Request<'a>, Unread) {
         let Some(known) = self.method(method, json) else {
             return (Request::Other(method), opaque(Encoded { bytes: json, json: None }));
         };
@@ -92,39 +108,19 @@ impl Dialect {
             Request::Append(append) if append.prev.index == 0 => append.prev.term = 0,
             _ => {}
         }
-        let fits =
-            |place: Position| (place.index == 0) == (place.term == 0) && place.index < MOST_NUMBER;
-        let (term, fit) = match &request {
+        match &request {
             // Some first heartbeats are not filled in. Everybody refuses them.
             Request::Append(append) if append.term == 0 && append.entries.is_empty() => {
-                return (Request::Other(known.kind), Unread::Nothing);
+                (Request::Other(known.kind), Unread::Nothing)
             }
             // Some heartbeats name an entry without its term. They bring no entries and no votes.
             Request::Append(append)
                 if append.entries.is_empty() && append.prev.index > 0 && append.prev.term == 0 =>
             {
-                return (Request::Other(known.kind), Unread::Fields);
+                (Request::Other(known.kind), Unread::Fields)
             }
-            Request::Vote(vote) => {
-                (vote.term, fits(Position { index: vote.last_log_index, term: vote.last_log_term }))
-            }
-            Request::Append(append) => {
-                let mut terms = append.entries.iter().map(|entry| entry.term);
-                (
-                    append.term,
-                    fits(append.prev) && terms.all(|term| (1..MOST_NUMBER).contains(&term)),
-                )
-            }
-            Request::Install(install) => (install.term, fits(install.last)),
-            Request::PreVote | Request::Other(_) => (1, true),
-        };
-        // A term that has gone below zero is no dialect, and the checkers blame its sender.
-        if fit && ((1..MOST_NUMBER).contains(&term) || term.cast_signed() < 0) {
-            return (request, unread);
+            _ => (request, unread),
         }
-        let why = "names a term or an entry that no log can have, such as an entry of term 0: a \
-                   mistake, or a numbering of its own";
-        (Request::Other(known.kind), Unread::Unreadable(why.to_owned()))
     }
 
     /// Reads the reply to a request of `method`.
@@ -161,4 +157,23 @@ impl Dialect {
         let mut flags = end.fields().filter_map(read::<bool>);
         Some((term, flags.next() == Some(true) && flags.next().is_none()))
     }
+}
+
+/// Whether a log can have the terms and the entries that `request` names.
+pub(crate) fn fits_a_log(request: &Request<'_>) -> bool {
+    let fits =
+        |place: Position| (place.index == 0) == (place.term == 0) && place.index < MOST_NUMBER;
+    let (term, fit) = match request {
+        Request::Vote(vote) => {
+            (vote.term, fits(Position { index: vote.last_log_index, term: vote.last_log_term }))
+        }
+        Request::Append(append) => {
+            let mut terms = append.entries.iter().map(|entry| entry.term);
+            (append.term, fits(append.prev) && terms.all(|term| (1..MOST_NUMBER).contains(&term)))
+        }
+        Request::Install(install) => (install.term, fits(install.last)),
+        Request::PreVote | Request::Other(_) => (1, true),
+    };
+    // A term that has gone below zero is no dialect, and the checkers blame its sender.
+    fit && ((1..MOST_NUMBER).contains(&term) || term.cast_signed() < 0)
 }

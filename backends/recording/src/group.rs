@@ -7,7 +7,9 @@
 //! No contract binds a Raft in Go, and no harness of ours drives it. So whatever does not fit what
 //! the checkers assume ends the checks of its group, and is no violation.
 
-use std::borrow::Cow;
+mod applies;
+mod message;
+
 use std::collections::HashMap;
 use std::rc::Rc;
 use std::time::Duration;
@@ -16,19 +18,22 @@ use protocol::Failure;
 use protocol::cluster::Incarnation;
 use raft_checkers::{
     AppliedLog, Checkers, INSTALL_SNAPSHOT, PendingRequest, Property, Reply, Request, ServerId,
-    Term, Unread, Violation, Watched,
+    Situations, Term, Unread, Violation, Watched,
 };
 
+use self::applies::Skip;
+use self::message::Message;
 use crate::budget::{Budget, Charge, SPENT};
 use crate::claim::Claim;
 use crate::dialect::Dialect;
 use crate::groups::Raft;
 use crate::names::OwnNames;
+use crate::played::Played;
 use crate::reach::{Reach, TEARDOWN_NS};
 use crate::record::{Hook, Kind, Record};
 use crate::senders::Senders;
 use crate::stalls::Ended;
-use crate::values::{Applied, Command, request_hash};
+use crate::values::{Command, bare, request_hash};
 
 /// The longest log that is checked, which bounds the checkers' memory.
 const MOST_ENTRIES: u64 = 500_000;
@@ -63,6 +68,8 @@ const UNANSWERED: &str = "a Raft gets a reply that no living peer was seen to gi
 const UNREAD_APPLIES: &str = "what the Rafts apply has no fields like `Command` and `CommandIndex`";
 const UNSEEN_SNAPSHOT: &str = "a server skips entries after a leader's snapshot, and has not sent \
                                that snapshot on its apply channel";
+const AFTER_CRASH: &str = "the tester lets a crashed server go on sending, and what it has not saved \
+                           may explain a later violation; send nothing after `Kill`";
 const TOO_LONG: &str = "the log has more than 500 000 entries";
 
 pub(crate) struct Group {
@@ -78,16 +85,27 @@ pub(crate) struct Group {
     sent: HashMap<(ServerId, u64), Sent>,
     /// The senders of calls that are over. A network may deliver their requests late, or again.
     past: Senders,
+    /// The senders of requests that left after a crash. Those in `unsaved` claim something new.
+    after_crash: Senders,
+    unsaved: Senders,
+    /// The first arrival of such a new claim. From then on, a violation may be the tester's doing.
+    tainted_at: Option<String>,
+    /// Whether an AppendEntries has named an entry in a way that fits a log.
+    is_numbering_known: bool,
+    /// The records at which the checks of votes and of entries stopped, in words.
+    stopped_at: [Option<String>; 2],
+    /// None unless the run is part of an exploration.
+    pub(crate) situations: Option<Situations>,
     /// The calls and handlers under way, by their numbers.
     pending: HashMap<u64, Pending>,
     /// Why and when the checkers lost sight of it, and when a server was last seen alive.
-    lost: Option<(&'static str, u64)>,
+    lost: Option<(String, u64)>,
     alive_ns: u64,
     hides_applies: bool,
     has_unread_applies: bool,
     /// Why a skip of entries could not be judged, if there was one.
     unjudged_skip: Option<&'static str>,
-    has_calls: bool,
+    calls: u64,
     budget: Budget,
     /// The memory of its tables. Each message has a charge of its own.
     charge: Charge,
@@ -96,40 +114,12 @@ pub(crate) struct Group {
 #[derive(Clone, Copy, Default)]
 struct Server {
     lives: u32,
-    has_saved: bool,
+    saves: u64,
     /// Whether its storage was copied, as for a restart.
     is_copied: bool,
     skip: Skip,
-    /// The most that its requests have claimed while it lived.
+    /// The most that it has sent, or accepted and saved, while it lived.
     said: Claim,
-}
-
-/// Whether a state machine may skip entries with the next one that it applies.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-enum Skip {
-    #[default]
-    Forbidden,
-    /// A leader has sent a snapshot, which may reach the state machine in a way that is not seen.
-    Unproven,
-    /// It has got a snapshot, or has restarted.
-    Allowed,
-}
-
-/// A request as the checkers read it.
-struct Message {
-    /// The contract's name for its method, if it has one, and the Raft's.
-    method: Box<str>,
-    own_name: Box<str>,
-    /// None for one of the Raft's own.
-    known: Option<Request<'static>>,
-    unread: Unread,
-    _charge: Charge,
-}
-
-impl Message {
-    fn request(&self) -> Cow<'_, Request<'_>> {
-        self.known.as_ref().map_or(Cow::Owned(Request::Other(&self.method)), Cow::Borrowed)
-    }
 }
 
 /// Equal requests to one server.
@@ -149,8 +139,9 @@ enum Pending {
         message: Rc<Message>,
         ticket: u64,
     },
-    /// A call of `Start` or `GetState`, with the server's term before it.
-    Start(Term, Command),
+    /// A call of `Start` or `GetState`, with the server's term before it. The number is that of
+    /// the server's saves until then.
+    Start(Term, Command, u64),
     GetState(Term),
 }
 
@@ -175,13 +166,19 @@ impl Group {
             names: OwnNames::default(),
             sent: HashMap::new(),
             past: Senders::default(),
+            after_crash: Senders::default(),
+            unsaved: Senders::default(),
+            tainted_at: None,
+            is_numbering_known: false,
+            stopped_at: [None, None],
+            situations: None,
             pending: HashMap::new(),
             lost: None,
             alive_ns: 0,
             hides_applies: false,
             has_unread_applies: false,
             unjudged_skip: None,
-            has_calls: false,
+            calls: 0,
         }
     }
 
@@ -195,9 +192,9 @@ impl Group {
 
     /// Whether a Raft with an empty storage can be `server` of this group.
     pub(crate) fn may_start_empty(&self, server: ServerId) -> bool {
-        let Server { lives, has_saved, .. } = self.servers[server];
+        let Server { lives, saves, .. } = self.servers[server];
         let goes_on = (0..self.size()).any(|other| self.runs(other));
-        goes_on && (lives == 0 || !has_saved && !self.runs(server))
+        goes_on && (lives == 0 || saves == 0 && !self.runs(server))
     }
 
     /// Begins the next life of `server`, whose storage `has_state` or is empty.
@@ -208,11 +205,13 @@ impl Group {
         known.lives += 1;
         let life = Incarnation { server, number: known.lives };
         if has_state && life.number == 1 {
-            self.lost.get_or_insert(("a Raft starts with a state that the test has made", 0));
+            self.lost
+                .get_or_insert(("a Raft starts with a state that the test has made".to_owned(), 0));
         }
         self.checkers.set_time(Duration::from_nanos(ns));
         self.checkers.starts(life);
         self.reach.starts(server, ns);
+        self.situations.iter_mut().for_each(|situations| situations.starts(server));
         self.applied.skip_to(server, 0);
         life
     }
@@ -240,9 +239,9 @@ impl Group {
     /// A Raft with an empty storage begins a new group as `server`. It may be a restart all the
     /// same, if this one's storage was copied and empty.
     pub(crate) fn ends_empty(&mut self, server: ServerId) {
-        let Server { has_saved, is_copied, .. } = self.servers[server];
-        if is_copied && !has_saved {
-            self.lost.get_or_insert((FORGOTTEN, 0));
+        let Server { saves, is_copied, .. } = self.servers[server];
+        if is_copied && saves == 0 {
+            self.lost.get_or_insert((FORGOTTEN.to_owned(), 0));
         }
     }
 
@@ -260,13 +259,15 @@ impl Group {
         if self.checkers.lives(raft.life) {
             self.alive_ns = record.ns;
             // A save after the end of a life may not reach the next one.
-            self.servers[raft.life.server].has_saved |= record.kind == Kind::Begin(Hook::Save);
+            self.servers[raft.life.server].saves +=
+                u64::from(record.kind == Kind::Begin(Hook::Save));
         }
         if self.lost.is_some() {
             return None;
         }
         self.checkers.set_time(Duration::from_nanos(record.ns));
         self.charge = self.budget.charge(self.bytes());
+        let ending = self.message_that_ends(record);
         let checked = match record.kind {
             _ if self.budget.is_spent() => Err(End::Lost(SPENT)),
             Kind::Begin(Hook::Call) => self.sends(record, raft),
@@ -279,13 +280,40 @@ impl Group {
             Kind::Receive => self.applies(record, raft.life),
             _ => Ok(()),
         };
-        match checked.err()? {
-            End::Violated(violation) => return Some(self.checkers.failure(&violation)),
-            End::Lost(why) => self.lost = Some((why, record.ns)),
+        let place = || place(record, raft.life.server, ending.as_deref());
+        for (known, is_stopped) in self.stopped_at.iter_mut().zip(self.checkers.stopped_checks()) {
+            if is_stopped {
+                known.get_or_insert_with(place);
+            }
         }
+        let why = match (checked.err()?, &self.tainted_at) {
+            (End::Violated(violation), None) => return Some(self.checkers.failure(&violation)),
+            (End::Violated(_), Some(place)) => format!("{AFTER_CRASH} ({place})"),
+            (End::Lost(why), _) => format!("{why} ({})", place()),
+        };
+        self.lost = Some((why, record.ns));
         (self.sent, self.past, self.pending) = Default::default();
         self.charge = self.budget.charge(self.bytes());
         None
+    }
+
+    /// The request whose call or handler ends with `record`.
+    fn message_that_ends(&self, record: &Record<'_>) -> Option<Rc<Message>> {
+        match self.pending.get(&record.number)? {
+            Pending::Call(to, hash) => Some(Rc::clone(&self.sent.get(&(*to, *hash))?.message)),
+            Pending::Handler { message, .. } => Some(Rc::clone(message)),
+            Pending::Start(..) | Pending::GetState(_) => None,
+        }
+    }
+
+    /// Adds the figures by which an exploration is guided and reported.
+    pub(crate) fn add_figures(&self, played: &mut Played) {
+        let Some(situations) = &self.situations else { return };
+        played.situations = situations.seen();
+        played.leads.extend(self.checkers.leads_so_far());
+        played.servers = self.size() as u32;
+        played.rpcs = self.calls;
+        played.commits = self.applied.commands().count() as u64;
     }
 
     /// About how much memory its tables hold.
@@ -295,6 +323,8 @@ impl Group {
         size_of::<Self>()
             + self.checkers.bytes()
             + self.past.bytes()
+            + self.after_crash.bytes()
+            + self.unsaved.bytes()
             + self.reach.bytes()
             + APPLIED_BYTES * applied
             + CALL_BYTES * calls
@@ -306,10 +336,10 @@ impl Group {
     }
 
     /// Why the checkers lost sight of it, unless that was only while the test stopped it.
-    fn why_lost(&self) -> Option<&'static str> {
+    fn why_lost(&self) -> Option<&str> {
         let counts =
-            |(_, ns): &(_, u64)| *ns == 0 || self.alive_ns > ns.saturating_add(TEARDOWN_NS);
-        self.lost.filter(counts).map(|(why, _)| why)
+            |(_, ns): &&(_, u64)| *ns == 0 || self.alive_ns > ns.saturating_add(TEARDOWN_NS);
+        self.lost.as_ref().filter(counts).map(|(why, _)| &**why)
     }
 
     pub(crate) fn watched(&self) -> Vec<Watched> {
@@ -323,63 +353,58 @@ impl Group {
             let unread = (self.has_unread_applies && of_applies && watched.checks == 0)
                 .then(|| UNREAD_APPLIES.to_owned());
             let unseen = self.unjudged_skip.filter(|_| watched.property == Property::NoGaps);
-            let hidden = watched.hidden.take().map(|why| self.names.put_in(&why));
+            let hidden = watched.hidden.take().map(|why| {
+                let is_of_entries = self.checkers.hidden_votes() != Some(&why);
+                let place = self.stopped_at[usize::from(is_of_entries)].as_deref();
+                format!("{} ({})", self.names.put_in(&why), place.unwrap_or("from the start"))
+            });
             watched.hidden =
                 hidden.or(lost.clone()).or(shared).or(unread).or(unseen.map(str::to_owned));
         }
         all
     }
 
-    fn read(&self, own_name: &str, json: &[u8], sender: ServerId) -> Message {
-        let (request, unread) = self.dialect.request(own_name, json, sender);
-        let method = request.method();
-        let known = match request {
-            Request::Vote(vote) => Some(Request::Vote(vote)),
-            Request::Append(append) => Some(Request::Append(append)),
-            Request::Install(install) => Some(Request::Install(install)),
-            Request::PreVote => Some(Request::PreVote),
-            Request::Other(_) => None,
-        };
-        let entries = match &known {
-            Some(Request::Append(append)) => size_of_val(&*append.entries),
-            _ => 0,
-        };
-        let charge = self.budget.charge(own_name.len() + method.len() + entries);
-        Message { method: method.into(), own_name: own_name.into(), known, unread, _charge: charge }
-    }
-
     fn sends(&mut self, record: &Record<'_>, raft: &Raft) -> Checked {
         let to =
             raft.peers.iter().position(|end| *end == record.object).ok_or(End::Lost(NO_PEER))?;
         let ((method, json), from) = (record.request(), raft.life);
-        self.has_calls = true;
+        self.calls += 1;
         let hash = request_hash(method, json);
         let message = match self.sent.get(&(to, hash)) {
             Some(equal) => Rc::clone(&equal.message),
             None => Rc::new(self.read(method, json, from.server)),
         };
         self.names.note(&message.method, method);
-        let (said, claim) = (&mut self.servers[from.server].said, Claim::of(&message.request()));
-        if self.checkers.lives(from) {
-            said.extend(claim);
-            self.reach.leaves(from.server, to, record.ns);
-        } else if !self.sent.contains_key(&(to, hash)) && !claim.is_some_and(|it| said.covers(it)) {
-            // If this reaches anybody, its sender has not been stopped after all.
+        let request = message.request();
+        let said = &mut self.servers[from.server].said;
+        if !self.checkers.lives(from) {
+            self.after_crash.add((to, hash), from.server);
+            if !said.covers(&request) {
+                self.unsaved.add((to, hash), from.server);
+            }
             return Ok(());
         }
+        *said = Claim::in_request(&request).unwrap_or_default().max(*said);
+        self.reach.leaves(from.server, to, record.ns);
         let new = || Sent { message: Rc::clone(&message), senders: Vec::new(), is_answered: false };
         self.sent.entry((to, hash)).or_insert_with(new).senders.push(from.server);
         self.pending.insert(record.number, Pending::Call(to, hash));
         if let Unread::Unreadable(why) = &message.unread {
             self.checkers.unreadable(&message.method, "request of", why);
         }
-        let request = message.request();
-        if matches!(&*request, Request::Append(append) if append.last().index > MOST_ENTRIES) {
-            return Err(End::Lost(TOO_LONG));
+        if let Some(wrong) = &message.wrong {
+            let text = format!("a request of {} from server {} {wrong}", bare(method), from.server);
+            self.checkers.sends_wrong_value(from.server, text);
         }
+        check_length(&request)?;
+        self.is_numbering_known |=
+            matches!(&*request, Request::Append(append) if append.prev.index > 0);
         // Where a Raft asks itself, it has done so inside.
         if to == from.server {
             return Ok(());
+        }
+        if let Some(situations) = &mut self.situations {
+            situations.sent(from.server, &request);
         }
         Ok(self.checkers.sent(from, to, &request)?)
     }
@@ -390,14 +415,23 @@ impl Group {
         let sent = self.sent.get(&(at.server, hash));
         let mut senders = sent.map(|sent| sent.senders.clone()).unwrap_or_default();
         senders.extend(self.past.of((at.server, hash)));
+        let is_after_crash = senders.is_empty();
+        senders.extend(self.after_crash.of((at.server, hash)).filter(|_| is_after_crash));
         let message = match (sent, senders.first()) {
             (Some(sent), _) => Rc::clone(&sent.message),
             (None, Some(from)) => Rc::new(self.read(method, json, *from)),
             (None, None) if self.checkers.lives(at) => {
-                return Err(End::Lost(if self.has_calls { UNSENT } else { NO_CALLS }));
+                return Err(End::Lost(if self.calls > 0 { UNSENT } else { NO_CALLS }));
             }
             (None, None) => return Ok(()),
         };
+        if is_after_crash {
+            if self.unsaved.of((at.server, hash)).next().is_some() {
+                self.tainted_at.get_or_insert_with(|| place(record, at.server, None));
+            }
+            check_length(&message.request())?;
+            self.checkers.sent_after_crash(senders[0], &message.request())?;
+        }
         for from in senders {
             if self.checkers.lives(at) {
                 self.reach.arrives(from, at.server, record.ns);
@@ -419,7 +453,7 @@ impl Group {
             ("GetState", _) => Pending::GetState(term),
             (name, Some(command)) if name == self.dialect.start.method => {
                 self.checkers.submission_begins(at.server, command.hash);
-                Pending::Start(term, command)
+                Pending::Start(term, command, self.servers[at.server].saves)
             }
             _ => return,
         };
@@ -435,11 +469,15 @@ impl Group {
                 }
                 self.answers(record, life, &message, ticket)
             }
-            Some(Pending::Start(asked, command)) => {
+            Some(Pending::Start(asked, command, saves)) => {
                 self.checkers.submission_ends(life.server);
                 let Some(place) = self.dialect.accepted(record) else { return Ok(()) };
                 if place.index > MOST_ENTRIES {
                     return Err(End::Lost(TOO_LONG));
+                }
+                let server = &mut self.servers[life.server];
+                if server.saves > saves && self.checkers.lives(life) {
+                    server.said = server.said.max(Claim { term: place.term, last: place.index });
                 }
                 Ok(self.checkers.accepted(life, asked, place, command.hash)?)
             }
@@ -471,6 +509,9 @@ impl Group {
         if matches!(*request, Request::Install(_)) {
             reply = Reply::Other;
         }
+        if let Some(situations) = &mut self.situations {
+            situations.handled(at.server, &request, &reply);
+        }
         Ok(self.checkers.handled(at, ticket, &request, &reply)?)
     }
 
@@ -498,41 +539,31 @@ impl Group {
         }
         self.checkers.unread_comes(from, to.server, &message.method, &unread);
         self.checkers.returned(to, from, &asked, &reply);
+        if let Some(situations) = &mut self.situations {
+            situations.returned(to.server, from, &asked, &reply);
+        }
         Ok(())
     }
+}
 
-    fn applies(&mut self, record: &Record<'_>, life: Incarnation) -> Checked {
-        if !self.checkers.lives(life) {
-            return Ok(());
-        }
-        let server = &mut self.servers[life.server];
-        let applied = Applied::read(record.field(0));
-        self.has_unread_applies |= applied == Applied::Unreadable;
-        let Applied::Command(index, command) = applied else {
-            server.skip = Skip::Allowed;
-            let index = if let Applied::Snapshot(index) = applied { index } else { None };
-            self.checkers.has_applied_up_to(life, index);
-            return Ok(());
-        };
-        if index > MOST_ENTRIES {
-            return Err(End::Lost(TOO_LONG));
-        }
-        let next = self.applied.progress()[life.server] + 1;
-        // The course's tester says whether blank entries may be left out.
-        let skips_blanks = index > next && (next..index).all(|at| self.checkers.is_blank_at(at));
-        if skips_blanks {
-            self.applied.skip_to(life.server, index.saturating_sub(1));
-        } else if index != next && server.skip != Skip::Forbidden {
-            if std::mem::take(&mut server.skip) == Skip::Unproven {
-                self.unjudged_skip = Some(UNSEEN_SNAPSHOT);
-            }
-            self.applied.skip_to(life.server, index.saturating_sub(1));
-        }
-        if let Err(violation) = self.applied.record(life.server, index, &command) {
-            self.checkers.applied_wrongly(life.server, index);
-            return Err(violation.into());
-        }
-        let shown = raft_checkers::Command { hash: command.hash, shown: &command };
-        Ok(self.checkers.applied(life, index, shown)?)
+fn check_length(request: &Request<'_>) -> Checked {
+    match request {
+        Request::Append(append) if append.last().index > MOST_ENTRIES => Err(End::Lost(TOO_LONG)),
+        _ => Ok(()),
     }
+}
+
+/// Names a record of `server` for a note: "server 2 gets AppendEntries at 3.210 s". The record is
+/// the end of a call or a handler if there is a message that is `ending`.
+fn place(record: &Record<'_>, server: ServerId, ending: Option<&Message>) -> String {
+    let method = bare(ending.map_or(record.request().0, |message| &message.own_name));
+    let does = match record.kind {
+        Kind::Begin(Hook::Call) => format!("sends {method:.100}"),
+        Kind::Begin(Hook::Handler) => format!("gets {method:.100}"),
+        Kind::End(Hook::Handler) => format!("answers {method:.100}"),
+        Kind::End(Hook::Call) => format!("gets a reply to {method:.100}"),
+        Kind::Receive => "applies an entry".to_owned(),
+        _ => "is called by the test".to_owned(),
+    };
+    format!("server {server} {does} at {:.3} s", record.ns as f64 / 1e9)
 }

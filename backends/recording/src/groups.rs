@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use protocol::cluster::Incarnation;
 use protocol::{Failure, Watched};
-use raft_checkers::Property;
+use raft_checkers::{Property, Situations};
 
 use crate::budget::{Budget, Charge, SPENT};
 use crate::dialect::Dialect;
@@ -50,11 +50,18 @@ pub(crate) struct Groups {
     is_cut: bool,
     /// Whether any object has the handlers of a Raft.
     has_voters: bool,
+    /// Whether our player makes the run, which then has only one cluster.
+    is_played: bool,
 }
 
 impl Groups {
     /// Takes in a record, and returns the run's first violation if this is it.
     pub(crate) fn take(&mut self, record: &Record<'_>, who: &Participants) -> Option<&Failure> {
+        if record.kind == Kind::Note {
+            self.is_played |= record.note().0 == "step";
+            let group = self.all.last_mut().filter(|_| self.violation.is_none())?;
+            return Some(self.violation.insert(group.complaint(record)?));
+        }
         self.has_voters |= record.class == Class::Raft;
         let of_node = |node: Option<NodeId>| self.of_nodes.get(&node?).copied();
         let number = match record.kind {
@@ -112,14 +119,17 @@ impl Groups {
         let told = &who.nodes[node];
         let key = (told.service.clone(), told.group.clone(), peers.len());
         let latest = self.latest.get(&key).copied();
-        let group = latest.filter(|it| has_state || self.all[*it].may_start_empty(server));
+        let group = latest
+            .filter(|old| has_state || self.is_played || self.all[*old].may_start_empty(server));
         let group = group.unwrap_or_else(|| {
             if let Some(old) = latest {
                 self.all[old].ends_empty(server);
             }
             let id = told.group.iter().map(|id| format!(" {id}"));
             let name = id.fold(told.service.clone(), |a, b| a + &b);
-            self.all.push(Group::new(name, peers.len(), &self.dialect, &self.budget));
+            let mut group = Group::new(name, peers.len(), &self.dialect, &self.budget);
+            group.situations = self.is_played.then(|| Situations::new(peers.len()));
+            self.all.push(group);
             self.latest.insert(key, self.all.len() - 1);
             self.all.len() - 1
         });
@@ -179,6 +189,7 @@ impl Groups {
             findings: Findings { violation: self.violation, watched },
             warnings,
             has_only_strangers,
+            ..Review::default()
         }
     }
 }

@@ -51,6 +51,8 @@ pub(crate) enum Kind {
     Exit,
     /// The test starts, for the first time or again.
     Attempt,
+    /// Our own code in the test's process says something: see [`Record::note`].
+    Note,
 }
 
 impl Kind {
@@ -66,6 +68,7 @@ impl Kind {
                 b'B' => Self::Program,
                 b'K' => Self::Exit,
                 b'R' => Self::Attempt,
+                b'E' => Self::Note,
                 _ => return None,
             },
         })
@@ -123,6 +126,21 @@ impl<'a> Record<'a> {
     /// The name of the function that begins.
     pub(crate) fn name(&self) -> &'a str {
         str::from_utf8(self.field(0)).unwrap_or_default()
+    }
+
+    /// The kind and the text of a note.
+    pub(crate) fn note(&self) -> (&'a str, &'a str) {
+        self.name().split_once(':').unwrap_or((self.name(), ""))
+    }
+
+    /// A copy in which `change` has replaced each field. It gets the field's place, too.
+    pub(crate) fn with_fields(&self, change: impl Fn(usize, &[u8]) -> Vec<u8>) -> OwnedRecord {
+        let mut fields = Vec::new();
+        for field in self.fields().enumerate().map(|(place, field)| change(place, field)) {
+            fields.extend((field.len() as u32).to_le_bytes());
+            fields.extend(field);
+        }
+        OwnedRecord { head: Record { fields: &[], ..*self }, fields: fields.into() }
     }
 
     /// The method and the arguments of a call or a handler that begins.

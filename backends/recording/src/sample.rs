@@ -26,7 +26,7 @@ pub(crate) struct Sample {
     /// The requests among them that have structs inside, laid flat, by their places.
     flat: HashMap<usize, Vec<u8>>,
     participants: Participants,
-    /// They are told only of constructors.
+    /// They are told only of constructors and notes.
     groups: Groups,
     raft_bytes: usize,
     all_bytes: usize,
@@ -77,7 +77,7 @@ pub(crate) struct Facts<'a> {
 impl Sample {
     pub(crate) fn take(&mut self, record: &Record<'_>) {
         self.participants.take(record);
-        if record.kind == Kind::Begin(Hook::Constructor) {
+        if matches!(record.kind, Kind::Begin(Hook::Constructor) | Kind::Note) {
             self.groups.take(record, &self.participants);
         }
         let raft = self.participants.acting_raft(record);
@@ -95,6 +95,15 @@ impl Sample {
 
     pub(crate) fn is_full(&self) -> bool {
         self.raft_bytes > RAFT_BYTES || self.all_bytes > ALL_BYTES
+    }
+
+    /// A copy in which `change` has replaced the records about Rafts.
+    pub(crate) fn with_rafts_changed(&self, change: fn(&Record<'_>) -> OwnedRecord) -> Self {
+        let mut copy = Self::default();
+        for (record, raft) in &self.records {
+            copy.take(&raft.map(|_| change(&record.get())).as_ref().unwrap_or(record).get());
+        }
+        Self { raft_bytes: self.raft_bytes, all_bytes: self.all_bytes, ..copy }
     }
 
     pub(crate) fn into_records(self) -> impl Iterator<Item = OwnedRecord> {

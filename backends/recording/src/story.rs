@@ -6,6 +6,7 @@ use std::collections::{HashMap, HashSet, VecDeque};
 use std::rc::Rc;
 
 use protocol::Failure;
+use protocol::trace::{Step, TraceEvent};
 use serde_json::Value;
 
 use crate::dialect::Dialect;
@@ -58,7 +59,12 @@ pub(crate) enum What {
     Enables(String, bool),
     /// The network's method of this name sets a mode.
     Sets(String, bool),
-    Violates(String),
+    /// Our player says that the request of this call is about to be handled, and in which way.
+    Arrives(usize, TraceEvent),
+    /// Our player says why this call fails.
+    Fails(usize, TraceEvent),
+    /// A line of the trace, with its object, data and text.
+    Line(TraceEvent, usize, usize, String),
 }
 
 #[derive(Debug)]
@@ -135,9 +141,33 @@ impl Story {
             self.events.push(Event { ns: record.ns, node, what });
         }
         if let Some(violation) = violation {
-            let what = What::Violates(format!("{}: {}", violation.title(), violation.message));
-            self.events.push(Event { ns: record.ns, node: None, what });
+            self.add_step(record.ns, &format!("{}: {}", violation.title(), violation.message));
         }
+    }
+
+    pub(crate) fn add_step(&mut self, ns: u64, text: &str) {
+        let what = What::Line(TraceEvent::Step, 0, 0, Step(text).to_string());
+        self.events.push(Event { ns, node: None, what });
+    }
+
+    /// Reads a note of our player that has the name of an event of the trace.
+    fn noted(&self, note: &Record<'_>) -> Option<What> {
+        use TraceEvent::{Duplicate, Handle, Released, RequestHeld, RequestLost, Unreachable};
+        let (name, text) = note.note();
+        let event = *TraceEvent::ALL.iter().find(|event| event.kind().name == name)?;
+        let object = read(note.field(1))?;
+        let call = Some(object).filter(|call| *call < self.calls.len());
+        Some(match event {
+            Handle | Released | Duplicate => What::Arrives(call?, event),
+            Unreachable | RequestLost | RequestHeld => What::Fails(call?, event),
+            TraceEvent::Step => What::Line(event, 0, 0, Step(text).to_string()),
+            _ => What::Line(
+                event,
+                u16::try_from(object).ok()?.into(),
+                read(note.field(2))?,
+                text.to_owned(),
+            ),
+        })
     }
 
     fn event(&mut self, record: &Record<'_>, who: &Participants) -> Option<(Option<NodeId>, What)> {
@@ -179,6 +209,7 @@ impl Story {
                 }
                 what => (if hook == Hook::Call { caller } else { object }, what),
             },
+            Kind::Note => (None, self.noted(record)?),
             Kind::Print | Kind::Attempt => return None,
         })
     }

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::io::{self, Write};
 
 use protocol::trace::log::{Level, Target};
-use protocol::trace::{self, Accepted, Lane, Line, NetworkMode, ServerName, Step, TraceEvent};
+use protocol::trace::{self, Accepted, Lane, Line, NetworkMode, ServerName, TraceEvent};
 use raft_checkers::Request;
 
 use crate::calls::Deliveries;
@@ -19,10 +19,12 @@ use crate::values::shown;
 /// A tester switches the ends of one change within so many nanoseconds.
 const TOGETHER_NS: u64 = 1_000_000;
 
+/// Writes the trace. The operations that begin at the `blamed` events are marked in it.
 pub(crate) fn write(
     story: &Story,
     who: &Participants,
     groups: &Groups,
+    blamed: &[usize],
     to: &mut dyn Write,
 ) -> io::Result<()> {
     let lanes = Lanes::new(story, who, groups);
@@ -52,6 +54,12 @@ pub(crate) fn write(
         to.write_all(&writer.lines)?;
         writer.lines.clear();
     }
+    for begun in blamed {
+        if let Some(&number) = writer.operations.get(begun) {
+            writer.line(TraceEvent::Blame, 0, number, "");
+        }
+    }
+    to.write_all(&writer.lines)?;
     // A line that breaks off tells the reader that the run went on.
     to.write_all(if story.is_cut { b"{" } else { b"" })
 }
@@ -127,7 +135,9 @@ impl<'a> Writer<'a> {
 
     fn tell(&mut self, place: usize, event: &'a Event) -> Option<()> {
         match &event.what {
-            What::Violates(text) => self.line(TraceEvent::Step, 0, 0, Step(text)),
+            What::Line(event, object, data, text) => self.line(*event, *object, *data, text),
+            What::Fails(call, fate) => *self.fates.get_mut(call)? = *fate,
+            What::Arrives(..) => {}
             What::Enables(end, is_on) => {
                 self.links.enable(end, *is_on);
                 self.is_changed = true;
@@ -178,11 +188,15 @@ impl<'a> Writer<'a> {
             }
             What::Sends(call) => self.sends(lane, *call),
             What::Handles(_) => {
-                *self.fates.get_mut(self.deliveries.calls.get(&place)?)? = TraceEvent::CutOff;
+                let call = *self.deliveries.calls.get(&place)?;
+                match self.deliveries.copies.get(&place) {
+                    Some(&way) => self.line(way, self.number_of(call, place), call, ""),
+                    None => *self.fates.get_mut(&call)? = TraceEvent::CutOff,
+                }
             }
             What::Answers(begun, reply) => {
                 let call = *self.deliveries.calls.get(begun)?;
-                self.answers(lane, call, reply);
+                self.answers(lane, call, *begun, reply);
                 if self.deliveries.late.contains(&call) {
                     self.returns(call);
                 }
@@ -277,8 +291,19 @@ impl<'a> Writer<'a> {
         self.story.ends.get(&call.end).is_none_or(|end| self.links.is_enabled(end))
     }
 
-    fn answers(&mut self, lane: usize, number: usize, json: &[u8]) {
-        let call = &self.story.calls[number];
+    /// The trace's number for `call` in the handler that has `begun` at this event. A request that
+    /// was held or repeated arrives as a new call.
+    fn number_of(&self, call: usize, begun: usize) -> usize {
+        if self.deliveries.copies.contains_key(&begun) {
+            self.story.calls.len() + begun
+        } else {
+            call
+        }
+    }
+
+    fn answers(&mut self, lane: usize, call: usize, begun: usize, json: &[u8]) {
+        let number = self.number_of(call, begun);
+        let call = &self.story.calls[call];
         let read = |request: Request<'_>| {
             self.story.dialect.reply(&call.method, &(&request).into(), json).0
         };

@@ -27,6 +27,14 @@ pub type Amendment = Box<dyn FnOnce(&mut RunResult) + Send>;
 
 /// Reads the recordings of a program's runs.
 pub trait Observer: Debug + Send + Sync {
+    /// Puts `request` into the form that the program's judge reads.
+    ///
+    /// # Errors
+    /// When that judge cannot make the run.
+    fn translate(&self, _request: &mut Request) -> io::Result<()> {
+        Ok(())
+    }
+
     /// Whether the run of `request` is to be recorded.
     fn wants(&self, request: &Request) -> bool;
 

@@ -62,7 +62,7 @@ impl Examiner for Environment<'_> {
         let (tests, scheme, time) = (&plan.tests, &plan.marking.scheme, plan.submission_time);
         machine::check_jobs(tests.jobs.simulated())?;
         if let Builder::Go(course) = &self.builder {
-            course.builder.trial_with(tests.world.clock, tests.jobs.simulated())?;
+            course.tests.builder.trial_with(tests.world.clock, tests.jobs.simulated())?;
         }
         Proof { environment: self, catalogue, tests, scheme, time }.check()
     }

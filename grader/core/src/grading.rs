@@ -12,7 +12,7 @@ use runner::shares::{Holder, Load};
 use runner::{CancelToken, Program};
 
 use crate::build::exploration::check_explorer;
-use crate::build::{Harness, exploration, lock_rules};
+use crate::build::{Harness, exploration, go, lock_rules};
 use crate::exit::{Defect, Result, Stop};
 use crate::explore::drawn::ExploreWorkers;
 use crate::explore::graded;
@@ -83,7 +83,7 @@ impl<'a> Grading<'a> {
     ) -> Result<Self> {
         plan.world.limits.check(&harness.catalogue)?;
         let suites = plan.selection.apply(&harness.catalogue)?;
-        if suites.iter().any(|suite| suite.kind == SuiteKind::Explores) {
+        if source.has_contracts() && suites.iter().any(|suite| suite.kind == SuiteKind::Explores) {
             check_explorer(Labs::explored(), &harness.catalogue)?;
         }
         let named = plan.selection.is_named();
@@ -121,7 +121,7 @@ impl<'a> Grading<'a> {
     /// The scenarios that are to be explored, if any are.
     fn search(&self) -> Option<Search> {
         let is_meant = |suite: &SuiteInfo| suite.kind == SuiteKind::Explores && suite.implemented;
-        let search = || graded::search(self.plan.explore, self.plan.seed);
+        let search = || graded::search(self.plan.explore, self.plan.seed, self.source);
         let is_meant = self.does_what_is_done_once() && self.suites.iter().any(is_meant);
         is_meant.then(search)
     }
@@ -210,6 +210,10 @@ impl<'a> Grading<'a> {
         if let (Clock::Sim, Err(why)) = (world.clock, runner::addresses::fix()) {
             let text = format!("{why}; a run may differ where a hash depends on addresses");
             notes.push(Note::new(&text, Subject::Session));
+        }
+        if self.plan.selection.explores && go::exploring(&self.harness.catalogue).is_empty() {
+            let text = "nothing is explored, since this lab in Go is no Raft in MIT's layout";
+            notes.push(Note::new(text, Subject::Session));
         }
         let others = notes.iter().filter(|note| !subjects.contains(note));
         reports::Session {

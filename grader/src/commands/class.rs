@@ -7,6 +7,7 @@ use go_labs::CourseTests;
 use reports::Shard;
 
 use crate::build::artifacts::Artifacts;
+use crate::build::go::GoCourse;
 use crate::build::prebuilt::BuildFor;
 use crate::build::rust::RustBuilder;
 use crate::build::servers;
@@ -74,7 +75,8 @@ fn builder<'a>(
 ) -> Result<Builder<'a>> {
     if let Some(course) = lab.course() {
         course.left_out.iter().for_each(|remark| crate::terminal::warn(remark));
-        return Ok(Builder::Go(CourseTests { course, builder: base.go(false, interrupt, false)? }));
+        let tests = CourseTests { course, builder: base.go(false, interrupt, false)? };
+        return Ok(Builder::Go(GoCourse { tests, settings: &base.settings.build }));
     }
     Ok(Builder::Rust(RustBuilder::quiet(artifacts, base)))
 }

@@ -12,7 +12,7 @@ use runner::fork_server::ForkServers;
 use runner::shares::Shares;
 use scenario::Scenario;
 
-use crate::build::{self, Harness, lock_rules};
+use crate::build::{self, Harness, go, lock_rules};
 use crate::cli::ExploreArgs;
 use crate::cli::values::Seed;
 use crate::exit::{self, NO_TESTS, PASSED, Result, Stop};
@@ -35,6 +35,14 @@ use crate::terminal::{self, Progress, Screen};
 /// Builds the submission for the runs of `plan`.
 fn harness(plan: &ExplorePlan, base: &Base, interrupt: &Interrupt) -> Result<Harness> {
     let (needs, lab) = (build::Needs::all(plan.isolation), plan.search.lab);
+    if plan.source.go().is_some() {
+        let needs = build::Needs { suites: &go::exploring, ..needs };
+        let harness = build::harness_for(&plan.source, needs, base, interrupt)?;
+        for note in &go::player(&harness, None)?.notes {
+            terminal::tell(&format!("note: {note}\n"));
+        }
+        return Ok(harness);
+    }
     let selection = Selection::of(lab.name);
     let mut harness =
         build::harness_with(&plan.source, needs, &selection, base, interrupt, |all| {
@@ -218,8 +226,11 @@ impl Explorer<'_> {
 /// whatever happens.
 fn heading(plan: &ExplorePlan, search: &Search, harness: &Harness) -> String {
     let servers: Vec<String> = search.options.servers.iter().map(ToString::to_string).collect();
-    let policy =
-        search.policy.map_or_else(|| "mixed policies".to_owned(), |policy| policy.to_string());
+    let policy = match search.policy {
+        _ if plan.source.go().is_some() => String::new(),
+        Some(policy) => format!(", {policy}"),
+        None => ", mixed policies".to_owned(),
+    };
     let runs = search.own_runs().map(|runs| plural(runs, "run"));
     let time = search.time.map(|time| humantime::format_duration(time).to_string());
     let shard = match search.shard {
@@ -230,7 +241,7 @@ fn heading(plan: &ExplorePlan, search: &Search, harness: &Harness) -> String {
     let lab = plan.test.as_ref().map_or(lab, |test| format!("the failing scenario of {test} "));
     let much: Vec<String> = [runs, time].into_iter().flatten().collect();
     format!(
-        "{}: exploring {lab}for {}, {} at a time, {} server{}, {policy}, seed {}{shard}\n",
+        "{}: exploring {lab}for {}, {} at a time, {} server{}{policy}, seed {}{shard}\n",
         harness.catalogue.submission,
         much.join(" or "),
         plan.jobs.simulated(),

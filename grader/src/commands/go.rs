@@ -7,6 +7,7 @@ use go_labs::build::install;
 use go_labs::plan::course::Course;
 use reports::units;
 
+use crate::build::go::GoCourse;
 use crate::cli::{Ci, GradescopeArgs};
 use crate::exit::{PASSED, Result, Stop, WRITE_FAILED};
 use crate::files::write_if_changed;
@@ -75,7 +76,10 @@ pub(super) fn checked(tests: &Path, base: &Base) -> Result<(Vec<File>, String)> 
     let (catalogue, carried) = (builder.suites(&course)?, builder.carried(&course)?);
     drop(activity);
     course.left_out.iter().for_each(|remark| terminal::warn(remark));
-    let builder = Builder::Go(CourseTests { course: &course, builder });
+    let builder = Builder::Go(GoCourse {
+        tests: CourseTests { course: &course, builder },
+        settings: &base.settings.build,
+    });
     let environment = Environment { base, builder, interrupt: &interrupt };
     let plan = proof::autograder::check(&environment, &catalogue, settings)?;
     let suites = plan.selection.apply(&catalogue)?;

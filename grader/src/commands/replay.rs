@@ -13,7 +13,7 @@ use protocol::{Clock, FailureKind, Request, SuiteInfo, SuiteKind, TestInfo};
 use runner::{Allowance, Ending, RunResult, run_once};
 use scenario::Scenario;
 
-use crate::build::{self, Harness};
+use crate::build::{self, Harness, go};
 use crate::cli::ReplayArgs;
 use crate::cli::values::Seed;
 use crate::exit::{self, NO_TESTS, Result, SETUP, Stop};
@@ -56,14 +56,18 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     fix_addresses();
 
     base.hint_at_course();
-    let planned = planned(&harness, &args, &world)?;
+    let mut planned = planned(&harness, &args, &world)?;
+    let mut program = harness.programs().remove(&planned.id).unwrap_or_else(|| harness.program());
+    if args.scenario.is_some() && source.go().is_some() {
+        program = go::player(&harness, args.scenario.as_ref())?.program();
+        planned.allowance = go::allowance();
+    }
     views.check_clock(planned.clock)?;
     debugger.iter().try_for_each(|_| Debugger::check(&planned, &source))?;
     let title = format!("{}, seed {}", planned.id, args.seed.unwrap_or(Seed(0)));
     let screen = views.screen();
     screen.print(&heading(&title, planned.clock, recorded.as_ref()))?;
     let request = Request { trace: views.file(), ..request(&planned, &args, &world)? };
-    let mut program = harness.programs().remove(&planned.id).unwrap_or_else(|| harness.program());
     let switches = switches::passed_to(&source);
     program.args.extend(switches.iter().map(Into::into));
     let views = match &program.observer {
@@ -132,6 +136,9 @@ fn built(
 ) -> Result<Harness> {
     let test = args.test.as_deref().unwrap_or_default();
     let wanted = |all: &protocol::Catalogue| -> Vec<String> {
+        if args.scenario.is_some() {
+            return go::exploring(all);
+        }
         find(all, test).into_iter().map(|(suite, _)| suite.id.clone()).collect()
     };
     isolation::check(world.isolation, source)?;

@@ -139,6 +139,7 @@ impl GoBuilder<'_> {
             let mut slot = Sha256::new_with_prefix(self.key());
             let home = lab.root.join(&lab.home.folder);
             slot.update(format!("{} {package} {loads_plugins}", home.display()));
+            slot.update([u8::from(lab.played.is_some())]);
             let mut content = Sha256::new();
             lab.hash_of(package, &mut content);
             let slot = self.target.join(format!("programs/go-{}", short_name(slot)));

@@ -187,7 +187,7 @@ fn folder(file: &Path) -> &Path {
 }
 
 /// The expression for what a parameter holds.
-fn value(of: &Parameter<'_>) -> String {
+pub(super) fn value(of: &Parameter<'_>) -> String {
     of.name.filter(|name| *name != "_").unwrap_or("nil").to_owned()
 }
 
@@ -197,7 +197,7 @@ fn place(of: &Parameter<'_>) -> String {
 }
 
 /// Whether it is a network's `Call(method, args, reply)`.
-fn is_call(function: &Function<'_>) -> bool {
+pub(super) fn is_call(function: &Function<'_>) -> bool {
     let Signature { parameters, results, .. } = &function.signature;
     function.name == "Call"
         && matches!(&**parameters, [m, a, b] if m.of == "string" && a.is_any() && b.is_any())
@@ -225,24 +225,30 @@ fn of_network(function: &Function<'_>, all: &[Function<'_>]) -> Option<Recorded>
     (is_of_ends && function.is_exported()).then(|| Recorded::of(Hook::Network, function))
 }
 
-/// The hook of a method that writes or copies a stable storage, as those of a `Persister` do.
+/// Whether it is a method that writes to a stable storage, as those of a `Persister` do.
+pub(super) fn is_save(function: &Function<'_>) -> bool {
+    let Signature { parameters, results, .. } = &function.signature;
+    function.owner().is_some()
+        && ["Save", "Write"].iter().any(|verb| function.name.starts_with(verb))
+        && !parameters.is_empty()
+        && parameters.iter().all(|parameter| parameter.of == "[]byte")
+        && results.is_empty()
+}
+
+/// Whether it copies a stable storage whose other methods are among `all`.
+pub(super) fn is_copy(function: &Function<'_>, all: &[Function<'_>]) -> bool {
+    let Signature { parameters, results, .. } = &function.signature;
+    parameters.is_empty()
+        && matches!(&**results, [copy] if copy.of.strip_prefix('*') == function.owner())
+        && all.iter().any(|other| other.owner() == function.owner() && is_save(other))
+}
+
+/// The hook of a method that writes or copies a stable storage.
 fn of_storage(function: &Function<'_>, all: &[Function<'_>]) -> Option<Recorded> {
-    let saves = |it: &Function<'_>| {
-        let Signature { parameters, results, .. } = &it.signature;
-        ["Save", "Write"].iter().any(|verb| it.name.starts_with(verb))
-            && !parameters.is_empty()
-            && parameters.iter().all(|it| it.of == "[]byte")
-            && results.is_empty()
-    };
-    let of = function.owner()?;
-    if saves(function) {
+    if is_save(function) {
         return Some(Recorded::of(Hook::Save, function));
     }
-    let Signature { parameters, results, .. } = &function.signature;
-    let copies = parameters.is_empty()
-        && matches!(&**results, [copy] if copy.of.strip_prefix('*') == Some(of))
-        && all.iter().any(|it| it.owner() == Some(of) && saves(it));
-    copies.then(|| Recorded::of(Hook::Copy, function))
+    is_copy(function, all).then(|| Recorded::of(Hook::Copy, function))
 }
 
 /// The words that hook `function`, and their places. A hook reads results by their names, so they

@@ -33,12 +33,23 @@ const FILES: &[(&str, &str)] = &[
     ("gobuild.go", go_source!("judge/gobuild.go")),
     ("goroutines.go", go_source!("judge/goroutines.go")),
     ("harness.go", go_source!("judge/harness.go")),
+    ("history/history.go", go_source!("judge/history/history.go")),
     ("identity.go", go_source!("judge/identity.go")),
     ("judge.go", go_source!("judge/judge.go")),
     ("lab.go", go_source!("judge/lab.go")),
     ("one.go", go_source!("judge/one.go")),
     ("output.go", go_source!("judge/output.go")),
     ("watchdog.go", go_source!("judge/watchdog.go")),
+    ("player/cluster.go", go_source!("judge/player/cluster.go")),
+    ("player/events.go", go_source!("judge/player/events.go")),
+    ("player/faults.go", go_source!("judge/player/faults.go")),
+    ("player/lab.go", go_source!("judge/player/lab.go")),
+    ("player/machine.go", go_source!("judge/player/machine.go")),
+    ("player/network.go", go_source!("judge/player/network.go")),
+    ("player/player.go", go_source!("judge/player/player.go")),
+    ("player/scenario.go", go_source!("judge/player/scenario.go")),
+    ("player/triggers.go", go_source!("judge/player/triggers.go")),
+    ("player/wire.go", go_source!("judge/player/wire.go")),
     ("programs.go", go_source!("judge/programs.go")),
     ("protocol.go", go_source!("judge/protocol.go")),
     ("recording.go", go_source!("judge/recording.go")),
@@ -164,8 +175,9 @@ impl GoBuilder<'_> {
 /// Writes the sources of the judge to `stage`.
 pub(super) fn write(stage: &Path) -> std::io::Result<()> {
     let sources = stage.join(SOURCES).join(HARNESS);
-    std::fs::create_dir_all(sources.join("judge"))?;
-    std::fs::create_dir_all(sources.join("std"))?;
+    for folder in ["history", "judge", "player", "std"] {
+        std::fs::create_dir_all(sources.join(folder))?;
+    }
     for (name, text) in FILES {
         std::fs::write(sources.join(name), text)?;
     }

@@ -10,6 +10,7 @@ use super::data::Data;
 use super::home::Home;
 use super::imports::{PROGRAM_FOLDER, VENDOR};
 use super::module::Module;
+use super::raft_interface::RaftInterface;
 use super::script::Scripted;
 use super::toolchain::Toolchain;
 use crate::plan::constraints::is_built;
@@ -91,6 +92,8 @@ pub(super) struct Lab {
     pub(super) programs: Vec<Executable>,
     /// The lab's tests, where they are those of scripts.
     pub(super) scripted: Vec<Scripted>,
+    /// The interface through which scenarios are played, in a lab that was changed for that.
+    pub(super) played: Option<RaftInterface>,
     /// Whether its tests may start processes.
     pub(super) starts_programs: bool,
     /// The files, by folders that are called like import paths.

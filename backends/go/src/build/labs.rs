@@ -11,11 +11,12 @@ use regex_lite::Regex;
 use reports::remarks::{Note, Subject};
 
 use super::lab::{Lab, name};
-use super::{GoBuilder, lab_of, script, suites};
+use super::{GoBuilder, lab_of, raft_interface, script, suites};
 use crate::exit::{Defect, Result, Stop};
 use crate::harness::{Harness, Wanted};
 use crate::plan::course::Course;
 use crate::plan::package::GoPackage;
+use crate::scenarios::RAFT;
 
 /// Lines of the compiler that are shown of a lab.
 const MOST_LINES: usize = 20;
@@ -173,6 +174,7 @@ impl GoBuilder<'_> {
 pub(super) fn catalogue(lab: &Lab, named: &BTreeMap<String, String>) -> Result<Catalogue> {
     let mut catalogue = suites::catalogue(&lab.graded, &lab.tests(), named)?;
     script::arrange(&mut catalogue, &lab.scripted, named);
+    catalogue.explorers = raft_interface::is_raft(lab).then(|| vec![RAFT.to_owned()]);
     Ok(catalogue)
 }
 
@@ -200,7 +202,7 @@ fn joined(parts: &[Part], submission: &str) -> Catalogue {
     Catalogue {
         limits: std::collections::BTreeMap::new(),
         without_run: Vec::new(),
-        explorers: None,
+        explorers: parts.iter().find_map(|part| part.catalogue.explorers.clone()),
         protocol: PROTOCOL,
         submission: submission.to_owned(),
         sources: Vec::new(),
@@ -209,7 +211,7 @@ fn joined(parts: &[Part], submission: &str) -> Catalogue {
 }
 
 /// The failure of each test of the lab in `folder`, whose build has ended with `stop`.
-fn failure(folder: &Path, stop: &Stop) -> Failure {
+pub(super) fn failure(folder: &Path, stop: &Stop) -> Failure {
     let why = stop.reason.as_deref().unwrap_or(&stop.message);
     let message = format!("`{}` does not build: {why}", folder.display());
     let details = compiler_lines(stop);

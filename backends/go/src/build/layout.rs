@@ -22,6 +22,7 @@ use crate::harness::place;
 use crate::observer::{RaftInLab, Recorder};
 use crate::plan::is_test;
 use crate::plan::syntax::{texts, tokens};
+use crate::settings::Violations;
 
 /// The argument of the judge: `lab` in `harness/lab.go`, which explains the fields.
 #[derive(Serialize)]
@@ -89,7 +90,12 @@ impl GoBuilder<'_> {
                 unseeded: (self.runtime.is_none())
                     .then(|| runtime::why_unseeded(&self.toolchain, self.race)),
                 raft: raft_in(lab, &self.base.settings.calls),
-                violations: self.base.settings.violations,
+                violations: if lab.played.is_some() {
+                    Violations::Fail
+                } else {
+                    self.base.settings.violations
+                },
+                has_snapshots: lab.played.as_ref().is_some_and(|raft| raft.has_snapshots),
             })),
             sources: data.iter().cloned().collect(),
             starts: lab.starts_programs.then(|| links.values().cloned().collect()),

@@ -26,6 +26,9 @@
 //! | `loops` | makes their loops count on the seeded clock |
 //! | `spins` | finds the rounds of loops that change nothing |
 //! | `shapes`, `hooks` | recognises servers, clients and the network, and has them recorded |
+//! | `histories` | has a history recorded that is not linearizable |
+//! | `raft_interface` | recognises the interface of a course's Raft |
+//! | `player` | builds that Raft with the player of scenarios |
 //! | `dependencies` | makes loops count in copies of other modules |
 //! | `redirect` | makes the sources call our `runtime.Caller` and `log.Fatal` |
 //! | `fetch` | downloads the modules that it needs |
@@ -58,6 +61,7 @@ mod dependencies;
 mod errors;
 mod fetch;
 mod hidden;
+mod histories;
 mod home;
 mod hooks;
 mod imports;
@@ -70,6 +74,8 @@ pub mod library;
 mod loops;
 mod module;
 pub mod network;
+mod player;
+mod raft_interface;
 mod reader;
 mod redirect;
 mod refusals;
@@ -221,6 +227,9 @@ impl<'a> GoBuilder<'a> {
         let assembly = refusals::of_assembly(&lab);
         if !assembly.is_empty() && !self.base.allow_unsafe {
             return Err(refused(&name, folder, &assembly));
+        }
+        if let Some(interface) = lab.played.clone() {
+            player::add(&mut lab, &interface);
         }
         let mut activity = self.activity(&name);
         let start = Instant::now();

@@ -100,6 +100,7 @@ impl Lab {
         let is_replaced = changed.any(|file| file.parent().is_some_and(is_written));
         let root = package.root.as_ref().unwrap_or(&package.folder);
         Self {
+            played: None,
             package: reader.path_of(&reader.inside),
             graded: reader.path_of(&reader.inside),
             module_folder: package.course.as_ref().map_or(root, |course| &course.folder).clone(),

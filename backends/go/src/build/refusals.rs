@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use super::imports::VENDOR;
 use super::lab::{File, Lab};
+use super::player::PLAYER;
 use super::stage::HARNESS;
 use crate::plan::is_test;
 use crate::plan::syntax::{GoFile, Name, line_with};
@@ -18,7 +19,8 @@ pub(super) const REMEDY: &str =
     "a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml";
 
 /// Packages that lead around the language, or to the grader.
-const PACKAGES: [&str; 6] = ["C", "golang.org/x/sys/unix", "plugin", "syscall", "unsafe", HARNESS];
+const PACKAGES: [&str; 7] =
+    ["C", "golang.org/x/sys/unix", "plugin", "syscall", "unsafe", HARNESS, PLAYER];
 
 /// Functions of other packages that do: one treats memory as whatever one likes, one writes all of
 /// it to a file, the others run tests that somebody made up.

@@ -13,7 +13,7 @@ use super::hooks::Hooks;
 use super::lab::Lab;
 use super::module::{HARNESS_LINK, MODULE, SUMS};
 use super::spins::Spins;
-use super::{loops, redirect};
+use super::{histories, loops, redirect};
 use crate::plan::constraints::is_built;
 use crate::plan::syntax::GoFile;
 
@@ -72,6 +72,7 @@ pub(super) fn write(
         }
         if let Some((spins, hooks)) = &added {
             text = hooks.hooked(path, &loops::counted(path, &text, spins));
+            text = histories::watched(path, text);
         }
         write(path, redirect::redirected(&text).as_bytes())?;
     }
@@ -116,7 +117,7 @@ pub(super) fn put_harness_first(lab: &Lab, stage: &Path) -> io::Result<()> {
 }
 
 /// The name of the tested package, which is not always that of its folder.
-fn name_of(lab: &Lab) -> String {
+pub(super) fn name_of(lab: &Lab) -> String {
     let mut files =
         lab.files.iter().filter(|(path, _)| path.parent() == Some(Path::new(&lab.package)));
     let name = files.next().map(|(_, file)| GoFile::read(&file.text).package).unwrap_or_default();

@@ -7,12 +7,12 @@ use std::path::{Path, PathBuf};
 
 use backend::interface::{Build, Buildable, List, add};
 use backend::work::{Files, Rules};
-use go_labs::CourseTests;
 use protocol::{Catalogue, Isolation};
 use reports::model::TestReport;
 use sha2::Sha256;
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::go::{GoCourse, WithScenarios};
 use super::prebuilt::BuildFor;
 use super::rust::RustBuilder;
 use super::sources::Sources;
@@ -32,7 +32,7 @@ pub enum Builder<'a> {
     /// For packages in Rust, and servers in other languages.
     Rust(RustBuilder<'a>),
     /// For labs in Go, with the tests of a course.
-    Go(CourseTests<'a>),
+    Go(GoCourse<'a>),
 }
 
 impl<'a> Deref for Builder<'a> {
@@ -118,14 +118,16 @@ impl handin::Gradable for Source {
 
 impl Backend for GoPackage {
     fn with_builder<T>(&self, tools: Tools<'_>, work: impl Work<Self, T>) -> Result<T> {
+        let settings = &tools.base.settings.build;
+        let work = |builder| work(&WithScenarios { builder, settings });
         match tools.shared {
-            Some(Builder::Go(tests)) => work(&tests.builder),
+            Some(Builder::Go(course)) => work(&course.tests.builder),
             _ => work(&tools.base.go(self.race, tools.interrupt, true)?),
         }
     }
 
     fn inputs<'a>(&self, base: &'a Base) -> Inputs<'a> {
-        (None, base.settings.of_go())
+        (None, base.settings.of_go().or(base.settings.of_course()))
     }
 }
 

@@ -8,7 +8,7 @@ use runner::Adjustment;
 
 use super::exploration;
 use crate::exit::{Result, Stop};
-use crate::lab::{self, Lab, Labs, RAFT, is_name};
+use crate::lab::{self, Labs, RAFT, is_name};
 use crate::settings::{BuildSettings, FILE};
 use crate::suggest::hint;
 use crate::terminal;
@@ -25,11 +25,12 @@ pub(super) fn apply(
     static WARNED: Once = Once::new();
     WARNED.call_once(|| warn_of_new_suites(catalogue, settings));
     let mut all = BTreeMap::<String, Adjustment>::new();
+    // A new suite is Raft's, so that adding a lab does not change what its scenarios mean.
+    let like = exploration::suite_of(Labs::all().each().next().expect("Raft"), catalogue);
     for (id, scenario) in settings.scenarios() {
-        let description = settings.changes[id].description.clone();
-        let description = description.unwrap_or_else(|| "A scenario of the course's".to_owned());
-        let lab = add(catalogue, id, description)
-            .map_err(|why| Stop::usage(format!("[tests.{id:?}] has a scenario, but {why}")))?;
+        let suite = add(catalogue, id, settings, &like)?;
+        let lab = Labs::explorable().find(|lab| suite.tests_kind(&lab.contracts[0]));
+        let lab = lab.ok_or_else(|| cannot_play(id, suite))?;
         exploration::check_explorer(lab, catalogue)?;
         all.entry(id.clone()).or_default().scenario = Some(scenario.to_string());
     }
@@ -153,30 +154,45 @@ fn check_needs(catalogue: &Catalogue, settings: &BuildSettings) -> Result<()> {
     Ok(())
 }
 
-/// Adds a test to its suite, which may be a new one. Returns the lab that plays its scenario.
-fn add(catalogue: &mut Catalogue, id: &str, description: String) -> Result<&'static Lab, String> {
+/// The end of a command whose settings have a scenario for the test `id` that cannot be one.
+pub(super) fn refusal(id: &str, why: &str) -> Stop {
+    Stop::usage(format!("[tests.{id:?}] has a scenario, but {why}"))
+}
+
+fn cannot_play(id: &str, suite: &SuiteInfo) -> Stop {
+    refusal(id, &format!("`{}` cannot play one; name another suite, or a new one", suite.id))
+}
+
+/// Adds the test of a scenario to its suite, and returns that. A new suite is `like` this one.
+pub(super) fn add<'a>(
+    catalogue: &'a mut Catalogue,
+    id: &str,
+    settings: &BuildSettings,
+    like: &SuiteInfo,
+) -> Result<&'a SuiteInfo> {
     let Some((name, _)) = id.split_once('/').filter(|(a, b)| is_name(a) && is_name(b)) else {
-        return Err("no id like `part2/lost-leader`; use a to z, digits and hyphens".to_owned());
+        return Err(refusal(id, "no id like `part2/lost-leader`; use a to z, digits and hyphens"));
     };
     let place = catalogue.suites.iter().position(|suite| suite.id == name).unwrap_or_else(|| {
-        // A new suite is Raft's, so that adding a lab does not change what its scenarios mean.
-        let like = exploration::suite_of(Labs::all().each().next().expect("Raft"), catalogue);
         let place = catalogue.suites.iter().take_while(|it| it.kind == SuiteKind::Runs).count();
         let (title, course) = ("The course's scenarios".to_owned(), "the course".to_owned());
         let (id, kind, tests) = (name.to_owned(), SuiteKind::Runs, Vec::new());
-        catalogue.suites.insert(place, SuiteInfo { id, title, course, kind, tests, ..like });
+        catalogue
+            .suites
+            .insert(place, SuiteInfo { id, title, course, kind, tests, ..like.clone() });
         place
     });
     let suite = &mut catalogue.suites[place];
-    let lab = Labs::explorable().find(|lab| suite.tests_kind(&lab.contracts[0]));
-    let Some(lab) = lab.filter(|_| suite.kind == SuiteKind::Runs) else {
-        return Err(format!("`{name}` cannot play one; name another suite, or a new one"));
-    };
-    if suite.tests.iter().any(|test| test.id == id) {
-        return Err("there is a test of that id already; take another".to_owned());
+    if suite.kind != SuiteKind::Runs {
+        return Err(cannot_play(id, suite));
     }
+    if suite.tests.iter().any(|test| test.id == id) {
+        return Err(refusal(id, "there is a test of that id already; take another"));
+    }
+    let description = settings.changes[id].description.clone();
+    let description = description.unwrap_or_else(|| "A scenario of the course's".to_owned());
     let (id, course_name, steps) = (id.to_owned(), String::new(), Vec::new());
     let limits = Limits::default();
     suite.tests.push(TestInfo { id, course_name, description, steps, points: 1, limits });
-    Ok(lab)
+    Ok(suite)
 }

@@ -26,6 +26,7 @@
 //! | `memo` | cargo's last answer, while it holds |
 //! | `libraries` | the libraries that the compiler of a submission may read |
 //! | [`exploration`] | the suite that explores |
+//! | [`go`] | scenarios for a lab in Go |
 //! | `style_check` | runs the toolchain's formatter and linter, for the suite `style` |
 //! | `list` | asks a program for its suites and tests |
 //! | [`servers`] | servers in other languages: builds them, and talks to one |
@@ -43,6 +44,7 @@ mod course;
 pub mod exploration;
 mod extra_libraries;
 pub mod features;
+pub mod go;
 mod incremental;
 mod libraries;
 mod list;

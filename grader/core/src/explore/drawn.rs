@@ -7,7 +7,7 @@ use runner::shares::{Holder, Load};
 use runner::{Allowance, CancelToken, Program, RunResult};
 use scenario::{Options, Scenario};
 
-use crate::build::Harness;
+use crate::build::{Harness, go};
 use crate::plan::jobs::Jobs;
 use crate::plan::seeds;
 use crate::session::EXPLORE;
@@ -49,13 +49,14 @@ impl DrawnRun {
     }
 
     /// The same scenario on another schedule. Number 0 is this run itself; even numbers have
-    /// its policy.
-    pub(crate) fn variation(&self, number: u64) -> Self {
+    /// its policy, and so do all unless the runtime `has_policies`.
+    pub(crate) fn variation(&self, number: u64, has_policies: bool) -> Self {
         if number == 0 {
             return self.clone();
         }
         let seed = seeds::of_run(self.seed, "shrink", number);
-        let policy = if number.is_multiple_of(2) { self.policy } else { policy_of(seed) };
+        let policy =
+            if number.is_multiple_of(2) || !has_policies { self.policy } else { policy_of(seed) };
         Self { scenario: Arc::clone(&self.scenario), seed, policy }
     }
 
@@ -89,6 +90,8 @@ pub struct ExploreWorkers<'a> {
     allowance: Allowance,
     /// The kinds of the contracts that the submission implements.
     kinds: Vec<String>,
+    /// Whether a policy changes a run. In Go, none does.
+    pub(super) has_policies: bool,
     /// Runs at a time.
     pub jobs: Jobs,
     /// Their part of the machine.
@@ -98,12 +101,24 @@ pub struct ExploreWorkers<'a> {
 impl<'a> ExploreWorkers<'a> {
     /// Workers for runs of `harness`.
     pub fn new(harness: &Harness, jobs: Jobs, holder: &'a Holder<'a>) -> Self {
+        if let Some(player) = go::explorer(harness) {
+            let kinds = player.catalogue.explorers.clone().unwrap_or_default();
+            let program = player.program();
+            return Self {
+                program,
+                allowance: go::allowance(),
+                kinds,
+                has_policies: false,
+                jobs,
+                holder,
+            };
+        }
         let isolation = harness.isolation.unwrap_or(Isolation::Full).of_run(false, Clock::Sim);
         let allowance = Allowance { nodes: true, ..Allowance::for_test(Clock::Sim, 0.0) };
         let implemented = harness.catalogue.suites.iter().filter(|suite| suite.implemented);
         let kinds = implemented.filter_map(|suite| suite.needs.clone()).collect();
         let (program, allowance) = (harness.program(), allowance.with(isolation));
-        Self { program, allowance, kinds, jobs, holder }
+        Self { program, allowance, kinds, has_policies: true, jobs, holder }
     }
 
     /// Whether the submission implements the contract of this kind.

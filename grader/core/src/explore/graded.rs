@@ -14,19 +14,21 @@ use super::progress::show_findings;
 use super::shrink::{Shrunk, shrink};
 use crate::build::exploration::TEST;
 use crate::cli::values::Extent;
+use crate::plan::submission::Source;
 use crate::session::collect::Collector;
 use crate::session::replay_line::Origin;
 use crate::terminal::Progress;
 
 /// For how long its suite explores where nobody says it.
 const USUAL: Extent = Extent::Time(Duration::from_secs(10));
-/// The runs of a session with the base seed `seed`.
-pub fn search(extent: Option<Extent>, seed: u64) -> Search {
+/// The runs of a session with the base seed `seed`, for `source`.
+pub fn search(extent: Option<Extent>, seed: u64, source: &Source) -> Search {
     let (runs, time) = match extent.unwrap_or(USUAL) {
         Extent::Runs(runs) => (Some(runs), None),
         Extent::Time(time) => (None, Some(time)),
     };
-    Search { runs, time, seed, ..Search::default() }
+    let usual = if source.go().is_some() { Search::in_go() } else { Search::default() };
+    Search { runs, time, seed, ..usual }
 }
 
 /// Explores as `search` says and hands each run to `collector`. Of the runs that fail it is the

@@ -5,10 +5,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use go_labs::scenarios::{FAULTS as GO_FAULTS, SERVERS};
 use protocol::{Isolation, Policy};
 use reports::Shard;
 use reports::terms::{self, Terms};
-use scenario::{Options, Scenario};
+use scenario::{OptionalFault, Options, Scenario};
 
 use crate::build::Harness;
 use crate::cli::values::{Count, Seed};
@@ -95,6 +96,14 @@ impl Search {
         }
     }
 
+    /// A search without end in a Raft in Go, whose runtime has no policies.
+    pub(crate) fn in_go() -> Self {
+        let raft = Self::of(Labs::all().each().next().expect("Raft"));
+        let options =
+            Options { servers: SERVERS.into(), faults: GO_FAULTS.into(), ..Options::default() };
+        Self { options, policy: Some(Policy::default()), ..raft }
+    }
+
     /// Most runs that are made here; none for as many as there is time for.
     pub fn own_runs(&self) -> Option<u64> {
         self.runs.map(|runs| self.shard.runs(0, runs))
@@ -147,6 +156,19 @@ fn lab_of(test: &str) -> Result<&'static Lab> {
     Labs::to_explore(suite).or_else(|_| Labs::to_explore(RAFT))
 }
 
+/// Refuses the flags that a lab in Go cannot follow. There, `--faults all` means all that it can.
+fn check_for_go(args: &ExploreArgs) -> Result<()> {
+    let named = args.faults.iter().filter(|faults| faults.0 != OptionalFault::ALL);
+    let lacking = named.flat_map(|faults| &faults.0).find(|fault| !GO_FAULTS.contains(fault));
+    let refused = (lacking.map(|fault| format!("--faults {fault}")))
+        .or(args.policy.map(|_| "--policy".to_owned()))
+        .or(args.test.as_ref().map(|_| "--test".to_owned()))
+        .or(args.lab.clone().filter(|lab| lab != RAFT));
+    refused.map_or(Ok(()), |words| {
+        Err(Stop::usage(format!("a lab in Go cannot be explored with `{words}`; leave it out")))
+    })
+}
+
 impl ExplorePlan {
     /// Resolves the flags. Of the settings file only what says nothing of tests counts: the
     /// submission, `isolation`, `jobs` and `seed`. `find` looks for the submission, once the other
@@ -163,15 +185,22 @@ impl ExplorePlan {
             Some(test) => lab_of(test)?,
             None => args.lab.as_deref().map_or(Ok(Labs::explored()), Labs::to_explore)?,
         };
-        let mut options = Search::of(lab).options;
+        let seed = args.batch.seed.or(settings.seed);
+        let shard = args.shard.with_seed(seed)?;
+        let source = find(&args.submission)?;
+        let is_in_go = source.go().is_some();
+        if is_in_go {
+            check_for_go(&args)?;
+        }
+        let Search { lab, mut options, policy, .. } =
+            if is_in_go { Search::in_go() } else { Search::of(lab) };
         if let Some(faults) = &args.faults {
             options.faults.clone_from(&faults.0);
+            options.faults.retain(|fault| !is_in_go || GO_FAULTS.contains(fault));
         }
         if !args.servers.is_empty() {
             options.servers = args.servers;
         }
-        let seed = args.batch.seed.or(settings.seed);
-        let shard = args.shard.with_seed(seed)?;
         let search = Search {
             lab,
             runs,
@@ -179,13 +208,12 @@ impl ExplorePlan {
             seed: plan::base_seed(seed)?,
             options,
             scenario: None,
-            policy: args.policy,
+            policy: args.policy.or(policy),
             keep_going: args.keep_going,
             ends_at_warnings: false,
             shard: shard.unwrap_or_default(),
         };
         let part = |shard: Shard| format!("found-{}-of-{}.json", shard.number(), shard.of()).into();
-        let source = find(&args.submission)?.with_contracts()?;
         let is_shared = shard.is_some() || !args.merge.is_empty();
         let is_own = isolation::is_own(&source, &args.submission, settings) && !is_shared;
         let asked = args.isolation.isolation.or(settings.isolation).unwrap_or_default();

@@ -140,9 +140,10 @@ impl Shrinking<'_> {
     fn step(&mut self, round: Round) -> bool {
         let from = self.best.drawn.clone();
         let candidates = shrink::candidates(&from.scenario, self.boldness).take(round.candidates);
+        let has_policies = self.workers.has_policies;
         let candidates = candidates.flat_map(|smaller| {
             let drawn = from.with(smaller);
-            (0..round.schedules).map(move |number| drawn.variation(number))
+            (0..round.schedules).map(move |number| drawn.variation(number, has_policies))
         });
         let candidates = Mutex::new((0..).zip(candidates));
         let found = AtomicBool::new(false);

@@ -56,6 +56,12 @@ impl Selection {
         let is_usual = suite.kind == SuiteKind::Runs && !is_of_toolkit(suite);
         match self.suites.as_slice() {
             _ if self.must_explore(suite) => true,
+            // A course's pattern for its own tests in Go must not start an exploration.
+            [] if suite.kind == SuiteKind::Explores && suite.needs.is_none() => {
+                let names = self.names.iter().map(String::as_str);
+                let mut names = names.chain(self.test.as_ref().map(Regex::as_str));
+                names.any(|name| has(name, &suite.id) || has(name, "any-scenario"))
+            }
             [] => is_usual || self.test.is_some() || !self.names.is_empty(),
             named => named.iter().any(|name| is_suite(suite, name)),
         }

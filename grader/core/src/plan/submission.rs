@@ -157,13 +157,6 @@ impl Source {
     pub fn go(&self) -> Option<&GoPackage> {
         if let Self::Go(package) = self { Some(package) } else { None }
     }
-
-    /// Refuses a Go package, for a command that needs a submission with contracts.
-    pub(crate) fn with_contracts(self) -> Result<Self> {
-        let why = "is a lab in Go, which this command cannot use; see `grader run`";
-        let refused = Stop::usage(format!("{} {why}", self.path().display()));
-        if self.has_contracts() { Ok(self) } else { Err(refused) }
-    }
 }
 
 /// Whether `folder` has nothing that may be meant as a submission.

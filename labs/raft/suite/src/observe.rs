@@ -117,7 +117,10 @@ impl Observers {
 
     /// The situations that servers got into; none where nobody looks for new ones.
     pub(super) fn situations(&self) -> Vec<u32> {
-        self.situations.as_ref().map(Situations::seen).unwrap_or_default()
+        self.situations
+            .as_ref()
+            .map(|situations| situations.known.lock().seen())
+            .unwrap_or_default()
     }
 
     /// A place for the next server that does this; none where nobody looks for situations.
@@ -165,7 +168,7 @@ impl Observers {
             demands.starts(life);
         }
         if let Some(situations) = &self.situations {
-            situations.starts(life.server);
+            situations.known.lock().starts(life.server);
         }
     }
 
@@ -206,7 +209,7 @@ impl Observers {
             demands.sent(from, to, request);
         }
         if let Some(situations) = &self.situations {
-            situations.sent(from.server, request);
+            situations.happens(from.server, |known| known.sent(from.server, request));
         }
     }
 
@@ -257,25 +260,13 @@ impl Observers {
                 checkers.returned(to, from, asked, reply);
             }
         });
-        match (asked, reply) {
-            (&PendingRequest::Vote(term), Reply::Vote(reply)) if reply.vote_granted => {
-                if let Some(situations) = &self.situations {
-                    situations.vote_comes(to.server, term);
-                }
-            }
-            (
-                &(PendingRequest::Append(term, last) | PendingRequest::Install(term, last)),
-                Reply::Append(reply),
-            ) => {
-                let held = reply.success.then_some(last.index);
-                if let Some(demands) = &self.demands {
-                    demands.answer_comes(to, from, term, held);
-                }
-                if let Some(situations) = &self.situations {
-                    situations.append_answer_comes(to.server, from, term, held);
-                }
-            }
-            _ => {}
+        if let PendingRequest::Append(term, last) | PendingRequest::Install(term, last) = *asked
+            && let (Reply::Append(reply), Some(demands)) = (reply, &self.demands)
+        {
+            demands.answer_comes(to, from, term, reply.success.then_some(last.index));
+        }
+        if let Some(situations) = &self.situations {
+            situations.known.lock().returned(to.server, from, asked, reply);
         }
     }
 
@@ -303,7 +294,7 @@ impl Observers {
             demands.handled(at, request, reply);
         }
         if let Some(situations) = &self.situations {
-            situations.handled(at.server, request, reply);
+            situations.happens(at.server, |known| known.handled(at.server, request, reply));
         }
     }
 

@@ -1,224 +1,39 @@
-//! The situations that a run gets into, for those who look for new ones.
-//!
-//! A *situation* is three things that happen to one server in a row, told without numbers: it
-//! votes, it restarts, and a candidate with a longer log asks for its vote. A run that gets into
-//! one where no other did has done something new, however familiar its faults are.
-
-use std::cmp::Ordering;
-use std::collections::BTreeSet;
+//! The situations of a cluster, and the trigger for which its scenario waits.
 
 use labkit::bookkeeping::Lock;
 use labrt::sync::Slot;
-use raft_api::{LogIndex, ServerId, Term};
+use raft_api::ServerId;
 use scenario::Trigger;
 
-use super::traffic::{Position, Reply, Request};
-
-/// An event at a server.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum EventKind {
-    /// It comes back with what it had stored.
-    Starts,
-    /// It sends messages as the leader of a term in which it did not before.
-    Leads,
-    /// It asks for votes.
-    Stands,
-    /// A vote comes to it, perhaps one of an older term.
-    Elected { stale: bool },
-    /// A follower acknowledges or refuses entries, perhaps in an older term or out of order.
-    Answered { stale: bool, accepted: bool, late: bool },
-    /// A candidate, whose term and log compare with its own like this, got its vote or did not.
-    Asked { term: Ordering, log: Ordering, granted: bool },
-    /// A leader, whose message compares with its term and begins before, at or behind the end of
-    /// its log, was believed or refused.
-    Told { term: Ordering, begins: Ordering, entries: bool, accepted: bool },
-}
-
-impl EventKind {
-    /// The trigger that it is, if it is one for which a scenario may wait.
-    fn trigger(self) -> Option<Trigger> {
-        match self {
-            Self::Stands => Some(Trigger::Stands),
-            Self::Leads => Some(Trigger::Wins),
-            Self::Asked { granted: true, .. } => Some(Trigger::Votes),
-            Self::Asked { granted: false, .. } | Self::Told { accepted: false, .. } => {
-                Some(Trigger::Refuses)
-            }
-            Self::Told { entries: true, .. } => Some(Trigger::Follows),
-            _ => None,
-        }
-    }
-}
-
-/// Numbers that [`EventKind::number`] gives.
-const NUMBERS: u32 = 67;
-
-impl EventKind {
-    /// Each has a number of its own, below [`NUMBERS`].
-    fn number(self) -> u32 {
-        let order = |order: Ordering| (order as i8 + 1) as u32;
-        match self {
-            Self::Starts => 0,
-            Self::Leads => 1,
-            Self::Stands => 2,
-            Self::Elected { stale } => 3 + u32::from(stale),
-            Self::Answered { stale, accepted, late } => {
-                5 + u32::from(stale) * 4 + u32::from(accepted) * 2 + u32::from(late)
-            }
-            Self::Asked { term, log, granted } => {
-                13 + (order(term) * 3 + order(log)) * 2 + u32::from(granted)
-            }
-            Self::Told { term, begins, entries, accepted } => {
-                31 + (order(term) * 3 + order(begins)) * 4
-                    + u32::from(entries) * 2
-                    + u32::from(accepted)
-            }
-        }
-    }
-}
-
-/// The known state of a server.
-#[derive(Clone, Debug, Default)]
-struct ServerState {
-    term: Term,
-    /// The term that it leads, or has led last.
-    leads: Term,
-    /// The end of its log.
-    end: Position,
-    /// The last index that each follower has acknowledged to it, by follower.
-    acknowledged: Vec<LogIndex>,
-    /// The last two things that happened to it and differ.
-    last: [u32; 2],
-}
-
-/// The situations so far.
+/// The checkers' situations, shared between threads.
 #[derive(Debug)]
-pub(super) struct Situations(Lock<State>);
-
-#[derive(Debug)]
-struct State {
-    servers: Vec<ServerState>,
-    seen: BTreeSet<u32>,
+pub(super) struct Situations {
+    pub(super) known: Lock<raft_checkers::Situations>,
     /// The trigger for which a scenario waits, and a place for the server that does it.
-    awaited: Option<(Trigger, Slot<ServerId>)>,
+    awaited: Lock<Option<(Trigger, Slot<ServerId>)>>,
 }
 
 impl Situations {
     pub(super) fn new(servers: usize) -> Self {
-        let known = ServerState { acknowledged: vec![0; servers], ..ServerState::default() };
-        let servers = vec![known; servers];
-        Self(Lock::new(State { servers, seen: BTreeSet::new(), awaited: None }))
+        Self { known: Lock::new(raft_checkers::Situations::new(servers)), awaited: Lock::new(None) }
     }
 
     /// A place for the next server that does this. Only one trigger is awaited at a time.
     pub(super) fn next(&self, trigger: Trigger) -> Slot<ServerId> {
         let place = Slot::new();
-        self.0.lock().awaited = Some((trigger, place.clone()));
+        *self.awaited.lock() = Some((trigger, place.clone()));
         place
     }
 
-    /// All of them, in order of their numbers, which mean nothing else.
-    pub(super) fn seen(&self) -> Vec<u32> {
-        self.0.lock().seen.iter().copied().collect()
-    }
-
-    pub(super) fn starts(&self, server: ServerId) {
-        self.0.lock().happens(server, EventKind::Starts);
-    }
-
-    pub(super) fn sent(&self, from: ServerId, request: &Request<'_>) {
-        let mut state = self.0.lock();
-        let known = &mut state.servers[from];
-        match request {
-            Request::Vote(args) if args.term > known.term => {
-                known.term = args.term;
-                known.end = Position { index: args.last_log_index, term: args.last_log_term };
-                state.happens(from, EventKind::Stands);
-            }
-            Request::Append(append) => {
-                known.term = known.term.max(append.term);
-                known.end = known.end.max(append.last());
-                if append.term > known.leads {
-                    known.leads = append.term;
-                    known.acknowledged.fill(0);
-                    state.happens(from, EventKind::Leads);
-                }
-            }
-            _ => {}
-        }
-    }
-
-    /// A vote of `term` comes to the server that asked for it.
-    pub(super) fn vote_comes(&self, to: ServerId, term: Term) {
-        let mut state = self.0.lock();
-        let stale = term < state.servers[to].term;
-        state.happens(to, EventKind::Elected { stale });
-    }
-
-    /// `follower` answers the leader of `term`: it holds the log up to `last`, or refuses.
-    pub(super) fn append_answer_comes(
+    /// Takes in an `event` at `server`, which returns its trigger.
+    pub(super) fn happens(
         &self,
-        to: ServerId,
-        follower: ServerId,
-        term: Term,
-        last: Option<LogIndex>,
+        server: ServerId,
+        event: impl FnOnce(&mut raft_checkers::Situations) -> Option<Trigger>,
     ) {
-        let mut state = self.0.lock();
-        let known = &mut state.servers[to];
-        let before = &mut known.acknowledged[follower];
-        let late = last.is_none_or(|last| last < *before) && *before > 0;
-        *before = last.unwrap_or_default().max(*before);
-        let stale = term < known.term;
-        state.happens(to, EventKind::Answered { stale, accepted: last.is_some(), late });
-    }
-
-    pub(super) fn handled(&self, at: ServerId, request: &Request<'_>, reply: &Reply) {
-        let mut state = self.0.lock();
-        let known = &mut state.servers[at];
-        let what = match (request, reply) {
-            (Request::Vote(args), Reply::Vote(reply)) => {
-                let log = (args.last_log_term, args.last_log_index);
-                let what = EventKind::Asked {
-                    term: args.term.cmp(&known.term),
-                    log: log.cmp(&(known.end.term, known.end.index)),
-                    granted: reply.vote_granted,
-                };
-                known.term = known.term.max(reply.term);
-                what
-            }
-            (Request::Append(append), Reply::Append(reply)) => {
-                let what = EventKind::Told {
-                    term: append.term.cmp(&known.term),
-                    begins: append.prev.index.cmp(&known.end.index),
-                    entries: !append.entries.is_empty(),
-                    accepted: reply.success,
-                };
-                known.term = known.term.max(reply.term);
-                if reply.success && !append.entries.is_empty() {
-                    known.end = append.last();
-                }
-                what
-            }
-            _ => return,
-        };
-        state.happens(at, what);
-    }
-}
-
-impl State {
-    fn happens(&mut self, server: ServerId, what: EventKind) {
-        let is_awaited =
-            |(trigger, _): &mut (Trigger, Slot<ServerId>)| what.trigger() == Some(*trigger);
-        if let Some((_, place)) = self.awaited.take_if(is_awaited) {
+        let Some(trigger) = event(&mut self.known.lock()) else { return };
+        if let Some((_, place)) = self.awaited.lock().take_if(|(wanted, _)| *wanted == trigger) {
             place.set(server);
         }
-        let [before, last] = self.servers[server].last;
-        let now = what.number() + 1;
-        // Heartbeats and their answers follow each other for ever.
-        if now == last || (now == before && what != EventKind::Starts) {
-            return;
-        }
-        self.servers[server].last = [last, now];
-        self.seen.insert((before * (NUMBERS + 1) + last) * (NUMBERS + 1) + now);
     }
 }
