@@ -5,7 +5,7 @@ use std::io::{self, BufRead, BufWriter, Write};
 use std::time::Duration;
 
 use protocol::{Clock, Failure, FailureKind, Request, Verdict, cut, harmless};
-use recording::{Findings, Played, Review, Stalls};
+use recording::{Dialect, Findings, Inference, Played, Review, Stalls};
 use runner::{Amendment, Ending, Observer, RunResult};
 
 use crate::scenarios;
@@ -20,6 +20,8 @@ pub(crate) struct Recorder {
     pub(crate) violations: Violations,
     /// Whether its scenarios may take snapshots.
     pub(crate) has_snapshots: bool,
+    /// The dialect of all runs; none where each shows its own.
+    pub(crate) dialect: Option<Dialect>,
 }
 
 /// Whether the sources of a lab have a Raft, so that people expect its checkers to run.
@@ -43,12 +45,7 @@ const NO_PEERS: &str = "grader follows a Raft only if it is made with its number
 
 impl Observer for Recorder {
     fn translate(&self, request: &mut Request) -> io::Result<()> {
-        let Some(text) = &mut request.scenario else { return Ok(()) };
-        let scenario = text.parse().map_err(io::Error::other)?;
-        let played = scenarios::translate(&scenario, self.has_snapshots);
-        *text = played.map_err(io::Error::other)?.to_string();
-        request.limits.time_s.get_or_insert(scenarios::time_limit(&scenario).as_secs_f64());
-        Ok(())
+        scenarios::translate_request(request, self.has_snapshots)
     }
 
     fn wants(&self, request: &Request) -> bool {
@@ -58,7 +55,9 @@ impl Observer for Recorder {
 
     fn read(&self, request: &Request, recording: &mut dyn BufRead) -> io::Result<Amendment> {
         let mut trace = request.trace.as_ref().map(File::create).transpose()?.map(BufWriter::new);
-        let review = recording::review(recording, trace.as_mut().map(|it| it as &mut dyn Write))?;
+        let inference = self.dialect.as_ref().map_or(Inference::OwnRun, Inference::Known);
+        let to = trace.as_mut().map(|file| file as &mut dyn Write);
+        let review = recording::review_with(recording, to, inference)?;
         trace.as_mut().map_or(Ok(()), Write::flush)?;
         let findings = match self.raft {
             RaftInLab::Unhooked => Findings::unobserved(NO_HANDLER),

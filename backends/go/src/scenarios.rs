@@ -1,7 +1,10 @@
 //! Scenarios in the form of `judge/player/scenario.go`, and the parts that Go cannot play.
 
+use std::io;
 use std::time::Duration;
 
+use protocol::{Clock, Request};
+use runner::Allowance;
 use scenario::{
     Action, Back, Event, Holds, Messages, OptionalFault, Scenario, TRIGGER_TIMEOUT,
     TRIGGER_TIMEOUT_IN_ALL, Victim,
@@ -72,9 +75,24 @@ pub fn translate(scenario: &Scenario, has_snapshots: bool) -> Result<Value, Stri
     }))
 }
 
+/// Puts the scenario of `request`, if it has one, into the player's form.
+pub(crate) fn translate_request(request: &mut Request, has_snapshots: bool) -> io::Result<()> {
+    let Some(text) = &mut request.scenario else { return Ok(()) };
+    let scenario = text.parse().map_err(io::Error::other)?;
+    *text = translate(&scenario, has_snapshots).map_err(io::Error::other)?.to_string();
+    request.limits.time_s.get_or_insert(time_limit(&scenario).as_secs_f64());
+    Ok(())
+}
+
+/// The resources of a scenario's run. The judge ends one that computes for too long, before these
+/// run out.
+pub fn allowance() -> Allowance {
+    Allowance { processes: true, ..Allowance::for_test(Clock::Real, 600.0) }
+}
+
 /// The time limit of a run. Only a call that never returns reaches it. The judge calls that a
 /// deadlock if it lasts through the second half.
-pub(crate) fn time_limit(scenario: &Scenario) -> Duration {
+fn time_limit(scenario: &Scenario) -> Duration {
     let faults = Duration::from_nanos(ns(scenario.until.0) + ns(TRIGGER_TIMEOUT_IN_ALL.0));
     let calls = WAIT_PER_EVENT * scenario.events.len() as u32;
     Duration::from_secs((faults.max(calls) + 4 * recovery(scenario)).as_secs())

@@ -19,8 +19,11 @@ use crate::values::{bare, read};
 /// No log of a lab gets so long, and the checkers' sums stay far from overflowing.
 const MOST_NUMBER: u64 = 1 << 40;
 
-#[derive(Debug, Default)]
-pub(crate) struct Dialect {
+/// The meaning of a Raft's methods and fields.
+#[derive(Clone, Debug, Default)]
+pub struct Dialect {
+    /// Whether its terms are raised by one before they are read.
+    pub(crate) is_first_term_zero: bool,
     /// The methods of the sample, without their service; none for one of the Raft's own.
     pub(crate) methods: HashMap<String, Option<Method>>,
     /// The offset that is added to the indices of other methods.

@@ -22,7 +22,7 @@ use raft_checkers::{
     ServerId, Value,
 };
 
-use crate::choice::Choice;
+use crate::choice::{Choice, has_any};
 use crate::dialect::{Dialect, Method, Start};
 use crate::methods::{self, Methods};
 use crate::pre_votes::real_vote;
@@ -312,6 +312,8 @@ impl<'a> Known<'a> {
         let index = choice.choose(parts[3], |field, at, value| {
             let (index, term) = (counted(value.number()?, offsets[field.path]), term_at(at)?);
             match () {
+                // Such a field counts commands, and may equal an index of the log by chance.
+                () if self.renumbers && has_any(field.path, &["command", "cmd"]) => Some(false),
                 // `Start` counts in another way, but a leader goes on after its snapshot.
                 () if self.renumbers && kind == INSTALL_SNAPSHOT => {
                     let Call { raft, to, returned_at, reply: Some(_), .. } = *calls[at] else {

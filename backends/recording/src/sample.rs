@@ -5,7 +5,10 @@ use std::collections::{HashMap, HashSet};
 
 use raft_checkers::{Fields, Reading, ServerId};
 
+use crate::dialect::Dialect;
+use crate::first_term;
 use crate::groups::Groups;
+use crate::inference::infer;
 use crate::nesting::flat;
 use crate::participants::Participants;
 use crate::record::{Hook, Kind, OwnedRecord, Record};
@@ -97,21 +100,29 @@ impl Sample {
         self.raft_bytes > RAFT_BYTES || self.all_bytes > ALL_BYTES
     }
 
-    /// A copy in which `change` has replaced the records about Rafts.
-    pub(crate) fn with_rafts_changed(&self, change: fn(&Record<'_>) -> OwnedRecord) -> Self {
-        let mut copy = Self::default();
-        for (record, raft) in &self.records {
-            copy.take(&raft.map(|_| change(&record.get())).as_ref().unwrap_or(record).get());
-        }
-        Self { raft_bytes: self.raft_bytes, all_bytes: self.all_bytes, ..copy }
-    }
-
     pub(crate) fn into_records(self) -> impl Iterator<Item = OwnedRecord> {
         self.records.into_iter().map(|(record, _)| record)
     }
 
-    pub(crate) fn facts(&self) -> Facts<'_> {
-        let mut facts = Facts { is_whole: !self.is_full(), ..Facts::default() };
+    /// Infers the dialect. If that `is_for_others`, it must also fit messages that are not here.
+    pub(crate) fn dialect(&self, is_for_others: bool) -> Dialect {
+        let is_whole = !self.is_full() && !is_for_others;
+        let facts = self.facts(is_whole);
+        let dialect = infer(&facts);
+        if !first_term::is_zero(&facts, &dialect) {
+            return dialect;
+        }
+        let mut raised = Self::default();
+        for (record, raft) in &self.records {
+            raised.take(
+                &raft.map(|_| first_term::raised(&record.get())).as_ref().unwrap_or(record).get(),
+            );
+        }
+        Dialect { is_first_term_zero: true, ..infer(&raised.facts(is_whole)) }
+    }
+
+    fn facts(&self, is_whole: bool) -> Facts<'_> {
+        let mut facts = Facts { is_whole, ..Facts::default() };
         let (mut calls, mut methods, mut applied) =
             (HashMap::new(), HashMap::new(), HashMap::new());
         for (at, (record, raft)) in self.records.iter().enumerate() {

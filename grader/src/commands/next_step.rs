@@ -1,9 +1,12 @@
 //! The one thing to do after a session, for a person who watches.
 
 use std::collections::BTreeMap;
+use std::ffi::OsStr;
+use std::path::Path;
 
 use protocol::{FailureKind, SuiteInfo, SuiteKind};
 use reports::model::{FailureGroup, Report, SuiteReport, Totals};
+use reports::replay;
 
 use crate::lab::{RAFT, RAFT_INTERNALS};
 
@@ -27,6 +30,20 @@ pub(super) fn after(report: &Report, count: u64, suites: &[SuiteInfo]) -> String
     next.map_or_else(String::new, |words| format!("next: {words}\n"))
 }
 
+/// The next step for a Raft in Go that has passed its course's tests and was not explored. Those
+/// tests miss so much that this line is for logs, too. `folder` is the one to name with `-S`.
+pub(super) fn in_go(report: &Report, suites: &[SuiteInfo], folder: &Path) -> Option<String> {
+    let explores = suites.iter().find(|suite| suite.kind == SuiteKind::Explores)?;
+    let is_explored = report.suites.iter().any(|suite| suite.id == explores.id);
+    let has_raft = report.tests().any(|test| !test.properties.is_empty());
+    let here = std::env::current_dir().unwrap_or_default();
+    let folder = folder.strip_prefix(here).unwrap_or(folder).as_os_str();
+    let named = ["-S".as_ref(), folder].into_iter().filter(|_| !folder.is_empty());
+    let command = replay::line(["grader", "explore"].map(OsStr::new).into_iter().chain(named));
+    (has_raft && !is_explored && report.totals.pass == report.totals.tests)
+        .then(|| format!("next: `{command}` tries faults that these tests lack\n"))
+}
+
 /// Whether the servers did something wrong in any test, other than to panic or to hang.
 fn misbehaves(suite: &SuiteReport) -> bool {
     use FailureKind::{Check, Liveness, Safety};
@@ -41,7 +58,9 @@ fn words(
     suites: &[SuiteInfo],
     ran: &BTreeMap<&str, bool>,
 ) -> Option<String> {
-    let can_explore = || suites.iter().any(|it| it.kind == SuiteKind::Explores && it.implemented);
+    // A lab in Go has no contract, and a line of its own.
+    let explores = |suite: &SuiteInfo| suite.kind == SuiteKind::Explores && suite.needs.is_some();
+    let can_explore = || suites.iter().any(|suite| explores(suite) && suite.implemented);
     let words = if totals.failed_runs > 0 {
         if let Some(id) = rules(suites, ran) {
             return Some(format!(

@@ -60,7 +60,7 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     let mut program = harness.programs().remove(&planned.id).unwrap_or_else(|| harness.program());
     if args.scenario.is_some() && source.go().is_some() {
         program = go::player(&harness, args.scenario.as_ref())?.program();
-        planned.allowance = go::allowance();
+        planned.allowance = go_labs::scenarios::allowance();
     }
     views.check_clock(planned.clock)?;
     debugger.iter().try_for_each(|_| Debugger::check(&planned, &source))?;

@@ -278,12 +278,13 @@ impl Call<'_> {
     ) -> Result<()> {
         let Self { plan, base, outputs } = *self;
         let is_over = interrupt.signal().is_none();
-        let next = if is_over && base.detail != Detail::Failures && terminal::is_watched() {
-            next_step::after(report, plan.tests.count, &harness.catalogue.suites)
-        } else {
-            String::new()
-        };
-        let next = Screen::Stderr.wrapped(&next);
+        let suites = &harness.catalogue.suites;
+        let in_go = plan.source.go().and_then(|lab| next_step::in_go(report, suites, &lab.folder));
+        let next = in_go.or_else(|| {
+            terminal::is_watched().then(|| next_step::after(report, plan.tests.count, suites))
+        });
+        let next = next.filter(|_| is_over && base.detail != Detail::Failures);
+        let next = Screen::Stderr.wrapped(&next.unwrap_or_default());
         let written = outputs.write(report, &plan.marking);
         // A session without a run says nothing of any test, and would hide the one before.
         let is_kept =

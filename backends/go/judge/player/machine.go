@@ -138,6 +138,6 @@ func (m *machine) indexOf(data []byte, verb string) (index int) {
 func (m *machine) fail(kind, format string, values ...any) {
 	if !isClosed(m.ended) && !m.isWrong.Swap(true) {
 		text := fmt.Sprintf("%s:server %d %s", kind, m.server, fmt.Sprintf(format, values...))
-		m.Note(false, text, m.server, 0)
+		m.Note(false, text, m.server, int(m.applied.Load()))
 	}
 }

@@ -55,7 +55,7 @@ impl GoBuilder<'_> {
             return Err(super::no_tests(whole, [vec![why], notes].concat().join("; ")));
         }
         let start = Instant::now();
-        let judge = self.judge(&mut self.activity(&catalogue.submission))?;
+        let judge = self.judge(&mut self.activity(&catalogue.submission, ""))?;
         let toolkit_time = start.elapsed();
         let unbuilt = Failure::new(FailureKind::Internal, "its lab was not built");
         let mut harness = Harness { toolkit_time, ..self.failing(&unbuilt, &judge)? };

@@ -15,8 +15,10 @@ use super::compile::made;
 use super::home::IN_RUN;
 use super::hooks::Hooks;
 use super::lab::{Lab, name};
+use super::raft_interface::RaftInterface;
 use super::{GoBuilder, runtime, suites};
 use crate::cache::PROGRAM;
+use crate::calibration;
 use crate::exit::Result;
 use crate::harness::place;
 use crate::observer::{RaftInLab, Recorder};
@@ -86,17 +88,6 @@ impl GoBuilder<'_> {
         let path = put(judge.join(PROGRAM))?;
         let program = Program {
             judge: Some(Judge { path, locks: Locks::default(), anew: false, obeys: false }),
-            observer: Some(Arc::new(Recorder {
-                unseeded: (self.runtime.is_none())
-                    .then(|| runtime::why_unseeded(&self.toolchain, self.race)),
-                raft: raft_in(lab, &self.base.settings.calls),
-                violations: if lab.played.is_some() {
-                    Violations::Fail
-                } else {
-                    self.base.settings.violations
-                },
-                has_snapshots: lab.played.as_ref().is_some_and(|raft| raft.has_snapshots),
-            })),
             sources: data.iter().cloned().collect(),
             starts: lab.starts_programs.then(|| links.values().cloned().collect()),
             ..Program::confined(put(made(stage, lab, &lab.package))?, sandbox)
@@ -128,7 +119,25 @@ impl GoBuilder<'_> {
         };
         let about = serde_json::to_string(&about).map_err(|error| self.failed(&error.into()))?;
         let args = program.args.iter().cloned().chain([about.into()]).collect();
-        Ok((Program { args, ..program }, placed.into_values().collect()))
+        let mut program = Program { args, ..program };
+        program.observer = Some(Arc::new(self.recorder(lab, &program)?));
+        Ok((program, placed.into_values().collect()))
+    }
+
+    /// The reader of the recordings that `program` makes of `lab`.
+    fn recorder(&self, lab: &Lab, program: &Program) -> Result<Recorder> {
+        let recorder = Recorder {
+            unseeded: (self.runtime.is_none())
+                .then(|| runtime::why_unseeded(&self.toolchain, self.race)),
+            raft: raft_in(lab, &self.base.settings.calls),
+            violations: self.base.settings.violations,
+            has_snapshots: false,
+            dialect: None,
+        };
+        let Some(RaftInterface { has_snapshots, .. }) = lab.played else { return Ok(recorder) };
+        let dialect = calibration::dialect(program, has_snapshots, self.interrupt.cancel())?;
+        // A scenario has no other judge than the checkers.
+        Ok(Recorder { violations: Violations::Fail, has_snapshots, dialect, ..recorder })
     }
 
     /// A program whose runs all end with `failure`: the judge alone. And the judge's file.

@@ -200,9 +200,13 @@ impl<'a> GoBuilder<'a> {
         Ok(harness)
     }
 
-    /// The line that shows that `name` is being built.
-    fn activity(&self, name: &str) -> Activity {
-        if self.shows { Activity::new(format!("building `{name}`")) } else { Activity::unseen() }
+    /// The line that shows that `name` is being built, followed by a `purpose`.
+    fn activity(&self, name: &str, purpose: &str) -> Activity {
+        if self.shows {
+            Activity::new(format!("building `{name}`{purpose}"))
+        } else {
+            Activity::unseen()
+        }
     }
 
     /// The harness of a `lab` that was read from `package`, and whose tests are in `catalogue`.
@@ -231,7 +235,8 @@ impl<'a> GoBuilder<'a> {
         if let Some(interface) = lab.played.clone() {
             player::add(&mut lab, &interface);
         }
-        let mut activity = self.activity(&name);
+        let mut activity =
+            self.activity(&name, if lab.played.is_some() { " for scenarios" } else { "" });
         let start = Instant::now();
         if let Some(course) = package.course.as_ref().filter(|_| lab.is_replaced) {
             self.check_course(course, &mut activity)?;
@@ -275,9 +280,9 @@ impl<'a> GoBuilder<'a> {
             built => built?,
         };
         let cgo = self.cgo(&lab, judge)?;
+        adopt_orphans();
         let (program, placed) =
             self.program(&lab, &catalogue, flags, cgo.obstacle(), (stage.path(), judge))?;
-        adopt_orphans();
         let untried = runtime::remark_on_untried(&self.toolchain, self.runtime.is_some());
         let notes = cgo.note().into_iter().chain(lab.notes).chain(network.note).chain(untried);
         let notes = notes.chain(self.race.then(|| RACES.to_owned())).collect();

@@ -58,9 +58,11 @@ impl GoBuilder<'_> {
                 built => return built,
             },
         };
-        // A Raft that does not even build with the course's tests is the student's to mend.
-        let lab = Lab::read(package).map_err(Stop::usage)?;
-        match self.harness_of(lab, package, tests.clone()) {
+        // A Raft that does not even build with the course's tests is the student's to mend. The
+        // caller has built a single lab already.
+        let build =
+            || self.harness_of(Lab::read(package).map_err(Stop::usage)?, package, tests.clone());
+        match (!whole.labs.is_empty()).then(build).transpose() {
             Err(stop) if stop.defect().is_some() => {
                 unplayable(labs::failure(&whole.place_of(package), &stop), stop)
             }

@@ -67,8 +67,9 @@ impl Group {
         };
         let server = read(note.field(1)).filter(|server| *server < self.size());
         self.checkers.set_time(Duration::from_nanos(note.ns));
-        let failure =
-            self.checkers.failure(&Violation::new(property, String::new()).servers(server));
+        let violation =
+            Violation::new(property, String::new()).index(read(note.field(2)).unwrap_or(0));
+        let failure = self.checkers.failure(&violation.servers(server));
         let look = "look at how snapshots are saved, sent, installed and applied";
         Some(Failure { message: format!("{text}; {look}"), ..failure })
     }

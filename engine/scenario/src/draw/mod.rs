@@ -17,6 +17,7 @@
 //! | `absence` | scenarios around one server that falls behind |
 //! | `storage` | episodes that test what a server has stored |
 //! | `aimed` | scenarios that follow a lead |
+//! | `wide` | further scenarios for a Raft that our suites do not test |
 //! | `service` | scenarios with clients |
 //! | `succession` | scenarios with clients around a change of leader |
 //! | `tailor` | a lab's roles, and the faults that it excludes |
@@ -30,6 +31,7 @@ mod service;
 mod storage;
 mod succession;
 mod tailor;
+mod wide;
 mod workload;
 
 use std::iter;

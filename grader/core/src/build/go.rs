@@ -8,9 +8,9 @@ use backend::interface::{Build, List};
 use go_labs::CourseTests;
 use go_labs::build::GoBuilder;
 use go_labs::scenarios::{self, SNAPSHOTS};
-use protocol::{Catalogue, Clock, SuiteInfo, SuiteKind};
+use protocol::{Catalogue, SuiteInfo, SuiteKind};
 use reports::model::TestReport;
-use runner::{Adjustment, Allowance};
+use runner::Adjustment;
 use scenario::Scenario;
 
 use super::{COURSE, Harness, Needs, changes, course_terms, exploration};
@@ -135,10 +135,4 @@ pub fn player<'a>(harness: &'a Harness, scenario: Option<&Scenario>) -> Result<&
         scenarios::translate(scenario, has_snapshots).map_err(Stop::usage)?;
     }
     Ok(player)
-}
-
-/// The resources of a scenario's run. The judge ends one that computes for too long, before these
-/// run out.
-pub fn allowance() -> Allowance {
-    Allowance { processes: true, ..Allowance::for_test(Clock::Real, 600.0) }
 }

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use protocol::{Clock, Failure, FailureKind, Isolation, Policy, Request};
 use runner::shares::{Holder, Load};
 use runner::{Allowance, CancelToken, Program, RunResult};
-use scenario::{Options, Scenario};
+use scenario::Scenario;
 
+use super::plan::Search;
 use crate::build::{Harness, go};
 use crate::plan::jobs::Jobs;
 use crate::plan::seeds;
@@ -41,11 +42,11 @@ const POLICIES: [Policy; 9] = [
 const PCT_LENGTH: u64 = 50_000;
 
 impl DrawnRun {
-    /// Run number `run`, from 0, of the exploration with this base seed.
-    pub fn draw(base: u64, run: u64, options: &Options, policy: Option<Policy>) -> Self {
-        let seed = seeds::of_run(base, EXPLORE, run);
-        let scenario = Arc::new(Scenario::draw(seed, options));
-        Self { scenario, seed, policy: policy.unwrap_or_else(|| policy_of(seed)) }
+    /// Run number `run`, from 0, of `search`.
+    pub fn draw(search: &Search, run: u64) -> Self {
+        let seed = seeds::of_run(search.seed, EXPLORE, run);
+        let scenario = Arc::new((search.draw)(seed, &search.options));
+        Self { scenario, seed, policy: search.policy.unwrap_or_else(|| policy_of(seed)) }
     }
 
     /// The same scenario on another schedule. Number 0 is this run itself; even numbers have
@@ -106,7 +107,7 @@ impl<'a> ExploreWorkers<'a> {
             let program = player.program();
             return Self {
                 program,
-                allowance: go::allowance(),
+                allowance: go_labs::scenarios::allowance(),
                 kinds,
                 has_policies: false,
                 jobs,
@@ -221,9 +222,9 @@ mod tests {
 
     #[test]
     fn a_run_follows_from_the_base_seed_and_its_number() {
-        let options = Options::default();
         let drawn = |base, run| {
-            let DrawnRun { scenario, seed, policy } = DrawnRun::draw(base, run, &options, None);
+            let DrawnRun { scenario, seed, policy } =
+                DrawnRun::draw(&Search { seed: base, ..Search::default() }, run);
             (scenario.to_string(), seed, policy.to_string())
         };
         assert_eq!(drawn(7, 3), drawn(7, 3));

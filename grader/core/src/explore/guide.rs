@@ -162,7 +162,7 @@ impl State {
     /// The run that begins after `turn` others.
     fn drawn(&self, turn: u64, search: &Search) -> DrawnRun {
         let run = search.shard.nth(0, turn);
-        let fresh = DrawnRun::draw(search.seed, run, &search.options, search.policy);
+        let fresh = DrawnRun::draw(search, run);
         if let Some(scenario) = &search.scenario {
             return DrawnRun { scenario: Arc::clone(scenario), ..fresh };
         }

@@ -51,6 +51,8 @@ pub struct Search {
     pub seed: u64,
     /// Limits for the scenarios that are drawn.
     pub options: Options,
+    /// Draws the scenario of a seed.
+    pub draw: fn(u64, &Options) -> Scenario,
     /// The scenario of all runs; none where each draws its own.
     pub scenario: Option<Arc<Scenario>>,
     /// The policy of all runs; none where each draws its own.
@@ -87,6 +89,7 @@ impl Search {
             runs,
             time,
             seed: 0,
+            draw: Scenario::draw,
             options,
             scenario: None,
             policy,
@@ -101,7 +104,7 @@ impl Search {
         let raft = Self::of(Labs::all().each().next().expect("Raft"));
         let options =
             Options { servers: SERVERS.into(), faults: GO_FAULTS.into(), ..Options::default() };
-        Self { options, policy: Some(Policy::default()), ..raft }
+        Self { options, draw: Scenario::draw_widely, policy: Some(Policy::default()), ..raft }
     }
 
     /// Most runs that are made here; none for as many as there is time for.
@@ -192,7 +195,7 @@ impl ExplorePlan {
         if is_in_go {
             check_for_go(&args)?;
         }
-        let Search { lab, mut options, policy, .. } =
+        let Search { lab, mut options, draw, policy, .. } =
             if is_in_go { Search::in_go() } else { Search::of(lab) };
         if let Some(faults) = &args.faults {
             options.faults.clone_from(&faults.0);
@@ -206,6 +209,7 @@ impl ExplorePlan {
             runs,
             time,
             seed: plan::base_seed(seed)?,
+            draw,
             options,
             scenario: None,
             policy: args.policy.or(policy),
