@@ -1,7 +1,7 @@
 //! Learns the dialect of a Raft from one calm scenario, before any other is played.
 //!
-//! A drawn scenario may be short, or troubled from its start. Among thousands of them, some would
-//! suggest a wrong meaning of a field. The seeds here are fixed, so a replay learns the same.
+//! A drawn scenario may be short, or troubled from its start. It then shows too little of what the
+//! fields mean. The seeds here are fixed, so a replay learns the same.
 
 use std::io::{self, BufRead};
 use std::sync::{Arc, OnceLock};

@@ -34,7 +34,7 @@ pub(crate) enum RaftInLab {
 }
 
 /// The most details of a later failure that are shown beside a violation.
-const LATER_LINES: usize = 4;
+const LATER_DETAILS: usize = 3;
 
 const PASSES: &str = "the course's test itself passes";
 const REAL_CLOCK: &str = "runs on the real clock are not recorded";
@@ -73,7 +73,7 @@ impl Observer for Recorder {
             }
             // Such runs are recorded only for a replay, which must fail in the same words.
             if violations != Violations::Ignore {
-                diagnose(result, stalls, explanation);
+                diagnose(result, stalls, &explanation);
             }
             violations.amend(result, findings, &warnings);
             if let Some(played) = played {
@@ -124,18 +124,11 @@ impl Violations {
             }
             (Ending::Passed, _) => beneath(violation, PASSES.to_owned()),
             (Ending::Failed(testers), record) => {
-                let place =
-                    testers.location.as_ref().map(|it| format!(" (at {it})")).unwrap_or_default();
-                let line = format!("later, {}: {}{place}", testers.title(), testers.message);
                 // A run that hangs stays one, so that its test is given up in time.
                 let hangs = testers.kind == FailureKind::EndlessLoop
                     || (record.is_none() && !testers.kind.says_nothing());
                 let kind = if hangs { testers.kind } else { violation.kind };
-                let mut failure = beneath(violation, line);
-                // The two may be unrelated, so the callers of a panic and the like stay in sight.
-                let own = testers.details.iter().take(LATER_LINES).map(|line| format!("  {line}"));
-                failure.details.splice(1..1, own);
-                Failure { kind, step: testers.step.clone(), ..failure }
+                Failure { kind, step: testers.step.clone(), ..beneath(violation, later(testers)) }
             }
         };
         if let Some(record) = &mut result.record {
@@ -148,17 +141,17 @@ impl Violations {
 /// Adds the `explanation` of a history, or else why the Rafts made no progress, to the failure of a
 /// test that gave up or was late. These are details, since the kind and the message decide which
 /// failures are the same.
-fn diagnose(result: &mut RunResult, stalls: Stalls, mut explanation: Vec<String>) {
+fn diagnose(result: &mut RunResult, stalls: Stalls, explanation: &[String]) {
     use FailureKind::{Check, Liveness, TimeLimit};
     let (Ending::Failed(failure), Some(record)) = (&mut result.ending, &mut result.record) else {
         return;
     };
     if matches!(failure.kind, Check | Liveness | TimeLimit) {
-        if explanation.is_empty() {
-            let end = Duration::try_from_secs_f64(record.virtual_s).ok();
-            explanation.extend(end.and_then(|end| stalls.diagnose(end)));
-        }
-        failure.details.splice(0..0, explanation.iter().map(|line| cut(&harmless::line(line))));
+        let end = Duration::try_from_secs_f64(record.virtual_s).ok();
+        let stall = end.filter(|_| explanation.is_empty()).and_then(|end| stalls.diagnose(end));
+        failure
+            .details
+            .splice(0..0, explanation.iter().chain(&stall).map(|line| cut(&harmless::line(line))));
         record.failure = Some(failure.clone());
     }
 }
@@ -192,6 +185,20 @@ fn add_scenario(result: &mut RunResult, played: Played) {
         failure.step = played.step.map(|step| harmless::line(&step));
         record.failure = Some(failure.clone());
     }
+}
+
+/// The line about the `failure` that has ended a run after a violation. The two may be unrelated, so
+/// it has the callers of a panic, or the goroutines of a deadlock.
+fn later(failure: &Failure) -> String {
+    let Failure { kind, message, location, details, .. } = failure;
+    let place = location.as_ref().map(|place| format!(" (at {place})")).unwrap_or_default();
+    let line = format!("later, {}: {message}{place}", failure.title());
+    let (skipped, joint) = match kind {
+        FailureKind::Check if !message.contains("linearizable") => return line,
+        FailureKind::Panic | FailureKind::Crash => (1, ", called by "),
+        _ => (0, "; "),
+    };
+    details.iter().skip(skipped).take(LATER_DETAILS).fold(line, |line, more| line + joint + more)
 }
 
 /// `violation` with `line` before the events that led to it.

@@ -10,7 +10,7 @@ use crate::sample::Facts;
 use crate::values::read;
 
 /// The line that tells readers of the shift.
-pub(crate) const REMARK: &str = "this Raft's first term is 0; terms are shown one higher";
+pub(crate) const REMARK: &str = "this Raft's first term is 0, so terms are shown one higher";
 
 /// Whether the first candidate stands in term 0. A pre-vote may name the term before.
 pub(crate) fn is_zero(facts: &Facts<'_>, dialect: &Dialect) -> bool {

@@ -40,7 +40,8 @@ pub struct ExploreArgs {
     /// Whether servers have processes of their own.
     #[command(flatten)]
     pub isolation: super::batch::IsolationArgs,
-    /// Cluster sizes to choose from for each run [default: the lab's; 1,2,3,5,7 for Raft]
+    /// Cluster sizes to choose from for each run [default: the lab's; 1,2,3,5,7 for Raft; 3,5 in
+    /// Go]
     #[arg(long, env = "GRADER_SERVERS", value_name = "N,N", hide_env_values = true)]
     #[arg(value_delimiter = ',', value_parser = values::servers, allow_hyphen_values = true)]
     pub servers: Vec<usize>,
