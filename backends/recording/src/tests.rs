@@ -191,7 +191,8 @@ fn calls_that_never_return_end_the_checks_and_those_that_return_do_not() {
         }
         let Findings { violation, watched } = tape.findings();
         assert_eq!(violation, None);
-        assert_eq!(watched[0].not_observed.as_deref(), (!returns).then_some(crate::budget::SPENT));
+        let why = watched[0].not_observed.as_ref().and_then(|why| why.split(" (").next());
+        assert_eq!(why, (!returns).then_some(crate::budget::SPENT));
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use backend::interface::List;
 use go_labs::CourseTests;
 use go_labs::build::install;
 use go_labs::plan::course::Course;
@@ -73,13 +74,13 @@ pub(super) fn checked(tests: &Path, base: &Base) -> Result<(Vec<File>, String)> 
     let mut activity = Activity::new("checking the course's tests".into());
     activity.at("compiling");
     let builder = base.go(false, &interrupt, false)?;
-    let (catalogue, carried) = (builder.suites(&course)?, builder.carried(&course)?);
+    let graded =
+        GoCourse { tests: CourseTests { course: &course, builder }, settings: &settings.build };
+    let catalogue = graded.suites()?;
+    let carried = graded.tests.builder.carried(&course)?;
     drop(activity);
     course.left_out.iter().for_each(|remark| terminal::warn(remark));
-    let builder = Builder::Go(GoCourse {
-        tests: CourseTests { course: &course, builder },
-        settings: &base.settings.build,
-    });
+    let builder = Builder::Go(graded);
     let environment = Environment { base, builder, interrupt: &interrupt };
     let plan = proof::autograder::check(&environment, &catalogue, settings)?;
     let suites = plan.selection.apply(&catalogue)?;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::path::Path;
 
-use protocol::{FailureKind, SuiteInfo, SuiteKind};
+use protocol::{Catalogue, FailureKind, SuiteInfo, SuiteKind};
 use reports::model::{FailureGroup, Report, SuiteReport, Totals};
 use reports::replay;
 
@@ -32,8 +32,9 @@ pub(super) fn after(report: &Report, count: u64, suites: &[SuiteInfo]) -> String
 
 /// The next step for a Raft in Go that has passed its course's tests and was not explored. Those
 /// tests miss so much that this line is for logs, too. `folder` is the one to name with `-S`.
-pub(super) fn in_go(report: &Report, suites: &[SuiteInfo], folder: &Path) -> Option<String> {
-    let explores = suites.iter().find(|suite| suite.kind == SuiteKind::Explores)?;
+pub(super) fn in_go(report: &Report, catalogue: &Catalogue, folder: &Path) -> Option<String> {
+    catalogue.explorers.as_ref()?.first()?;
+    let explores = catalogue.suites.iter().find(|suite| suite.kind == SuiteKind::Explores)?;
     let is_explored = report.suites.iter().any(|suite| suite.id == explores.id);
     let has_raft = report.tests().any(|test| !test.properties.is_empty());
     let here = std::env::current_dir().unwrap_or_default();

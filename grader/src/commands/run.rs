@@ -279,7 +279,10 @@ impl Call<'_> {
         let Self { plan, base, outputs } = *self;
         let is_over = interrupt.signal().is_none();
         let suites = &harness.catalogue.suites;
-        let in_go = plan.source.go().and_then(|lab| next_step::in_go(report, suites, &lab.folder));
+        let in_go = plan
+            .source
+            .go()
+            .and_then(|lab| next_step::in_go(report, &harness.catalogue, &lab.folder));
         let next = in_go.or_else(|| {
             terminal::is_watched().then(|| next_step::after(report, plan.tests.count, suites))
         });

@@ -16,7 +16,6 @@ use crate::exit::{Defect, Result, Stop};
 use crate::harness::{Harness, Wanted};
 use crate::plan::course::Course;
 use crate::plan::package::GoPackage;
-use crate::scenarios::RAFT;
 
 /// Lines of the compiler that are shown of a lab.
 const MOST_LINES: usize = 20;
@@ -174,7 +173,7 @@ impl GoBuilder<'_> {
 pub(super) fn catalogue(lab: &Lab, named: &BTreeMap<String, String>) -> Result<Catalogue> {
     let mut catalogue = suites::catalogue(&lab.graded, &lab.tests(), named)?;
     script::arrange(&mut catalogue, &lab.scripted, named);
-    catalogue.explorers = raft_interface::is_raft(lab).then(|| vec![RAFT.to_owned()]);
+    catalogue.explorers = raft_interface::explorers(lab);
     Ok(catalogue)
 }
 

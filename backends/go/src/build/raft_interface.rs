@@ -8,6 +8,7 @@ use super::shapes::{Function, Parameter, functions};
 use crate::plan::constraints::is_built;
 use crate::plan::is_test;
 use crate::plan::syntax::{Token, tokens};
+use crate::scenarios::RAFT;
 
 /// The facts that the player needs. `Lab` in `judge/player/lab.go` explains most of them.
 #[derive(Clone, Debug)]
@@ -35,16 +36,24 @@ const OTHER_SNAPSHOTS: &str = "scenarios take no snapshots, since `Snapshot` or 
 pub(super) fn is_raft(lab: &Lab) -> bool {
     let graded = Path::new(&lab.graded);
     let testers =
-        lab.files.iter().filter(|(path, _)| path.parent() == Some(graded) && is_tester(path));
+        lab.files.iter().filter(|(path, _)| path.parent() == Some(graded) && is_tester(lab, path));
     let has = |word: &&str| testers.clone().any(|(_, file)| file.text.contains(word));
     name(graded).to_string_lossy().to_lowercase().starts_with("raft")
         || [".Start(", ".GetState()", "chan ApplyMsg"].iter().all(has)
 }
 
-/// Whether courses have their tester in a file of this name.
-fn is_tester(file: &Path) -> bool {
+/// The kinds of contracts that scenarios can be played to, as far as a glance at `lab` tells. It is
+/// none for a lab that is no Raft, and empty for one without a storage.
+pub(super) fn explorers(lab: &Lab) -> Option<Vec<String>> {
+    let has_storage = || lab.files.values().any(|file| file.text.contains("Persist"));
+    is_raft(lab).then(|| has_storage().then(|| RAFT.to_owned()).into_iter().collect())
+}
+
+/// Whether courses have their tester in a file of this name, and it is not known to be a student's.
+fn is_tester(lab: &Lab, file: &Path) -> bool {
     let stem = file.file_stem().unwrap_or_default().to_string_lossy();
-    stem.contains("test") || matches!(&*stem, "config" | "server")
+    (stem.contains("test") || matches!(&*stem, "config" | "server"))
+        && (lab.files[file].is_ours || !lab.has_course)
 }
 
 impl RaftInterface {
@@ -55,7 +64,7 @@ impl RaftInterface {
         let is_own = |path: &Path| path.parent() == Some(Path::new(&lab.package));
         let all = functions_in(&files, |_| true);
         let own = functions_in(&files, |path| is_own(path) && !is_test(path));
-        let testers = functions_in(&files, |path| is_own(path) && is_tester(path));
+        let testers = functions_in(&files, |path| is_own(path) && is_tester(lab, path));
         let is_used = |name: &str| testers.iter().any(|tester| tester.has(&[name, "("]));
 
         let makers = own.iter().filter(|function| is_constructor(function));
@@ -63,7 +72,7 @@ impl RaftInterface {
         let make = make.ok_or(NO_CONSTRUCTOR)?;
         let [end, disk] = [0, 2].map(|place| bare_type(&make.signature.parameters[place]));
         if !all.iter().any(|function| is_call(function) && function.owner() == Some(end)) {
-            return Err("a network in its own module, with `Call(method, args, reply) bool`");
+            return Err("a network among its packages, with `Call(method, args, reply) bool`");
         }
         let copy = all.iter().find(|method| {
             method.owner() == Some(disk) && method.is_exported() && is_copy(method, &all)

@@ -66,17 +66,69 @@ fn a_request_may_arrive_after_its_call_has_failed_and_twice() {
 }
 
 #[test]
-fn a_crashed_leader_may_repeat_itself_but_say_nothing_new() {
-    for (commit, is_checked) in [(0, true), (1, false)] {
+fn a_crashed_leader_ends_no_check_unless_it_may_have_caused_a_violation() {
+    for is_saved in [true, false] {
         let mut tape = cluster();
         tape.vote((100, 110), 0);
-        tape.starts("a", 1, 1);
-        tape.appends(1, [0, 0], &json!([{"Term": 1, "Command": "a"}]), 0);
+        tape.appends(1, [0, 0], &json!([]), 0);
+        let start = tape.begin(b'X', (0, 100), "Start", &[json!("a")]);
+        if is_saved {
+            tape.begin(b'S', (100, 101), "Save", &[json!(9)]);
+        }
+        tape.end(b'x', (0, 100), start, &[json!(1), json!(1), json!(true)]);
         tape.begin(b'X', (0, 100), "Kill", &[]);
-        tape.appends(1, [1, 1], &json!([]), commit);
+        tape.appends(1, [0, 0], &json!([{"Term": 1, "Command": "a"}]), 0);
+        tape.appends(1, [1, 1], &json!([]), 1);
+        tape.record(b'A', (110, 0), 0, &[json!({"Command": "a", "CommandIndex": 1}).to_string()]);
         tape.begin(b'X', (0, 110), "GetState", &[]);
-        assert_eq!((tape.violated(), tape.hidden().is_empty()), (None, is_checked));
+        assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
+
+        let ballot = json!({"Term": 2, "LastLogIdx": 0, "LastLogTerm": 0});
+        tape.call((120, 110), "HandleVote", ballot, json!({"Term": 2, "IsGranted": true}));
+        tape.begin(b'X', (0, 110), "GetState", &[]);
+        if is_saved {
+            tape.violates("(election restriction)");
+        } else {
+            assert!(tape.hidden()[0].contains("`Kill` (server 1 gets AppendEntries at 1."));
+        }
     }
+}
+
+#[test]
+fn the_first_term_may_be_zero() {
+    for nothing in [0, -1] {
+        let mut tape = cluster();
+        let asks = |tape: &mut Tape, candidate, term: u64| {
+            let ballot = json!({"Term": term, "LastLogIndex": 0, "LastLogTerm": nothing});
+            let reply = json!({"Term": term, "VoteGranted": true});
+            tape.call((candidate, 110), "RequestVote", ballot, reply);
+        };
+        asks(&mut tape, 100, 0);
+        tape.starts("a", 1, 0);
+        tape.appends(0, [0, 0], &json!([{"Term": 0, "Command": "a"}]), 0);
+        tape.appends(0, [1, 0], &json!([]), 1);
+        assert_eq!(
+            (tape.violated(), tape.hidden(), tape.warnings()),
+            (None, vec![], String::new())
+        );
+        asks(&mut tape, 120, 1);
+        tape.violates("(election restriction)");
+        tape.violates("terms are shown one higher");
+    }
+}
+
+#[test]
+fn a_wrong_value_in_a_known_field_is_a_warning_and_ends_no_check() {
+    let mut tape = cluster();
+    tape.vote((100, 110), 0);
+    for (index, prev_term, command) in [(1, 0, "a"), (2, 1, "b"), (3, 0, "c")] {
+        tape.starts(command, index, 1);
+        tape.appends(1, [index - 1, prev_term], &json!([{"Term": 1, "Command": command}]), 0);
+    }
+    assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
+    assert!(tape.warnings().contains("AppendEntries from server 0 gives index 2 the term 0"));
+    tape.appends(1, [3, 1], &json!([]), 4);
+    tape.violates("(commit rule)");
 }
 
 #[test]
@@ -217,6 +269,7 @@ fn a_network_that_is_not_recorded_is_named() {
     tape.calls += 1;
     tape.begin(b'X', (0, 110), "GetState", &[]);
     assert!(tape.hidden()[0].contains("the network is a Go module of its own"));
+    assert!(tape.hidden()[0].ends_with("(server 2 gets RequestVote at 0.537 s)"));
 }
 
 #[test]

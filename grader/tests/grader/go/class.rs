@@ -28,7 +28,7 @@ pub(super) fn class() -> TestDir {
 }
 
 /// Hands in a correct Raft, in a folder of the class.
-fn hand_in(dir: &TestDir, folder: &str) {
+pub(super) fn hand_in(dir: &TestDir, folder: &str) {
     let folder = dir.path("class").join(folder);
     fs::create_dir_all(folder.parent().expect("a folder")).expect("made");
     copy(&fixture("go"), &folder);

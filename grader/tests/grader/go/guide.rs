@@ -61,6 +61,7 @@ fn the_guides_commands_find_its_bug_and_pass_after_its_fix() {
         };
         // A few runs with a fixed seed keep this test quick and repeatable.
         let arguments = words[1..].join(" ").replace("--count 50", "--count 3 --seed 1");
+        let arguments = arguments.replace("explore", "explore --runs 40 --seed 1");
         let typed = grader(&dir, &arguments).env_remove("GRADER_SUBMISSION").current_dir(&folder);
         let ended = typed.output().expect("grader starts");
         assert!(

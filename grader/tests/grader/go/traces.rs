@@ -17,7 +17,7 @@ fn replayed(dir: &TestDir, words: &str, code: i32) -> (String, String) {
 }
 
 #[track_caller]
-fn has(text: &str, all: &[&str]) {
+pub(super) fn has(text: &str, all: &[&str]) {
     for words in all {
         assert!(text.contains(words), "no {words:?} in\n{text}");
     }
@@ -141,4 +141,16 @@ fn a_panic_after_half_a_line_is_named_and_annotated_from_the_submissions_folder(
     has(annotation, &["raft/election.go:49", "with length 0, in raft.(*Raft).lead"]);
     let ended = grader(&dir, "replay report.json -S top --log").assert().success();
     has(&String::from_utf8_lossy(&ended.get_output().stdout), &["[I] half a line"]);
+}
+
+#[needs(seeded_go)]
+#[test]
+fn the_callers_of_a_panic_stay_beside_an_earlier_violation() {
+    let dir = dir();
+    change(&dir, "election.go", &[["votes := 1", "votes := 1; rf.lead()"]]);
+    change(&dir, "raft.go", &[["index = rf.lastIndex() + 1", "rf.entry(99)"]]);
+    let failure = failure(&reported(&dir, "basic-agree --seed 1", TESTS_FAILED));
+    assert_eq!(failure["kind"], "safety", "{failure:#}");
+    let later = failure["details"][0].as_str().expect("a line");
+    has(later, &["later, panic: ", "called by raft.(*Raft).Start at raft.go:"]);
 }
