@@ -45,7 +45,10 @@ fn hidden_by(property: &PropertyReport) -> Option<&str> {
 pub fn describe<'a>(properties: impl Iterator<Item = &'a PropertyReport>) -> Option<String> {
     let hidden: Vec<(&str, &str)> =
         properties.filter_map(|of| Some((of.property.as_str(), hidden_by(of)?))).collect();
-    let times = |reason: &&str| hidden.iter().filter(|(_, other)| other == reason).count();
+    // A reason may end with the place at which one run has shown it.
+    let cause = |reason: &'a str| reason.split(" (server ").next();
+    let times =
+        |reason: &&'a str| hidden.iter().filter(|(_, other)| cause(other) == cause(reason)).count();
     let reason = hidden.iter().map(|(_, reason)| *reason).max_by_key(times)?;
     let mut names: Vec<&str> = Vec::new();
     for (name, _) in &hidden {

@@ -57,8 +57,15 @@ impl Observer for Recorder {
         let mut trace = request.trace.as_ref().map(File::create).transpose()?.map(BufWriter::new);
         let inference = self.dialect.as_ref().map_or(Inference::OwnRun, Inference::Known);
         let to = trace.as_mut().map(|file| file as &mut dyn Write);
-        let review = recording::review_with(recording, to, inference)?;
+        let mut review = recording::review_with(recording, to, inference)?;
         trace.as_mut().map_or(Ok(()), Write::flush)?;
+        // A scenario's run is not known by a test and a seed.
+        let stopped = review.findings.watched.iter_mut().filter(|_| request.scenario.is_none());
+        for why in stopped.filter_map(|watched| watched.not_observed.as_mut()) {
+            if let Some(place) = why.strip_suffix(" s)") {
+                *why = format!("{place} s in {}, seed {})", request.test, request.seed);
+            }
+        }
         let findings = match self.raft {
             RaftInLab::Unhooked => Findings::unobserved(NO_HANDLER),
             RaftInLab::Hooked if review.has_only_strangers => Findings::unobserved(NO_PEERS),

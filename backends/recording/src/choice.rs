@@ -75,7 +75,9 @@ pub(crate) fn proposal(part: Part, path: &str) -> Option<(usize, usize)> {
         Part::Success => has_any(name, &["succ", "accept"]),
         _ => false,
     };
-    let rank = part.rank(path).or(hints.then_some(usize::MAX))?;
+    // `CandidateLastLogIndex` goes before `CandidateIndex`.
+    let hinted = usize::MAX - usize::from(of_entry && part == Part::LastIndex);
+    let rank = part.rank(path).or(hints.then_some(hinted))?;
     Some((rank, path.matches('.').count()))
 }
 

@@ -48,6 +48,15 @@ pub(crate) struct Method {
     pub(crate) has_term_of_nothing: bool,
 }
 
+impl Method {
+    /// Whether an AppendEntries follows the index -1, in a log whose first entry has index 1.
+    fn names_before_sentinel(&self, json: &[u8]) -> bool {
+        let path = self.request.paths.get(&Part::PrevIndex).and_then(Option::as_deref);
+        let prev = path.and_then(|path| Fields::parse(json)?.get(path)?.number());
+        prev == Some(-1) && self.request.offset == 0
+    }
+}
+
 /// The method that gives a Raft a command, and returns an index, a term and whether it leads.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Start {
@@ -110,6 +119,14 @@ impl Dialect {
             Request::Vote(vote) if vote.last_log_index == 0 => vote.last_log_term = 0,
             Request::Append(append) if append.prev.index == 0 => append.prev.term = 0,
             _ => {}
+        }
+        // Some leaders go back so far that they send the sentinel before their first entry.
+        if let Request::Append(append) = &mut request
+            && append.prev.index == 0
+            && append.entries.first().is_some_and(|first| first.term == 0)
+            && known.names_before_sentinel(json)
+        {
+            append.entries.remove(0);
         }
         match &request {
             // Some first heartbeats are not filled in. Everybody refuses them.

@@ -33,7 +33,7 @@ use crate::reach::{Reach, TEARDOWN_NS};
 use crate::record::{Hook, Kind, Record};
 use crate::senders::Senders;
 use crate::stalls::Ended;
-use crate::values::{Command, bare, request_hash};
+use crate::values::{Command, bare, read, request_hash};
 
 /// The longest log that is checked, which bounds the checkers' memory.
 const MOST_ENTRIES: u64 = 500_000;
@@ -64,12 +64,11 @@ const NO_CALLS: &str = "a Raft gets a request, but no call was recorded: a test 
                         or the network is a Go module of its own and not a package of the lab's";
 const FORGOTTEN: &str = "all servers restart with an empty storage, and so look like a new \
                          cluster; save the Raft's state";
-const UNANSWERED: &str = "a Raft gets a reply that no living peer was seen to give";
 const UNREAD_APPLIES: &str = "what the Rafts apply has no fields like `Command` and `CommandIndex`";
 const UNSEEN_SNAPSHOT: &str = "a server skips entries after a leader's snapshot, and has not sent \
                                that snapshot on its apply channel";
-const AFTER_CRASH: &str = "the tester lets a crashed server go on sending, and what it has not saved \
-                           may explain a later violation; send nothing after `Kill`";
+const AFTER_CRASH: &str = "the tester delivers a message of a server that has crashed, which may \
+                           explain a later violation; send nothing after `Kill`";
 const TOO_LONG: &str = "the log has more than 500 000 entries";
 
 pub(crate) struct Group {
@@ -88,7 +87,8 @@ pub(crate) struct Group {
     /// The senders of requests that left after a crash. Those in `unsaved` claim something new.
     after_crash: Senders,
     unsaved: Senders,
-    /// The first arrival of such a new claim. From then on, a violation may be the tester's doing.
+    /// The first arrival of such a new claim, or of a reply of a crashed server. From then on, a
+    /// violation may be the tester's doing.
     tainted_at: Option<String>,
     /// Whether an AppendEntries has named an entry in a way that fits a log.
     is_numbering_known: bool,
@@ -450,6 +450,11 @@ impl Group {
     fn is_called(&mut self, record: &Record<'_>, at: Incarnation) {
         let term = self.checkers.term_of(at.server);
         let pending = match (record.name(), Command::read(record.field(1))) {
+            ("Snapshot", _) if self.checkers.lives(at) => {
+                return self
+                    .checkers
+                    .has_snapshot_at(at.server, read(record.field(1)).unwrap_or(0));
+            }
             ("GetState", _) => Pending::GetState(term),
             (name, Some(command)) if name == self.dialect.start.method => {
                 self.checkers.submission_begins(at.server, command.hash);
@@ -462,7 +467,10 @@ impl Group {
 
     fn ends(&mut self, record: &Record<'_>, life: Incarnation) -> Checked {
         match self.pending.remove(&record.number) {
-            Some(Pending::Call(to, hash)) => self.returns(record, life, (to, hash)),
+            Some(Pending::Call(to, hash)) => {
+                self.returns(record, life, (to, hash));
+                Ok(())
+            }
             Some(Pending::Handler { hash, message, ticket }) => {
                 if let Some(sent) = self.sent.get_mut(&(life.server, hash)) {
                     sent.is_answered |= self.checkers.lives(life);
@@ -515,8 +523,8 @@ impl Group {
         Ok(self.checkers.handled(at, ticket, &request, &reply)?)
     }
 
-    fn returns(&mut self, record: &Record<'_>, to: Incarnation, key: (ServerId, u64)) -> Checked {
-        let Some(sent) = self.sent.get_mut(&key) else { return Ok(()) };
+    fn returns(&mut self, record: &Record<'_>, to: Incarnation, key: (ServerId, u64)) {
+        let Some(sent) = self.sent.get_mut(&key) else { return };
         let (message, is_answered, from) = (Rc::clone(&sent.message), sent.is_answered, key.0);
         if let Some(place) = sent.senders.iter().position(|it| *it == to.server) {
             sent.senders.swap_remove(place);
@@ -526,10 +534,10 @@ impl Group {
         }
         self.past.add(key, to.server);
         if record.reply().is_none() || from == to.server {
-            return Ok(());
+            return;
         }
         if !is_answered {
-            return Err(End::Lost(UNANSWERED));
+            self.tainted_at.get_or_insert_with(|| place(record, to.server, Some(&message)));
         }
         let asked = PendingRequest::from(&*message.request());
         let (reply, mut unread) = self.dialect.reply(&message.own_name, &asked, record.field(0));
@@ -542,7 +550,6 @@ impl Group {
         if let Some(situations) = &mut self.situations {
             situations.returned(to.server, from, &asked, &reply);
         }
-        Ok(())
     }
 }
 

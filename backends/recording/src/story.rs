@@ -111,6 +111,8 @@ pub(crate) struct Story {
     pub(crate) is_cut: bool,
     /// The nodes that pass requests on to a Raft, and so are no servers themselves.
     pub(crate) wrappers: HashSet<NodeId>,
+    /// Whether our player makes the run.
+    is_played: bool,
     pending: HashMap<u64, Pending>,
     /// The events at which the running handlers began, by object and hash of the arguments.
     handling: HashMap<(Object, u64), VecDeque<usize>>,
@@ -134,8 +136,14 @@ impl Story {
         if self.is_cut {
             return;
         }
+        self.is_played |= record.kind == Kind::Note;
         if record.kind == Kind::Print {
-            return self.prints(record, who.node(record.caller));
+            // The player's test prints `PASS`, whatever the checkers find.
+            let node = who.node(record.caller);
+            if node.is_some() || !self.is_played {
+                self.prints(record, node);
+            }
+            return;
         }
         if let Some((node, what)) = self.event(record, who) {
             self.events.push(Event { ns: record.ns, node, what });

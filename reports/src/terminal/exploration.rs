@@ -54,6 +54,9 @@ fn violation(page: &mut Page, number: usize, found: &Violation, exploration: &Ex
     page.blank();
     page.wrapped(INDENT, &found.shrinking());
     lines(page, INDENT + 2, &case.history);
+    if case.history.is_empty() && case.events == 0 {
+        page.wrapped(INDENT + 2, "no fault is needed");
+    }
     page.blank();
     page.verbatim(INDENT, "replay", TextStyle::Command, Some(&case.replay));
     page.blank();

@@ -33,6 +33,9 @@ impl Group {
             server.skip = Skip::Allowed;
             let index = if let Applied::Snapshot(index) = applied { index } else { None };
             self.checkers.has_applied_up_to(life, index);
+            if let Some(index) = index {
+                self.checkers.has_snapshot_at(life.server, index);
+            }
             return Ok(());
         };
         if index > MOST_ENTRIES {

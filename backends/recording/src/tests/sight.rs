@@ -295,3 +295,23 @@ fn an_empty_log_may_be_minus_one_and_a_refusal_a_success_with_that_index() {
     append(&mut tape, 120, [1, 1], &["b"], 2);
     tape.violates("(log matching)");
 }
+
+#[test]
+fn a_leader_may_send_its_sentinel_and_keep_terms_in_a_list_of_their_own() {
+    let mut tape = cluster();
+    tape.vote((100, 110), 0);
+    tape.starts("a", 1, 1);
+    for (prev, commands, terms, commit) in [
+        (0, json!(["a"]), json!([1]), 0),
+        (-1, json!([null, "a"]), json!([0, 1]), 1),
+        (0, json!([]), json!([]), 2),
+    ] {
+        assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
+        let request = json!({
+            "Term": 1, "PrevLogIndex": prev, "PrevLogTerm": 0, "Entries": commands, "Terms": terms,
+            "LeaderCommit": commit,
+        });
+        tape.call((100, 110), "AppendEntries", request, json!({"Term": 1, "Success": true}));
+    }
+    tape.violates("(commit rule)");
+}

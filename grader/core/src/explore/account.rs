@@ -45,7 +45,8 @@ pub fn account(search: &Search, about: About<'_>, mut findings: Findings) -> Exp
     let suite = suites.iter().find(|suite| *suite == lab.name).or(suites.first());
     let warning = |(message, runs): (String, u64)| {
         let example = findings.examples.get(&shape(&message));
-        Warning { message, runs, replay: example.map(|drawn| line(origin, drawn, Mark::default())) }
+        let replay = example.map(|(drawn, _)| line(origin, drawn, Mark::default()));
+        Warning { message: example.map_or(message, |(_, words)| words.clone()), runs, replay }
     };
     let found = Exploration {
         schema: SCHEMA.to_owned(),

@@ -29,9 +29,9 @@ pub struct Findings {
     pub properties: Properties,
     /// Warnings, each distinct one once.
     pub warnings: Distinct,
-    /// A run for each warning, by the warning's shape. It is the one with the fewest events, and
+    /// A run for each shape of warning, with its words. It is the one with the fewest events, and
     /// then the least seed, so its line is short and does not depend on shards.
-    pub examples: BTreeMap<String, DrawnRun>,
+    pub examples: BTreeMap<String, (DrawnRun, String)>,
     /// The earliest run that gave a warning, with the first that it gave.
     pub warned: Option<(u64, String)>,
     /// The distinct violations, by the way in which a run fails: the earliest run, and how many
@@ -126,8 +126,8 @@ impl Findings {
     fn keep_example(&mut self, warning: &str, drawn: &DrawnRun) {
         let (shape, has_room) = (shape(&cut(warning)), self.examples.len() < DISTINCT_CAP);
         let rank = |run: &DrawnRun| (run.scenario.events.len(), run.seed);
-        if self.examples.get(&shape).map_or(has_room, |known| rank(drawn) < rank(known)) {
-            self.examples.insert(shape, drawn.clone());
+        if self.examples.get(&shape).map_or(has_room, |(known, _)| rank(drawn) < rank(known)) {
+            self.examples.insert(shape, (drawn.clone(), cut(warning)));
         }
     }
 

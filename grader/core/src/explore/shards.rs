@@ -116,8 +116,11 @@ pub fn join(mut parts: Vec<Exploration>) -> Exploration {
     let warning = |(message, runs): (String, u64)| {
         let all = parts.iter().flat_map(|found| &found.warnings);
         let alike = all.filter(|warning| shape(&warning.message) == shape(&message));
-        let lines = alike.filter_map(|warning| warning.replay.clone());
-        Warning { replay: lines.min_by_key(|line| rank(line)), message, runs }
+        let with_lines = alike.filter(|warning| warning.replay.is_some());
+        match with_lines.min_by_key(|warning| rank(warning.replay.as_ref()?)) {
+            Some(example) => Warning { runs, ..example.clone() },
+            None => Warning { replay: None, message, runs },
+        }
     };
     let warnings = warnings.listed().into_iter().map(warning).collect();
     let mut joined = parts.remove(0);

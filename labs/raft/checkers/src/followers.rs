@@ -225,6 +225,8 @@ impl Checkers {
         let Append { term, leader, prev, .. } = *append;
         self.history.add(server, EventKind::Refuses { term, leader, prev });
         let is_current = reply.term == term && handling.terms.shown <= term;
+        let seen = &mut self.servers[server];
+        seen.refused_in_snapshot += u32::from(reply.term <= term && prev.index < seen.snapshot_at);
         if !is_current || self.may_have_discarded(server, prev.index) {
             return;
         }

@@ -22,6 +22,8 @@ pub(crate) struct Held {
     pub(crate) disturbances: u32,
     /// The end of the shortest request that the server has accepted since, if that is shorter.
     pub(crate) shorter: Option<Position>,
+    /// The index of the last snapshot that has come since then.
+    pub(crate) snapshot: Option<LogIndex>,
     /// The entry in that log after which the server has last refused entries, until it accepts.
     pub(crate) refused: Option<Position>,
 }
@@ -31,6 +33,7 @@ impl Held {
     pub(crate) fn accepts(&mut self, last: Position) {
         if last.index >= self.end.index {
             (self.shorter, self.refused) = (None, None);
+            self.snapshot = None;
         // Some leaders send all their heartbeats after index 0.
         } else if last.index > 0 {
             self.shorter = Some(self.shorter.map_or(last, |shorter| shorter.min(last)));
@@ -40,6 +43,12 @@ impl Held {
     /// Names the request after which the server may have cut its log at `index` or before.
     pub(crate) fn cut_before(&self, index: LogIndex) -> Option<String> {
         let last = self.shorter.filter(|shorter| shorter.index < index)?.index;
+        if let Some(snapshot) = self.snapshot.filter(|snapshot| *snapshot < index) {
+            return Some(format!(
+                "since then it has got a snapshot up to index {snapshot} and an AppendEntries up \
+                 to index {last}, neither of which may cut its log"
+            ));
+        }
         Some(format!(
             "since then it has accepted an AppendEntries that goes only up to index {last}, which \
              must not cut its log"

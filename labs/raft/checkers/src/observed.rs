@@ -282,6 +282,7 @@ impl Checkers {
     /// known. A server that is not known to be behind is not named in a [`Stall`](crate::Stall).
     pub fn has_applied_up_to(&mut self, life: Incarnation, index: Option<LogIndex>) {
         if self.lives(life) {
+            self.servers[life.server].refused_in_snapshot = 0;
             self.servers[life.server].applied = index.map(|index| (index, self.history.now));
         }
     }

@@ -25,6 +25,11 @@ impl Checkers {
         self.departs(Violation::new(LogMatching, message).servers([server]));
     }
 
+    /// Notes for a diagnosis that `server` has taken or installed a snapshot at `index`.
+    pub fn has_snapshot_at(&mut self, server: ServerId, index: LogIndex) {
+        self.servers[server].snapshot_at = index;
+    }
+
     /// The term of the entry at `index`, if that can be committed.
     pub fn committed_term_at(&self, index: LogIndex) -> Option<Term> {
         self.commits.term_at(index)

@@ -46,6 +46,7 @@ impl Checkers {
     /// An InstallSnapshot has come to `server`. Returns the number of its handling.
     pub(crate) fn snapshot_comes(&mut self, server: ServerId, install: Install) -> u64 {
         self.transfer_goes_on(server, install);
+        self.servers[server].held.snapshot = Some(install.last.index);
         self.append_comes(server, &self.as_append(install))
     }
 
