@@ -128,6 +128,7 @@ type remains struct {
 // carryOut runs the test in a process of its own.
 func (o order) carryOut(at site, shown io.Writer) remains {
 	left := remains{order: o, printed: newOutput(shown)}
+	left.printed.isPlayed = o.Test == scenarioTest
 	result, results, err := os.Pipe()
 	must(err)
 	text, err := json.Marshal(o)

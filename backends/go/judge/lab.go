@@ -105,6 +105,9 @@ type site struct {
 	programs []string
 }
 
+// scenarioTest is the function that plays a scenario.
+const scenarioTest = "TestGraderScenario"
+
 // setUp sets tested to the lab with the requested test, and lays out its files.
 func (asked *request) setUp(about string) site {
 	must(json.Unmarshal([]byte(about), &tested))
@@ -116,8 +119,9 @@ func (asked *request) setUp(about string) site {
 		must(data.Close())
 	}
 	if asked.Scenario != "" {
-		tested.Functions[asked.Test] = "TestGraderScenario"
-		must(os.WriteFile(filepath.Join(top, "grader-scenario.json"), []byte(asked.Scenario), 0o666))
+		tested.Functions[asked.Test] = scenarioTest
+		file := filepath.Join(top, "grader-scenario.json")
+		must(os.WriteFile(file, []byte(asked.Scenario), 0o666))
 	}
 	folder := filepath.Join(top, tested.Folder)
 	must(os.MkdirAll(folder, 0o777))

@@ -20,6 +20,8 @@ import (
 type output struct {
 	// log gets each line, except those with registers.
 	log *bufio.Writer
+	// isPlayed tells whether the test plays a scenario.
+	isPlayed bool
 	// partial is a line whose end is still to come.
 	partial string
 	// complaints are what the testing package prints of a test that failed.
@@ -126,6 +128,9 @@ var (
 	// register and addresses are what a crash says for those who debug the runtime.
 	register  = regexp.MustCompile(`^(\w{2,6} +0x[0-9a-f]+|PC=0x.*)$`)
 	addresses = regexp.MustCompile(` fp=0x\w+ sp=0x\w+ pc=0x\w+$`)
+	// playerResult is how a scenario's test ends. It is hidden, since the checkers decide.
+	playerResult = regexp.MustCompile(
+		`^(PASS$|FAIL$|--- FAIL: ` + scenarioTest + ` | +player\.go:\d+: )`)
 	// stamp is how the package log begins a message.
 	stamp = regexp.MustCompile(`^\d{4}/\d\d/\d\d \d\d:\d\d:\d\d(\.\d+)? `)
 )
@@ -180,7 +185,9 @@ func (o *output) read(line string) {
 		}
 		line = addresses.ReplaceAllString(line, "")
 	}
-	_, _ = o.log.WriteString(line + "\n")
+	if !o.isPlayed || !playerResult.MatchString(line) {
+		_, _ = o.log.WriteString(line + "\n")
+	}
 	line = withoutLabFolder(line)
 	o.readFatal(line)
 	if o.crash == nil && header.MatchString(line) {

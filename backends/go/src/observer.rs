@@ -194,8 +194,8 @@ fn add_scenario(result: &mut RunResult, played: Played) {
     }
 }
 
-/// The line about the `failure` that has ended a run after a violation. The two may be unrelated, so
-/// it has the callers of a panic, or the goroutines of a deadlock.
+/// The line about the `failure` that has ended a run after a violation. The two may be unrelated,
+/// so it has the callers of a panic, or the goroutines of a deadlock.
 fn later(failure: &Failure) -> String {
     let Failure { kind, message, location, details, .. } = failure;
     let place = location.as_ref().map(|place| format!(" (at {place})")).unwrap_or_default();

@@ -4,8 +4,8 @@
 //! failed. A server may leave out blank entries, go on applying where it stopped before a restart,
 //! and install a snapshot after it has replied.
 //!
-//! No contract binds a Raft in Go, and no harness of ours drives it. So whatever does not fit what
-//! the checkers assume ends the checks of its group, and is no violation.
+//! No contract binds a Raft in Go. So whatever does not fit what the checkers assume is no
+//! violation. It ends the checks of its group, unless it can be left out.
 
 mod applies;
 mod message;

@@ -209,7 +209,7 @@ impl Figures {
         let is_counted = self.bytes > 0 || has_commits;
         [
             has_calls.then_some(self.rpcs),
-            is_counted.then_some(self.bytes),
+            (self.bytes > 0 || is_counted && self.rpcs == 0).then_some(self.bytes),
             self.commits.filter(|_| is_counted && self.servers > 0),
         ]
     }

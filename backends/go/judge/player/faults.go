@@ -117,7 +117,8 @@ func (c *cluster) endHolds(verb string, areAll bool) (messages int) {
 		oldest := c.holds[0]
 		c.holds = c.holds[1:]
 		what := oldest.Text[len("hold "):]
-		c.trace(fmt.Sprintf("fault:%s %s (%d held)", verb, what, len(oldest.held)), oldest.number, 0)
+		text := fmt.Sprintf("fault:%s %s (%d held)", verb, what, len(oldest.held))
+		c.trace(text, oldest.number, 0)
 		for _, finish := range oldest.held {
 			go finish(verb == "release")
 		}

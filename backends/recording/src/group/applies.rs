@@ -63,9 +63,9 @@ impl Group {
     /// The violation in a `note` of our player, whose state machines check their snapshots.
     pub(crate) fn complaint(&mut self, note: &Record<'_>) -> Option<Failure> {
         let (kind, text) = note.note();
-        let property = match kind {
-            "gap" => Property::NoGaps,
-            "snapshot" => Property::StateMachineSafety,
+        let (property, place) = match kind {
+            "gap" => (Property::NoGaps, "the order in which entries and snapshots reach applyCh"),
+            "snapshot" => (Property::StateMachineSafety, "how snapshots are saved and sent"),
             _ => return None,
         };
         let server = read(note.field(1)).filter(|server| *server < self.size());
@@ -73,7 +73,6 @@ impl Group {
         let violation =
             Violation::new(property, String::new()).index(read(note.field(2)).unwrap_or(0));
         let failure = self.checkers.failure(&violation.servers(server));
-        let look = "look at how snapshots are saved, sent, installed and applied";
-        Some(Failure { message: format!("{text}; {look}"), ..failure })
+        Some(Failure { message: format!("{text}; look at {place}"), ..failure })
     }
 }

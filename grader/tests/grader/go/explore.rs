@@ -53,8 +53,8 @@ fn a_bug_is_found_shrunk_and_replayed() {
 #[test]
 fn each_event_is_played_or_refused_by_name() {
     let dir = dir();
-    let scenario = "servers 3; duplicate 30%; until 9s; 0 restart voter; 2 hold requests from leader \
-                    for 0.1s; 2 submit x2; 2.3 release; 2.4 hold replies of AppendEntries; \
+    let scenario = "servers 3; duplicate 30%; until 9s; 0 restart voter; 2 hold requests from \
+                    leader for 0.1s; 2 submit x2; 2.3 release; 2.4 hold replies of AppendEntries; \
                     2.5 discard all; 3 submit; 3 crash saver 1; 3.1 start; 4 partition leader; \
                     4 disconnect winner; 6 heal; 7 cut 0 to 1 with replies; 7 cut 1 and 2";
     let history = played(&dir, scenario, 0);
