@@ -119,7 +119,7 @@ func (asked *request) setUp(about string) site {
 		must(data.Close())
 	}
 	if asked.Scenario != "" {
-		tested.Functions[asked.Test] = scenarioTest
+		tested.Functions = map[string]string{asked.Test: scenarioTest}
 		file := filepath.Join(top, "grader-scenario.json")
 		must(os.WriteFile(file, []byte(asked.Scenario), 0o666))
 	}

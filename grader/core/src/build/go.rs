@@ -101,7 +101,7 @@ fn with_scenarios(own: &Catalogue, settings: &BuildSettings) -> Result<Catalogue
     catalogue.suites.push(explores.clone());
     for (id, scenario) in settings.scenarios() {
         scenarios::translate(scenario, true).map_err(|why| changes::refusal(id, &why))?;
-        changes::add(&mut catalogue, id, settings, &SuiteInfo { clock: None, ..explores.clone() })?;
+        changes::add(&mut catalogue, id, settings, &explores)?;
     }
     Ok(catalogue)
 }

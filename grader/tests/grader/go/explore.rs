@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::class::{class, hand_in};
 use super::traces::has;
-use super::{TESTS_FAILED, USAGE, change, dir, grader};
+use super::{TESTS_FAILED, UNDETERMINED, USAGE, change, dir, grader};
 use crate::{TestDir, read, read_json};
 
 /// A follower that cuts its log after each request, which only a late request shows.
@@ -117,6 +117,8 @@ func (rf *Raft) CondInstallSnapshot(term int, index int, data []byte) bool {
 
     change(&dir, "raft.go", &[["applyCh chan ApplyMsg) *", "applyCh chan ApplyMsg, _ ...int) *"]]);
     has(&printed(&dir, "explore", None, USAGE), &["this one lacks a function like `Make("]);
+    let graded = printed(&dir, "run --test InitialElection --explore 2runs", None, UNDETERMINED);
+    has(&graded, &["undetermined: scenarios cannot be played", "1 pass, 1 undetermined"]);
 }
 
 #[needs(seeded_go)]
