@@ -30,8 +30,8 @@ const APPEND_AND_GET: u8 = 3;
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Operation {
-    /// The tester of 2018 has none.
-    client_id: Option<u64>,
+    /// The tester of 2018 has none, and later ones give -1 to their own reads.
+    client_id: Option<i32>,
     input: Input,
     output: Output,
     call: u64,
@@ -116,14 +116,15 @@ impl Rejected {
     }
 }
 
-/// Gives each operation without a client the first one that is free at its call.
+/// Gives each operation without a client the first new one that is free at its call.
 fn number_clients(operations: &mut [Operation]) {
     const MOST_CLIENTS: usize = 256;
     let mut free_from = [0; MOST_CLIENTS];
-    for operation in operations.iter_mut().filter(|operation| operation.client_id.is_none()) {
+    let last = operations.iter().filter_map(|operation| operation.client_id).fold(-1, i32::max);
+    for operation in operations.iter_mut().filter(|operation| operation.client_id < Some(0)) {
         let client = free_from.iter().position(|ns| *ns <= operation.call).unwrap_or(0);
         free_from[client] = operation.r#return;
-        operation.client_id = Some(client as u64);
+        operation.client_id = Some(last.saturating_add(client as i32 + 1));
     }
 }
 
@@ -183,7 +184,7 @@ fn check<M: Model<Answer = Arc<str>>>(
             }
             continue;
         }
-        let client = operations[place].client_id.unwrap_or(0);
+        let client = operations[place].client_id.unwrap_or(0) as u64;
         for (call, answer) in calls(&operations[place]) {
             answers[place].push((history.invoke(client, call, ns), answer));
             places.push(place);

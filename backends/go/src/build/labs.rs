@@ -13,7 +13,7 @@ use reports::remarks::{Note, Subject};
 use super::lab::{Lab, name};
 use super::{GoBuilder, lab_of, raft_interface, script, suites};
 use crate::exit::{Defect, Result, Stop};
-use crate::harness::{Harness, Wanted};
+use crate::harness::{Harness, Wanted, adopt_orphans};
 use crate::plan::course::Course;
 use crate::plan::package::GoPackage;
 
@@ -164,6 +164,7 @@ impl GoBuilder<'_> {
 
     /// A harness whose runs all end with `failure`.
     pub(super) fn failing(&self, failure: &Failure, judge: &Path) -> Result<Harness> {
+        adopt_orphans();
         let (program, placed) = self.failing_program(failure, judge)?;
         Ok(Harness::new(program, (vec![placed], None), &self.base.sandbox, joined(&[], "")))
     }

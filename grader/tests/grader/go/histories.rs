@@ -50,7 +50,7 @@ func put(client int, result string) porcupine.Operation {
     time.Sleep(time.Second)
     return porcupine.Operation{client, input, call, output, time.Now().UnixNano()}
 }
-func TestVersionTwice(t *testing.T) { check(t, put(1, "OK"), put(2, "OK")) }
+func TestVersionTwice(t *testing.T) { check(t, put(1, "OK"), put(-1, "OK")) }
 func TestOtherModel(t *testing.T) { check(t, put(1, "OK"), put(2, "ErrMaybe")) }
 "#;
 
