@@ -219,7 +219,8 @@ impl Violation {
                 size(&self.found)
             ),
             (None, Some(true)) => {
-                format!("Nothing smaller fails in the same way ({}):", size(&self.found))
+                let tries = plural(self.tries, "attempt");
+                format!("Nothing smaller was found in {tries} ({}):", size(&self.found))
             }
             (None, None) => format!("As it was found ({}):", size(&self.found)),
         }

@@ -66,9 +66,17 @@ impl Observer for Recorder {
                 *why = format!("{place} s in {}, seed {})", request.test, request.seed);
             }
         }
+        // Only the checkers judge a scenario, so a course may withhold its points.
+        let unseen = |why| {
+            let mut findings = Findings::unobserved(why);
+            for watched in &mut findings.watched {
+                watched.avoidable = request.scenario.is_some();
+            }
+            findings
+        };
         let findings = match self.raft {
-            RaftInLab::Unhooked => Findings::unobserved(NO_HANDLER),
-            RaftInLab::Hooked if review.has_only_strangers => Findings::unobserved(NO_PEERS),
+            RaftInLab::Unhooked => unseen(NO_HANDLER),
+            RaftInLab::Hooked if review.has_only_strangers => unseen(NO_PEERS),
             _ => review.findings,
         };
         let Review { warnings, stalls, explanation, played, .. } = review;

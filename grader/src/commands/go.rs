@@ -41,6 +41,7 @@ pub(crate) fn gradescope(args: &GradescopeArgs, base: &Base) -> Result<u8> {
         ));
     };
     let (graded_by, graded) = checked(tests, base)?;
+    super::setup::note_on_exploration(base).into_iter().for_each(terminal::warn);
     let project = Project { name: String::new(), kind: Kind::GoCourse };
     let files = ci::of_service(Ci::Gradescope, &Installer::new(&project, settings)?, &graded_by)?;
     let (zip, out) = (&files[0].contents, args.out.display());

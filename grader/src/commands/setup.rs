@@ -192,9 +192,13 @@ fn notes(
     }
     if services.iter().any(|it| it.is_autograder()) {
         notes.push("an autograder has your points and tests; keep it from students".into());
-        if base.settings.class.explore.is_some() {
-            notes.push("an autograder ignores `explore` in [class]; set it at the top".into());
-        }
+        notes.extend(note_on_exploration(base).map(Into::into));
     }
     notes
+}
+
+/// The note for a course whose class is explored, since that setting is not for an autograder.
+pub(super) fn note_on_exploration(base: &Base) -> Option<&'static str> {
+    let is_ignored = base.settings.class.explore.is_some();
+    is_ignored.then_some("an autograder ignores `explore` in [class]; set it at the top")
 }

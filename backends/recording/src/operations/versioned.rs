@@ -58,7 +58,8 @@ impl Model for Versioned {
             Some((value, version)) if *version == state.1 => {
                 is("OK").then(|| (Arc::clone(value), version + 1))
             }
-            Some(_) => is("ErrVersion").then(|| state.clone()),
+            // Without an answer, the search can leave such a put out, which is far cheaper.
+            Some(_) => (answer.is_some() && is("ErrVersion")).then(|| state.clone()),
         }
     }
 

@@ -101,9 +101,23 @@ fn with_scenarios(own: &Catalogue, settings: &BuildSettings) -> Result<Catalogue
     catalogue.suites.push(explores.clone());
     for (id, scenario) in settings.scenarios() {
         scenarios::translate(scenario, true).map_err(|why| changes::refusal(id, &why))?;
+        check_suite(id, own)?;
         changes::add(&mut catalogue, id, settings, &explores)?;
     }
     Ok(catalogue)
+}
+
+/// Refuses the test `id` if its suite is new and short for one of the course's `own`. `--suite 3a`
+/// would then no longer select `raft1-3a`.
+fn check_suite(id: &str, own: &Catalogue) -> Result<()> {
+    let (name, test) = id.split_once('/').unwrap_or_default();
+    let is_new = own.suites.iter().all(|suite| suite.id != name);
+    let meant = own.suites.iter().find(|suite| {
+        suite.id.ends_with(&format!("-{name}")) || suite.id.starts_with(&format!("{name}-"))
+    });
+    let Some(SuiteInfo { id: suite, .. }) = meant.filter(|_| is_new) else { return Ok(()) };
+    let why = format!("a new suite `{name}` would hide `{suite}`; call the test `{suite}/{test}`");
+    Err(changes::refusal(id, &why))
 }
 
 /// The ids of the suites that explore.

@@ -143,3 +143,24 @@ fn a_class_gets_points_for_exploration_only_if_the_course_sets_some() {
         assert_eq!(points, expected.map(Value::from).each_ref(), "{summary:#}");
     }
 }
+
+#[needs(seeded_go)]
+#[test]
+fn a_scenario_does_not_hide_a_suite_of_several_labs() {
+    let dir = dir();
+    dir.write("grader.toml", "[tests.'4a/calm']\nscenario = 'servers 3; until 1s'\n");
+    has(&printed(&dir, "run -S lab 4a", None, USAGE), &["call the test `raft-4a/calm`"]);
+}
+
+#[needs(seeded_go)]
+#[test]
+fn a_raft_that_the_checkers_do_not_find_can_lose_the_points_of_scenarios() {
+    let dir = dir();
+    for file in fs::read_dir(dir.path("lab/raft")).expect("listed") {
+        let path = file.expect("listed").path();
+        fs::write(&path, read(&path).replace("RequestVote", "RequestBallot")).expect("written");
+    }
+    dir.write("grader.toml", "[points]\nunobserved = 'withhold'\nsuites.explore = 5\n");
+    printed(&dir, "run --test InitialElection --explore 1runs --gradescope score.json", None, 0);
+    assert_eq!(read_json(&dir.path("score.json"))["score"], 1.0);
+}
