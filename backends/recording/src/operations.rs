@@ -5,6 +5,7 @@
 
 mod versioned;
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use linearizability::kv::{self, Kv};
@@ -102,7 +103,8 @@ impl Rejected {
             }
             number_clients(&mut all);
             let (lines, places) = if all.iter().all(|operation| operation.input.version.is_some()) {
-                check::<Versioned>(&all, Operation::versioned)
+                let seen = all.iter().map(|operation| &*operation.output.value).collect();
+                check::<Versioned>(&all, |operation| operation.versioned(&seen))
             } else {
                 check::<Kv>(&all, Operation::plain)
             }?;
@@ -145,11 +147,13 @@ impl Operation {
         }
     }
 
-    fn versioned(&self) -> Calls<Versioned> {
+    /// `seen` has the values that any operation has read.
+    fn versioned(&self, seen: &HashSet<&str>) -> Calls<Versioned> {
         let Input { op, key, value, version } = &self.input;
         let put = version.filter(|_| *op != GET).map(|version| (value.as_str().into(), version));
         let answer = if *op == GET { &self.output.value } else { &self.output.err };
-        vec![(versioned::Call { key: key.clone(), put }, answer.as_str().into())]
+        let is_void = answer == "ErrVersion" && !seen.contains(&**value);
+        vec![(versioned::Call { key: key.clone(), put, is_void }, answer.as_str().into())]
     }
 
     /// The places and times of the events at which a clerk begins a call like this one.
@@ -166,7 +170,7 @@ impl Operation {
 /// Returns the violation among `operations` in words, and the places of those that show it.
 fn check<M: Model<Answer = Arc<str>>>(
     operations: &[Operation],
-    calls: fn(&Operation) -> Calls<M>,
+    calls: impl Fn(&Operation) -> Calls<M>,
 ) -> Result<(Vec<String>, Vec<usize>), &'static str> {
     // Of a call and a return at the same time, the call comes first, so that the two overlap.
     let events = operations.iter().enumerate().flat_map(|(place, operation)| {

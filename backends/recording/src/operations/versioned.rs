@@ -9,6 +9,9 @@ use linearizability::{Model, kv};
 pub(super) struct Call {
     pub(super) key: String,
     pub(super) put: Option<(Arc<str>, u64)>,
+    /// Whether it is a put that was refused, and whose value nobody has read. An explanation takes
+    /// that refusal on trust. Otherwise each version has too many possible writers to try.
+    pub(super) is_void: bool,
 }
 
 impl Call {
@@ -58,13 +61,12 @@ impl Model for Versioned {
             Some((value, version)) if *version == state.1 => {
                 is("OK").then(|| (Arc::clone(value), version + 1))
             }
-            // Without an answer, the search can leave such a put out, which is far cheaper.
-            Some(_) => (answer.is_some() && is("ErrVersion")).then(|| state.clone()),
+            Some(_) => is("ErrVersion").then(|| state.clone()),
         }
     }
 
     fn is_read(call: &Call, answer: Option<&Arc<str>>) -> bool {
-        call.put.is_none() || answer.is_some_and(|error| &**error == "ErrVersion")
+        call.put.is_none() || call.is_void || answer.is_some_and(|error| &**error == "ErrVersion")
     }
 
     fn describe_operation(call: &Call, answer: Option<&Arc<str>>) -> String {
