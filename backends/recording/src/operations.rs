@@ -126,7 +126,7 @@ fn number_clients(operations: &mut [Operation]) {
     for operation in operations.iter_mut().filter(|operation| operation.client_id < Some(0)) {
         let client = free_from.iter().position(|ns| *ns <= operation.call).unwrap_or(0);
         free_from[client] = operation.r#return;
-        operation.client_id = Some(last.saturating_add(client as i32 + 1));
+        operation.client_id = Some(last.saturating_add_unsigned(client as u32 + 1));
     }
 }
 

@@ -159,6 +159,9 @@ impl Checkers {
             format!(
                 "never make a snapshot that it goes on from, in {attempts} attempts (Figure 13)"
             )
+        } else if refusals >= TRIES && refused < self.servers[to].snapshot_at {
+            // The server rightly ignores a snapshot that is older than its own.
+            return None;
         } else if refusals >= TRIES && refused == install.last.index {
             format!(
                 "is answered but not installed: server {to} refuses what follows that entry. \
