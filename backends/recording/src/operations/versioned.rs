@@ -16,7 +16,7 @@ pub(super) struct Call {
 
 impl Call {
     /// Describes the call with `plain`, and adds the version and the result of a put.
-    fn words(
+    fn describe_with(
         &self,
         answer: Option<&Arc<str>>,
         plain: fn(&kv::Call, Option<&Arc<str>>) -> String,
@@ -70,10 +70,10 @@ impl Model for Versioned {
     }
 
     fn describe_operation(call: &Call, answer: Option<&Arc<str>>) -> String {
-        call.words(answer, kv::Kv::describe_operation)
+        call.describe_with(answer, kv::Kv::describe_operation)
     }
 
     fn describe_in_past_tense(call: &Call, answer: Option<&Arc<str>>) -> String {
-        call.words(answer, kv::Kv::describe_in_past_tense)
+        call.describe_with(answer, kv::Kv::describe_in_past_tense)
     }
 }

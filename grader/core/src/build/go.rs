@@ -108,7 +108,7 @@ fn with_scenarios(own: &Catalogue, settings: &BuildSettings) -> Result<Catalogue
 }
 
 /// Refuses the test `id` if its suite is new and short for one of the course's `own`. `--suite 3a`
-/// would then no longer select `raft1-3a`.
+/// would select that suite instead of `raft1-3a`.
 fn check_suite(id: &str, own: &Catalogue) -> Result<()> {
     let (name, test) = id.split_once('/').unwrap_or_default();
     let is_new = own.suites.iter().all(|suite| suite.id != name);
