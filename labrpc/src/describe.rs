@@ -13,6 +13,7 @@
 //! ```
 
 use std::any::type_name;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde::Serialize;
 
@@ -24,6 +25,20 @@ pub type Filter = fn(method: &str, type_name: &str) -> bool;
 
 /// Ends a message that has a description. It is no UTF-8, so no text can end with it.
 const MARKER: [u8; 8] = *b"\xff\xfejson\xfe\xff";
+
+static IS_LOGGED: AtomicBool = AtomicBool::new(false);
+
+/// Sets whether a person will read the messages of this process in a log.
+#[doc(hidden)]
+pub fn set_logged(is_logged: bool) {
+    IS_LOGGED.store(is_logged, Ordering::Relaxed);
+}
+
+/// Whether a [`Filter`] should also pick the messages that only a log shows.
+#[doc(hidden)]
+pub fn is_logged() -> bool {
+    IS_LOGGED.load(Ordering::Relaxed)
+}
 
 /// Appends `description` to the encoded `payload`.
 pub fn attach(mut payload: Vec<u8>, description: &[u8]) -> Vec<u8> {

@@ -128,10 +128,14 @@ impl ClientEnd {
     {
         let request = describe::encode(args, method, self.describes)
             .map_err(|why| RpcError::not_encodable::<A>(method, Message::Arguments, &why))?;
-        let call = Call { awaits: "the reply to an RPC", at: Some(Location::caller()) };
-        let reply = call.during(|| self.exchange(method, request))?;
-        codec::decode(&reply)
-            .map_err(|why| RpcError::not_decodable::<R>(method, Message::Reply, &why))
+        let at = Some(Location::caller());
+        let reply =
+            Call { awaits: "the reply to an RPC", at }.during(|| self.exchange(method, request));
+        let decode = |reply: Vec<u8>| {
+            codec::decode(&reply)
+                .map_err(|why| RpcError::not_decodable::<R>(method, Message::Reply, &why))
+        };
+        reply.and_then(decode).inspect_err(|error| error.keep_as_clue(at))
     }
 
     /// As [`call`](Self::call), for whoever passes messages on without reading them: `request` and

@@ -1,6 +1,9 @@
 //! Why a call failed.
 
 use std::any::type_name;
+use std::panic::Location;
+
+use labrt::diagnosis::{self, Clue};
 
 /// Why a call has no reply to give.
 ///
@@ -55,6 +58,28 @@ impl Message {
 }
 
 impl RpcError {
+    /// Whether the sender has made a mistake, and the network has not.
+    #[doc(hidden)]
+    pub fn is_mistake(&self) -> bool {
+        *self != Self::Failed
+    }
+
+    /// Keeps a mistake as a clue to a later failure, since most callers take every error for a lost
+    /// message. `place` is that of the call, if it is known.
+    #[doc(hidden)]
+    pub fn keep_as_clue(&self, place: Option<&Location<'_>>) {
+        let what = match self {
+            Self::Failed => return,
+            Self::NoMethod(_) => "the method's name",
+            Self::Codec(_) => "the types",
+        };
+        if place.is_none_or(diagnosis::is_submissions) {
+            let at = place.map(|place| format!(" at {place}")).unwrap_or_default();
+            let code = format!("{what} in the call{at}, and where its handler is registered");
+            diagnosis::add_clue(Clue::new(format!("an RPC failed: {self}"), code));
+        }
+    }
+
     /// A value of type `T` that cannot be encoded.
     pub(crate) fn not_encodable<T: ?Sized>(
         method: &str,

@@ -409,6 +409,9 @@ impl Shared {
 
     /// Seeds the draws from the world, unless that was done; the world is asked without the lock.
     fn seed_draws(&self) {
+        if labrt::diagnosis::has_branched() {
+            *self.draws() = None;
+        }
         let seeded = self.draws().is_some();
         if !seeded {
             let seed = labrt::rand::rng().random();

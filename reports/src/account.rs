@@ -30,7 +30,9 @@ pub(crate) fn of_test(suite: &SuiteReport, test: &TestReport, chars: usize) -> S
     for warning in &test.warnings {
         let runs = plural(warning.runs, "run");
         lines.push(format!("warning: {} (in {runs})", warning.message));
-        lines.extend(warning.replay.iter().map(|replay| format!("replay: {replay}")));
+        lines.extend(
+            warning.replay.iter().map(|line| format!("replay: {}", replay::elsewhere(line))),
+        );
     }
     lines.extend(unobserved(test));
     bounded(&lines.join("\n"), chars)

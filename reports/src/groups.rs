@@ -10,6 +10,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use protocol::clue::LOOK_AT;
 use protocol::{Failure, FailureKind, cut};
 
 use crate::model::{FailureGroup, Seed};
@@ -27,9 +28,6 @@ pub const OUTPUT_LINES: usize = 10;
 
 /// Most characters of such a line.
 const OUTPUT_CHARS: usize = 200;
-
-/// Text between the facts of a diagnosis and the code that it points to.
-pub(crate) const LOOK_AT: &str = ". Look at ";
 
 /// Features that two failures share when they are the same.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

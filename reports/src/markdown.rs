@@ -155,7 +155,7 @@ pub(crate) fn of_test(suite: &SuiteReport, test: &TestReport) -> String {
         let runs = plural(warning.runs, "run");
         let _ = write!(text, "\nWarning (in {runs}): {}\n", code(&warning.message));
         if let Some(replay) = &warning.replay {
-            let _ = write!(text, "\nReplay: {}\n", code(replay));
+            let _ = write!(text, "\nReplay: {}\n", code(&crate::replay::elsewhere(replay)));
         }
     }
     if let Some(line) = account::unobserved(test) {

@@ -22,6 +22,10 @@ pub const COMMAND: &str = "grader";
 #[doc(hidden)]
 pub const WAS: &str = "--was";
 
+/// Where a starter has its course's settings. That path holds in each student's folder.
+#[doc(hidden)]
+pub const COURSE_SETTINGS: &str = "ci/course/grader.toml";
+
 /// Options whose values are paths of one machine.
 const PLACES: &[&str] =
     &["-S", "--submission", "--tests", "--harness", "--toolkit", "--config", "--history"];
@@ -54,7 +58,12 @@ pub fn elsewhere(line: &str) -> String {
     let mut kept = vec![OsString::from(COMMAND)];
     while let Some(word) = rest.next() {
         if PLACES.iter().any(|place| word == *place) {
-            rest.next();
+            if rest
+                .next()
+                .is_some_and(|path| std::path::Path::new(&path).ends_with(COURSE_SETTINGS))
+            {
+                kept.extend([word, COURSE_SETTINGS.into()]);
+            }
         } else {
             kept.push(word);
         }
@@ -63,7 +72,8 @@ pub fn elsewhere(line: &str) -> String {
 }
 
 /// `line` without the submission's path, if that is `folder`, where the line will be typed.
-pub(crate) fn within(line: &str, folder: &std::path::Path) -> String {
+#[doc(hidden)]
+pub fn within(line: &str, folder: &std::path::Path) -> String {
     let Some(mut words) = words(line) else { return line.to_owned() };
     if let Some(at) = words.windows(2).position(|pair| pair[0] == "-S" && pair[1] == folder) {
         words.drain(at..at + 2);

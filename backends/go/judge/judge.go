@@ -30,6 +30,7 @@ func Judge(about string) {
 
 // carryOut makes the run.
 func (asked *request) carryOut(about string) *record {
+	runProbe = asked.Probe
 	recording := asked.openRecording()
 	at := asked.setUp(about)
 	order := order{

@@ -23,12 +23,25 @@ type request struct {
 	Trace  string `json:"trace"`
 	Limits limits `json:"limits"`
 	Core   *int64 `json:"core"`
+	Probe  probe  `json:"probe"`
 	Node   struct {
 		Path string `json:"path"`
 	} `json:"node"`
 
 	// Scenario is for the player, in the form of its scenario.go.
 	Scenario string `json:"scenario"`
+}
+
+// A probe is what `grader replay --why` asks of a run. Times are nanoseconds since it began.
+type probe struct {
+	Branch *struct {
+		At   int64  `json:"at_ns"`
+		Seed uint64 `json:"seed"`
+	} `json:"branch"`
+	Watch *struct {
+		From int64 `json:"from_ns"`
+		To   int64 `json:"to_ns"`
+	} `json:"watch"`
 }
 
 // limits of one run. None of them stands for the test's own.

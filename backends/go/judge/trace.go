@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
+	"math"
 	"os"
 	"os/exec"
 	"syscall"
@@ -27,8 +28,12 @@ type terms struct {
 	Paces uint64
 	// Programs are device and inode of the executables that have the runtime.
 	Programs [128][2]uint64
-	// Files mark the lab's sources, plus 1 for the course's, in a run that spares those.
-	Files [256]uint64
+	// Files mark the lab's sources, plus 1 for the course's. Spares is 1 if the run spares those.
+	Files  [256]uint64
+	Spares uint64
+	// These are the run's probe, on its clock.
+	BranchSeed                   uint64
+	BranchAt, WatchFrom, WatchTo int64
 }
 
 // A trace is what the runtime notes of a run with a seed.
@@ -69,6 +74,10 @@ const (
 	worldMagic = 0x646c726f7762616c
 )
 
+// runProbe is the probe of the judge's run. It is no field of the order, since the test's process
+// allocates that, and a larger one would give each seed another run.
+var runProbe probe
+
 // processorTime is what a run with a seed may really use: more than its test would have on the real
 // clock.
 func (o order) processorTime() time.Duration {
@@ -84,6 +93,7 @@ func (o order) prepare(command *exec.Cmd, at site) *os.File {
 		Limit:         o.Start + int64(seconds(o.Seconds)),
 		ProcessorTime: o.processorTime(),
 		Core:          -1,
+		BranchAt:      math.MaxInt64,
 	}
 	if o.core != nil {
 		told.Core = *o.core
@@ -91,8 +101,15 @@ func (o order) prepare(command *exec.Cmd, at site) *os.File {
 	if !o.unpaced {
 		told.Paces = 1
 	}
+	copy(told.Files[:], append(marks(tested.OwnFiles, 0), marks(tested.CourseFiles, 1)...))
 	if tested.SparesCourse {
-		copy(told.Files[:], append(marks(tested.OwnFiles, 0), marks(tested.CourseFiles, 1)...))
+		told.Spares = 1
+	}
+	if branch := runProbe.Branch; branch != nil {
+		told.BranchAt, told.BranchSeed = o.Start+branch.At, branch.Seed
+	}
+	if watch := runProbe.Watch; watch != nil && o.recording.pipe != nil {
+		told.WatchFrom, told.WatchTo = o.Start+watch.From, o.Start+watch.To
 	}
 	// A program beyond these sends its run to the real clock.
 	programs := append([]string{at.program}, at.programs...)

@@ -8,7 +8,7 @@ package runtime
 // isSpared tells whether the run spares the course's code, and gp is in it or in a library that it
 // has called.
 func isSpared(gp *g) bool {
-	if sim.files[0] == 0 || getg() != gp {
+	if sim.spares == 0 || getg() != gp {
 		return false
 	}
 	var calls [48]uintptr
@@ -18,14 +18,22 @@ func isSpared(gp *g) bool {
 			continue
 		}
 		file, _ := funcline1(function, pc-1, false)
-		mark := markOf(file)
-		for i := 0; i < len(sim.files) && sim.files[i] != 0; i++ {
-			if sim.files[i]&^1 == mark {
-				return sim.files[i]&1 != 0
-			}
+		if isOfCourse, isKnown := whoseFile(file); isKnown {
+			return isOfCourse
 		}
 	}
 	return false
+}
+
+// whoseFile tells whether a file is the course's, and whether it belongs to the lab at all.
+func whoseFile(file string) (isOfCourse, isKnown bool) {
+	mark := markOf(file)
+	for i := 0; i < len(sim.files) && sim.files[i] != 0; i++ {
+		if sim.files[i]&^1 == mark {
+			return sim.files[i]&1 != 0, true
+		}
+	}
+	return false, false
 }
 
 // markOf returns the hash of a file's name (FNV-1a), without its lowest bit.

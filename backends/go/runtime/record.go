@@ -26,6 +26,7 @@ const (
 	ofPrint       = 'P'
 	ofProgram     = 'B'
 	ofExit        = 'K'
+	ofStep        = 'T'
 	ofEnd         = 'a' - 'A'
 )
 

@@ -89,6 +89,9 @@ func noteSwitch(gp *g) {
 
 // noteWait takes in that gp is about to wait.
 func noteWait(gp *g, reason waitReason) {
+	if isWatched() {
+		recordStep()
+	}
 	switch reason {
 	case waitReasonChanReceive, waitReasonChanSend, waitReasonSelect, waitReasonSleep,
 		waitReasonIOWait, waitReasonSyncCondWait, waitReasonSyncWaitGroupWait, waitReasonZero:
@@ -160,6 +163,9 @@ func noteSocket() {
 func noteLock() {
 	if !hasSeed() {
 		return
+	}
+	if isWatched() {
+		recordStep()
 	}
 	gp := getg()
 	charge(syncPrice())

@@ -39,8 +39,12 @@ type world struct {
 	paces    uint64
 	// programs are device and inode of the executables that have this runtime.
 	programs [128][2]uint64
-	// files mark the lab's sources, plus 1 for the course's, in a run that spares those.
-	files [256]uint64
+	// files mark the lab's sources, plus 1 for the course's. spares is 1 if the run spares those.
+	files  [256]uint64
+	spares uint64
+	// These are the run's probe, on its clock: see probe.go.
+	branchSeed                   uint64
+	branchAt, watchFrom, watchTo int64
 
 	hash     uint64 // Of the order in which goroutines ran, and when.
 	switches uint64

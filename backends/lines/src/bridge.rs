@@ -114,6 +114,8 @@ struct State {
     /// Ids of the `send`s that wait for their answer.
     sent: BTreeSet<u64>,
     methods: BTreeSet<String>,
+    /// Whether the process has a seed that was drawn after the run branched.
+    has_branched: bool,
 }
 
 impl Launcher {
@@ -135,6 +137,7 @@ impl Launcher {
             timers: BTreeMap::new(),
             waiting: BTreeMap::new(),
             next_id: 0,
+            has_branched: false,
             sent: BTreeSet::new(),
             methods: setup.rpcs.served.iter().map(|&method| method.to_owned()).collect(),
         }));
@@ -215,7 +218,10 @@ impl Bridge {
         if let EventKind::Reply { id, .. } = &what {
             state.sent.remove(id);
         }
-        let event = Event { now: machine::elapsed().as_secs_f64() * 1e3, what };
+        let branches = !is_init && !state.has_branched && labrt::diagnosis::has_branched();
+        state.has_branched |= branches;
+        let reseed = branches.then(|| labrt::rand::rng().random());
+        let event = Event { now: machine::elapsed().as_secs_f64() * 1e3, reseed, what };
         let answer = host::stand_still(|| state.program.tell(&event));
         if let Err(NoAnswer::Silent(silence)) = answer {
             self.crash(&mut state.program, silence);
@@ -312,7 +318,8 @@ impl Bridge {
         };
         let (bridge, args) = (Arc::clone(self), (rpcs.encode)(&method, Direction::Arguments, args));
         Builder::new().name("call").spawn(move || {
-            let result = peer.exchange(&method, args).ok();
+            let result =
+                peer.exchange(&method, args).inspect_err(|error| error.keep_as_clue(None)).ok();
             let result = result.and_then(|body| (rpcs.decode)(&method, Direction::Result, &body));
             bridge.delay();
             bridge.tell(EventKind::Reply { id, result });

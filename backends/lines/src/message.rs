@@ -10,6 +10,9 @@ use serde_json::Value;
 pub(super) struct Event {
     /// Virtual milliseconds since the run began.
     pub(super) now: f64,
+    /// A new seed for the server's random numbers, in a continuation of `grader replay --why`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) reseed: Option<u64>,
     #[serde(flatten)]
     pub(super) what: EventKind,
 }

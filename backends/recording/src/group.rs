@@ -216,6 +216,13 @@ impl Group {
         life
     }
 
+    /// Notes that `server` has started with an empty storage.
+    pub(crate) fn restores_nothing(&mut self, server: ServerId) {
+        if self.servers[server].saves == 0 {
+            self.checkers.restores_nothing(server);
+        }
+    }
+
     pub(crate) fn crashes(&mut self, life: Incarnation, ns: u64) {
         self.checkers.set_time(Duration::from_nanos(ns));
         if self.checkers.lives(life) {

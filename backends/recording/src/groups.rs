@@ -134,6 +134,9 @@ impl Groups {
             self.all.len() - 1
         });
         let life = self.all[group].starts(server, has_state, record.ns);
+        if storage.is_some() && !has_state {
+            self.all[group].restores_nothing(server);
+        }
         let is_channel = |name: &str| ["ch", "appl"].iter().any(|part| name.contains(part));
         if !parameters(record).any(|(name, _)| is_channel(&name.to_lowercase())) {
             self.all[group].may_apply_unseen(life);

@@ -53,6 +53,8 @@ pub(crate) enum Kind {
     Attempt,
     /// Our own code in the test's process says something: see [`Record::note`].
     Note,
+    /// A goroutine locks or waits. The fields are its function and file, the number is the line.
+    Step,
 }
 
 impl Kind {
@@ -69,6 +71,7 @@ impl Kind {
                 b'K' => Self::Exit,
                 b'R' => Self::Attempt,
                 b'E' => Self::Note,
+                b'T' => Self::Step,
                 _ => return None,
             },
         })

@@ -6,6 +6,7 @@ use std::collections::{HashMap, HashSet, VecDeque};
 use std::rc::Rc;
 
 use protocol::Failure;
+use protocol::probe::ThreadStep;
 use protocol::trace::{Step, TraceEvent};
 use serde_json::Value;
 
@@ -108,6 +109,8 @@ pub(crate) struct Story {
     /// The names of the network's ends, and those of the servers that they lead to.
     pub(crate) ends: HashMap<Object, String>,
     pub(crate) targets: HashMap<String, String>,
+    /// The steps that a probe has watched, each with the node that its goroutine works for.
+    pub(crate) steps: Vec<(Option<NodeId>, ThreadStep)>,
     pub(crate) is_cut: bool,
     /// The nodes that pass requests on to a Raft, and so are no servers themselves.
     pub(crate) wrappers: HashSet<NodeId>,
@@ -121,6 +124,15 @@ pub(crate) struct Story {
     /// The event of each node's printed line that has not ended.
     lines: HashMap<Option<NodeId>, usize>,
     bytes: usize,
+}
+
+/// Reads a record of a step. A goroutine has no name, so its function stands for it.
+fn thread_step(record: &Record<'_>) -> ThreadStep {
+    let function = record.name().rsplit('/').next().unwrap_or_default();
+    let function = function.split_once(").").map_or(function, |(_, method)| method);
+    let path = String::from_utf8_lossy(record.field(1));
+    let file = path.rmatch_indices('/').nth(1).map_or(&*path, |(at, _)| &path[at + 1..]);
+    ThreadStep::new(record.ns, function.to_owned(), format!("{file}:{}", record.number), 0)
 }
 
 impl Story {
@@ -218,6 +230,10 @@ impl Story {
                 what => (if hook == Hook::Call { caller } else { object }, what),
             },
             Kind::Note => (None, self.noted(record)?),
+            Kind::Step => {
+                self.steps.push((caller, thread_step(record)));
+                return None;
+            }
             Kind::Print | Kind::Attempt => return None,
         })
     }

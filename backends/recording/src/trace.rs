@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::fmt::Display;
 use std::io::{self, Write};
 
+use protocol::probe::ThreadStep;
 use protocol::trace::log::{Level, Target};
 use protocol::trace::{self, Accepted, Lane, Line, NetworkMode, ServerName, TraceEvent};
 use raft_checkers::Request;
@@ -53,6 +54,13 @@ pub(crate) fn write(
         writer.tell_links(place);
         to.write_all(&writer.lines)?;
         writer.lines.clear();
+    }
+    for (node, ThreadStep { at_ns, thread, place, .. }) in &story.steps {
+        let lane = node.and_then(|node| writer.lanes.of(Some(node)));
+        let label = lane.map_or(thread.clone(), |lane| format!("{}/{thread}", ServerName(lane)));
+        let trace::Kind { code, name: kind } = TraceEvent::ThreadStep.kind();
+        Line { ns: *at_ns, thread: 0, label: &*label, code, kind, object: 0, data: 0, text: place }
+            .write(&mut writer.lines);
     }
     for begun in blamed {
         if let Some(&number) = writer.operations.get(begun) {

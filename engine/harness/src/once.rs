@@ -64,12 +64,14 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     let nodes = nodes(request, &work)?;
     log(request.vlevel);
     node::prints::listen(request.trace.is_some(), Box::new(node::prints::write));
-    let vlevel = request.vlevel;
+    labrpc::describe::set_logged(request.trace.is_some());
+    let Request { vlevel, probe, .. } = *request;
     let program = request.node.as_ref().map(|node| node.path.clone()).unwrap_or_default();
     let (lives, has_command) = (nodes.clone(), request.command.is_some());
     let schedule = request.schedule.clone();
     let locks = request.node.as_ref().map_or(&request.locks, |program| &program.locks).clone();
     let adapt = move |context: Context| {
+        probe.into_iter().for_each(labrt::diagnosis::set_probe);
         let context = context.with_verbosity(vlevel).with_program(program).with_schedule(schedule);
         let context = context.with_locks(locks).with_slow_starts(has_command);
         match lives {
@@ -133,6 +135,10 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     let failure = failure
         .or_else(|| limits.exceeded(record.virtual_s, record.rpcs, record.bytes))
         .or_else(|| busy::over(limits.busy, &busy));
+    let failure = match &stats.clue {
+        Some(clue) => failure.map(|failure| clue.explain(failure)),
+        None => failure,
+    };
     let notes = busy.iter().map(busy::words).chain(stats.notes).collect();
     #[cfg(feature = "json-lines")]
     let (failure, notes, cause) = {

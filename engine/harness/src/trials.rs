@@ -23,13 +23,13 @@ use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, CommandFactory, FromArgMatches};
 use labkit::{Suite, Test};
 use libtest_mimic::{Arguments, Completion, Failed, Trial};
-use protocol::{Catalogue, Clock, Failure, FailureKind, Record, Request};
+use protocol::{Catalogue, Clock, Failure, FailureKind, Policy, Record, Request};
 use runner::shares::{Load, Shares};
 use runner::{Ending, RunResult};
 
-use crate::judge;
 use crate::settings::{self, Settings, Warnings};
 use crate::{Harness, full_id};
+use crate::{judge, own_tests};
 
 /// Exit status for a setting that cannot be read.
 const USAGE: u8 = 2;
@@ -79,7 +79,8 @@ pub(crate) fn main(harness: Harness) -> ExitCode {
     // nextest names a test that is ignored in its list, and wants it to run.
     let is_wanted = arguments.ignored && arguments.exact;
     let is_verbose = arguments.nocapture || arguments.show_output;
-    let trials = harness.tests().filter(|(suite, _)| is_shown(suite)).map(|(suite, test)| {
+    let tests = || harness.tests().chain(own_tests::tests(harness));
+    let trials = tests().filter(|(suite, _)| is_shown(suite)).map(|(suite, test)| {
         Trial::ignorable_test(name(suite, test), move || trial(suite, test, settings, is_verbose))
             .with_ignored_flag(is_wanted || (test.is_long && leaves_out_long))
     });
@@ -87,7 +88,7 @@ pub(crate) fn main(harness: Harness) -> ExitCode {
     if !arguments.list {
         let is_used = |filter: &&String| trials.iter().any(|trial| trial.name().contains(*filter));
         for filter in filters.iter().filter(|filter| !is_used(filter)) {
-            let tests = harness.tests().filter(|(suite, _)| is_shown(suite));
+            let tests = tests().filter(|(suite, _)| is_shown(suite));
             let names = tests.flat_map(|(suite, test)| [suite.id, test.id, test.course_name]);
             let hint = hint(filter, names);
             eprintln!("note: no test of the package's labs has `{filter}` in its name{hint}");
@@ -243,8 +244,9 @@ fn trial(
 fn run(suite: &Suite, test: &Test, seed: u64, settings: Settings) -> io::Result<RunResult> {
     let Settings { clock, policy, vlevel, .. } = settings;
     let request = Request::new(full_id(suite, test), seed, runner::secret::nonce()?);
+    let scenario = own_tests::SCENARIOS.get(&request.test).cloned();
     judge::run(
-        &Request { clock, policy, vlevel, ..request },
+        &Request { clock, policy, vlevel, scenario, ..request },
         suite,
         test,
         settings.isolation,
@@ -332,6 +334,20 @@ fn account(why: &str, result: &RunResult, name: &str, run: Run, settings: Settin
         let _ = write!(first, " {}={mark}", settings::WAS);
     }
     let line = command(first, name, settings);
-    let _ = write!(text, "\nreplay: {line}\n        with its log: {}=3", settings::VLEVEL);
-    text
+    let _ = write!(text, "\nreplay: {line}");
+    if clock == Clock::Real {
+        return format!("{text}\n        with its log: {}=3", settings::VLEVEL);
+    }
+    let id = name.split("::").next().unwrap_or(name);
+    let mut line =
+        format!("grader replay --test {id} --seed {seed} --isolation {}", settings.isolation);
+    if settings.policy != Policy::default() {
+        let _ = write!(line, " --policy {}", settings.policy);
+    }
+    if !mark.is_empty() {
+        let _ = write!(line, " --was {mark}");
+    }
+    format!(
+        "{text}\nlog:    {line} --log\n        or with --why in place of --log, if it fails only now and then"
+    )
 }

@@ -27,6 +27,7 @@ pub struct Persister {
     state: Arc<Mutex<Arc<[u8]>>>,
     /// Is told of everything that is saved, in order.
     listener: Option<Listener>,
+    began_with_state: bool,
 }
 
 type Listener = Arc<dyn Fn(&[u8]) + Send + Sync>;
@@ -43,8 +44,18 @@ impl Persister {
         state: impl Into<Arc<[u8]>>,
         listener: impl Fn(&[u8]) + Send + Sync + 'static,
     ) -> Self {
-        let state = Arc::new(Mutex::new(state.into()));
-        Self { state, listener: Some(Arc::new(listener)) }
+        Self { listener: Some(Arc::new(listener)), ..Self::holding(state.into()) }
+    }
+
+    fn holding(state: Arc<[u8]>) -> Self {
+        let began_with_state = !state.is_empty();
+        Self { state: Arc::new(Mutex::new(state)), listener: None, began_with_state }
+    }
+
+    /// Whether it was made with a saved state. Unlike `size`, this is no point of choice.
+    #[doc(hidden)]
+    pub fn began_with_state(&self) -> bool {
+        self.began_with_state
     }
 
     /// Replaces all that is stored with `state`. The write is atomic, and durable when the call
@@ -71,7 +82,7 @@ impl Persister {
     /// other.
     #[must_use]
     pub fn copy(&self) -> Self {
-        Self { state: Arc::new(Mutex::new(self.load())), listener: None }
+        Self::holding(self.load())
     }
 }
 

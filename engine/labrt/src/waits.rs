@@ -7,10 +7,12 @@ use std::fmt::Write as _;
 use std::panic::Location;
 use std::time::Duration;
 
+use protocol::clue::WAITS_WITH_LOCK;
 #[doc(inline)]
 pub use protocol::node::{Held, Thread, Wait};
 
 use crate::context::{self, Current};
+use crate::sim::task::WaitFor;
 
 /// The most causes that are told; of the others there is the number of threads.
 const MOST_TOLD: usize = 8;
@@ -19,6 +21,9 @@ const MOST_NAMED: usize = 3;
 
 /// No thread should wait so long while it holds a lock that others want.
 const LONG: Duration = Duration::from_secs(1);
+
+/// The waits of a thread that has nothing to do.
+const IDLE: [WaitFor; 4] = [WaitFor::Sleep, WaitFor::Condvar, WaitFor::Receive, WaitFor::Select];
 
 /// A call that a thread waits in, as its author knows it.
 #[derive(Clone, Copy, Debug)]
@@ -64,7 +69,7 @@ pub fn here() -> Vec<Thread> {
 /// Tells what the threads of these worlds wait for at the moment `now`, in one line for each cause.
 /// Threads that hold a lock that others want come first. Then come the others, the longest wait
 /// first: those that may keep others waiting, then those that wait for a lock with an unknown
-/// holder or for something to read, and last those that listen for connections.
+/// holder, for something to read or for work, and last those that listen for connections.
 ///
 /// ```
 /// use labrt::waits::{Held, Thread, Wait, told};
@@ -156,7 +161,7 @@ fn culprit(worlds: &[Vec<Thread>], now: Duration) -> Option<String> {
         .filter(|(_, wait, _)| waits_long(wait))
         .min_by_key(|(_, wait, wanted)| (std::cmp::Reverse(*wanted), wait.since))?;
     let name = if thread.name.is_empty() { "a thread" } else { &thread.name };
-    Some(format!("{name} holds a lock while it waits for {}", wait.what))
+    Some(format!("{name} {WAITS_WITH_LOCK} {}", wait.what))
 }
 
 /// Relation of a thread to the others.
@@ -216,6 +221,8 @@ impl Cause<'_> {
         match self.threads[0].wait.as_ref().map(|wait| &*wait.what) {
             Some("somebody to connect") => 2,
             Some("a lock" | "something to read") => 1,
+            // Each server has such threads, which wait for work.
+            Some(what) if self.threads.len() > 1 && IDLE.map(WaitFor::text).contains(&what) => 1,
             _ => 0,
         }
     }

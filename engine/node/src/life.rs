@@ -103,6 +103,7 @@ fn listen(start: &Start, mail: &Arc<Mail>) {
     let sink = move |at, thread: &str, text: fmt::Arguments<'_>| {
         prints.tell(line(at, thread.to_owned(), Level::Info, text.to_string()));
     };
+    labrpc::describe::set_logged(is_wanted);
     prints::listen(is_wanted, Box::new(sink));
 }
 

@@ -4,6 +4,7 @@ use std::fs::File;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use labapi::host::{is_ours, without_our_places};
+use labrt::diagnosis;
 use labrt::guest::{self, Host, Pause};
 use labrt::waits::{self, Thread};
 use labrt::world::Busy;
@@ -69,7 +70,11 @@ impl Link {
 
     fn report(&self, pause: Pause) -> Result<(), Broken> {
         let Pause { now, wakes, waited } = pause;
-        self.line().report(Report { now, wakes, waited, ticket: 0, events: self.mail.collect() })
+        let (steps, clue) = diagnosis::take_news();
+        let mut events = self.mail.collect();
+        // They come first, since any other output may end the run.
+        events.splice(..0, steps.into_iter().map(Output::Step).chain(clue.map(Output::Clue)));
+        self.line().report(Report { now, wakes, waited, ticket: 0, events })
     }
 
     fn turn(&mut self, pause: Pause) -> Result<Turn, Broken> {
@@ -93,7 +98,10 @@ impl Link {
 impl Host for Link {
     fn pause(&mut self, pause: Pause) -> guest::Turn {
         // A judge that has gone, or says what nobody understands, needs no node.
-        let Ok(Turn { now, until, quiet, events, .. }) = self.turn(pause) else { leave() };
+        let Ok(Turn { now, until, quiet, events, probe, .. }) = self.turn(pause) else { leave() };
+        if let Some(probe) = probe {
+            diagnosis::set_probe(probe);
+        }
         let news = !events.is_empty();
         self.mail.deliver(events);
         guest::Turn { now, until, quiet, news }

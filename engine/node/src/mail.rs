@@ -46,6 +46,15 @@ enum Delivery {
     },
 }
 
+/// The next number of `draws`, or of the world once that has left its usual run.
+fn draw(draws: &Mutex<Xoshiro256PlusPlus>) -> u64 {
+    if labrt::diagnosis::has_branched() {
+        labrt::rand::rng().next_u64()
+    } else {
+        lock(draws).next_u64()
+    }
+}
+
 /// The outputs of the current turn.
 #[derive(Default)]
 struct Outputs {
@@ -156,7 +165,7 @@ impl Mail {
             Output::Save(_) | Output::Log { .. } | Output::Note(_) | Output::Busy { .. } => {}
             // Who reads them has nothing to say to them.
             Output::Event(_) | Output::Returned { .. } => guest::speak(),
-            _ if lock(draws).next_u64().is_multiple_of(HEARD_AT_ONCE) => guest::end_turn(),
+            _ if draw(draws).is_multiple_of(HEARD_AT_ONCE) => guest::end_turn(),
             _ => guest::speak(),
         }
         told.push(output);

@@ -43,22 +43,28 @@ impl Limits {
             && time_s > limit
         {
             let message = format!("took {time_s:.3} s on the clock in use, the limit is {limit} s");
-            return Some(Failure::new(FailureKind::TimeLimit, message));
+            return Some(over(FailureKind::TimeLimit, message, "time-limit"));
         }
         if let Some(limit) = self.rpcs
             && rpcs > limit
         {
             let message = format!("sent {rpcs} RPCs, the limit is {limit}");
-            return Some(Failure::new(FailureKind::RpcLimit, message));
+            return Some(over(FailureKind::RpcLimit, message, "rpc-limit"));
         }
         if let Some(limit) = self.bytes
             && bytes > limit
         {
             let message = format!("sent and received {bytes} bytes, the limit is {limit}");
-            return Some(Failure::new(FailureKind::ByteLimit, message));
+            return Some(over(FailureKind::ByteLimit, message, "byte-limit"));
         }
         None
     }
+}
+
+/// The failure of a run that went over the limit with this `key` in the settings.
+fn over(kind: FailureKind, message: String, key: &str) -> Failure {
+    let details = vec![format!("a course can raise this limit: `{key}` in its grader.toml")];
+    Failure { details, ..Failure::new(kind, message) }
 }
 
 #[cfg(test)]

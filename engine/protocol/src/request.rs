@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
+use crate::probe::Probe;
 use crate::{Limits, Locks, PROTOCOL};
 
 /// Which clock a run is on.
@@ -96,6 +97,10 @@ pub struct Request {
     /// Values for the [named limits](crate::NamedLimit) of the test.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub named_limits: BTreeMap<String, f64>,
+    /// What `grader replay --why` wants of this run; none for an ordinary one.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub probe: Option<Probe>,
 }
 
 impl Request {
@@ -119,6 +124,7 @@ impl Request {
             locks: None,
             limits: Limits::default(),
             named_limits: BTreeMap::new(),
+            probe: None,
         }
     }
 }

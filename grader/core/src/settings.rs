@@ -28,7 +28,7 @@ use crate::terminal::{self, Color, ProgressMode};
 pub use download::DownloadSettings;
 pub use reading::{excerpt, parse};
 use reading::{text, word};
-use tables::Change;
+pub(crate) use tables::Change;
 pub use tables::{
     AssignmentSettings, BuildSettings, ClassSettings, HistorySettings, LateSettings, LimitSettings,
     PointSettings, ProofSettings, ResultSettings, SuiteSettings, TestOutput, TestSettings,
@@ -183,7 +183,10 @@ impl Settings {
         if let Some(file) = named {
             return Self::read(file, true, None, profile);
         }
-        for file in files_above(folder) {
+        // Whoever gives points is told of each file that does not count.
+        let matters =
+            |file: &PathBuf| matches!(unnamed, Unnamed::OfJudges) || !own::sets_nothing(file);
+        for file in files_above(folder).filter(matters) {
             let package = file.parent().and_then(package::around);
             let counts = match unnamed {
                 Unnamed::All => true,
@@ -207,7 +210,7 @@ impl Settings {
 
     /// The nearest file from `folder` upwards.
     pub(crate) fn nearest(folder: &Path) -> Option<PathBuf> {
-        files_above(folder).next()
+        files_above(folder).find(|file| !own::sets_nothing(file))
     }
 
     /// Reads the file at `path`, which lies in the submission `package` or in none.
@@ -219,10 +222,7 @@ impl Settings {
     ) -> Result<Self> {
         let shown = path.display();
         let links = if package.is_some() { Links::Refused } else { Links::Followed };
-        let bytes = files::bytes(path, SETTINGS_CAP, links)
-            .map_err(|why| Stop::usage(format!("the settings file {shown} {why}")))?;
-        let text = files::decoded(&bytes).0.replace("\r\n", "\n").replace('\r', "\n");
-        let mut text = reading::with_plain_spaces(&text);
+        let mut text = read_text(path, links)?;
         let mut settings: Self =
             parse(&text).map_err(|wrong| Stop::usage(format!("{shown}{wrong:#}")))?;
         if let Some(package) = package {
@@ -230,6 +230,10 @@ impl Settings {
         }
         if let Some(name) = profile {
             (settings, text) = profile::with(name, &text, path)?;
+        }
+        if package.is_some() {
+            // They are the author's own, which only some commands add.
+            settings.tests.clear();
         }
         // With the dot, the file `-` is none of those that stand for standard output.
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
@@ -251,7 +255,9 @@ impl Settings {
     /// The file, where it says what a submission is built from or judged by.
     pub fn of_build(&self) -> Option<&Path> {
         let file = self.file.as_ref().map(|file| file.path.as_path());
-        file.filter(|_| self.build != BuildSettings::default())
+        let mut build = self.build.clone();
+        build.changes.retain(|_, change| !change.is_own);
+        file.filter(|_| build != BuildSettings::default())
     }
 
     /// The file, where it gives a course labs, scenarios or limits of its own.
@@ -311,7 +317,9 @@ impl Settings {
             if description.is_some() && scenario.is_none() {
                 return Err(format!("[tests.{id:?}] has a `description`, but no `scenario`"));
             }
-            self.build.changes.insert(id.clone(), Change { scenario, description, limits });
+            self.build
+                .changes
+                .insert(id.clone(), Change { scenario, description, limits, is_own: false });
             self.points.tests.extend(test.points.map(|points| (id.clone(), points)));
             self.hidden.extend(test.hidden.then(|| format!("^{}$", regex_lite::escape(id))));
         }
@@ -320,6 +328,14 @@ impl Settings {
         self.build.changes.retain(|_, change| *change != Change::default());
         Ok(())
     }
+}
+
+/// The text of the settings file at `path`, however an editor has saved it.
+fn read_text(path: &Path, links: Links) -> Result<String> {
+    let bytes = files::bytes(path, SETTINGS_CAP, links)
+        .map_err(|why| Stop::usage(format!("the settings file {} {why}", path.display())))?;
+    let text = files::decoded(&bytes).0.replace("\r\n", "\n").replace('\r', "\n");
+    Ok(reading::with_plain_spaces(&text))
 }
 
 /// The files of this name in `folder` and above it, the nearest first.

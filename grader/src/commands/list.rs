@@ -21,11 +21,15 @@ use crate::signals::Interrupt;
 use crate::terminal::{self, Detail, Screen};
 
 /// Shows the suites and their tests, with the limits that are in force.
-pub(crate) fn list(args: ListArgs, base: &Base) -> Result<u8> {
-    let source = source(&args.submission, base)?;
+pub(crate) fn list(args: ListArgs, mut base: Base) -> Result<u8> {
+    let source = source(&args.submission, &base)?;
+    let marking = Marking::new(&base.settings)?;
+    if let Some(own) = source.as_ref().filter(|source| !marking.is_set && base.is_in(source)) {
+        base.add_own_tests(own)?;
+    }
+    let base = &base;
     let selection = Selection { names: args.names, ..Selection::new(args.suites, None)? };
     let interrupt = &Interrupt::listen()?;
-    let marking = Marking::new(&base.settings)?;
     let mut limits = LimitRules::new(Limits::default(), &base.settings);
     limits.limit_suites(base.settings.suite_time_limit);
     let check = |all: &Catalogue| marking.check(all).and(limits.check(all));

@@ -34,7 +34,7 @@ use crate::settings::Unnamed;
 use crate::terminal;
 
 /// Does what was typed; the exit code.
-pub(crate) fn carry_out(cli: Cli) -> Result<u8> {
+pub(crate) fn carry_out(mut cli: Cli) -> Result<u8> {
     terminal::set_colors(cli.global.color.unwrap_or_default());
     match &cli.command {
         Command::Completions(args) => return shell::completions(args),
@@ -45,14 +45,17 @@ pub(crate) fn carry_out(cli: Cli) -> Result<u8> {
     if does_work(&cli.command) {
         machine::check()?;
     }
+    if let Command::Replay(args) = &mut cli.command {
+        replay::leave_out_foreign_paths(args, &mut cli.global)?;
+    }
     let base = Base::new(&cli.global, unnamed_settings(&cli.command))?;
     if let (None, Some(color)) = (cli.global.color, base.settings.color) {
         terminal::set_colors(color);
     }
     match cli.command {
-        Command::Run(args) => run::run(args, &base),
+        Command::Run(args) => run::run(args, base),
         Command::Class(args) => class::class(args, base),
-        Command::List(args) => list::list(args, &base),
+        Command::List(args) => list::list(args, base),
         Command::Check(args) => check::check(&args, &base),
         Command::Explore(args) => explore::explore(args, &base),
         Command::Replay(args) => replay::replay(args, base),

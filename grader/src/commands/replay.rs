@@ -6,6 +6,8 @@ mod log;
 mod recorded;
 mod switches;
 mod views;
+mod whose_code;
+mod why;
 mod window;
 
 use protocol::mark::Mark;
@@ -17,6 +19,7 @@ use crate::build::{self, Harness, go};
 use crate::cli::ReplayArgs;
 use crate::cli::values::Seed;
 use crate::exit::{self, NO_TESTS, Result, SETUP, Stop};
+use crate::files::current_folder;
 use crate::intake;
 use crate::lab::Labs;
 use crate::plan::Base;
@@ -33,9 +36,13 @@ use crate::terminal::{self, Screen};
 use debug::Debugger;
 use recorded::Recorded;
 use views::Views;
+pub(super) use whose_code::leave_out_foreign_paths;
+use why::Why;
 
 /// Runs one run again and says whether the same happened.
 pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
+    let short_command = short_command(&args);
+    let is_source_typed = args.submission.is_given();
     let (args, recorded) = with_recorded(args, &base)?;
     args.scenario.iter().try_for_each(crate::lab::check_roles)?;
     base.date = args.date.unwrap_or_default();
@@ -50,12 +57,18 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     }
     let debugger = args.debug.then(|| Debugger::of(&source, &base)).transpose()?;
 
+    if recorded.is_some() && !is_source_typed {
+        whose_code::announce(&source)?;
+    }
+    base.hint_at_course();
+    if let Some(test) = &args.test {
+        base.add_own_test(&source, test);
+    }
     let interrupt = Interrupt::listen()?;
     let harness = built(&source, &args, &world, &base, &interrupt)?;
     warn_of_missing_protections(&harness, world.clock);
     fix_addresses();
 
-    base.hint_at_course();
     let mut planned = planned(&harness, &args, &world)?;
     let mut program = harness.programs().remove(&planned.id).unwrap_or_else(|| harness.program());
     if args.scenario.is_some() && source.go().is_some() {
@@ -71,19 +84,20 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     let switches = switches::passed_to(&source);
     program.args.extend(switches.iter().map(Into::into));
     let views = match &program.observer {
-        Some(observer) if !observer.wants(&request) => views.without_trace(),
+        Some(observer) if !observer.wants(&request) => views.without_trace()?,
         _ => views,
     };
     // The log has all that is printed, but not what `--vlevel` adds or an old harness prints.
     let prints_more = world.vlevel > 0 || matches!(source, Source::Harness(_));
     let live_log = (prints_more && program.observer.is_none()) || !views.tells_the_story();
-    let allowance = Allowance { live_log, ..planned.allowance };
+    let allowance = Allowance { live_log: live_log && !args.why, ..planned.allowance };
     let allowance = allowance.with(harness.isolation.unwrap_or(protocol::Isolation::Full));
-    let first = Allowance { live_log: live_log && debugger.is_none(), ..allowance };
+    let first = Allowance { live_log: allowance.live_log && debugger.is_none(), ..allowance };
     let mut result = run_once(&program, &request, &first, interrupt.cancel());
     if result.ending == Ending::Cancelled {
         return Err(interrupt.stop());
     }
+    let run = debug::Run { program: &program, request: &request, allowance: &allowance };
     let mut changed_by_debugger = None;
     if let Some(debugger) = &debugger {
         // The ordinary run shows whether this is still the run that failed, before a person spends
@@ -91,7 +105,6 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
         screen.print(&screen.wrapped(&account::preview(&result, args.was)))?;
         base.for_debugger = true;
         let rebuilt = built(&source, &args, &world, &base, &interrupt)?;
-        let run = debug::Run { program: &program, request: &request, allowance: &allowance };
         let debugged = debugger.run(run, &rebuilt, &interrupt)?;
         changed_by_debugger = account::changed_by_debugger(&result, &debugged);
         result = debugged;
@@ -101,14 +114,26 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     let is_told = views.tells_the_story();
     let origin = Origin::new(&source, &harness, &base);
     let line = line(&origin, &planned, &args, &world, result.mark());
-    views.show(&title, &result, &[&switches[..], &[line.to_string()]].concat().join(" "))?;
-    screen.print(&account::account(&result, is_told, screen))?;
+    let with_switches = |line: String| [&switches[..], &[line]].concat().join(" ");
+    views.show(&title, &result, &with_switches(line.to_string()), |trace| {
+        let full = reports::replay::within(&line.to_string(), &current_folder()?);
+        let command = &with_switches(short_command.unwrap_or(full));
+        let budget = args.time.map(|span| span.0);
+        Why { run, source: &source, command, budget, base: &base, interrupt: &interrupt, screen }
+            .answer(&result, trace)
+    })?;
+    let is_answered = args.why && result.failure().is_some_and(|end| !end.kind.says_nothing());
+    if !is_answered {
+        screen.print(&account::account(&result, is_told, screen))?;
+    }
     suggest_the_real_clock(&result);
     if let Some(warning) = changed_by_debugger {
         terminal::warn(&warning);
         return Ok(if recorded.is_some() { exit::NOT_REPRODUCED } else { code(&result) });
     }
-    let compare = || screen.print(&comparison(args.was.unwrap_or_default(), &line, screen));
+    let was = args.was.unwrap_or_default();
+    let is_known = is_answered && was.is_same_run(line.mark) != Some(false);
+    let compare = || if is_known { Ok(()) } else { screen.print(&comparison(was, &line, screen)) };
     let Some(Recorded { report, failure }) = &recorded else {
         return compare().map(|()| code(&result));
     };
@@ -116,7 +141,9 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     let switched = switches.map(|switches| format!("the report's run did not have {switches}"));
     let changed = switched.as_deref().unwrap_or(changed(&source));
     let (verdict, code) = account::compare(report, failure, &result, planned.clock, changed);
-    screen.print(&format!("{verdict}\n"))?;
+    if !is_answered || code != exit::PASSED {
+        screen.print(&format!("{verdict}\n"))?;
+    }
     if result.passed() {
         compare()?;
     }
@@ -164,6 +191,16 @@ fn comparison(was: Mark, line: &ReplayLine<'_>, screen: Screen) -> String {
     };
     let search = compared.runs.map(|runs| format!("  {}\n", line.search(runs, lab)));
     screen.wrapped(&compared.text) + &search.unwrap_or_default()
+}
+
+/// The command that finds this run again in the latest session, if no flag says more than that.
+fn short_command(args: &ReplayArgs) -> Option<String> {
+    let is_neutral = |flag: &str| matches!(flag, "--why" | "--for" | "--html" | "--failure");
+    let mut typed = std::env::args_os().map(|word| word.to_string_lossy().into_owned());
+    let is_bare = typed.all(|word| !word.starts_with('-') || is_neutral(&word));
+    let failure = args.failure.map(|number| format!(" --failure {}", number.get()));
+    (is_bare && args.report.is_none())
+        .then(|| format!("grader replay{}", failure.unwrap_or_default()))
 }
 
 /// Without a seed, the run is a failure in a report: returns its flags, and what the report says.
@@ -244,7 +281,17 @@ fn find<'a>(
         let suites = catalogue.suites.iter();
         suites.flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)))
     };
-    tests().find(|(_, test)| test.id == name || test.course_name == name).ok_or_else(|| {
+    // A test in Go is `3a/x` in its lab's folder, and `raft1-3a/x` in that of the whole course.
+    let is_within =
+        |long: &str, short: &str| long.split_once('-').is_some_and(|(_, rest)| rest == short);
+    let alike = tests().filter(|(suite, test)| {
+        suite.needs.is_none()
+            && name.contains('/')
+            && (is_within(&test.id, name) || is_within(name, &test.id))
+    });
+    let only_alike = <[_; 1]>::try_from(alike.collect::<Vec<_>>()).ok().map(|[only]| only);
+    let exact = tests().find(|(_, test)| test.id == name || test.course_name == name);
+    exact.or(only_alike).ok_or_else(|| {
         let names = tests().flat_map(|(_, test)| [test.id.as_str(), test.course_name.as_str()]);
         let hint = hint(name, names);
         Stop::new(NO_TESTS, format!("no test `{name}`{hint}; `grader list` shows all tests"))

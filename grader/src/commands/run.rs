@@ -39,15 +39,22 @@ use crate::terminal::{self, Activity, Detail, ProgressMode, Screen};
 const HEADING_ROWS: usize = 3;
 
 /// Builds, runs, reports. If no test can be run, the reason goes to the outputs.
-pub(crate) fn run(mut args: RunArgs, base: &Base) -> Result<u8> {
+pub(crate) fn run(mut args: RunArgs, mut base: Base) -> Result<u8> {
     let start = runner::stall::now();
     let outputs = Outputs::open(std::mem::take(&mut args.outputs), &base.settings)?;
     let no_tests = args.tests.no_tests.or(base.settings.no_tests).unwrap_or_default();
     let mut notes = Vec::new();
     let source =
-        machine::check().and_then(|()| intake::noted_source(&args.submission, base, &mut notes));
-    let plan = source.and_then(|source| Plan::new(args, source, base, outputs.gives_points()));
-    let plan = plan.map(|plan| Plan { notes, ..plan });
+        machine::check().and_then(|()| intake::noted_source(&args.submission, &base, &mut notes));
+    let plan = source.and_then(|source| Plan::new(args, source, &base, outputs.gives_points()));
+    let plan = plan.and_then(|plan| {
+        let is_for_points = outputs.gives_points() || plan.marking.is_set || plan.part.is_some();
+        if !is_for_points && base.is_in(&plan.source) {
+            base.add_own_tests(&plan.source)?;
+        }
+        Ok(Plan { notes, ..plan })
+    });
+    let base = &base;
     if outputs.gives_points() && plan.as_ref().is_ok_and(|plan| plan.part.is_some()) {
         // No platform has started this, so none waits for a result.
         let why = "points are given for all runs: give them with `grader merge`";
@@ -111,6 +118,7 @@ impl Call<'_> {
         }
         grading.is_for_points = is_for_points;
         plan.marking.check(&harness.catalogue)?;
+        plan.tests.selection.warn_of_split_name(&harness.catalogue);
         if let Some(package) = plan.source.package().filter(|_| grading.reads()) {
             grading.style = Some(build::look(package, base, &interrupt)?);
         }

@@ -47,3 +47,41 @@ impl State {
         todo!("count a vote")
     }
 }
+
+/// Your own tests of single handlers. `cargo test --lib` runs them, and no grade includes them.
+#[cfg(test)]
+mod tests {
+    use contracts::raft::{self, Follower, RaftInternals, RequestVoteArgs, Role};
+
+    use super::super::Server;
+
+    /// Server 0 of three, as a follower in term 1 with an empty log.
+    fn follower() -> Server {
+        let peer = |id| Follower { id, next_index: 1, match_index: 0 };
+        Server::build(raft::State {
+            me: 0,
+            role: Role::Follower,
+            current_term: 1,
+            voted_for: None,
+            log: Vec::new(),
+            commit_index: 0,
+            last_applied: 0,
+            followers: vec![peer(1), peer(2)],
+        })
+    }
+
+    #[test]
+    #[ignore = "remove this line when `request_vote` is written"]
+    fn only_the_first_candidate_of_a_term_gets_the_vote() {
+        let server = follower();
+        let ballot = |candidate_id| RequestVoteArgs {
+            term: 2,
+            candidate_id,
+            last_log_index: 0,
+            last_log_term: 0,
+        };
+        assert!(server.request_vote(ballot(1)).vote_granted);
+        assert!(!server.request_vote(ballot(2)).vote_granted);
+        assert_eq!(server.state().voted_for, Some(1));
+    }
+}

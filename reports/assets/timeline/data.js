@@ -81,7 +81,12 @@ const asSequence = (raw) => {
     ? { ...it, from_us: place(it.from_us) } : moved(it)));
   const events = { ...raw.events, after_us: strides, takes_us };
   const real = (at) => times[first(places, at)] ?? raw.end_us;
-  return { ...raw, start_us: 0, end_us: end, roles, absences, network, operations, events, real };
+  const risk = raw.risk && {
+    points: raw.risk.points.map(([at, ...counts]) => [place(at), ...counts]),
+    windows: raw.risk.windows.map((bounds) => bounds.map(place)),
+  };
+  const moments = { roles, absences, network, operations, risk };
+  return { ...raw, start_us: 0, end_us: end, ...moments, events, real };
 };
 
 class Timeline {

@@ -15,7 +15,7 @@ const STEP_GAP = 70;
 
 const layout = (line, width) => {
   const hasNetwork = line.raw.network.length > 0;
-  const top = BAND + (hasNetwork ? BAND : 0) + 4;
+  const top = BAND + (hasNetwork ? BAND : 0) + (line.raw.risk ? RISK_BAND : 0) + 4;
   const lane = line.raw.is_in_lines ? THIN_LANE : LANE;
   const lanes = Math.max(1, line.lanes) * lane;
   return {
@@ -101,6 +101,7 @@ class Painter {
     if (this.isDense) this.density(first, last);
     else this.marks(first, last);
     paintOperations(this);
+    paintRisk(this);
     this.ending();
     this.steps();
     this.axis();

@@ -5,6 +5,8 @@ class View {
     this.cursor = line.end;
     this.cover([line]);
     this.toFailure();
+    const [jump] = this.line.raw.risk?.windows ?? [];
+    if (jump !== undefined) this.toJump(jump);
   }
 
   // Runs that are compared have one time axis, as long as the longest.
@@ -65,6 +67,13 @@ class View {
     const width = Math.max(1000, end - from);
     this.set(end - width, end + width * 0.06);
     this.point(end);
+  }
+
+  // The moment at which the failure became likely, and some of the run on either side.
+  toJump([from, to]) {
+    const margin = Math.max(to - from, this.line.raw.is_sequence ? 12 * STRIDE : 5e5);
+    this.set(from - margin, to + margin);
+    this.point(to);
   }
 
   // The moment at which progress stopped, and `enough` events after it or the `longest` time.

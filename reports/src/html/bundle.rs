@@ -29,6 +29,7 @@ pub(super) const RUNS: Parts = Parts {
         include_str!("../../assets/timeline/words.js"),
         include_str!("../../assets/timeline/draw.js"),
         include_str!("../../assets/timeline/operations.js"),
+        include_str!("../../assets/timeline/risk.js"),
         include_str!("../../assets/timeline/logs.js"),
         include_str!("../../assets/timeline/view.js"),
         include_str!("../../assets/timeline/controls.js"),

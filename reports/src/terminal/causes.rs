@@ -2,14 +2,15 @@
 
 use std::path::Path;
 
-use protocol::Clock;
+use protocol::clue::LOOK_AT;
+use protocol::{Clock, FailureKind};
 
 use super::brevity::Brevity;
 use super::findings::{self, LABEL};
 use super::text::{TextStyle, plain, shortened, wrap, wrap_at_most};
 use super::unwritten::is_unwritten;
 use super::{Page, summary::Layout};
-use crate::groups::{Key, LOOK_AT};
+use crate::groups::Key;
 use crate::model::{FailureGroup, Report, TestReport};
 use crate::replay;
 use crate::units::{count, plural};
@@ -39,7 +40,12 @@ pub(super) fn of(report: &Report) -> Vec<Cause<'_>> {
     for suite in &report.suites {
         let is_simulated = suite.has_runs() && suite.clock.unwrap_or(report.clock) == Clock::Sim;
         for test in suite.tests.iter().filter(|test| !is_unwritten(test) && !test.is_unbuilt()) {
-            let has_trace = is_simulated && test.real_clock_failures == 0;
+            let has_detector = |failure: &FailureGroup| {
+                failure.kind == FailureKind::DataRace || failure.replay.contains(" --race")
+            };
+            let has_trace = is_simulated
+                && test.real_clock_failures == 0
+                && !test.failures.iter().any(has_detector);
             let new = |failure, runs| Cause { test, failure, runs, others: Vec::new(), has_trace };
             if test.failures.is_empty() && test.is_disputed() {
                 causes.push((None, new(None, 0)));
@@ -70,6 +76,7 @@ pub(super) fn section(
 ) {
     let (described, rest) = causes.split_at(brevity.described.min(causes.len()));
     let mut has_views = false;
+    let mut has_why = false;
     for (number, cause) in described.iter().enumerate() {
         page.blank();
         cause.heading(page);
@@ -88,7 +95,17 @@ pub(super) fn section(
         }
         commands(page, failure, layout.folder);
         if cause.has_trace && !std::mem::replace(&mut has_views, true) {
-            views(page, report, failure, layout);
+            views(
+                page,
+                report,
+                failure,
+                layout,
+                &[("log", "--log"), ("picture", "--html run.html")],
+            );
+        }
+        let is_rare = cause.test.passed() >= cause.test.failed && !failure.kind.says_nothing();
+        if cause.has_trace && is_rare && !std::mem::replace(&mut has_why, true) {
+            views(page, report, failure, layout, &[("why", "--why")]);
         }
     }
     let beyond = |test: &TestReport| test.failures.len().saturating_sub(CAUSES_OF_A_TEST);
@@ -165,15 +182,21 @@ fn commands(page: &mut Page, failure: &FailureGroup, folder: Option<&Path>) {
     page.verbatim(INDENT, "shrink", TextStyle::Command, replay::shrinking(&line).as_deref());
 }
 
-/// The commands for the log and the timeline of `failure`.
-fn views(page: &mut Page, report: &Report, failure: &FailureGroup, layout: &Layout<'_>) {
+/// The commands that replay `failure` with each of `options`, after its label.
+fn views(
+    page: &mut Page,
+    report: &Report,
+    failure: &FailureGroup,
+    layout: &Layout<'_>,
+    options: &[(&str, &str)],
+) {
     let position = report.replayable().position(|(_, other)| std::ptr::eq(other, failure));
     let command = match position.filter(|_| layout.is_latest) {
         Some(0) => "grader replay".to_owned(),
         Some(position) => format!("grader replay --failure {}", position + 1),
         None => "the replay line with".to_owned(),
     };
-    for (label, option) in [("log", "--log"), ("picture", "--html run.html")] {
+    for (label, option) in options {
         page.verbatim(INDENT, label, TextStyle::Command, Some(&format!("{command} {option}")));
     }
 }

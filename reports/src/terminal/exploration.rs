@@ -60,7 +60,10 @@ fn violation(page: &mut Page, number: usize, found: &Violation, exploration: &Ex
     page.blank();
     page.verbatim(INDENT, "replay", TextStyle::Command, Some(&case.replay));
     page.blank();
-    page.wrapped(INDENT, "To keep it as a test, add this to the course's grader.toml:");
+    page.wrapped(
+        INDENT,
+        "To keep it as a test, add this to your package's or course's grader.toml:",
+    );
     let id = format!("{}/found-{number}", exploration.suite.as_deref().unwrap_or("regressions"));
     page.line(&format!("{:1$}[tests.{id:?}]", "", INDENT + 2));
     page.line(&format!("{:2$}scenario = {:?}", "", case.scenario, INDENT + 2));

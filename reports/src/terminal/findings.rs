@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use protocol::FailureKind;
+use protocol::clue::LOOK_AT;
 use raft_trace::Property;
 
 use super::Page;
@@ -143,6 +144,7 @@ pub(super) fn circumstances(
     brevity: Brevity,
 ) {
     let code = failure.property.as_deref().and_then(Property::named).map(Property::kept_by);
+    let code = code.filter(|_| !failure.message.contains(LOOK_AT));
     let (place, step) = (failure.location.as_deref(), failure.step.as_deref());
     for (label, text) in [("at", place), ("look at", code), ("step", step)] {
         if let Some(text) = text {

@@ -311,7 +311,7 @@ fn way_there(event: &Event, request: &Request, answered_ns: Option<u64>) -> Tran
         model::Fate::Answered | model::Fate::Open => Fate::Open,
         model::Fate::Lost | model::Fate::Held => Fate::Lost,
         model::Fate::Unreachable => Fate::Unreachable,
-        model::Fate::CutOff => Fate::CutOff,
+        model::Fate::CutOff | model::Fate::Rejected => Fate::CutOff,
     };
     Transit { peer: number(Some(request.to)), takes_us, fate }
 }

@@ -85,8 +85,23 @@ pub struct Timeline {
     /// Whether it shows a history from a file. Then each millisecond stands for a line.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_in_lines: bool,
+    /// How likely the failure was in the course of the run; only after `grader replay --why`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub risk: Option<Risk>,
     /// The events, in order.
     pub events: Events,
+}
+
+/// How often a run fails if it is continued from a moment on with other seeds.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Risk {
+    /// The corners of a curve that never falls. Each has its time, the continuations that failed
+    /// at that level of the curve, and all at that level.
+    pub points: Vec<[u64; 3]>,
+    /// The start and the end of each window in which the share of failures jumps; the main one
+    /// first.
+    pub windows: Vec<[u64; 2]>,
 }
 
 /// An operation of a client, from its call to its return.
@@ -202,6 +217,7 @@ impl Timeline {
             names: if names.iter().all(String::is_empty) { Vec::new() } else { names },
             operations,
             is_in_lines: false,
+            risk: None,
             servers: trace.servers,
             start_us,
             end_us,

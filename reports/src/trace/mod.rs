@@ -22,10 +22,13 @@
 //! | `rows` | entries as rows of text |
 //! | `words` | an event in words |
 //! | [`columns`] | the text for a person |
+//! | `list` | the same rows, one line each |
 
 pub(crate) mod cluster;
 pub mod columns;
 mod digest;
+#[doc(hidden)]
+pub mod list;
 pub mod model;
 mod pings;
 mod progress;

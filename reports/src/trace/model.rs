@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use protocol::probe::ThreadStep;
 pub use protocol::trace::NetworkMode;
 pub use protocol::trace::log::Level;
 use protocol::trace::log::Target;
@@ -34,6 +35,9 @@ pub struct Trace {
     pub end: Option<End>,
     /// When progress stopped, in virtual nanoseconds; none unless the run failed for lack of it.
     pub stalled_ns: Option<u64>,
+    /// The lines that threads passed, as far as the run's probe has watched them.
+    #[doc(hidden)]
+    pub thread_steps: Vec<ThreadStep>,
 }
 
 impl Trace {
@@ -267,12 +271,14 @@ pub enum Fate {
     Unreachable,
     /// One of the two is disconnected or crashed before there is an answer.
     CutOff,
+    /// It arrives, but no handler takes it: the method is unknown, or has other arguments.
+    Rejected,
 }
 
 impl Fate {
     /// Whether the request is known to bring its caller no answer.
     pub fn has_failed(self) -> bool {
-        matches!(self, Self::Lost | Self::Held | Self::Unreachable | Self::CutOff)
+        matches!(self, Self::Lost | Self::Held | Self::Unreachable | Self::CutOff | Self::Rejected)
     }
 }
 

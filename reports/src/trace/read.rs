@@ -10,6 +10,7 @@ use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
 
 use protocol::harmless;
+use protocol::probe::ThreadStep;
 use protocol::trace::{Accepted, Applied, NetworkMode, ServerName, Step, TraceEvent};
 
 use super::cluster::Cluster;
@@ -185,6 +186,11 @@ impl Reader {
             TraceEvent::OneWay => self.calls.get_mut(&line.object)?.is_one_way = true,
             TraceEvent::Request => self.tell_request(line)?,
             TraceEvent::Answer => self.tell_answer(line)?,
+            TraceEvent::Rejected => self.tell_rejection(line)?,
+            TraceEvent::ThreadStep => {
+                let step = ThreadStep::new(line.ns, line.label.clone(), text.into(), line.object);
+                self.trace.thread_steps.push(step);
+            }
             TraceEvent::Log => {
                 let (level, text) = (Level::of(line.object)?, text.to_owned());
                 self.push(line.ns, of_label(&line.label), EventKind::Log { level, text });
@@ -337,6 +343,17 @@ impl Reader {
         Some(())
     }
 
+    /// Marks a request that no handler takes, and says why unless it is a repeat.
+    fn tell_rejection(&mut self, line: &Line) -> Option<()> {
+        let request = self.request_mut(line.object)?;
+        request.fate = Fate::Rejected;
+        if let Request { to, is_idle: false, .. } = *request {
+            let why = EventKind::Other { kind: "rejects".to_owned(), text: line.text.clone() };
+            self.push(line.ns, Some(to), why);
+        }
+        Some(())
+    }
+
     /// Joins a request that arrives late or again to the event at which it was sent.
     fn tell_copy(&mut self, event: TraceEvent, line: &Line) -> Option<()> {
         let first = u32::try_from(line.data).ok()?;
@@ -372,7 +389,10 @@ impl Reader {
             }
             _ => return Some(()),
         };
-        let (from, to) = self.asked(line.object).map(|(from, request)| (from, request.to))?;
+        let (from, &Request { to, fate, .. }) = self.asked(line.object)?;
+        if fate == Fate::Rejected {
+            return Some(());
+        }
         let call = &self.calls[&line.object];
         let took_ns = line.ns.saturating_sub(call.sent_ns);
         match failed {

@@ -121,6 +121,7 @@ fn request(message: &Message, to: &[(Server, Fate)]) -> String {
         (Fate::Lost, "lost"),
         (Fate::Held, "held"),
         (Fate::CutOff, "cut off"),
+        (Fate::Rejected, "rejected"),
     ] {
         let servers = with(&[fate]);
         if !servers.is_empty() {

@@ -20,6 +20,7 @@ type event struct {
 	Me      int
 	Servers int
 	Seed    uint64
+	Reseed  *uint64
 	Saved   map[string]json.RawMessage
 	Init    json.RawMessage
 	Call    json.RawMessage
@@ -78,6 +79,10 @@ func converse(in io.Reader, out io.Writer, begin func(node *Node)) error {
 
 func (n *Node) handle(event *event, begin func(node *Node)) {
 	n.now = event.Now
+	if event.Reseed != nil {
+		n.Random.Seed(int64(*event.Reseed))
+		seedGlobal(int64(*event.Reseed))
+	}
 	switch event.Type {
 	case "init":
 		n.Me, n.Servers, n.Kind, n.first = event.Me, event.Servers, event.Kind, event

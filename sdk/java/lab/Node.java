@@ -292,6 +292,9 @@ public abstract class Node {
     /** The actions by which this server answers an event, each on a line. */
     final String answerTo(Map<?, ?> event) {
         now = ((Number) event.get("now")).doubleValue();
+        if (event.get("reseed") instanceof Number seed) {
+            random.setSeed(seed.longValue());
+        }
         handle(event);
         while (!deferred.isEmpty()) {
             deferred.remove().run();

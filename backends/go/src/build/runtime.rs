@@ -32,7 +32,7 @@ const CHANGES: &str = go_source!("runtime/changes.toml");
 const CLOCK: (&str, &str) = ("runtime/time_fake.go", go_source!("runtime/clock.go"));
 
 /// Files that are added.
-const ADDED: [(&str, &str); 17] = [
+const ADDED: [(&str, &str); 18] = [
     ("os/grader_machine.go", go_source!("runtime/os_machine.go")),
     ("runtime/grader_blocking.go", go_source!("runtime/blocking.go")),
     ("runtime/grader_course.go", go_source!("runtime/course.go")),
@@ -40,6 +40,7 @@ const ADDED: [(&str, &str); 17] = [
     ("runtime/grader_kernel.go", go_source!("runtime/kernel.go")),
     ("runtime/grader_locks.go", go_source!("runtime/locks.go")),
     ("runtime/grader_pace.go", go_source!("runtime/pace.go")),
+    ("runtime/grader_probe.go", go_source!("runtime/probe.go")),
     ("runtime/grader_process.go", go_source!("runtime/process.go")),
     ("runtime/grader_record.go", go_source!("runtime/record.go")),
     ("runtime/grader_spin.go", go_source!("runtime/spin.go")),

@@ -107,7 +107,7 @@ fn nested(
 impl<T> Remarks<T> {
     /// Writes `answer` down, and returns it.
     fn answered(&self, call: u32, method: &str, request: &[u8], answer: Answer) -> Answer {
-        if trace::is_full() {
+        if trace::is_full() && !answer.as_ref().is_err_and(RpcError::is_mistake) {
             let reply = match &answer {
                 Ok(reply) => (self.formatter.reply)(method, request, reply)
                     .unwrap_or_else(|| self.described(method, reply)),

@@ -56,6 +56,11 @@ pub(crate) fn is_toolkits(place: &str) -> bool {
     is_ours && shown(file).iter().any(|part| part == "src")
 }
 
+/// Whether `place`, a file with or without a line, is neither ours, a course's nor Rust's own.
+pub(crate) fn is_submissions(place: &str) -> bool {
+    !is_toolkits(place) && in_course(Path::new(place)).is_none() && !place.contains("/library/")
+}
+
 /// The path of a course's file, from the name of its crate on.
 fn in_course(file: &Path) -> Option<&Path> {
     [SUITES, APIS].iter().find_map(|folder| file.strip_prefix(folder).ok())

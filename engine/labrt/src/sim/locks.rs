@@ -103,6 +103,11 @@ impl Lock {
         &self.holds
     }
 
+    /// The number of threads that wait for it.
+    pub(crate) fn waiting(&self) -> usize {
+        self.waiting.len()
+    }
+
     /// The thread that waits for it first.
     pub(crate) fn first_waiting(&self) -> Option<Waiter> {
         self.waiting.first().copied()

@@ -19,10 +19,13 @@
 //! | [`findings`] | problems that are found, as verdicts and notes |
 //! | [`futex`] | waits of the standard library's own locks |
 //! | [`busy`] | threads that look again and again instead of waiting |
+//! | [`clues`] | mistakes that may explain a failure, such as a sleep under a lock |
+//! | [`probe`] | branches and watched steps, for `grader replay --why` |
 //! | [`machines`] | servers that are paused, and clocks that drift |
 //! | [`outside`] | a world beside others: its host, and standing still |
 
 mod busy;
+mod clues;
 pub(crate) mod coroutine;
 mod deadlock;
 mod findings;
@@ -31,6 +34,7 @@ pub(crate) mod locks;
 mod machines;
 mod outside;
 pub(crate) mod policy;
+mod probe;
 mod scheduler;
 mod state;
 mod sync;

@@ -35,4 +35,4 @@ pub use thread::{Held, Thread, Wait};
 pub use turn::{Answer, CallError, Event, MAKING, Output, Report, Start, Turn};
 
 /// The version of this protocol. Judge and node must agree on it.
-pub const VERSION: u32 = 8;
+pub const VERSION: u32 = 9;

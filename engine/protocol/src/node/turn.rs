@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
 use super::{Call, Object, Thread, Value};
+use crate::clue::Clue;
+use crate::probe::{Probe, ThreadStep};
 use crate::{Clock, Policy};
 
 /// Message of the judge: the node may work until a given moment, and these events have come for it.
@@ -27,6 +29,9 @@ pub struct Turn {
     /// Events that have come for the node, in order. The first event of a life is [`Event::Start`],
     /// and comes once.
     pub events: Vec<Event>,
+    /// The run's probe. Each turn has it anew, since the node's clock may drift.
+    #[doc(hidden)]
+    pub probe: Option<Probe>,
 }
 
 /// Message of a node at the end of its turn.
@@ -199,6 +204,12 @@ pub enum Output {
         #[serde(with = "serde_bytes")]
         body: Vec<u8>,
     },
+    /// A step that the run's probe watches.
+    #[doc(hidden)]
+    Step(ThreadStep),
+    /// A mistake that may explain a later failure.
+    #[doc(hidden)]
+    Clue(Clue),
 }
 
 /// The encoded reply to a request, or why there is none.

@@ -155,6 +155,13 @@ events! {
     /// A line of the submission's log. Not hashed. Object: its [`Level`](super::log::Level), text:
     /// its [`Target`](super::log::Target), the message and the fields.
     Log = 300, "log";
+
+    /// A thread passes a line of the submission. Not hashed, and written only for a probe. Object:
+    /// the microseconds for which it is delayed there, text: `file:line`.
+    ThreadStep = 251, "thread step";
+    /// No handler takes a request: its method is unknown, or its arguments have another type. Not
+    /// hashed. Object: the number of the call, text: why.
+    Rejected = 122, "rejected request";
 }
 
 impl From<TraceEvent> for Kind {

@@ -9,7 +9,7 @@ use runner::Adjustment;
 use super::exploration;
 use crate::exit::{Result, Stop};
 use crate::lab::{self, Labs, RAFT, is_name};
-use crate::settings::{BuildSettings, FILE};
+use crate::settings::{BuildSettings, Change, FILE};
 use crate::suggest::hint;
 use crate::terminal;
 
@@ -77,7 +77,8 @@ fn warn_of_new_suites(catalogue: &Catalogue, settings: &BuildSettings) {
 
 /// The ids of the suites that have a scenario of the course's.
 fn scenario_suites(settings: &BuildSettings) -> BTreeSet<&str> {
-    let names = settings.scenarios().filter_map(|(id, _)| Some(id.split_once('/')?.0));
+    let scenarios = settings.scenarios().filter(|(id, _)| !settings.changes[*id].is_own);
+    let names = scenarios.filter_map(|(id, _)| Some(id.split_once('/')?.0));
     names.filter(|name| is_name(name)).collect()
 }
 
@@ -173,9 +174,12 @@ pub(super) fn add<'a>(
     let Some((name, _)) = id.split_once('/').filter(|(a, b)| is_name(a) && is_name(b)) else {
         return Err(refusal(id, "no id like `part2/lost-leader`; use a to z, digits and hyphens"));
     };
+    let Change { description, is_own, .. } = &settings.changes[id];
+    let author = if *is_own { "package" } else { "course" };
     let place = catalogue.suites.iter().position(|suite| suite.id == name).unwrap_or_else(|| {
         let place = catalogue.suites.iter().take_while(|it| it.kind == SuiteKind::Runs).count();
-        let (title, course) = ("The course's scenarios".to_owned(), "the course".to_owned());
+        let title = format!("The {author}'s scenarios");
+        let course = format!("the {author}");
         let (id, kind, tests) = (name.to_owned(), SuiteKind::Runs, Vec::new());
         catalogue
             .suites
@@ -189,10 +193,17 @@ pub(super) fn add<'a>(
     if suite.tests.iter().any(|test| test.id == id) {
         return Err(refusal(id, "there is a test of that id already; take another"));
     }
-    let description = settings.changes[id].description.clone();
-    let description = description.unwrap_or_else(|| "A scenario of the course's".to_owned());
+    let description =
+        description.clone().unwrap_or_else(|| format!("A scenario of the {author}'s"));
     let (id, course_name, steps) = (id.to_owned(), String::new(), Vec::new());
     let limits = Limits::default();
-    suite.tests.push(TestInfo { id, course_name, description, steps, points: 1, limits });
+    suite.tests.push(TestInfo {
+        id,
+        course_name,
+        description,
+        steps,
+        points: (!is_own).into(),
+        limits,
+    });
     Ok(suite)
 }

@@ -38,7 +38,7 @@ pub fn wanted(source: &Source, settings: &BuildSettings) -> Option<Wanted> {
         texts.extend(course::files(folder).ok()?.into_iter().map(|(_, text)| text));
     }
     // A scenario joins a suite that is explored, and would form a new one if that were missing.
-    if settings.scenarios().any(|(id, _)| !is_of_own_lab(id)) {
+    if settings.scenarios().any(|(id, _)| !is_of_own_lab(id) && !settings.changes[id].is_own) {
         texts.extend(Labs::explorable().map(|lab| lab.name.to_owned()));
     }
     let bridge = source.servers().map(|_| format!("{HARNESS}/json-lines"));

@@ -148,7 +148,7 @@ const COURSE: &str = "the course's own tests";
 /// A hash of those, if it has any.
 fn course_terms(settings: &BuildSettings) -> Result<Option<String>> {
     let mut hash = course::digest(&settings.labs)?;
-    for (id, change) in &settings.changes {
+    for (id, change) in settings.changes.iter().filter(|(_, change)| !change.is_own) {
         let limits: Vec<_> = change.limits.iter().map(|(name, amount)| (name, amount.0)).collect();
         let scenario = change.scenario.as_ref().map(ToString::to_string);
         hash.update(json!([id, scenario, change.description, limits]).to_string());

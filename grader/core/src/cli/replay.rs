@@ -7,7 +7,7 @@ use go_labs::date::StartDate;
 use protocol::mark::Mark;
 use scenario::Scenario;
 
-use super::values::{Count, Seed};
+use super::values::{Count, Seed, Span};
 use super::{LogArgs, SubmissionArgs, WorldArgs};
 
 /// `grader replay`.
@@ -35,6 +35,13 @@ pub struct ReplayArgs {
     /// is the same run
     #[arg(long, value_name = "MARK", requires = "seed")]
     pub was: Option<Mark>,
+    /// Find the moment at which the failure became likely: continue the run from many moments with
+    /// other seeds, and show what happened there
+    #[arg(long, conflicts_with_all = ["debug", "log"])]
+    pub why: bool,
+    /// End the search of --why after this time: 60s, 10m, or a number of seconds [default: 60s]
+    #[arg(long = "for", value_name = "TIME", requires = "why", allow_hyphen_values = true)]
+    pub time: Option<Span>,
     /// Make the run under gdb (Rust) or pdb (Python), without limits on wall time.
     /// It needs a terminal, and runs the submission outside the sandbox
     #[arg(long)]

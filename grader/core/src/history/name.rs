@@ -79,9 +79,12 @@ impl Store {
         }
     }
 
-    /// The sessions of the package in `folder`, the latest first; all where there is none.
+    /// The sessions of the package around `folder`, the latest first; all where there is none.
     pub fn of_folder(&self, folder: &Path) -> Vec<Entry> {
-        let here = self.only_of(folder);
+        let mut here = self.only_of(folder);
+        if let Some(package) = crate::package::around(folder).filter(|_| here.is_empty()) {
+            here = self.only_of(package);
+        }
         if here.is_empty() { self.entries() } else { here }
     }
 

@@ -200,9 +200,41 @@ impl Base {
         Ok(source)
     }
 
+    /// Adds the tests that the author of `source` keeps in it. Only a command that runs a person's
+    /// own code and gives no points may call this.
+    pub fn add_own_tests(&mut self, source: &Source) -> Result<()> {
+        for (id, test) in self.settings.own_tests(source.path())? {
+            test.scenario.iter().try_for_each(lab::check_roles)?;
+            let in_force = self.settings.build.changes.entry(id.clone()).or_insert(test.clone());
+            if in_force.scenario != test.scenario {
+                let id = id.escape_debug();
+                terminal::warn(&format!(
+                    "your own test `{id}` is left out: the course uses that name"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the test `id` for a replay, if the author of `source` keeps it. No fault in that file
+    /// stops the replay of another test.
+    pub fn add_own_test(&mut self, source: &Source, id: &str) {
+        let test = self.settings.own_tests(source.path()).ok().and_then(|mut all| all.remove(id));
+        if let Some(test) = test {
+            self.settings.build.changes.entry(id.to_owned()).or_insert(test);
+        }
+    }
+
+    /// Whether a person has typed the command inside of `source`. A module in Go may lie in `src`.
+    pub fn is_in(&self, source: &Source) -> bool {
+        let package = crate::package::around(source.path());
+        !protocol::is_ci()
+            && package.is_some_and(|package| self.folder.join("src").starts_with(package))
+    }
+
     /// Tells a student of the course's tests in the current folder, if no settings add any.
     pub fn hint_at_course(&self) {
-        const FILE: &str = "ci/course/grader.toml";
+        const FILE: &str = reports::replay::COURSE_SETTINGS;
         let is_chosen = self.settings.file.as_ref().is_some_and(|file| file.is_named);
         if !is_chosen && !self.settings.build.has_course() && self.folder.join(FILE).is_file() {
             terminal::tell(&format!(

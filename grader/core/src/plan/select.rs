@@ -132,6 +132,19 @@ impl Selection {
         if is_in_vain { Err(self.nothing(catalogue)) } else { Ok(()) }
     }
 
+    /// Warns if two names are the halves of a suite's, as in `grader run part 2`.
+    pub fn warn_of_split_name(&self, catalogue: &Catalogue) {
+        for [first, second] in self.names.array_windows() {
+            let whole = format!("{first}{second}");
+            if catalogue.suites.iter().any(|suite| is_suite(suite, &whole)) {
+                crate::terminal::warn(&format!(
+                    "this runs all tests with `{first}` or `{second}` in their names; for one \
+                     suite, type `{whole}`"
+                ));
+            }
+        }
+    }
+
     /// The selection of one suite or test, by its name.
     pub fn of(name: &str) -> Self {
         Self { names: vec![name.to_owned()], ..Self::default() }

@@ -3,16 +3,17 @@
 //! On a student's own machine it is useful to say once which suites to run and how often. What a
 //! judge decides (with what a submission is built and judged, how far it is confined, what it is
 //! worth, which files are written) is not for the author to say. People who grade have a file
-//! elsewhere, or name one.
+//! elsewhere, or name one. The file may also keep scenarios as tests, which no grade includes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use toml::{Table, Value};
 
-use super::{FILE, profile};
+use super::{Change, FILE, Settings, TestSettings, profile};
 use crate::exit::{Result, Stop};
-use crate::terminal;
+use crate::files::Links;
+use crate::{package, terminal};
 
 /// The keys that such a file may set: which runs are made and how they are watched. None of them
 /// leads to another file, starts anything, or says what a result is worth.
@@ -31,6 +32,52 @@ const ALLOWED: &[&str] = &[
     "color",
 ];
 
+/// The table in which such a file keeps the author's own tests.
+const TESTS: &str = "tests";
+
+/// Whether each table in `[tests]` adds a scenario, and says nothing about points or limits.
+fn has_only_scenarios(file: &Table) -> bool {
+    let is_scenario = |test: &Table| {
+        test.contains_key("scenario")
+            && test.keys().all(|key| key == "scenario" || key == "description")
+    };
+    let tests = file.get(TESTS).and_then(Value::as_table);
+    tests.is_some_and(|tests| tests.values().all(|test| test.as_table().is_some_and(is_scenario)))
+}
+
+/// Whether `file` is a submission's and has nothing but its author's tests. Then it does not hide
+/// the course's settings in a folder above.
+pub(super) fn sets_nothing(file: &Path) -> bool {
+    let table =
+        super::read_text(file, Links::Refused).ok().and_then(|text| text.parse::<Table>().ok());
+    let has_only_tests = |table: Table| table.len() == usize::from(has_only_scenarios(&table));
+    table.is_some_and(has_only_tests) && file.parent().and_then(package::around).is_some()
+}
+
+impl Settings {
+    /// Returns the tests that the author of the submission in `folder` keeps in it, by their ids.
+    pub(crate) fn own_tests(&self, folder: &Path) -> Result<BTreeMap<String, Change>> {
+        let named = self.file.as_ref().filter(|file| file.is_named);
+        let file = super::files_above(folder).next().filter(|file| {
+            file.parent().and_then(package::around).is_some()
+                && named
+                    .is_none_or(|named| named.path.canonicalize().ok() != file.canonicalize().ok())
+        });
+        let Some(file) = file else { return Ok(BTreeMap::new()) };
+        let text = super::read_text(&file, Links::Refused)?;
+        let own: Self = super::parse(&text)
+            .map_err(|wrong| Stop::usage(format!("{}{wrong:#}", file.display())))?;
+        let tests = own.tests.into_iter().filter(|(_, test)| test.scenario.is_some());
+        let change = |TestSettings { scenario, description, .. }| Change {
+            scenario,
+            description,
+            is_own: true,
+            ..Change::default()
+        };
+        Ok(tests.map(|(id, test)| (id, change(test))).collect())
+    }
+}
+
 /// Refuses keys that the file of the submission in `package` may not set, and tells which keys it
 /// does set.
 ///
@@ -47,6 +94,7 @@ pub(super) fn check(text: &str, file: &Path, package: &Path) -> Result<()> {
     let profiles = table.get(profile::KEY).and_then(Value::as_table);
     let in_profiles = profiles.into_iter().flat_map(Table::values).filter_map(Value::as_table);
     let keys = table.keys().filter(|key| *key != profile::KEY || profiles.is_none());
+    let keys = keys.filter(|key| *key != TESTS || !has_only_scenarios(&table));
     let keys: BTreeSet<&String> = keys.chain(in_profiles.flat_map(Table::keys)).collect();
     let (set, refused): (Vec<&String>, Vec<&String>) = keys.into_iter().partition(is_allowed);
     let listed = |keys: &[&String]| {
@@ -54,6 +102,13 @@ pub(super) fn check(text: &str, file: &Path, package: &Path) -> Result<()> {
             keys.iter().map(|key| format!("`{}`", key.escape_debug())).collect();
         keys.join(", ")
     };
+    if refused == [TESTS] {
+        return Err(Stop::usage(format!(
+            "{} may not set `tests`, except for the `scenario` and `description` of a test of your \
+             own; remove the rest, or name this file with --config if you trust it",
+            file.display()
+        )));
+    }
     if !refused.is_empty() {
         return Err(Stop::usage(format!(
             "{} may not set {}: it is part of the submission {}, and only whoever grades may \

@@ -47,6 +47,8 @@ pub struct Change {
     pub description: Option<String>,
     /// Values of limits that have a name.
     pub limits: BTreeMap<String, Amount>,
+    /// Whether the submission's author has added the test, and not the course.
+    pub is_own: bool,
 }
 
 /// The value of a limit, from 0 to a billion.
@@ -65,7 +67,7 @@ impl TryFrom<f64> for Amount {
 impl BuildSettings {
     /// Whether the course has labs, tests or limits of its own.
     pub fn has_course(&self) -> bool {
-        !self.labs.is_empty() || !self.changes.is_empty()
+        !self.labs.is_empty() || self.changes.values().any(|change| !change.is_own)
     }
 
     /// Whether the course needs a judge of its own: its labs are part of that, and its libraries

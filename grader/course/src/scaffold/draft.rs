@@ -4,8 +4,9 @@ use minijinja::{Value, context};
 
 use super::project::{Kind, Project};
 use super::{devcontainer, template};
-use crate::lab::{Lab, Labs, toolkit_crate};
+use crate::lab::{Lab, Labs, RAFT, toolkit_crate};
 use crate::language::Language;
+use crate::settings;
 
 /// A file of a package, or of an archive.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -98,6 +99,8 @@ impl Draft<'_> {
         ];
         let suites = self.render(include_str!("../../../templates/common/suites.rs"));
         files.extend(self.has_tests.then(|| File::new("tests/suites.rs", suites)));
+        let own_tests = include_str!("../../../templates/common/own-tests.toml");
+        files.extend(self.has_raft().then(|| File::new(settings::FILE, own_tests)));
         for lab in self.labs.with_bases() {
             for (path, text) in lab.starter_files() {
                 // The module that it joins does not declare it.
@@ -112,6 +115,10 @@ impl Draft<'_> {
             }
         }
         files
+    }
+
+    fn has_raft(&self) -> bool {
+        self.labs.with_bases().any(|lab| lab.name == RAFT)
     }
 
     fn readme(&self, template: &str) -> String {
@@ -143,6 +150,7 @@ impl Draft<'_> {
             suites => self.suites(),
             own_suite => own_suite.map(|own| &*own.name),
             own_library => own_suite.map(|own| own.name.replace('-', "_")),
+            has_raft => self.has_raft(),
             has_tests => self.has_tests,
             in_rust => self.language.is_none(),
             source => self.language.map(|language| language.source),

@@ -161,7 +161,20 @@ impl Debugger {
         // The folder may be a stranger's, and no symbol is worth a question about downloads.
         gdb.args(["-q", "-iex", "set auto-load local-gdbinit off"]).env_remove("DEBUGINFOD_URLS");
         gdb.arg("-x").arg(folder.join(SCRIPT)).env(MARKER, folder).env("LAB_CRATE", crate_name);
-        Some(fs::write(folder.join(SCRIPT), include_str!("debug/gdb_script.py")).map(|()| gdb))
+        gdb.args([
+            "-iex",
+            &format!("python import os, sys; sys.path.append(os.environ['{MARKER}'])"),
+        ]);
+        let files = [
+            ("gdb_values.py", include_str!("debug/gdb_values.py")),
+            (SCRIPT, include_str!("debug/gdb_script.py")),
+        ];
+        Some(
+            files
+                .iter()
+                .try_for_each(|(name, text)| fs::write(folder.join(name), text))
+                .map(|()| gdb),
+        )
     }
 }
 
@@ -177,7 +190,7 @@ pub(super) struct Run<'a> {
 }
 
 /// Whether the command of `servers` names Python or a file for it, or their folder has such a file.
-fn is_python(servers: &Servers) -> bool {
+pub(super) fn is_python(servers: &Servers) -> bool {
     let is_source = |path: &Path| path.extension() == Some(OsStr::new("py"));
     let mut files = fs::read_dir(&servers.folder).into_iter().flatten().flatten();
     let mut words = servers.command.split_whitespace();

@@ -63,6 +63,8 @@ pub(super) fn find(args: &ReplayArgs, base: &Base) -> Result<(ReplayArgs, Record
     recorded.world = on_top(&args.world, recorded.world);
     // Only a person can ask for that, not a report.
     recorded.debug = args.debug;
+    recorded.why = args.why;
+    recorded.time = args.time;
     recorded.was = Some(mark(test, failure));
     recorded.trace.clone_from(&args.trace);
     recorded.log.clone_from(&args.log);

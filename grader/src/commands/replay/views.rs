@@ -4,6 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use protocol::Clock;
+use reports::timeline::Risk;
 use reports::{Timeline, Trace, Writer, html};
 use runner::RunResult;
 
@@ -20,6 +21,8 @@ pub(super) struct Views<'a> {
     trace: Option<TraceFile>,
     log: Option<Log<'a>>,
     page: Option<Writer>,
+    /// Whether `--why` searches the run.
+    is_searched: bool,
 }
 
 impl<'a> Views<'a> {
@@ -36,15 +39,16 @@ impl<'a> Views<'a> {
             args.html.as_deref().map(Writer::open).transpose().map_err(exit::write_failed)?;
         let trace = match &args.trace {
             Some(file) => Some(TraceFile::Kept(file.clone())),
-            None if log.is_some() || page.is_some() => Some(TraceFile::temporary()?),
+            None if log.is_some() || page.is_some() || args.why => Some(TraceFile::temporary()?),
             None => None,
         };
-        Ok(Self { trace, log, page })
+        Ok(Self { trace, log, page, is_searched: args.why })
     }
 
     /// Refuses the real clock to what shows the order of events.
     pub(super) fn check_clock(&self, clock: Clock) -> Result<()> {
         let flag = match self {
+            Self { is_searched: true, .. } => "--why",
             Self { log: Some(_), .. } => "--log",
             Self { page: Some(_), .. } => "--html",
             _ => return Ok(()),
@@ -59,8 +63,12 @@ impl<'a> Views<'a> {
     }
 
     /// Leaves out what is made of a trace, for a lab in Go that writes none, and says so.
-    pub(super) fn without_trace(self) -> Self {
-        self.none("only the simulated clock `seeded` records a lab in Go, and not with --race")
+    pub(super) fn without_trace(self) -> Result<Self> {
+        let why = "only the simulated clock `seeded` records a lab in Go, and not with --race";
+        if self.is_searched {
+            return Err(Stop::usage(format!("--why needs a recorded run: {why}")));
+        }
+        Ok(self.none(why))
     }
 
     /// Leaves out what is made of the trace of a lab in Go, if nobody takes part in it, and says
@@ -70,7 +78,7 @@ impl<'a> Views<'a> {
             log.keep_beside(&result.pages)?;
         }
         let is_empty = |trace: &TraceFile| !fs::metadata(trace.path()).is_ok_and(|it| it.len() > 0);
-        if !self.trace.as_ref().is_some_and(is_empty) {
+        if self.is_searched || !self.trace.as_ref().is_some_and(is_empty) {
             return Ok(self);
         }
         if self.tells_the_story() {
@@ -84,7 +92,7 @@ impl<'a> Views<'a> {
         if self.trace.is_some() {
             terminal::warn(&format!("there is no trace, and so no log or picture: {why}"));
         }
-        Self { trace: None, log: None, page: None }
+        Self { trace: None, log: None, page: None, ..self }
     }
 
     /// The screen for everything else that people read.
@@ -103,17 +111,25 @@ impl<'a> Views<'a> {
     }
 
     /// Shows the run called `title`, which ended with `result` and is repeated by `replay`.
-    pub(super) fn show(self, title: &str, result: &RunResult, replay: &str) -> Result<()> {
-        let Self { trace: Some(trace), log, page } = self else { return Ok(()) };
-        if log.is_none() && page.is_none() {
+    /// `search` is called for `--why`.
+    pub(super) fn show(
+        self,
+        title: &str,
+        result: &RunResult,
+        replay: &str,
+        search: impl FnOnce(&Trace) -> Result<Option<Risk>>,
+    ) -> Result<()> {
+        let Self { trace: Some(trace), log, page, is_searched } = self else { return Ok(()) };
+        if log.is_none() && page.is_none() && !is_searched {
             return Ok(());
         }
         let trace = trace.read(result).map_err(|error| Stop::new(SETUP, error.to_string()))?;
         if let Some(log) = log {
             log.show(&trace)?;
         }
+        let risk = if is_searched { search(&trace)? } else { None };
         let Some(writer) = page else { return Ok(()) };
-        exit::unless_closed(writer.write(page_of(title, result, replay, &trace).as_bytes()))?;
+        exit::unless_closed(writer.write(page_of(title, result, replay, &trace, risk).as_bytes()))?;
         if crate::terminal::is_watched() && !writer.is_stdout() {
             let file = writer.path().display();
             crate::terminal::tell(&format!("the picture is in {file}; open it in a browser\n"));
@@ -123,7 +139,13 @@ impl<'a> Views<'a> {
 }
 
 /// The page with the picture of a run.
-fn page_of(title: &str, result: &RunResult, replay: &str, trace: &Trace) -> String {
+fn page_of(
+    title: &str,
+    result: &RunResult,
+    replay: &str,
+    trace: &Trace,
+    risk: Option<Risk>,
+) -> String {
     let warnings = result.record.as_ref().map_or(&[][..], |record| &record.warnings);
     let pass = if warnings.is_empty() { "passed" } else { "passed, with warnings" };
     let outcome = result.failure().map_or_else(|| pass.to_owned(), protocol::Failure::headline);
@@ -133,5 +155,5 @@ fn page_of(title: &str, result: &RunResult, replay: &str, trace: &Trace) -> Stri
     let story: Vec<String> = story.skip(1).cloned().chain(warnings).collect();
     let passed = result.passed();
     let run = html::Run { title, outcome: &outcome, passed, replay, story: &story };
-    html::run(&run, &Timeline::of(trace))
+    html::run(&run, &Timeline { risk, ..Timeline::of(trace) })
 }

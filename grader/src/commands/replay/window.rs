@@ -77,7 +77,7 @@ fn around_operations(trace: &Trace) -> Vec<Window> {
 }
 
 /// When the checkers saw a violation in a lab in Go, whose test goes on after it.
-fn violation_ns(trace: &Trace) -> Option<u64> {
+pub(super) fn violation_ns(trace: &Trace) -> Option<u64> {
     let title = protocol::FailureKind::Safety.to_string();
     let is_violation =
         |what: &EventKind| matches!(what, EventKind::Step(step) if step.starts_with(&title));

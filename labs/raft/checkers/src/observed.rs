@@ -63,10 +63,12 @@ impl Checkers {
         range::request(from.server, request)?;
         match request {
             Request::Vote(args) => {
+                self.votes_sent += 1;
                 self.asks_for_votes(from, args)?;
                 self.asks(from.server, to, args.term);
             }
             Request::Append(append) => {
+                self.appends_sent += 1;
                 self.leader_sends(from.server, append)?;
                 self.tells(to, append);
             }

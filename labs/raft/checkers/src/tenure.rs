@@ -96,8 +96,8 @@ impl Checkers {
         let waits: Vec<Duration> = waits.collect();
         let how = if mostly(silences.len()) {
             format!(
-                "{} had sent the next candidate nothing for {:.2} s or more. Look at the loop \
-                 that sends heartbeats",
+                "{} had sent the next candidate no AppendEntries for {:.2} s or more. Look at the \
+                 loop that sends heartbeats",
                 silences.len(),
                 silences.iter().min()?.as_secs_f64()
             )
@@ -134,7 +134,7 @@ impl Checkers {
     }
 
     /// How `server`, which leads now, came to stand for election: "server 1 stood for election 0.62
-    /// s after the last message from server 2, the leader then".
+    /// s after the last AppendEntries from server 2, the leader then".
     pub fn why_it_stood(&self, server: ServerId) -> Option<String> {
         let (winner, term) = self.latest_winner()?;
         if let Some(why) = self.refused_leader(term.saturating_sub(1)) {
@@ -146,7 +146,7 @@ impl Checkers {
         }
         let (leader, unheard) = stood.unheard?;
         Some(format!(
-            "server {server} stood for election {:.2} s after the last message from server \
+            "server {server} stood for election {:.2} s after the last AppendEntries from server \
              {leader}, the leader then",
             unheard.as_secs_f64()
         ))
@@ -159,11 +159,11 @@ impl Checkers {
         (leader.server != server).then_some((leader.server, since))
     }
 
-    /// How long the leader of `term` has sent nobody anything, if that is long: "it has sent
-    /// nothing for 4.1 s".
+    /// How long the leader of `term` has sent no AppendEntries, if that is long: "it has sent
+    /// no AppendEntries for 4.1 s".
     pub fn silence_of_leader(&self, term: Term) -> Option<String> {
         let silence = self.age(self.leaders.get(&term)?.last_sent());
         (silence > SILENCE)
-            .then(|| format!("it has sent nothing for {:.1} s", silence.as_secs_f64()))
+            .then(|| format!("it has sent no AppendEntries for {:.1} s", silence.as_secs_f64()))
     }
 }

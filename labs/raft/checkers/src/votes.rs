@@ -209,12 +209,13 @@ impl Checkers {
                 .index(held.index));
         }
         let own = match self.servers[voter].before_restart() {
-            "" => format!("has {held}"),
+            "" => format!("had {held}"),
             restarted => format!("had {held}{restarted}"),
         };
         let message = format!(
-            "server {voter} votes in term {term} for server {candidate}, whose log ends with \
-             {last}: its own {own}, which is more up to date"
+            "server {voter} votes in term {term} for server {candidate}, whose log {}: its own \
+             {own}, which is more up to date",
+            last.as_end()
         );
         Err(Violation::new(ElectionRestriction, message)
             .servers([voter, candidate])

@@ -183,6 +183,7 @@ impl Cluster {
         let (apply, messages) = channel::bounded(0);
         self.lab().applied.watch(life, messages);
         self.lab().observers.starts(life);
+        self.lab().observers.restores(life, &storage);
 
         let config = Config { peers, me: life.server, persister: storage, apply };
         let instance =
@@ -208,6 +209,7 @@ impl Cluster {
     ) -> Result<(RaftInstance, Server)> {
         let env = Env { peers, storage, events: self.lab().applied.listen(life) };
         self.lab().observers.starts(life);
+        self.lab().observers.restores(life, &env.storage);
         let make =
             || proxy::make_compacting(self.ctx().submission(), (life.server, compaction), env);
         let (instance, inspector) = self

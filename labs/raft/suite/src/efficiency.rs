@@ -1,6 +1,7 @@
 //! Workload: commands whose RPCs, or their bytes, are counted.
 
 use labkit::Result;
+use labkit::{Failure, Limit};
 use labrt::thread;
 use labrt::time::Duration;
 use raft_api::{Command, LogIndex, ServerId, Started, Term};
@@ -55,7 +56,7 @@ pub fn rpc_efficiency(cluster: &Cluster) -> Result {
     let most = FIRST_LEADER_RPCS.count();
     if !(1..=most).contains(&received) {
         let message = format!("expected 1 to {most} RPCs until the first leader, got {received}");
-        return Err(FewRpcs.broken(cluster.ctx().failure(message)));
+        return Err(too_many(cluster, &FIRST_LEADER_RPCS, message));
     }
 
     let received = commit_in_one_term(cluster)?;
@@ -65,12 +66,29 @@ pub fn rpc_efficiency(cluster: &Cluster) -> Result {
     let idle = rpcs(cluster) - received;
     let most = IDLE_RPCS.count();
     if idle > most {
-        return Err(FewRpcs.broken(cluster.ctx().failure(format!(
-            "expected at most {most} RPCs in {} s of idleness, got {idle}",
-            election_time().as_secs_f64()
-        ))));
+        return Err(too_many(
+            cluster,
+            &IDLE_RPCS,
+            format!(
+                "expected at most {most} RPCs in {} s of idleness, got {idle}",
+                election_time().as_secs_f64()
+            ),
+        ));
     }
     Ok(())
+}
+
+fn too_many(cluster: &Cluster, limit: &Limit, message: String) -> Failure {
+    FewRpcs.broken(over(cluster, limit, message))
+}
+
+/// The failure of a run that has sent more than `limit` allows, with what it has sent.
+fn over(cluster: &Cluster, limit: &Limit, message: String) -> Failure {
+    let sent = cluster.lab().observers.safety.note(|checkers| checkers.requests_by_kind());
+    let sent = (!sent.is_empty()).then(|| format!("since their start, the servers sent {sent}"));
+    let raise =
+        format!("a course can raise this limit: `limits.{}` in its grader.toml", limit.name);
+    Failure { details: sent.into_iter().chain([raise]).collect(), ..cluster.ctx().failure(message) }
 }
 
 /// The RPCs received so far. An RPC is two messages, so a one-way message counts as half of one.
@@ -132,10 +150,14 @@ fn try_once(cluster: &Cluster) -> Result<Try> {
     let received = rpcs(cluster);
     let most = AGREEMENT_RPCS.count();
     if received - before > most {
-        return Err(FewRpcs.broken(cluster.ctx().failure(format!(
-            "expected at most {most} RPCs for {COMMANDS} commands, got {}",
-            received - before
-        ))));
+        return Err(too_many(
+            cluster,
+            &AGREEMENT_RPCS,
+            format!(
+                "expected at most {most} RPCs for {COMMANDS} commands, got {}",
+                received - before
+            ),
+        ));
     }
     Ok(Try::Committed(received))
 }
@@ -182,7 +204,7 @@ pub fn rpc_bytes(cluster: &Cluster) -> Result {
     let sent = cluster.ctx().network().total_bytes() - before;
     let most = cluster.size() as u64 * LARGE_COMMANDS * LARGE as u64 + OTHER_BYTES.count();
     if sent > most {
-        return Err(FewBytes.broken(cluster.ctx().failure(format!(
+        return Err(FewBytes.broken(over(cluster, &OTHER_BYTES, format!(
             "expected at most {most} bytes in RPCs for {LARGE_COMMANDS} commands of {LARGE} bytes \
              each, got {sent}"
         ))));

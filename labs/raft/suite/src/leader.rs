@@ -102,11 +102,12 @@ impl Cluster {
     /// Expects that all connected servers are in the same term; returns it.
     pub fn same_term(&self) -> Result<Term> {
         let views = self.views();
+        let in_term = |view: &View| format!("server {} is in term {}", view.server, view.term);
         match views.first().map(|view| view.term) {
             Some(term) if views.iter().all(|view| view.term == term) => Ok(term),
             _ => Err(self.ctx().failure(format!(
-                "expected all connected servers in one term; they are in terms {}",
-                terms(&views)
+                "expected all connected servers in one term, but {}",
+                views.iter().map(in_term).collect::<Vec<_>>().join(", ")
             ))),
         }
     }

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use labapi::Persister;
 use labkit::PropertyCheck;
 use labkit::bookkeeping::Lock;
 use labkit::cluster::{Incarnation, Sent};
@@ -17,7 +18,6 @@ use scenario::Trigger;
 use super::demands::Watcher;
 use super::hashes::command_hash;
 use super::held_ballots::Ballot;
-use super::remarks;
 use super::safety::{Inspector, Safety};
 use super::situations::Situations;
 use super::traffic::{Reply, Request, encoded};
@@ -33,7 +33,7 @@ pub(super) struct Observers {
     /// Whether they see the traffic, too.
     tapped: bool,
     /// Whether they write the messages into the trace; under another lab, its cluster does.
-    writes_remarks: bool,
+    pub(super) writes_remarks: bool,
     demands: Option<Watcher>,
     /// Where somebody looks for new ones.
     situations: Option<Situations>,
@@ -172,6 +172,16 @@ impl Observers {
         }
     }
 
+    /// The instance that is about to be made gets this `storage`.
+    pub(super) fn restores(&self, life: Incarnation, storage: &Persister) {
+        if life.number > 1
+            && !storage.began_with_state()
+            && let Some(clue) = self.safety.note(|checkers| checkers.restores_nothing(life.server))
+        {
+            labrt::diagnosis::add_clue(clue);
+        }
+    }
+
     /// The instance lets us look inside.
     pub(super) fn opens(&self, life: Incarnation) {
         self.safety.note(|it| it.set_open(life, true));
@@ -198,10 +208,7 @@ impl Observers {
     }
 
     /// A request leaves; it may reach nobody.
-    pub(super) fn sent(&self, from: Incarnation, to: ServerId, call: u32, request: &Request<'_>) {
-        if self.writes_remarks {
-            remarks::sent(from.server, to, call, request);
-        }
+    pub(super) fn sent(&self, from: Incarnation, to: ServerId, request: &Request<'_>) {
         if self.tapped {
             self.safety.with(|it| it.sent(from, to, request));
         }
@@ -280,13 +287,9 @@ impl Observers {
         &self,
         at: Incarnation,
         ticket: u64,
-        call: u32,
         request: &Request<'_>,
         reply: &Reply,
     ) {
-        if self.writes_remarks {
-            remarks::answered(at.server, call, reply);
-        }
         if self.tapped {
             self.safety.with(|it| it.handled(at, ticket, request, reply));
         }

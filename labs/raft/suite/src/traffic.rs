@@ -18,6 +18,7 @@ pub use raft_checkers::{
 use raft_checkers::{Encoded, PendingRequest, Unread};
 
 use super::observe::Observers;
+use super::remarks;
 use super::safety::Inspector;
 
 /// The contract's methods. A message of any other may be the answer to one of these.
@@ -58,7 +59,10 @@ impl SendTap for Outgoing {
         }
         self.asked.lock().insert(call, (&request).into());
         self.observers.unread_leaves(self.from.server, call, method, &unread);
-        self.observers.sent(self.from, self.to, call, &request);
+        if self.observers.writes_remarks {
+            remarks::sent(from.server, to, call, &request, message);
+        }
+        self.observers.sent(from, to, &request);
     }
 
     fn copied(&self, call: u32, method: &str, message: &[u8]) {
@@ -105,7 +109,10 @@ impl HandleTap for Incoming {
         if let Unread::Unreadable(why) = &unread_reply {
             self.observers.safety.note(|it| it.unreadable(method, "reply to", why));
         }
-        self.observers.handled(self.at, ticket, call, &request, &reply);
+        if let Some(message) = answer.as_ref().ok().filter(|_| self.observers.writes_remarks) {
+            remarks::answered(self.at.server, call, &reply, message);
+        }
+        self.observers.handled(self.at, ticket, &request, &reply);
         if let Some(inspector) = &self.inspector {
             self.observers.look(self.at, inspector);
         }

@@ -103,7 +103,7 @@ impl Property {
             }
             Self::OneVoteATerm => "where the vote is granted (RequestVote), cleared and saved",
             Self::ElectionRestriction | Self::LeaderCompleteness => {
-                "how the RequestVote handler compares logs; how the log is saved"
+                "how the RequestVote handler compares logs; where a log is cut or saved"
             }
             Self::LeaderAppendOnly => "where a leader adds a command to its log",
             Self::LogMatching => "how the AppendEntries handler checks and stores entries",

@@ -132,7 +132,8 @@ impl Node {
             // Others who want to run a moment later wait, as those do who want to run now.
             let quiet = next > now + nanos(TURN);
             let until = if quiet { next } else { now + nanos(TURN) };
-            let turn = Turn { now, until, quiet, ticket: 0, events };
+            let probe = labrt::diagnosis::local_probe();
+            let turn = Turn { now, until, quiet, ticket: 0, events, probe };
             let report = host::stand_still(|| self.exchange(turn));
             let Report { now: then, wakes: wants, waited, events, .. } =
                 report.unwrap_or_else(|why| self.died(&why));

@@ -15,6 +15,7 @@ use labrt::world::{self, Busy};
 use labrt::{exit_by, exit_now, host, machine};
 use protocol::node::frame::Broken;
 use protocol::node::{Event, MAKING, Output};
+use protocol::probe::ThreadStep;
 use protocol::trace::TraceEvent;
 use protocol::{Cause, Failure, FailureKind};
 
@@ -71,6 +72,17 @@ impl Node {
                 }
                 trace::relay(at, &thread, TraceEvent::Log, severity.into(), format_args!("{text}"));
             }
+            Output::Step(ThreadStep { at_ns, thread, place, delay_us, .. }) => {
+                let at = Duration::from_nanos(at_ns);
+                trace::relay(
+                    at,
+                    &thread,
+                    TraceEvent::ThreadStep,
+                    delay_us,
+                    format_args!("{place}"),
+                );
+            }
+            Output::Clue(clue) => labrt::diagnosis::add_clue(clue),
             Output::Note(note) => world::note(note),
             Output::Busy { thread, at } => {
                 let mut busy = self.common.busy.lock();

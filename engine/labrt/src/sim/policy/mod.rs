@@ -41,6 +41,9 @@ pub(crate) trait Policy {
 
     /// The running thread offers to let others go first.
     fn yielded(&mut self, _slot: Slot) {}
+
+    /// Draws all choices that lie ahead from `seed`, also those that it has drawn in advance.
+    fn reseed(&mut self, _seed: u64) {}
 }
 
 /// The policy that `config` names, seeded with `seed`.

@@ -89,6 +89,16 @@ impl Policy for Pct {
         Some(slot)
     }
 
+    fn reseed(&mut self, seed: u64) {
+        self.rng = Xoshiro256PlusPlus::seed_from_u64(seed);
+        for slot in 0..self.priorities.len() {
+            self.spawned(slot as Slot);
+        }
+        let last = self.changes.first().map_or(0, |last| self.step.max(*last));
+        self.changes.fill_with(|| self.rng.random_range(self.step..=last));
+        self.changes.sort_unstable_by(|a, b| b.cmp(a));
+    }
+
     fn pick(&mut self, waiting: &[Waiter]) -> usize {
         let priority = |index: &usize| self.priorities[waiting[*index].slot as usize];
         (0..waiting.len()).max_by_key(priority).unwrap_or_default()

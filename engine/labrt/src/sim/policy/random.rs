@@ -78,6 +78,11 @@ impl Policy for Random {
         }
     }
 
+    fn reseed(&mut self, seed: u64) {
+        *self =
+            Self { ready: std::mem::take(&mut self.ready), ..Self::new(seed, self.delay_one_in) };
+    }
+
     fn pick(&mut self, waiting: &[Waiter]) -> usize {
         self.below(waiting.len() as u64) as usize
     }

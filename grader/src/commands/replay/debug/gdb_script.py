@@ -12,6 +12,7 @@ import tempfile
 from collections.abc import Callable, Iterator
 
 import gdb
+import gdb_values
 from gdb.FrameDecorator import FrameDecorator
 
 #: The folder through which the run and gdb meet; this file is in it.
@@ -132,7 +133,7 @@ class Conditional(gdb.Breakpoint):
         self.condition = None
 
     def stop(self) -> bool:
-        return not self.test or bool(gdb.parse_and_eval(self.test))
+        return not self.test or bool(gdb.parse_and_eval(gdb_values.rewritten(self.test)))
 
 
 class Break(gdb.Command):
@@ -267,6 +268,7 @@ attach()
 THREAD, CLOCK = address_of("LABRT_THREAD"), address_of("LABRT_CLOCK")
 # Both are in libraries without debugging information, which gdb would read again for each server.
 panics, ends = Hidden("_Unwind_RaiseException", own_frame), Hidden("_exit", lambda: True)
+gdb_values.install()
 Server("server")
 Time("time")
 Break("break", gdb.COMMAND_BREAKPOINTS, gdb.COMPLETE_LOCATION)

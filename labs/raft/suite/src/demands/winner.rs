@@ -101,8 +101,8 @@ impl Winner {
         let (winner, since) = self.silent.take_if(|silent| late(silent))?;
         (!std::mem::replace(&mut self.found, true)).then(|| {
             format!(
-                "server {winner} won term {} at {} and sent nothing for more than {} ms; a \
-                 winner's first AppendEntries must leave at once",
+                "server {winner} won term {} at {} and sent no AppendEntries for more than {} ms; \
+                 a winner's first AppendEntries must leave at once",
                 self.term,
                 Seconds(since),
                 self.within.as_millis(),
@@ -149,8 +149,8 @@ mod tests {
         assert_eq!(winner.late(1_050 * MS), None);
         assert_eq!(
             winner.late(1_051 * MS).unwrap(),
-            "server 2 won term 7 at 1.000 s and sent nothing for more than 50 ms; a winner's first \
-             AppendEntries must leave at once"
+            "server 2 won term 7 at 1.000 s and sent no AppendEntries for more than 50 ms; a \
+             winner's first AppendEntries must leave at once"
         );
         for voter in [0, 1] {
             vote(&mut winner, voter, 8, true, &up);

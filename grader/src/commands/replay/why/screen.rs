@@ -1,0 +1,246 @@
+//! The result of a search, on one screen.
+
+use protocol::probe::ThreadStep;
+use reports::trace::list::{self, Item};
+use reports::trace::{Selection, Trace};
+use reports::units::{count, duration, plural};
+
+use super::curve::{Curve, Jump, Tally};
+use super::search::Effort;
+use super::threads;
+use crate::terminal::Screen;
+
+/// The most lines that are shown of a window, and of its threads.
+const MOST_LINES: usize = 12;
+const MOST_THREADS: usize = 5;
+/// The lines on either side of a window: so many at least, and more beside a short one.
+const LINES_AROUND: usize = 1;
+/// The lines on either side of a window that the command for the log selects.
+const LOG_MARGIN: usize = 15;
+
+/// How a student stops the run in a debugger.
+#[derive(Clone, Copy)]
+pub(super) enum Breakpoints {
+    Gdb,
+    Python,
+}
+
+/// All that the screen shows.
+pub(super) struct Findings<'a> {
+    pub(super) trace: &'a Trace,
+    /// The lines of the run's log.
+    pub(super) log: &'a [Item],
+    pub(super) curve: &'a Curve,
+    pub(super) jumps: &'a [Jump],
+    /// The steps of threads in the first jump's window, and the delay that has caused that jump.
+    pub(super) steps: &'a [ThreadStep],
+    pub(super) delay: Option<&'a ThreadStep>,
+    pub(super) effort: &'a Effort,
+    /// The command that repeats the run.
+    pub(super) command: &'a str,
+    pub(super) breakpoints: Option<Breakpoints>,
+    pub(super) screen: Screen,
+}
+
+impl Findings<'_> {
+    pub(super) fn text(&self) -> String {
+        let found = match self.jumps {
+            [] => self.without_jump(),
+            [main, others @ ..] => [
+                self.shares(main),
+                self.window(main),
+                self.threads(),
+                self.other_jumps(others),
+                self.commands(main),
+            ]
+            .concat(),
+        };
+        format!("\n{found}{}", self.screen.wrapped(&self.summary()))
+    }
+
+    fn without_jump(&self) -> String {
+        let start = self.curve.start();
+        let steepest = self.curve.steepest_half();
+        let text = if self.effort.is_cut_short {
+            "The search found no single moment in its time.".to_owned()
+        } else if start.failed == start.runs {
+            format!(
+                "The test fails like this under every seed that was tried ({}). So no moment of \
+                 this run is to blame: read the message above, and the log.",
+                start.runs
+            )
+        } else if start.share() > 0.5 {
+            "The test fails like this under most seeds, and no moment of this run stands out."
+                .into()
+        } else {
+            "No moment stands out: the failure became more likely little by little.".to_owned()
+        };
+        let rest = steepest.map(|half| self.shares(&half) + &self.log_command(&half));
+        self.screen.wrapped(&text) + &rest.unwrap_or_else(|| self.command_line("log", "--log"))
+    }
+
+    /// The shares on either side of `jump`.
+    fn shares(&self, jump: &Jump) -> String {
+        let [from, to] = bounds(jump);
+        let after = if jump.to_ns == self.curve.end_ns {
+            format!("at {to} s the run has failed")
+        } else {
+            format!("after {to} s, {}", percent(jump.after))
+        };
+        let before = percent(jump.before);
+        self.screen.wrapped(&format!("Before {from} s, {before} of continuations fail; {after}."))
+    }
+
+    /// The log's lines in the window of `jump`, and a few on either side.
+    fn window(&self, jump: &Jump) -> String {
+        let [first, next, end] = [jump.from_ns, jump.to_ns, self.curve.window_end(jump)]
+            .map(|at_ns| self.position(at_ns));
+        let around = LINES_AROUND.max(MOST_LINES.saturating_sub(end - first) / 3);
+        let (earlier, before) = self.log[..first].split_at(first.saturating_sub(around));
+        let mut text = String::new();
+        // The first line of a log only starts the cluster.
+        if let Some(fault) = earlier.iter().rposition(|item| item.is_fault && item.at_ns > 0) {
+            text += &self.line(' ', &earlier[fault]);
+            text += if fault + 1 < earlier.len() { "    …\n" } else { "" };
+        }
+        text.extend(before.iter().map(|item| self.line(' ', item)));
+        let inside = self.inside(jump);
+        text.extend(inside.iter().take(MOST_LINES).map(|item| self.line('>', item)));
+        if inside.len() > MOST_LINES {
+            text.extend(["  > … ", &plural((inside.len() - MOST_LINES) as u64, "more line"), "\n"]);
+        }
+        if let Some(ThreadStep { at_ns, thread, place, delay_us, .. }) = self.delay {
+            let delay = duration(f64::from(*delay_us) / 1e6);
+            let at = seconds(*at_ns);
+            text +=
+                &self.clipped(&format!("  > {at:.6} {thread} is delayed for {delay} at {place}"));
+        } else if first == next {
+            text += "  > chance chose something here, such as a timeout, that shows later\n";
+        }
+        let after = self.log[next..].iter().take(end - next + around);
+        text.extend(after.map(|item| self.line(' ', item)));
+        text
+    }
+
+    /// The log's lines within `jump`, or else the first two that it leaves out, such as heartbeats.
+    fn inside(&self, jump: &Jump) -> Vec<Item> {
+        let Jump { from_ns, to_ns, .. } = *jump;
+        let usual = &self.log[self.position(from_ns)..self.position(to_ns)];
+        if !usual.is_empty() {
+            return usual.to_vec();
+        }
+        let all = Selection { from_ns, to_ns: Some(to_ns - 1), all: true, ..Selection::default() };
+        list::items(self.trace, &all).into_iter().take(2).collect()
+    }
+
+    fn position(&self, at_ns: u64) -> usize {
+        self.log.partition_point(|item| item.at_ns < at_ns)
+    }
+
+    fn line(&self, mark: char, item: &Item) -> String {
+        self.clipped(&format!("  {mark} {:.6} {}", seconds(item.at_ns), item.text))
+    }
+
+    /// Ends `line`, after two rows of the screen at the latest.
+    fn clipped(&self, line: &str) -> String {
+        match line.char_indices().nth((2 * self.screen.width()).saturating_sub(1)) {
+            Some((end, _)) => format!("{}…\n", &line[..end]),
+            None => format!("{line}\n"),
+        }
+    }
+
+    fn threads(&self) -> String {
+        let threads = threads::summary(self.steps);
+        let heading = match threads.len() {
+            0 => return String::new(),
+            1..=MOST_THREADS => "The threads".to_owned(),
+            all => format!("{MOST_THREADS} of {all} threads"),
+        };
+        let shown = threads.iter().take(MOST_THREADS);
+        let lines: String = shown.map(|thread| self.clipped(&format!("    {thread}"))).collect();
+        format!("{heading} that ran from `>` on, and where they locked, waited or sent:\n{lines}")
+    }
+
+    fn other_jumps(&self, others: &[Jump]) -> String {
+        if others.is_empty() {
+            return String::new();
+        }
+        let mut others = others.to_vec();
+        others.sort_by_key(|jump| jump.from_ns);
+        let line = |jump: &Jump| {
+            let inside = self.inside(jump);
+            let fault = inside.iter().find(|item| item.is_fault);
+            let what = fault.or(inside.first()).map_or("no message or fault", |item| &item.text);
+            let [before, after] = [jump.before, jump.after].map(percent);
+            self.clipped(&format!("    {} s, from {before} to {after}: {what}", bounds(jump)[0]))
+        };
+        let lines: String = others.iter().map(line).collect();
+        format!("The failure needed several moments. It also became more likely at:\n{lines}")
+    }
+
+    fn log_command(&self, jump: &Jump) -> String {
+        let first = self.position(jump.from_ns).checked_sub(LOG_MARGIN);
+        let from = seconds(first.map_or(0, |first| self.log[first].at_ns));
+        let last = self.log.get(self.position(jump.to_ns) + LOG_MARGIN);
+        let to = last.map(|last| format!(" --to {:.6}", seconds(last.at_ns))).unwrap_or_default();
+        self.command_line("log", &format!("--log --from {from:.6}{to}"))
+    }
+
+    /// The commands for the log and the debugger at `jump`.
+    fn commands(&self, jump: &Jump) -> String {
+        let log = format!("\n{}", self.log_command(jump));
+        let time = seconds(jump.from_ns / 1000 * 1000);
+        let breakpoint = match self.breakpoints {
+            None => return log,
+            Some(Breakpoints::Python) => format!("if self.now >= {:.3}: breakpoint()", time * 1e3),
+            Some(Breakpoints::Gdb) => {
+                let step = self.delay.or(self.steps.first());
+                let place = step.map_or("FILE.rs:LINE", |step| &step.place);
+                let server = step.and_then(threads::server);
+                let server = server.map(|server| format!("$server() == {server} && "));
+                format!("break {place} if {}$time() >= {time:.6}", server.unwrap_or_default())
+            }
+        };
+        format!("{log}{}          {breakpoint}\n", self.command_line("debug", "--debug"))
+    }
+
+    fn command_line(&self, label: &str, options: &str) -> String {
+        format!("  {label:8}{} {options}\n", self.command)
+    }
+
+    fn summary(&self) -> String {
+        let Effort { runs, other_failures, other_failures_from_start, time, is_cut_short } =
+            *self.effort;
+        let start = self.curve.start();
+        let mut parts =
+            vec![format!("{} in {}", plural(runs, "continuation"), duration(time.as_secs_f64()))];
+        if other_failures_from_start > 0 && start.failed + other_failures_from_start == start.runs {
+            parts.push("the test fails under every seed that was tried, in several ways".into());
+        } else if other_failures > 0 {
+            parts.push(format!("{} failed in another way", count(other_failures)));
+        }
+        if let Some(jump) = self.jumps.first() {
+            let lines = self.curve.lines(jump.from_ns, self.curve.window_end(jump)).len() as u64;
+            let all = plural(self.log.len() as u64, "line");
+            parts.push(format!("the window has {} of the log's {all}", count(lines)));
+        }
+        if is_cut_short {
+            parts.push("the time ran out, so the shares are rough; --for gives it more".to_owned());
+        }
+        parts.join("; ")
+    }
+}
+
+/// The start and the end of `jump` in seconds, with enough digits to tell them apart.
+fn bounds(jump: &Jump) -> [String; 2] {
+    let digits = if jump.to_ns - jump.from_ns < 10_000_000 { 6 } else { 3 };
+    [jump.from_ns, jump.to_ns].map(|ns| format!("{:.digits$}", seconds(ns)))
+}
+
+fn percent(tally: Tally) -> String {
+    format!("{:.0} %", 100.0 * tally.share())
+}
+
+fn seconds(ns: u64) -> f64 {
+    ns as f64 / 1e9
+}

@@ -1,0 +1,57 @@
+//! The threads that ran in a window, and the lines that they passed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use protocol::cluster::name_servers;
+use protocol::probe::ThreadStep;
+use protocol::trace::ServerName;
+
+/// The threads of one name.
+#[derive(Default)]
+struct Activity<'a> {
+    name: &'a str,
+    servers: BTreeSet<usize>,
+    lines_by_file: BTreeMap<&'a str, BTreeSet<u32>>,
+}
+
+/// Returns a line for each name of a thread in `steps`, in the order in which they first ran:
+/// `ticker on server 2: src/raft.rs:80,95`.
+pub(super) fn summary(steps: &[ThreadStep]) -> Vec<String> {
+    let mut all: Vec<Activity<'_>> = Vec::new();
+    for step in steps {
+        let name = name(step);
+        let position = all.iter().position(|known| known.name == name).unwrap_or_else(|| {
+            all.push(Activity { name, ..Activity::default() });
+            all.len() - 1
+        });
+        let (file, line) = step.place.rsplit_once(':').unwrap_or((&step.place, ""));
+        all[position].servers.extend(server(step));
+        all[position].lines_by_file.entry(file).or_default().extend(line.parse::<u32>());
+    }
+    all.iter().map(Activity::text).collect()
+}
+
+/// The server whose thread makes `step`.
+pub(super) fn server(step: &ThreadStep) -> Option<usize> {
+    ServerName::of_thread(&step.thread).map(|ServerName(server)| server)
+}
+
+/// The name of the thread that makes `step`, without its server and its number.
+fn name(step: &ThreadStep) -> &str {
+    match step.thread.split_once('/').map_or(&*step.thread, |(_, name)| name) {
+        "main" => "calls of the test",
+        name if name.starts_with("thread ") => "unnamed threads",
+        name => name,
+    }
+}
+
+impl Activity<'_> {
+    fn text(&self) -> String {
+        let places = self.lines_by_file.iter().map(|(file, lines)| {
+            format!("{file}:{}", lines.iter().map(u32::to_string).collect::<Vec<_>>().join(","))
+        });
+        let servers: Vec<usize> = self.servers.iter().copied().collect();
+        let on = if servers.is_empty() { "" } else { &format!(" on {}", name_servers(&servers)) };
+        format!("{}{on}: {}", self.name, places.collect::<Vec<_>>().join(" "))
+    }
+}
