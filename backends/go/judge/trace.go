@@ -11,6 +11,8 @@ import (
 	"math"
 	"os"
 	"os/exec"
+	"regexp"
+	"slices"
 	"syscall"
 	"time"
 )
@@ -74,6 +76,9 @@ const (
 	worldMagic = 0x646c726f7762616c
 )
 
+// testersFile matches the usual names of a course's files, which may lie among a student's own.
+const testersFile = `/(lab(rpc|gob)|network|(tester|kvtest)\d*)/|[/_](config|persister|test)\.go$`
+
 // runProbe is the probe of the judge's run. It is no field of the order, since the test's process
 // allocates that, and a larger one would give each seed another run.
 var runProbe probe
@@ -101,8 +106,8 @@ func (o order) prepare(command *exec.Cmd, at site) *os.File {
 	if !o.unpaced {
 		told.Paces = 1
 	}
-	copy(told.Files[:], append(marks(tested.OwnFiles, 0), marks(tested.CourseFiles, 1)...))
 	if tested.SparesCourse {
+		copy(told.Files[:], append(marks(tested.OwnFiles, 0), marks(tested.CourseFiles, 1)...))
 		told.Spares = 1
 	}
 	if branch := runProbe.Branch; branch != nil {
@@ -110,6 +115,9 @@ func (o order) prepare(command *exec.Cmd, at site) *os.File {
 	}
 	if watch := runProbe.Watch; watch != nil && o.recording.pipe != nil {
 		told.WatchFrom, told.WatchTo = o.Start+watch.From, o.Start+watch.To
+		isTesters := regexp.MustCompile(testersFile).MatchString
+		own := slices.DeleteFunc(slices.Clone(tested.OwnFiles), isTesters)
+		copy(told.Files[:], marks(own, 0))
 	}
 	// A program beyond these sends its run to the real clock.
 	programs := append([]string{at.program}, at.programs...)

@@ -60,9 +60,7 @@ func hasSeed() bool {
 //go:nosplit
 func seeded() uint64 {
 	sim.random += 0x9e3779b97f4a7c15
-	if faketime >= sim.branchAt {
-		branchFactor = sim.branchSeed | 1
-	}
+	branchIfDue()
 	z := sim.random * branchFactor
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
 	z = (z ^ z>>27) * 0x94d049bb133111eb

@@ -13,6 +13,15 @@ import _ "unsafe" // For go:linkname.
 //go:linkname branchFactor
 var branchFactor uint64 = 1
 
+// branchIfDue lets the run branch, if its clock has reached the moment for that.
+//
+//go:nosplit
+func branchIfDue() {
+	if faketime >= sim.branchAt {
+		branchFactor = sim.branchSeed | 1
+	}
+}
+
 // isWatched tells whether the steps of goroutines are recorded at this moment.
 //
 //go:nosplit

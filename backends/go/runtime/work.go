@@ -80,6 +80,7 @@ func noteSwitch(gp *g) {
 		s.since, s.turns, s.isOver = faketime, 0, false
 	}
 	charge(switchNS)
+	branchIfDue()
 	turnEnd = faketime + longestTurn(gp)
 	spins.turns++
 	sim.switches++

@@ -29,7 +29,7 @@ pub(crate) fn write(
     to: &mut dyn Write,
 ) -> io::Result<()> {
     let lanes = Lanes::new(story, who, groups);
-    if lanes.names.is_empty() {
+    if lanes.names.is_empty() && story.steps.is_empty() {
         return Ok(());
     }
     let mut writer = Writer {

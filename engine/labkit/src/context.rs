@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use labapi::Submission;
 use labrpc::Network;
+use labrt::diagnosis::has_branched;
 use labrt::waits::{self, Thread, explained};
 use protocol::trace::TraceEvent;
 use protocol::{Lead, Locks};
@@ -174,6 +175,8 @@ pub struct Context {
     checkers: bool,
     /// Whether each start of a server starts a program, such as an interpreter.
     pub(crate) has_slow_starts: bool,
+    /// Whether its scenario was drawn from the run's own seed, before any branch.
+    is_drawn_from_seed: bool,
     verbosity: u8,
     program: PathBuf,
     schedule: Option<PathBuf>,
@@ -469,7 +472,13 @@ impl Context {
             state.added_monitors.extend(state.monitor.take());
             state.networks.push(network.clone());
         });
-        Self { network, ..self.clone() }
+        Self { network, is_drawn_from_seed: !has_branched(), ..self.clone() }
+    }
+
+    /// Whether the faults that are left of its scenario must not happen. They were drawn in
+    /// advance, so a continuation of `grader replay --why` would otherwise repeat them.
+    pub(crate) fn drops_faults(&self) -> bool {
+        self.is_drawn_from_seed && has_branched()
     }
 
     /// Drops the history and the coverage of a scenario that has passed.

@@ -92,6 +92,9 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         self.cluster.duplicate(scenario.network.duplicate);
         for Event { at, action } in &scenario.events {
             self.sleep_until(*at);
+            if self.cluster.ctx().drops_faults() && is_fault(action) {
+                continue;
+            }
             let done = self.carry_out(action)?;
             self.record_event(&format!("{action}{done}"));
         }
@@ -390,6 +393,14 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         }
         brought_back(back, &servers)
     }
+}
+
+/// Whether `action` begins a fault, and is neither the end of one nor a client's work.
+fn is_fault(action: &Action) -> bool {
+    use Action::{Call, Connect, Discard, Heal, Release, Resume, Start, Submit};
+    let ends_fault =
+        matches!(action, Start(_) | Connect(_) | Heal | Release(_) | Discard(_) | Resume(_));
+    !ends_fault && !matches!(action, Submit { .. } | Call { .. })
 }
 
 fn millis(time: Millis) -> Duration {

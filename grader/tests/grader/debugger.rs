@@ -11,14 +11,14 @@ use testkit::exit::{PASSED, TESTS_FAILED};
 
 use crate::{TestDir, program, read, read_json};
 
-const TOOLKIT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+pub(crate) const TOOLKIT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 /// Longest time for a command on a terminal, which may have to compile.
 const PATIENCE: &str = "5m";
 const RUN: &str =
     "run -S lab --test part2/consensus-no-failure --seed 1 --isolation full --json report.json";
 
 /// `command` in `dir`, with this clone as its toolkit.
-fn with_toolkit(dir: &TestDir, command: &Path) -> process::Command {
+pub(crate) fn with_toolkit(dir: &TestDir, command: &Path) -> process::Command {
     let target = program().ancestors().nth(2).expect("target/PROFILE/grader");
     let cargo = ["HOME", "CARGO_HOME", "RUSTUP_HOME", "RUSTUP_TOOLCHAIN"];
     let mut command = dir.process(command);
@@ -103,6 +103,18 @@ fn gdb_stops_in_any_server_of_an_isolated_run() {
     gdb.until("break Server::start if $server() == 2\n", "(gdb) ");
     let stop = gdb.until("continue\n", " s) ");
     assert!(stop.contains("at src/server.rs:") && stop.contains("(gdb: server 2/"), "{stop}");
+    assert!(gdb.until("print self.state.commit_index + 70\n", " s) ").contains("= 70"));
+    gdb.until("delete\n", " s) ");
+    gdb.until("break server.rs:33 if state.commit_index == 1\n", " s) ");
+    gdb.until("continue\n", " s) ");
+    for (expression, value) in [
+        ("state.stable.log[1].command", "Int(100)"),
+        ("state.stable.log.len()", "= 2"),
+        ("*state", "commit_index: 1"),
+    ] {
+        let printed = gdb.until(&format!("p {expression}\n"), " s) ");
+        assert!(printed.contains(value), "{printed}");
+    }
     gdb.until("delete\n", " s) ");
     let panic = gdb.until("continue\n", " s) ");
     assert!(panic.contains("Stopped at a panic") && panic.contains(mistake), "{panic}");

@@ -36,6 +36,7 @@ mod stalls;
 mod traces;
 mod unchecked;
 mod verdicts;
+mod why;
 mod world;
 mod written;
 

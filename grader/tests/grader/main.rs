@@ -34,6 +34,7 @@ mod select;
 mod setup;
 mod shards;
 mod signals;
+mod student;
 mod style;
 mod toolkit;
 mod usage;

@@ -2,6 +2,7 @@
 // jumps are shaded across all lanes.
 const RISK_BAND = 64;
 
+// oxlint-disable-next-line no-unused-vars -- The page joins this file with draw.js.
 const paintRisk = (painter) => {
   const { ctx, line, place } = painter;
   const { risk } = line.raw;

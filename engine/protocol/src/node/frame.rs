@@ -246,8 +246,14 @@ mod tests {
     #[test]
     fn an_event_keeps_its_fields() {
         let reply = Event::Reply { id: 4, result: Err(crate::node::CallError::Failed) };
-        let turn =
-            Turn { now: 1, until: 2, quiet: true, ticket: 7, events: vec![reply.clone(), reply] };
+        let turn = Turn {
+            now: 1,
+            until: 2,
+            quiet: true,
+            ticket: 7,
+            events: vec![reply.clone(), reply],
+            probe: None,
+        };
         let mut sender = channel(&[]);
         sender.send(&turn).unwrap();
         assert_eq!(channel(&sender.sender.to).receive::<Turn>().unwrap(), turn);

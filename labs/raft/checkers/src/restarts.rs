@@ -29,7 +29,13 @@ impl Checkers {
             return Some(format!("; {}{LOOK_AT}{SAVING}", never_saved(*server)));
         }
         let server = self.restarted_within(violation)?;
-        let other = violation.property.kept_by();
+        let other = match violation.property {
+            AcknowledgedEntriesStay => "where it removes entries",
+            ElectionRestriction | LeaderCompleteness => "how the RequestVote handler compares logs",
+            OneVoteATerm => "where it grants and clears its vote",
+            TermsNeverGoBack => "where it sets its term",
+            property => property.kept_by(),
+        };
         Some(format!(
             "{LOOK_AT}what server {server} saved and restored, since it restarted in between; \
              then {other}"
@@ -48,8 +54,13 @@ impl Checkers {
             | LeaderCompleteness
             | StateMachineSafety => {
                 let seen = &self.servers[first];
-                (seen.held.life < seen.life && seen.held.end.index >= violation.index?)
-                    .then_some(first)
+                let index = violation.index?;
+                let had_acknowledged = seen.held.life < seen.life && seen.held.end.index >= index;
+                let mut accepted = self.promises.range((index, 0)..=(index, Term::MAX));
+                let had_accepted = violation.property != StateMachineSafety
+                    && accepted
+                        .any(|((_, term), (leader, _))| *leader == first && was_in(first, *term));
+                (had_acknowledged || had_accepted).then_some(first)
             }
             OneVoteATerm | TermsNeverGoBack | StaleTermsAreRefused => {
                 was_in(first, *violation.terms.iter().max()?).then_some(first)

@@ -111,7 +111,7 @@ impl Property {
                 "when AppendEntries removes entries; how the log is saved and restored"
             }
             Self::StateMachineSafety => {
-                "how the AppendEntries handler stores and commits, and the applier"
+                "how entries are stored, cut and committed, and read for applying"
             }
             Self::CommitRule => {
                 "where that server raises its commit index, and a leader its match indices"

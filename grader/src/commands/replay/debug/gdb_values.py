@@ -69,15 +69,18 @@ def rewritten(expression: str) -> str:
 class Guarded:
     """Prints a lock or its guard as the value behind it."""
 
-    def __init__(self, value: gdb.Value) -> None:
+    def __init__(self, value: "gdb.Value | str") -> None:
         self.value = value
 
-    def to_string(self) -> gdb.Value:
+    def to_string(self) -> "gdb.Value | str":
         return self.value
 
 
 def printer(value: gdb.Value) -> "Guarded | None":
     name = value.type.name or ""
+    # gdb misreads the saved bytes, and would fill the screen with them.
+    if name == "labapi::persister::Persister":
+        return Guarded("Persister")
     try:
         return Guarded(inside(value)) if name.startswith("labrt") and WRAPPER.match(name) else None
     except gdb.error:

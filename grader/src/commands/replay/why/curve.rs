@@ -45,6 +45,12 @@ fn rise(before: Tally, after: Tally) -> f64 {
     after.share().sqrt().asin() - before.share().sqrt().asin()
 }
 
+/// The scale on which jumps are ranked. Unlike [`rise`], it makes little of the step from "very
+/// likely" to "certain", which is the failure's last bit of luck and seldom its cause.
+fn weight(tally: Tally) -> f64 {
+    tally.share().sqrt() + tally.share()
+}
+
 /// An interval between two moments that were tried.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Jump {
@@ -174,8 +180,9 @@ impl Curve {
                     after: self.points[&to_ns],
                 };
                 if (joined == 0 || fits) && jump.is_significant() {
-                    let worth =
-                        rise(first.before, last.after) - f64::from(joined) * LEAST_RISE / 2.0;
+                    let worth = weight(last.after)
+                        - weight(first.before)
+                        - f64::from(joined) * LEAST_RISE / 2.0;
                     candidates.push((worth, jump));
                 }
             }
@@ -183,7 +190,12 @@ impl Curve {
         candidates.sort_by(|a, b| b.0.total_cmp(&a.0));
         let mut jumps: Vec<Jump> = Vec::new();
         for (_, jump) in candidates {
-            if jumps.len() < MOST_JUMPS && !jumps.iter().any(|higher| higher.overlaps(jump)) {
+            let is_measured =
+                jumps.is_empty() || jump.before.runs.min(jump.after.runs) >= ROUNDS[2];
+            if jumps.len() < MOST_JUMPS
+                && is_measured
+                && !jumps.iter().any(|higher| higher.overlaps(jump))
+            {
                 jumps.push(jump);
             }
         }

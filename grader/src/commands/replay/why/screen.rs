@@ -50,7 +50,7 @@ impl Findings<'_> {
                 self.shares(main),
                 self.window(main),
                 self.threads(),
-                self.other_jumps(others),
+                self.other_jumps(main, others),
                 self.commands(main),
             ]
             .concat(),
@@ -75,8 +75,19 @@ impl Findings<'_> {
         } else {
             "No moment stands out: the failure became more likely little by little.".to_owned()
         };
-        let rest = steepest.map(|half| self.shares(&half) + &self.log_command(&half));
+        let rest = steepest
+            .map(|half| [self.shares(&half), self.faults(&half), self.log_command(&half)].concat());
         self.screen.wrapped(&text) + &rest.unwrap_or_else(|| self.command_line("log", "--log"))
+    }
+
+    /// The last faults before the end of an interval that is too long to show.
+    fn faults(&self, interval: &Jump) -> String {
+        let faults = self.log[..self.position(interval.to_ns)].iter().filter(|item| item.is_fault);
+        let mark = |item: &Item| if item.at_ns < interval.from_ns { ' ' } else { '>' };
+        let mut lines: Vec<String> =
+            faults.rev().take(MOST_LINES / 2).map(|item| self.line(mark(item), item)).collect();
+        lines.reverse();
+        lines.concat()
     }
 
     /// The shares on either side of `jump`.
@@ -98,8 +109,9 @@ impl Findings<'_> {
         let around = LINES_AROUND.max(MOST_LINES.saturating_sub(end - first) / 3);
         let (earlier, before) = self.log[..first].split_at(first.saturating_sub(around));
         let mut text = String::new();
-        // The first line of a log only starts the cluster.
-        if let Some(fault) = earlier.iter().rposition(|item| item.is_fault && item.at_ns > 0) {
+        // The first of these lines only starts the cluster.
+        let mut faults = (0..earlier.len()).filter(|line| earlier[*line].is_fault);
+        if let Some(fault) = faults.next().and(faults.next_back()) {
             text += &self.line(' ', &earlier[fault]);
             text += if fault + 1 < earlier.len() { "    …\n" } else { "" };
         }
@@ -150,7 +162,7 @@ impl Findings<'_> {
     }
 
     fn threads(&self) -> String {
-        let threads = threads::summary(self.steps);
+        let threads = threads::summary(self.steps, self.trace.servers);
         let heading = match threads.len() {
             0 => return String::new(),
             1..=MOST_THREADS => "The threads".to_owned(),
@@ -161,9 +173,15 @@ impl Findings<'_> {
         format!("{heading} that ran from `>` on, and where they locked, waited or sent:\n{lines}")
     }
 
-    fn other_jumps(&self, others: &[Jump]) -> String {
+    fn other_jumps(&self, main: &Jump, others: &[Jump]) -> String {
         if others.is_empty() {
-            return String::new();
+            let [start, before] = [self.curve.start(), main.before];
+            let has_risen = Jump { before: start, after: before, ..*main }.is_significant();
+            let text = format!(
+                "Up to then, the share had risen little by little from {}.\n",
+                percent(start)
+            );
+            return if has_risen { text } else { String::new() };
         }
         let mut others = others.to_vec();
         others.sort_by_key(|jump| jump.from_ns);

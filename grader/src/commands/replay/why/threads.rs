@@ -15,8 +15,8 @@ struct Activity<'a> {
 }
 
 /// Returns a line for each name of a thread in `steps`, in the order in which they first ran:
-/// `ticker on server 2: src/raft.rs:80,95`.
-pub(super) fn summary(steps: &[ThreadStep]) -> Vec<String> {
+/// `ticker on server 2: src/raft.rs:80,95`. Clients are numbered after so many `servers`.
+pub(super) fn summary(steps: &[ThreadStep], servers: usize) -> Vec<String> {
     let mut all: Vec<Activity<'_>> = Vec::new();
     for step in steps {
         let name = name(step);
@@ -25,7 +25,7 @@ pub(super) fn summary(steps: &[ThreadStep]) -> Vec<String> {
             all.len() - 1
         });
         let (file, line) = step.place.rsplit_once(':').unwrap_or((&step.place, ""));
-        all[position].servers.extend(server(step));
+        all[position].servers.extend(server(step).filter(|server| *server < servers));
         all[position].lines_by_file.entry(file).or_default().extend(line.parse::<u32>());
     }
     all.iter().map(Activity::text).collect()
@@ -39,7 +39,7 @@ pub(super) fn server(step: &ThreadStep) -> Option<usize> {
 /// The name of the thread that makes `step`, without its server and its number.
 fn name(step: &ThreadStep) -> &str {
     match step.thread.split_once('/').map_or(&*step.thread, |(_, name)| name) {
-        "main" => "calls of the test",
+        "main" | "call" => "calls of the test",
         name if name.starts_with("thread ") => "unnamed threads",
         name => name,
     }
