@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use std::panic::Location;
 use std::time::Duration;
 
-use protocol::clue::WAITS_WITH_LOCK;
+use protocol::clue::{LOOK_AT, WAITS_WITH_LOCK};
 #[doc(inline)]
 pub use protocol::node::{Held, Thread, Wait};
 
@@ -143,11 +143,14 @@ pub fn told(worlds: &[Vec<Thread>], now: Duration) -> Vec<String> {
 /// );
 /// ```
 pub fn explained(message: String, worlds: &[Vec<Thread>], now: Duration) -> (String, Vec<String>) {
-    let culprit = culprit(worlds, now).map(|culprit| format!("; {culprit}"));
-    (message + &culprit.unwrap_or_default(), told(worlds, now))
+    // The culprit replaces the message's own guess at the code.
+    let facts = message.split(LOOK_AT).next().unwrap_or_default();
+    let with_culprit = culprit(&message, worlds, now).map(|culprit| format!("{facts}; {culprit}"));
+    (with_culprit.unwrap_or(message), told(worlds, now))
 }
 
-fn culprit(worlds: &[Vec<Thread>], now: Duration) -> Option<String> {
+/// Describes that thread. It prefers one of the server with whose name `message` begins.
+fn culprit(message: &str, worlds: &[Vec<Thread>], now: Duration) -> Option<String> {
     let holders = worlds.iter().flat_map(|world| {
         world.iter().filter_map(|thread| match role(thread, world) {
             Role::Holds(_, wanted) => Some((thread, thread.wait.as_ref()?, wanted)),
@@ -157,9 +160,11 @@ fn culprit(worlds: &[Vec<Thread>], now: Duration) -> Option<String> {
     let waits_long = |wait: &Wait| {
         wait.lock.is_none() && wait.since.is_some_and(|since| now.saturating_sub(since) >= LONG)
     };
-    let (thread, wait, _) = holders
-        .filter(|(_, wait, _)| waits_long(wait))
-        .min_by_key(|(_, wait, wanted)| (std::cmp::Reverse(*wanted), wait.since))?;
+    let is_elsewhere = |thread: &Thread| thread.name.split('/').next() != message.split(':').next();
+    let (thread, wait, _) =
+        holders.filter(|(_, wait, _)| waits_long(wait)).min_by_key(|(thread, wait, wanted)| {
+            (is_elsewhere(thread), std::cmp::Reverse(*wanted), wait.since)
+        })?;
     let name = if thread.name.is_empty() { "a thread" } else { &thread.name };
     Some(format!("{name} {WAITS_WITH_LOCK} {}", wait.what))
 }

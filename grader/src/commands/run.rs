@@ -51,6 +51,8 @@ pub(crate) fn run(mut args: RunArgs, mut base: Base) -> Result<u8> {
         let is_for_points = outputs.gives_points() || plan.marking.is_set || plan.part.is_some();
         if !is_for_points && base.is_in(&plan.source) {
             base.add_own_tests(&plan.source)?;
+        } else {
+            base.hint_at_own_tests(&plan.source, &plan.tests.selection);
         }
         Ok(Plan { notes, ..plan })
     });
@@ -326,8 +328,10 @@ impl Call<'_> {
         // A log may be read on another machine, which has neither this folder nor this history.
         let folder = current_folder().ok().filter(|_| screen.is_terminal());
         let is_found_from = |folder: &Path| {
-            report.submission.path.as_deref().is_some_and(|path| folder == path)
-                || base.history().is_ok_and(|store| store.only_of(folder).is_empty())
+            let latest =
+                base.history().ok().and_then(|store| store.of_folder(folder).into_iter().next());
+            latest
+                .is_some_and(|entry| entry.path == report.submission.path.as_ref().map(Into::into))
         };
         let mut layout = Layout::default();
         layout.fail_fast = plan.tests.fail_fast;

@@ -46,7 +46,7 @@ fake: exploring for 9 runs, 1 at a time, 1, 2, 3, 5, 7 servers, mixed policies, 
 
    replay  [..]grader replay --harness [..]fake-harness --scenario 'servers 3; until 0s' --seed [..]
 
-   To keep it as a test, add this to the course's grader.toml:
+   To keep it as a test, add this to your package's or course's grader.toml:
      [tests."regressions/found-1"]
      scenario = "servers 3; until 0s"
 

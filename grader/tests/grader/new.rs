@@ -58,6 +58,7 @@ Cargo.lock
 Cargo.toml
 README.md
 clippy.toml
+grader.toml
 src/lib.rs
 src/raft/election.rs
 src/raft/internals.rs
@@ -250,7 +251,7 @@ fn a_link_is_made_anew() {
 
 "#]]);
     assert!(link.join("engine/harness/Cargo.toml").is_file());
-    assert_eq!(crate::files(&dir.path("my-raft")).len(), 9, "nothing else is left");
+    assert_eq!(crate::files(&dir.path("my-raft")).len(), 10, "nothing else is left");
 
     fs::remove_file(&link).expect("removed");
     fs::create_dir(&link).expect("made");

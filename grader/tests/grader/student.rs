@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use snapbox::cmd::Command;
-use testkit::exit::{NO_TESTS, PASSED, TESTS_FAILED, USAGE};
+use testkit::exit::{FLAKY, NO_TESTS, PASSED, TESTS_FAILED, USAGE};
 
 use crate::debugger::{TOOLKIT, with_toolkit};
 use crate::{TestDir, program, read, read_json};
@@ -86,7 +86,7 @@ fn why_finds_a_delay_long_before_its_symptom() {
     );
     for isolation in ["none", "full"] {
         let run = format!("run {ELECTION} --count 60 --seed 1 --isolation {isolation}");
-        assert_says(&lab.grader(&run, TESTS_FAILED), &["why grader replay --why"]);
+        assert_says(&lab.grader(&run, FLAKY), &["why the replay line with --why"]);
         let said = lab.grader("replay --why --for 1h --html run.html", PASSED);
         assert_finds_doom(&said);
         assert_says(
@@ -108,7 +108,7 @@ fn why_gives_a_server_in_python_other_random_numbers() {
 ";
     let head = "    def on_timer(self, name):\n";
     lab.edit("raft.py", &[[head, &format!("    doom = 0\n{head}{coin}")]]);
-    lab.grader(&format!("run {ELECTION} --count 50 --seed 1 --failfast -j1"), TESTS_FAILED);
+    lab.grader(&format!("run {ELECTION} --count 50 --seed 1 --failfast -j1"), FLAKY);
     let said = lab.grader("replay --why --for 1h", PASSED);
     assert_finds_doom(&said);
     assert_says(&said, &["CANDIDATE in term 1", ": breakpoint()"]);
@@ -163,7 +163,7 @@ fn a_kept_scenario_is_a_test_of_the_students_alone() {
     let said = lab.grader("run mine --seed 1", TESTS_FAILED);
     assert_says(&said, &["mine/restart: fail in all 2 runs"]);
 
-    let line = between(&said, "replay grader ", " log ");
+    let line = between(&said, "/grader ", " log ");
     let same = "This is the run that failed";
     assert_says(&lab.run(program(), ".", line, TESTS_FAILED), &[same]);
     let from_ci = line.replace("-S /", "--config /runner/grader.toml -S /runner/");

@@ -57,7 +57,12 @@ mod tests {
 
     /// Server 0 of three, as a follower in term 1 with an empty log.
     fn follower() -> Server {
-        let peer = |id| Follower { id, next_index: 1, match_index: 0 };
+        let peer = |id| Follower {
+            id,
+            // Only a leader uses these two.
+            next_index: 1,
+            match_index: 0,
+        };
         Server::build(raft::State {
             me: 0,
             role: Role::Follower,

@@ -1,4 +1,4 @@
-// The curve of `grader replay --why`, above the lanes: the share of continuations that fail. Its
+// The curve of a search with `--why`, above the lanes: the share of continuations that fail. Its
 // jumps are shaded across all lanes.
 const RISK_BAND = 64;
 

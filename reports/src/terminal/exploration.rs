@@ -67,6 +67,7 @@ fn violation(page: &mut Page, number: usize, found: &Violation, exploration: &Ex
     let id = format!("{}/found-{number}", exploration.suite.as_deref().unwrap_or("regressions"));
     page.line(&format!("{:1$}[tests.{id:?}]", "", INDENT + 2));
     page.line(&format!("{:2$}scenario = {:?}", "", case.scenario, INDENT + 2));
+    page.wrapped(INDENT, "Run it with --count 200, since only a few seeds may fail.");
 }
 
 fn lines(page: &mut Page, indent: usize, lines: &[String]) {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::model::{Driven, Event, EventKind, Fate, LogIndex, Message, Server, Trace};
+use super::model::{Driven, Event, EventKind, Fate, LogIndex, Message, Request, Server, Trace};
 use super::select::Selection;
 
 /// Events that are shown as one.
@@ -80,6 +80,7 @@ pub(super) fn entries<'a>(trace: &'a Trace, selection: &'a Selection) -> Vec<Ent
         step: None,
         last_ns: None,
         idle: BTreeMap::new(),
+        idle_in_step: Vec::new(),
     };
     for (place, event) in trace.events.iter().enumerate() {
         if !digest.taken[place] && selection.shows(event) {
@@ -100,26 +101,23 @@ struct Digest<'a> {
     /// When the last entry was.
     last_ns: Option<u64>,
     idle: BTreeMap<Server, Idle>,
+    /// The idle requests since `step` began, with their senders. They belong after its line.
+    idle_in_step: Vec<(Server, &'a Request)>,
 }
 
 impl<'a> Digest<'a> {
     fn take(&mut self, place: usize) {
         let event = &self.events[place];
         match &event.what {
-            EventKind::Step(_) => self.step = Some(place),
+            EventKind::Step(_) => {
+                self.count_idle();
+                self.step = Some(place);
+            }
             EventKind::Request(request) if self.selection.only_counts(event) => {
-                let idle = self.idle.entry(event.server.unwrap_or_default()).or_default();
-                if matches!(request.message, Message::Append { entries: 0, .. }) {
-                    idle.heartbeats += 1;
-                } else {
-                    idle.repeats += 1;
-                }
-                idle.unanswered += u64::from(request.fate != Fate::Answered);
+                self.idle_in_step.push((event.server.unwrap_or_default(), request));
             }
             _ => {
-                if let Some(step) = self.step.take() {
-                    self.push(step, step + 1, DigestEntry::One(&self.events[step]));
-                }
+                self.push_step();
                 let (told, last) = self.told(place);
                 let seen = if matches!(told, DigestEntry::Driven(_)) { last } else { place } + 1;
                 self.push(place, seen, told);
@@ -127,10 +125,28 @@ impl<'a> Digest<'a> {
         }
     }
 
-    fn finish(mut self, trace: &Trace) -> Vec<Entry<'a>> {
+    /// Adds the step in which nothing was seen yet, if there is one.
+    fn push_step(&mut self) {
         if let Some(step) = self.step.take() {
             self.push(step, step + 1, DigestEntry::One(&self.events[step]));
         }
+        self.count_idle();
+    }
+
+    fn count_idle(&mut self) {
+        for (sender, request) in self.idle_in_step.drain(..) {
+            let idle = self.idle.entry(sender).or_default();
+            if matches!(request.message, Message::Append { entries: 0, .. }) {
+                idle.heartbeats += 1;
+            } else {
+                idle.repeats += 1;
+            }
+            idle.unanswered += u64::from(request.fate != Fate::Answered);
+        }
+    }
+
+    fn finish(mut self, trace: &Trace) -> Vec<Entry<'a>> {
+        self.push_step();
         if let Some(end) = &trace.end {
             // What lies beyond the selection was not quiet.
             let until_ns = self.selection.to_ns.map_or(end.at_ns, |to_ns| to_ns.min(end.at_ns));

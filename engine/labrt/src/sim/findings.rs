@@ -123,7 +123,7 @@ impl Core {
         if waited >= LONG_WAIT_NS && !task.is_crashed {
             let holder = self.tasks.get(self.slot).label();
             self.note(format!(
-                "{} waited {:.1} s for a lock at {}, which {holder} held",
+                "{} waited {:.1} s for a lock at {}, which {holder} was the last to hold",
                 task.label(),
                 waited as f64 / 1e9,
                 task.at

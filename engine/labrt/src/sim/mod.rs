@@ -218,6 +218,9 @@ impl Sim {
     /// Changes the call that the running thread is in; returns the one before.
     pub(crate) fn set_call(&self, call: Option<Call>) -> Option<Call> {
         let mut core = self.core.borrow_mut();
+        if let Some(at) = call.and_then(|call| call.at) {
+            core.watch_arrival(at);
+        }
         let slot = core.slot;
         std::mem::replace(&mut core.tasks.get_mut(slot).call, call)
     }

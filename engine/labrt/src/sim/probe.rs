@@ -46,6 +46,18 @@ impl Core {
         self.system_random = SeedableRng::from_rng(&mut seeds);
     }
 
+    /// Like [`watch`](Self::watch), but only if the thread comes from another place. So a
+    /// breakpoint at such a step is hit, and not passed already.
+    #[inline]
+    pub(super) fn watch_arrival(&mut self, at: &'static Location<'static>) {
+        if self.probing.probe.is_some() {
+            let task = self.tasks.get(self.slot);
+            if task.call.is_none() && !std::ptr::eq(task.at, at) {
+                self.watch(at, 0);
+            }
+        }
+    }
+
     /// Tells that the running thread is `at` this place, if the probe watches this moment.
     #[inline]
     pub(super) fn watch(&mut self, at: &'static Location<'static>, delay_ns: u64) {

@@ -216,6 +216,18 @@ impl Base {
         Ok(())
     }
 
+    /// Says why the tests that the author of `source` keeps do not run, if `selection` names one.
+    pub fn hint_at_own_tests(&self, source: &Source, selection: &Selection) {
+        let own = self.settings.own_tests(source.path()).unwrap_or_default();
+        let mut names = selection.names.iter().chain(&selection.suites);
+        if names.any(|name| own.keys().any(|id| id.starts_with(name))) {
+            terminal::tell(
+                "note: a submission's own tests run only in its folder, without points and outside \
+                 of CI; elsewhere, name its grader.toml with --config if you trust it\n",
+            );
+        }
+    }
+
     /// Adds the test `id` for a replay, if the author of `source` keeps it. No fault in that file
     /// stops the replay of another test.
     pub fn add_own_test(&mut self, source: &Source, id: &str) {

@@ -61,6 +61,7 @@ impl Why<'_> {
         let search = Search {
             run: Run { program: &program, request: &request, ..self.run },
             failure,
+            ended_s: result.record.as_ref().map_or(f64::INFINITY, |record| record.virtual_s),
             jobs: Jobs::new(base.settings.jobs)?.simulated(),
             start: Instant::now(),
             progress: Progress::new(base.progress, None, "{spinner} {elapsed}, {msg}").spinning(),

@@ -1,8 +1,9 @@
 //! `grader replay --why` for a lab in Go.
 
 use needs::needs;
+use testkit::exit::FLAKY;
 
-use super::{TESTS_FAILED, dir, grader, reported};
+use super::{dir, grader, reported};
 use crate::student::{assert_finds_doom, assert_says};
 
 /// Tosses a coin after half a second, with a source that was seeded at the start, as testers do.
@@ -31,7 +32,7 @@ fn it_finds_the_draw_that_dooms_a_run() {
     let dir = dir();
     dir.write("lab/raft/coin.go", COIN);
     dir.write("lab/raft/coin_test.go", TEST);
-    reported(&dir, "--test coin --count 60 --seed 1 --failfast -j1", TESTS_FAILED);
+    reported(&dir, "--test coin --count 60 --seed 1 --failfast -j1", FLAKY);
     let done = grader(&dir, "replay report.json --why --for 1h").assert().success();
     let said = String::from_utf8_lossy(&done.get_output().stdout);
     assert_finds_doom(&said);

@@ -16,6 +16,8 @@ const SETTLED: Duration = Duration::from_secs(2);
 /// Fewer leaders than this may be deposed by chance, and fewer commands declined.
 const OFTEN: usize = 3;
 
+const LOOK_AT_HEARTBEATS: &str = ". Look at the loop that sends heartbeats, and what it waits for";
+
 /// The election that has ended a leadership.
 struct Challenge<'a> {
     leader: &'a Leader,
@@ -133,8 +135,8 @@ impl Checkers {
         })
     }
 
-    /// How `server`, which leads now, came to stand for election: "server 1 stood for election 0.62
-    /// s after the last AppendEntries from server 2, the leader then".
+    /// How `server`, which leads now, came to stand for election: "server 1 stood for election when
+    /// server 2, the last leader, had sent it no AppendEntries for 0.62 s".
     pub fn why_it_stood(&self, server: ServerId) -> Option<String> {
         let (winner, term) = self.latest_winner()?;
         if let Some(why) = self.refused_leader(term.saturating_sub(1)) {
@@ -145,11 +147,20 @@ impl Checkers {
             return Some(stood_after_vote(server, waited));
         }
         let (leader, unheard) = stood.unheard?;
+        let hint = if stood.was_neglected { LOOK_AT_HEARTBEATS } else { "" };
         Some(format!(
-            "server {server} stood for election {:.2} s after the last AppendEntries from server \
-             {leader}, the leader then",
+            "server {server} stood for election when server {leader}, the last leader, had sent \
+             it no AppendEntries for {:.2} s{hint}",
             unheard.as_secs_f64()
         ))
+    }
+
+    /// Whether a server leads, and has sent `follower` no AppendEntries for long, or none at all.
+    pub(crate) fn is_neglected(&self, follower: ServerId) -> bool {
+        self.latest_winner().is_some_and(|(_, term)| {
+            let told = &self.leaders[&term].told[follower];
+            self.age(told.at) > if told.end.is_none() { NOTICE } else { SILENCE }
+        })
     }
 
     /// How long ago the latest leader has last sent `server` anything, and who that was.
@@ -163,7 +174,11 @@ impl Checkers {
     /// no AppendEntries for 4.1 s".
     pub fn silence_of_leader(&self, term: Term) -> Option<String> {
         let silence = self.age(self.leaders.get(&term)?.last_sent());
-        (silence > SILENCE)
-            .then(|| format!("it has sent no AppendEntries for {:.1} s", silence.as_secs_f64()))
+        (silence > SILENCE).then(|| {
+            format!(
+                "it has sent no AppendEntries for {:.1} s{LOOK_AT_HEARTBEATS}",
+                silence.as_secs_f64()
+            )
+        })
     }
 }

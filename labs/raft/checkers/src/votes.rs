@@ -41,9 +41,18 @@ impl Checkers {
         if self.candidates.get(&(term, server)).is_none_or(|stood| stood.life != from.number) {
             let (life, at) = (from.number, self.history.now);
             let unheard = self.time_since_it_heard(server);
+            let was_neglected = self.is_neglected(server);
             let restart = self.servers[server].timer_restart.take();
             let waited = restart.map(|(event, then)| (event, at.saturating_sub(then)));
-            let stood = Candidate { life, last, at, unheard, waited, ..Candidate::default() };
+            let stood = Candidate {
+                life,
+                last,
+                at,
+                unheard,
+                was_neglected,
+                waited,
+                ..Candidate::default()
+            };
             self.candidates.insert((term, server), stood);
             self.servers[server].brought.since_it_stood = false;
             self.history.add(server, EventKind::Asks { term, last });

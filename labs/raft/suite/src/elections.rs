@@ -65,7 +65,7 @@ pub fn without_failure(cluster: &Cluster, stability: LeaderStability) -> Result 
             cluster.why_leader_changed()
         );
         match stability {
-            LeaderStability::Lasting => return Err(cluster.ctx().failure(changed)),
+            LeaderStability::Lasting => return Err(cluster.ctx().overdue(changed)),
             LeaderStability::Any => cluster.ctx().warn(changed),
         }
     }

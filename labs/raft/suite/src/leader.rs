@@ -92,7 +92,7 @@ impl Cluster {
             return Ok(());
         }
         let why = self.lab().observers.safety.why_it_stood(now);
-        Err(self.ctx().failure(format!(
+        Err(self.ctx().overdue(format!(
             "expected server {leader} to remain leader, but server {now} leads (terms: {}){}",
             terms(&self.views()),
             also(why),
@@ -117,7 +117,7 @@ impl Cluster {
         let views = self.views();
         match views.iter().find(|view| view.leads) {
             None => Ok(()),
-            Some(View { server, term, .. }) => Err(self.ctx().failure(format!(
+            Some(View { server, term, .. }) => Err(self.ctx().overdue(format!(
                 "expected no leader, since {} can reach no majority; server {server} claims to \
                  lead term {term}{}",
                 name_servers(&self.connected()),

@@ -180,9 +180,10 @@ impl Curve {
                     after: self.points[&to_ns],
                 };
                 if (joined == 0 || fits) && jump.is_significant() {
-                    let worth = weight(last.after)
-                        - weight(first.before)
-                        - f64::from(joined) * LEAST_RISE / 2.0;
+                    // The pooled shares are steadier, but they hide a dip just before a jump.
+                    let pooled = weight(last.after) - weight(first.before);
+                    let own = weight(jump.after) - weight(jump.before);
+                    let worth = pooled.midpoint(own) - f64::from(joined) * LEAST_RISE / 2.0;
                     candidates.push((worth, jump));
                 }
             }

@@ -18,6 +18,9 @@ const LINES_AROUND: usize = 1;
 /// The lines on either side of a window that the command for the log selects.
 const LOG_MARGIN: usize = 15;
 
+/// A breakpoint begins so much early, since its time is printed in whole microseconds.
+const ROUNDING_NS: u64 = 2000;
+
 /// How a student stops the run in a debugger.
 #[derive(Clone, Copy)]
 pub(super) enum Breakpoints {
@@ -55,6 +58,16 @@ impl Findings<'_> {
             ]
             .concat(),
         };
+        let start = self.curve.start();
+        let others = self.effort.other_failures_from_start;
+        let always = (others > 0 && start.failed + others == start.runs).then(|| {
+            self.screen.wrapped(&format!(
+                "The test fails under every seed that was tried ({}), some later or in another \
+                 way. What follows shows only why it failed like this.",
+                start.runs
+            ))
+        });
+        let found = always.unwrap_or_default() + &found;
         format!("\n{found}{}", self.screen.wrapped(&self.summary()))
     }
 
@@ -186,14 +199,18 @@ impl Findings<'_> {
         let mut others = others.to_vec();
         others.sort_by_key(|jump| jump.from_ns);
         let line = |jump: &Jump| {
-            let inside = self.inside(jump);
-            let fault = inside.iter().find(|item| item.is_fault);
-            let what = fault.or(inside.first()).map_or("no message or fault", |item| &item.text);
+            let lines = &self.log[self.position(jump.from_ns)..];
+            let mut inside = lines.iter().take_while(|item| item.at_ns < jump.to_ns);
+            let first = inside.position(|item| item.is_fault).unwrap_or(0);
             let [before, after] = [jump.before, jump.after].map(percent);
-            self.clipped(&format!("    {} s, from {before} to {after}: {what}", bounds(jump)[0]))
+            let mut text = format!(
+                "Another moment, at {} s, took it from {before} to {after}:\n",
+                bounds(jump)[0]
+            );
+            text.extend(lines[first..].iter().take(2).map(|item| self.line(' ', item)));
+            text
         };
-        let lines: String = others.iter().map(line).collect();
-        format!("The failure needed several moments. It also became more likely at:\n{lines}")
+        others.iter().map(line).collect()
     }
 
     fn log_command(&self, jump: &Jump) -> String {
@@ -207,12 +224,13 @@ impl Findings<'_> {
     /// The commands for the log and the debugger at `jump`.
     fn commands(&self, jump: &Jump) -> String {
         let log = format!("\n{}", self.log_command(jump));
-        let time = seconds(jump.from_ns / 1000 * 1000);
+        let step = threads::for_breakpoint(self.steps, self.delay);
+        let time =
+            seconds(step.map_or(jump.from_ns, |step| step.at_ns).saturating_sub(ROUNDING_NS));
         let breakpoint = match self.breakpoints {
             None => return log,
             Some(Breakpoints::Python) => format!("if self.now >= {:.3}: breakpoint()", time * 1e3),
             Some(Breakpoints::Gdb) => {
-                let step = self.delay.or(self.steps.first());
                 let place = step.map_or("FILE.rs:LINE", |step| &step.place);
                 let server = step.and_then(threads::server);
                 let server = server.map(|server| format!("$server() == {server} && "));
@@ -227,20 +245,18 @@ impl Findings<'_> {
     }
 
     fn summary(&self) -> String {
-        let Effort { runs, other_failures, other_failures_from_start, time, is_cut_short } =
-            *self.effort;
-        let start = self.curve.start();
+        let Effort { runs, other_failures, time, is_cut_short, .. } = *self.effort;
         let mut parts =
             vec![format!("{} in {}", plural(runs, "continuation"), duration(time.as_secs_f64()))];
-        if other_failures_from_start > 0 && start.failed + other_failures_from_start == start.runs {
-            parts.push("the test fails under every seed that was tried, in several ways".into());
-        } else if other_failures > 0 {
-            parts.push(format!("{} failed in another way", count(other_failures)));
+        if other_failures > 0 {
+            parts.push(format!("{} failed much later or in another way", count(other_failures)));
         }
         if let Some(jump) = self.jumps.first() {
             let lines = self.curve.lines(jump.from_ns, self.curve.window_end(jump)).len() as u64;
             let all = plural(self.log.len() as u64, "line");
-            parts.push(format!("the window has {} of the log's {all}", count(lines)));
+            parts.extend(
+                (lines > 0).then(|| format!("the window has {} of the log's {all}", count(lines))),
+            );
         }
         if is_cut_short {
             parts.push("the time ran out, so the shares are rough; --for gives it more".to_owned());

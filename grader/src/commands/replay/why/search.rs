@@ -25,6 +25,8 @@ const RUNS_FOR_A_DELAY: u64 = 12;
 pub(super) struct Search<'a> {
     pub(super) run: Run<'a>,
     pub(super) failure: &'a Failure,
+    /// The time on the run's clock at which it ended.
+    pub(super) ended_s: f64,
     pub(super) jobs: usize,
     pub(super) start: Instant,
     pub(super) budget: Duration,
@@ -128,10 +130,15 @@ impl Search<'_> {
     }
 
     /// Whether `result` has the failure that is searched for. Which property is violated first is
-    /// often chance, and so are a message's servers and values.
+    /// often chance, and so are a message's servers and values. A much later failure has a cause
+    /// of its own.
     pub(super) fn fails_alike(&self, result: &RunResult) -> bool {
         let own = self.failure;
-        result.failure().is_some_and(|other| {
+        let is_later = result
+            .record
+            .as_ref()
+            .is_some_and(|record| record.virtual_s > 1.25 * self.ended_s + 1.0);
+        result.failure().filter(|_| !is_later).is_some_and(|other| {
             let is_violation = own.property.is_some() && other.property.is_some();
             other.kind == own.kind && (is_violation || other.location == own.location)
         })

@@ -6,6 +6,8 @@ use protocol::cluster::name_servers;
 use protocol::probe::ThreadStep;
 use protocol::trace::ServerName;
 
+const OF_THE_TEST: &str = "calls of the test";
+
 /// The threads of one name.
 #[derive(Default)]
 struct Activity<'a> {
@@ -31,6 +33,21 @@ pub(super) fn summary(steps: &[ThreadStep], servers: usize) -> Vec<String> {
     all.iter().map(Activity::text).collect()
 }
 
+/// The one of `steps` at which a debugger should stop: that of the delayed thread next to its
+/// `delay`, or else the first one that the test has not asked for.
+pub(super) fn for_breakpoint<'a>(
+    steps: &'a [ThreadStep],
+    delay: Option<&ThreadStep>,
+) -> Option<&'a ThreadStep> {
+    let arrivals = || steps.iter().filter(|step| step.delay_us == 0);
+    let near_delay = delay.and_then(|delay| {
+        arrivals()
+            .filter(|step| step.thread == delay.thread)
+            .min_by_key(|step| step.at_ns.abs_diff(delay.at_ns))
+    });
+    near_delay.or_else(|| arrivals().min_by_key(|step| name(step) == OF_THE_TEST))
+}
+
 /// The server whose thread makes `step`.
 pub(super) fn server(step: &ThreadStep) -> Option<usize> {
     ServerName::of_thread(&step.thread).map(|ServerName(server)| server)
@@ -39,7 +56,7 @@ pub(super) fn server(step: &ThreadStep) -> Option<usize> {
 /// The name of the thread that makes `step`, without its server and its number.
 fn name(step: &ThreadStep) -> &str {
     match step.thread.split_once('/').map_or(&*step.thread, |(_, name)| name) {
-        "main" | "call" => "calls of the test",
+        "main" | "call" | "kill" | "state" | "internals" => OF_THE_TEST,
         name if name.starts_with("thread ") => "unnamed threads",
         name => name,
     }

@@ -97,7 +97,7 @@ fn a_vote_for_a_log_that_is_less_up_to_date() {
     violates(
         cluster.votes(2, 0, 3, at(1, 1)),
         ElectionRestriction,
-        "its own has index 2 of term 1",
+        "its own had index 2 of term 1",
     );
 }
 

@@ -70,7 +70,7 @@ fn a_tail_that_a_later_leader_lacks_may_be_dropped() {
     with_tail().asks(2, 3, at(2, 1)).unwrap();
     with_tail().votes(2, 1, 3, at(2, 1)).unwrap();
     violates(with_tail().asks(2, 3, at(1, 1)), AcknowledgedEntriesStay, "has lost index 2");
-    violates(with_tail().votes(2, 1, 3, at(1, 1)), ElectionRestriction, "its own has index 2");
+    violates(with_tail().votes(2, 1, 3, at(1, 1)), ElectionRestriction, "its own had index 2");
 }
 
 #[test]
