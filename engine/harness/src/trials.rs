@@ -348,6 +348,6 @@ fn account(why: &str, result: &RunResult, name: &str, run: Run, settings: Settin
         let _ = write!(line, " --was {mark}");
     }
     format!(
-        "{text}\nlog:    {line} --log\n        or with --why in place of --log, if it fails only now and then"
+        "{text}\nlog:    {line} --log\n        or with --why in place of --log, for a rare failure"
     )
 }

@@ -8,6 +8,7 @@ use protocol::probe::{Probe, ThreadStep};
 
 use crate::context;
 use crate::os::places;
+use crate::sim::Sim;
 
 /// Applies `probe` to the current world. A guest's host may call this, too.
 pub fn set_probe(probe: Probe) {
@@ -22,7 +23,7 @@ pub fn local_probe() -> Option<Probe> {
 /// Whether the world has passed a [branch](Probe::Branch). A generator that was seeded from the
 /// world before that must be seeded again.
 pub fn has_branched() -> bool {
-    context::sim().is_some_and(|sim| sim.has_branched())
+    context::sim().is_some_and(Sim::has_branched)
 }
 
 /// Keeps `clue` for the case that the run fails. Only the first clue of a world counts.
@@ -37,5 +38,5 @@ pub fn is_submissions(place: &Location<'_>) -> bool {
 
 /// Takes what a guest has to pass on to its host: watched steps, and a new clue.
 pub fn take_news() -> (Vec<ThreadStep>, Option<Clue>) {
-    context::sim().map(|sim| sim.take_news()).unwrap_or_default()
+    context::sim().map(Sim::take_news).unwrap_or_default()
 }

@@ -51,18 +51,11 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
     // said of building counts.
     let world = World::new(&args.world, &Settings::default());
     views.check_clock(world.clock)?;
-    let source = intake::source(&args.submission, &base)?;
-    if args.date.is_some() && !source.has_date() {
-        return Err(Stop::usage("--date is only for labs in Go"));
-    }
+    let source = source(&args, &mut base)?;
     let debugger = args.debug.then(|| Debugger::of(&source, &base)).transpose()?;
 
     if recorded.is_some() && !is_source_typed {
         whose_code::announce(&source)?;
-    }
-    base.hint_at_course();
-    if let Some(test) = &args.test {
-        base.add_own_test(&source, test);
     }
     let interrupt = Interrupt::listen()?;
     let harness = built(&source, &args, &world, &base, &interrupt)?;
@@ -151,6 +144,19 @@ pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
         terminal::warn(&format!("{switched}, and that may be why"));
     }
     Ok(code)
+}
+
+/// Finds the submission. If the test is one of its author's own, that is added to `base`.
+fn source(args: &ReplayArgs, base: &mut Base) -> Result<Source> {
+    let source = intake::source(&args.submission, base)?;
+    if args.date.is_some() && !source.has_date() {
+        return Err(Stop::usage("--date is only for labs in Go"));
+    }
+    base.hint_at_course();
+    if let Some(test) = &args.test {
+        base.add_own_test(&source, test);
+    }
+    Ok(source)
 }
 
 /// Builds the submission for the run that `args` names.

@@ -10,9 +10,7 @@ const paintRisk = (painter) => {
   const top = place.top - RISK_BAND;
   const y = (share) => top + 8 + (1 - share) * (RISK_BAND - 18);
   ctx.fillStyle = ink("soft");
-  ctx.fillText("100%", 0, y(1), GUTTER - 4);
-  ctx.fillText("0%", 0, y(0));
-  painter.label("continuations that fail", GUTTER + 4, y(0.5), place.width - GUTTER);
+  painter.label("continuations that fail, 0 to 100 %", GUTTER + 4, y(0.5), place.width - GUTTER);
 
   ctx.save();
   ctx.beginPath();

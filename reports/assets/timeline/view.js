@@ -72,7 +72,7 @@ class View {
   // The moment at which the failure became likely, and some of the run on either side.
   toJump([from, to]) {
     const margin = Math.max(to - from, this.line.raw.is_sequence ? 12 * STRIDE : 5e5);
-    this.set(from - margin, to + margin);
+    this.set(from - margin, Math.min(to + margin, this.line.end + margin / 10));
     this.point(to);
   }
 

@@ -79,7 +79,7 @@ impl Cluster {
         also(safety.note(|checkers| checkers.why_nobody_leads(&connected, since)))
     }
 
-    /// "; server 1 stood for election 0.62 s after …": how the leader of now came to lead.
+    /// "; server 1 stood for election when …": how the leader of now came to lead.
     pub(super) fn why_leader_changed(&self) -> String {
         let (leader, _) = self.lab().observers.safety.latest_winner().unzip();
         also(leader.and_then(|leader| self.lab().observers.safety.why_it_stood(leader)))

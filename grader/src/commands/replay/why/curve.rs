@@ -18,7 +18,7 @@ const LEAST_SCORE: f64 = 2.5;
 const FEW_LINES: usize = 4;
 /// and is one part in so many of the run.
 const SHORT_PART: u64 = 512;
-/// A window has so many lines at most, and one part in so many of the log.
+/// A window has so many lines from its jump on, and in all one part in so many of the log at most.
 const WINDOW_LINES: usize = 12;
 const WINDOW_PART: usize = 20;
 
@@ -216,6 +216,13 @@ impl Curve {
                 .find(|jump| jump.rise() >= half && jump.is_significant())
         };
         gaps.iter().enumerate().filter_map(from).min_by_key(|jump| jump.to_ns - jump.from_ns)
+    }
+
+    /// The start of the window for `jump`. Chance often only decides what comes of an earlier
+    /// fault, so a window goes back to the last one, at `fault_ns`, if it has room for that.
+    pub(super) fn window_start(&self, jump: &Jump, fault_ns: u64) -> u64 {
+        let lines = self.lines(fault_ns, self.window_end(jump)).len();
+        if lines <= self.line_times.len() / WINDOW_PART { fault_ns } else { jump.from_ns }
     }
 
     /// The end of the window for `jump`. A timeout or a delay takes effect after it is drawn, so a

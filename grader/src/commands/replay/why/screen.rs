@@ -122,9 +122,7 @@ impl Findings<'_> {
         let around = LINES_AROUND.max(MOST_LINES.saturating_sub(end - first) / 3);
         let (earlier, before) = self.log[..first].split_at(first.saturating_sub(around));
         let mut text = String::new();
-        // The first of these lines only starts the cluster.
-        let mut faults = (0..earlier.len()).filter(|line| earlier[*line].is_fault);
-        if let Some(fault) = faults.next().and(faults.next_back()) {
+        if let Some(fault) = self.last_fault(earlier.len()) {
             text += &self.line(' ', &earlier[fault]);
             text += if fault + 1 < earlier.len() { "    …\n" } else { "" };
         }
@@ -156,6 +154,18 @@ impl Findings<'_> {
         }
         let all = Selection { from_ns, to_ns: Some(to_ns - 1), all: true, ..Selection::default() };
         list::items(self.trace, &all).into_iter().take(2).collect()
+    }
+
+    /// The position of the last fault among the first `lines` of the log.
+    fn last_fault(&self, lines: usize) -> Option<usize> {
+        let mut faults = (0..lines).filter(|line| self.log[*line].is_fault);
+        // The first of these lines only starts the cluster.
+        faults.next().and(faults.next_back())
+    }
+
+    fn window_start(&self, jump: &Jump) -> u64 {
+        let fault = self.last_fault(self.position(jump.from_ns));
+        fault.map_or(jump.from_ns, |fault| self.curve.window_start(jump, self.log[fault].at_ns))
     }
 
     fn position(&self, at_ns: u64) -> usize {
@@ -214,7 +224,7 @@ impl Findings<'_> {
     }
 
     fn log_command(&self, jump: &Jump) -> String {
-        let first = self.position(jump.from_ns).checked_sub(LOG_MARGIN);
+        let first = self.position(self.window_start(jump)).checked_sub(LOG_MARGIN);
         let from = seconds(first.map_or(0, |first| self.log[first].at_ns));
         let last = self.log.get(self.position(jump.to_ns) + LOG_MARGIN);
         let to = last.map(|last| format!(" --to {:.6}", seconds(last.at_ns))).unwrap_or_default();
@@ -251,12 +261,13 @@ impl Findings<'_> {
         if other_failures > 0 {
             parts.push(format!("{} failed much later or in another way", count(other_failures)));
         }
-        if let Some(jump) = self.jumps.first() {
-            let lines = self.curve.lines(jump.from_ns, self.curve.window_end(jump)).len() as u64;
+        if let Some(jump) = self.jumps.first().copied().or_else(|| self.curve.steepest_half()) {
+            let [from_ns, to_ns] = [self.window_start(&jump), self.curve.window_end(&jump)];
+            let [from, to] = bounds(&Jump { from_ns, to_ns, ..jump });
+            let lines = count(self.curve.lines(from_ns, to_ns).len() as u64);
             let all = plural(self.log.len() as u64, "line");
-            parts.extend(
-                (lines > 0).then(|| format!("the window has {} of the log's {all}", count(lines))),
-            );
+            parts
+                .push(format!("the window from {from} s to {to} s has {lines} of the log's {all}"));
         }
         if is_cut_short {
             parts.push("the time ran out, so the shares are rough; --for gives it more".to_owned());
