@@ -476,7 +476,7 @@ fn long_waits_for_a_lock_are_noted() {
     let has = |start: &str, part: &str| {
         notes.iter().any(|note| note.starts_with(start) && note.contains(part))
     };
-    assert!(has("waiter waited 7.", "which short held"), "{notes:#?}");
+    assert!(has("waiter waited 7.", "which short was the last to hold"), "{notes:#?}");
     assert!(has("long has waited ", "; 1 thread waits for that lock"), "{notes:#?}");
 }
 

@@ -49,6 +49,7 @@ fake: exploring for 9 runs, 1 at a time, 1, 2, 3, 5, 7 servers, mixed policies, 
    To keep it as a test, add this to your package's or course's grader.toml:
      [tests."regressions/found-1"]
      scenario = "servers 3; until 0s"
+   Run it with --count 200, since only a few seeds may fail.
 
 Properties checked throughout:
   election safety  violated      1 run
