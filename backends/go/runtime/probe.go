@@ -1,7 +1,7 @@
 //go:build faketime
 
-// What `grader replay --why` asks of a run: to go on with other random numbers from some moment on,
-// or to record the lines at which goroutines lock and wait. Recording changes nothing in the run.
+// A probe of `grader replay --why` gives a run other random numbers from some moment on, or
+// records the lines at which goroutines lock and wait. Recording changes nothing in the run.
 
 package runtime
 

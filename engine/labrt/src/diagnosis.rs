@@ -1,4 +1,4 @@
-//! What the toolkit asks of a simulated world in order to explain a failure. No function here is a
+//! These functions let the toolkit explain a failure in a simulated world. No function here is a
 //! point of choice, and none does anything on the real clock.
 
 use std::panic::Location;

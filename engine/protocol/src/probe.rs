@@ -1,4 +1,4 @@
-//! What `grader replay --why` asks of a run beyond its test and its seed.
+//! Probes let `grader replay --why` change a run, or watch its threads.
 
 use serde::{Deserialize, Serialize};
 
@@ -18,7 +18,7 @@ pub enum Probe {
     Watch {
         /// The start of that window.
         from_ns: u64,
-        /// Its end.
+        /// The end of that window.
         to_ns: u64,
     },
 }

@@ -97,7 +97,7 @@ pub struct Request {
     /// Values for the [named limits](crate::NamedLimit) of the test.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub named_limits: BTreeMap<String, f64>,
-    /// What `grader replay --why` wants of this run; none for an ordinary one.
+    /// The probe that `grader replay --why` applies to this run; none for an ordinary run.
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub probe: Option<Probe>,

@@ -183,7 +183,7 @@ impl Settings {
         if let Some(file) = named {
             return Self::read(file, true, None, profile);
         }
-        // Whoever gives points is told of each file that does not count.
+        // A command that gives points warns of each file that it ignores.
         let matters =
             |file: &PathBuf| matches!(unnamed, Unnamed::OfJudges) || !own::sets_nothing(file);
         for file in files_above(folder).filter(matters) {

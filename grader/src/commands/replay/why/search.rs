@@ -34,7 +34,7 @@ pub(super) struct Search<'a> {
     pub(super) interrupt: &'a Interrupt,
 }
 
-/// What a search has taken.
+/// The runs and the time that a search has used.
 #[derive(Default)]
 pub(super) struct Effort {
     pub(super) runs: u64,
