@@ -44,7 +44,9 @@ impl Checkers {
 
     /// The server that has restarted between the two events of `violation`, if one has.
     fn restarted_within(&self, violation: &Violation) -> Option<ServerId> {
-        let first = *violation.servers.first()?;
+        // A faulty message may name a server that does not exist.
+        let mut servers = violation.servers.iter().copied().filter(|id| *id < self.servers.len());
+        let first = servers.clone().next()?;
         let was_in = |server: ServerId, term: Term| {
             (1..=self.servers[server].terms_at_start.shown).contains(&term)
         };
@@ -66,14 +68,12 @@ impl Checkers {
                 was_in(first, *violation.terms.iter().max()?).then_some(first)
             }
             // No server may stand in a term that it had reached before its restart.
-            ElectionSafety | LeaderAppendOnly | LogMatching => {
-                violation.servers.iter().copied().find(|&server| {
-                    violation.terms.iter().any(|&term| {
-                        let life = self.candidates.get(&(term, server)).map(|stood| stood.life);
-                        life == Some(self.servers[server].life) && was_in(server, term)
-                    })
+            ElectionSafety | LeaderAppendOnly | LogMatching => servers.find(|&server| {
+                violation.terms.iter().any(|&term| {
+                    let life = self.candidates.get(&(term, server)).map(|stood| stood.life);
+                    life == Some(self.servers[server].life) && was_in(server, term)
                 })
-            }
+            }),
             _ => None,
         }
     }

@@ -1,7 +1,7 @@
 //! Numbers at the ends of their range.
 
 use super::*;
-use crate::{AppliedLog, Install, Reply, Unread};
+use crate::{AppliedLog, Install, Reply, Unread, Violation};
 
 fn number() -> impl Strategy<Value = u64> {
     let near = |end: u64| end - 2..=end;
@@ -98,4 +98,11 @@ fn an_index_below_zero_is_the_senders_fault() {
     let failure = cluster.0.failure(&sent.expect_err("it is wrong"));
     assert_eq!(failure.title(), "check failed (course rule: numbering)");
     assert!(failure.message.starts_with("server 0 names index 18446744073709551615, which no run"));
+}
+
+#[test]
+fn a_violation_may_name_a_leader_that_does_not_exist() {
+    let violation = Violation::new(Property::LogMatching, "the logs differ".to_owned());
+    let failure = replicated().0.failure(&violation.servers([1, 3]).terms([1]));
+    assert!(failure.message.starts_with("the logs differ"), "{}", failure.message);
 }
