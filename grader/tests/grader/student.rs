@@ -151,6 +151,16 @@ fn everyday_mistakes_are_named() {
 
 #[test]
 #[ignore = "slow"]
+fn a_raft_that_saves_nothing_is_named_under_a_service() {
+    let lab = Lab::new("sdk/python");
+    let head = "    def save_vote(self):\n";
+    lab.edit("raft.py", &[[head, &format!("    def save(self, key, value): pass\n{head}")]]);
+    let said = lab.grader("run kv/crashes --seed 1", TESTS_FAILED);
+    assert_says(&said, &["had saved nothing at all when it restarted"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_kept_scenario_is_a_test_of_the_students_alone() {
     let lab = Lab::new(RUST);
     lab.edit("src/state.rs", &[["saved.is_empty()", "saved.len() < 999"]]);

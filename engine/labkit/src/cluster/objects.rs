@@ -172,6 +172,7 @@ impl<C: Contract> Servers for Objects<C> {
     fn start(cluster: &Cluster<Self>, start: StartContext) -> Result<(Instance<C>, Server)> {
         let StartContext { life, peers, storage } = start;
         let observed = cluster.lab().observers.iter().filter_map(|it| it.starts(life)).collect();
+        cluster.lab().observers.iter().for_each(|observer| observer.restores(life, &storage));
         let shared = Arc::downgrade(&cluster.0);
         let events = Events::new(move |event: C::Event| {
             // Beside the test, the threads of a crashed life go on.

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use labapi::Persister;
 use labrpc::tap::{HandleTap, SendTap};
 
 use super::{ClusterEvent, Incarnation, ServerId};
@@ -33,6 +34,12 @@ pub trait Observer<E>: Send + Sync {
     fn starts(&self, life: Incarnation) -> Option<Arc<dyn HandleTap>> {
         let _ = life;
         None
+    }
+
+    /// Called after [`starts`](Self::starts), with the storage that `life` gets.
+    #[doc(hidden)]
+    fn restores(&self, life: Incarnation, storage: &Persister) {
+        let _ = (life, storage);
     }
 
     /// Returns the tap for the calls of `from` to the server `to`, if they are to be watched.

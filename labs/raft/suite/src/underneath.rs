@@ -6,7 +6,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use labapi::Contract;
+use labapi::{Contract, Persister};
 use labkit::cluster::{ClusterEvent, Incarnation, Objects, Observer, ServerId, Topology};
 use labkit::{Context, PropertyCheck};
 use labrpc::Answer;
@@ -127,6 +127,12 @@ impl<E> Observer<E> for Watch<E> {
         self.checkers.applied.begin(at);
         observers.starts(at);
         Some(Arc::new(OfServers(Incoming { observers, at, inspector: None })))
+    }
+
+    fn restores(&self, life: Incarnation, storage: &Persister) {
+        if let Some(life) = self.checkers.member(life) {
+            self.checkers.observers.restores(life, storage);
+        }
     }
 
     fn link(&self, from: Incarnation, to: ServerId) -> Option<Arc<dyn SendTap>> {
