@@ -66,6 +66,18 @@ fn a_test_without_a_cluster_has_no_columns() {
 }
 
 #[test]
+fn a_request_after_a_fault_is_shown_after_it() {
+    let mut trace = TraceWriter::default();
+    trace.up(3);
+    trace.wait(50_000).request(0, 1, "to=1 rpc=vote term=1 last=0@0");
+    trace.wait(1).driven(TraceEvent::Disconnect, 0);
+    trace.wait(1).request(0, 2, "to=2 rpc=vote term=1 last=0@0");
+    let log = all_shown(&trace.read(), 200);
+    let (before, after) = log.split_once("disconnect 0").expect(&log);
+    assert!(before.contains("→ 1: vote") && after.contains("→ 2: vote"), "{log}");
+}
+
+#[test]
 fn a_test_that_is_over_stops_its_servers() {
     let mut trace = TraceWriter::default();
     trace.up(2);

@@ -247,6 +247,8 @@ impl<'a> Digest<'a> {
                     self.taken[at] = true;
                     last = at;
                 }
+                // An event after a crash or a cut must not be shown before it.
+                Gather::Pass if matches!(event.what, EventKind::Driven(_)) => break,
                 Gather::Pass => {}
                 Gather::Stop => break,
             }
