@@ -74,7 +74,7 @@ fn a_request_after_a_fault_is_shown_after_it() {
     trace.wait(1).request(0, 2, "to=2 rpc=vote term=1 last=0@0");
     let log = all_shown(&trace.read(), 200);
     let (before, after) = log.split_once("disconnect 0").expect(&log);
-    assert!(before.contains("→ 1: vote") && after.contains("→ 2: vote"), "{log}");
+    assert!(before.contains("→ 1: vote") && after.contains("(unreachable: 2): vote"), "{log}");
 }
 
 #[test]
