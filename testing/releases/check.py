@@ -20,6 +20,11 @@ from itertools import filterfalse
 from pathlib import Path
 
 
+def library(files: list[str]) -> Path:
+    """Returns a crate's file with a hash in its name. A parallel build may replace the others."""
+    return Path(next((file for file in files if file.endswith(".rmeta")), files[0]))
+
+
 def crates(toolkit: Path, command: list[str]) -> list[str]:
     """Returns rustc's flags for the toolkit's crates and those that they depend on."""
     cargo = ["cargo", *command, "--workspace", "--lib", "--locked", "--message-format=json"]
@@ -28,7 +33,7 @@ def crates(toolkit: Path, command: list[str]) -> list[str]:
     # Of two crates with one name, ours counts, or else the later version.
     built.sort(key=lambda one: (one["package_id"].startswith("path+"), one["package_id"]))
     files = {
-        one["target"]["name"]: Path(one["filenames"][0])
+        one["target"]["name"]: library(one["filenames"])
         for one in built
         if {"lib", "rlib", "proc-macro"} & set(one["target"]["kind"])
     }
