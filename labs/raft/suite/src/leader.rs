@@ -44,8 +44,7 @@ impl Cluster {
             several => format!("one leader among {}", name_servers(several)),
         };
         Err(self.ctx().overdue(format!(
-            "expected {expected}; after {tries} tries ({:.1} s) none claimed leadership (terms: \
-             {}){}",
+            "expected {expected}; after {tries} tries ({:.1} s) none claimed leadership ({}){}",
             began.elapsed().as_secs_f64(),
             terms(&views),
             self.why_nobody_leads(since),
@@ -93,7 +92,7 @@ impl Cluster {
         }
         let why = self.lab().observers.safety.why_it_stood(now);
         Err(self.ctx().overdue(format!(
-            "expected server {leader} to remain leader, but server {now} leads (terms: {}){}",
+            "expected server {leader} to remain leader, but server {now} leads ({}){}",
             terms(&self.views()),
             also(why),
         )))
@@ -102,12 +101,11 @@ impl Cluster {
     /// Expects that all connected servers are in the same term; returns it.
     pub fn same_term(&self) -> Result<Term> {
         let views = self.views();
-        let in_term = |view: &View| format!("server {} is in term {}", view.server, view.term);
         match views.first().map(|view| view.term) {
             Some(term) if views.iter().all(|view| view.term == term) => Ok(term),
             _ => Err(self.ctx().failure(format!(
                 "expected all connected servers in one term, but {}",
-                views.iter().map(in_term).collect::<Vec<_>>().join(", ")
+                terms(&views)
             ))),
         }
     }
@@ -170,12 +168,12 @@ pub(super) fn also(why: Option<String>) -> String {
     why.map_or_else(String::new, |why| format!("; {why}"))
 }
 
-/// "0: 7, 2: 8".
+/// The term of each server: "server 0 is in term 7, server 2 in term 8".
 fn terms(views: &[View]) -> String {
     let mut text = String::new();
     for View { server, term, .. } in views {
-        let separator = if text.is_empty() { "" } else { ", " };
-        let _ = write!(text, "{separator}{server}: {term}");
+        let (separator, verb) = if text.is_empty() { ("", " is") } else { (", ", "") };
+        let _ = write!(text, "{separator}server {server}{verb} in term {term}");
     }
     text
 }
