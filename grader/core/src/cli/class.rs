@@ -9,11 +9,15 @@ use super::batch::ShardArgs;
 use super::values::Span;
 use super::{GoArgs, TestArgs};
 
+const NO_RUN: &str = "Read the uploads and show the questions about them, but run nothing. With \
+                      --shard, also build what the runs need";
+
 /// `grader class`. It is graded whole, whatever fails.
 #[derive(Debug, Args)]
 #[command(mut_arg("fail_fast", |arg| arg.hide(true)))]
 #[command(mut_arg("no_fail_fast", |arg| arg.hide(true)))]
 #[command(mut_arg("no_tests", |arg| arg.hide(true)))]
+#[command(mut_arg("no_run", |arg| arg.help(NO_RUN)))]
 #[command(group = ArgGroup::new("parts").args(["shard", "merge"]).multiple(true))]
 pub struct ClassArgs {
     /// The download from a course platform, packed or not; or a folder with a folder, a

@@ -8,14 +8,14 @@ use clap_complete::Shell;
 /// `grader completions`.
 #[derive(Debug, Args)]
 pub struct CompletionsArgs {
-    /// The shell
+    /// The shell. For bash, save the script as ~/.local/share/bash-completion/completions/grader
     pub shell: Shell,
 }
 
 /// `grader man`.
 #[derive(Debug, Args)]
 pub struct ManArgs {
-    /// The folder for the pages: one for `grader`, one for each of its commands
+    /// The folder for the pages, such as ~/.local/share/man/man1. Each command gets one
     #[arg(value_name = "DIR")]
     pub folder: PathBuf,
 }
