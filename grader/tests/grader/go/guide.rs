@@ -37,7 +37,7 @@ fn the_guides_commands_find_its_bug_and_pass_after_its_fix() {
         let words: Vec<&str> = command.split_whitespace().collect();
         let (codes, stable): (&[i32], &[&str]) = match words[..] {
             // Other tests cover these, which download or compile for long.
-            ["tar", ..] | ["grader", "go" | "doctor", ..] | [.., "--race"] => continue,
+            ["grader", "go" | "doctor", ..] | [.., "--race"] => continue,
             ["cd", to] => {
                 folder = dir.path(to);
                 continue;
