@@ -188,7 +188,7 @@ impl<S> AsMember<S> for Entry<S> {
     }
 }
 
-impl<S> UploadPlace for Entry<S> {
+impl<S> UploadPlace<S> for Entry<S> {
     fn folder(&self) -> &Path {
         &self.path
     }

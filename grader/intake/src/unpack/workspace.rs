@@ -168,7 +168,10 @@ impl Workspace {
 
 /// The upload of a row, as far as an [`Edit`] has to know it.
 #[doc(hidden)]
-pub trait UploadPlace {
+///
+/// `S` is the type parameter of `classroom`'s `Entry`, which callers of [`Edit::is_of_upload`] may
+/// name.
+pub trait UploadPlace<S = ()> {
     /// The folder of its package.
     fn folder(&self) -> &Path;
 
@@ -179,10 +182,10 @@ pub trait UploadPlace {
 impl Edit {
     /// Whether its file `path` belongs to the upload of `entry`, and that upload is the same as
     /// before the edit. The edited folder lies beside the row's package, or is a whole download.
-    pub fn is_of_upload<E: UploadPlace>(
+    pub fn is_of_upload<S>(
         &self,
         path: &Path,
-        entry: &E,
+        entry: &impl UploadPlace<S>,
         workspace: &Workspace,
     ) -> bool {
         let around = self.folder.parent().unwrap_or(&self.folder);
