@@ -68,6 +68,9 @@ fn fault(path: &Path, link: &str) -> Option<String> {
     if !target.exists() {
         return Some(format!("{shown}: {link}: there is no such file"));
     }
+    if file.starts_with("../grader/") {
+        return Some(format!("{shown}: {link}: in the release archive, `grader` is the command"));
+    }
     let leads = anchor.is_empty() || Page::read(&target).anchors.contains(anchor);
     (!leads).then(|| format!("{shown}: {link}: there is no such heading"))
 }
