@@ -63,7 +63,8 @@ impl Limits {
 
 /// The failure of a run that went over the limit with this `key` in the settings.
 fn over(kind: FailureKind, message: String, key: &str) -> Failure {
-    let details = vec![format!("a course can raise this limit: `{key}` in its grader.toml")];
+    let details =
+        vec![format!("a course can raise this limit: `{key}` under [limits] in grader.toml")];
     Failure { details, ..Failure::new(kind, message) }
 }
 

@@ -21,8 +21,8 @@ const MANIFEST: &str = "Cargo.toml";
 const IN_GO: &str = "it is in Go; name the folder with the course's tests with --tests DIR";
 
 /// Said of files in Python or Java that make no package.
-const IN_OTHER: &str = "there is no Cargo.toml or node.toml, and no file has the name that it has \
-                        in the starter, such as raft.py or Raft.java; hand in the whole folder";
+const IN_OTHER: &str = "there is no Cargo.toml or node.toml, and no edited file with a name from \
+                        the starter, such as raft.py or Raft.java; hand in the whole folder";
 
 /// The submission in a folder that was named lies at most so many folders down.
 const DEPTH: usize = 5;

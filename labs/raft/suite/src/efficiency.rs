@@ -86,8 +86,10 @@ fn too_many(cluster: &Cluster, limit: &Limit, message: String) -> Failure {
 fn over(cluster: &Cluster, limit: &Limit, message: String) -> Failure {
     let sent = cluster.lab().observers.safety.note(|checkers| checkers.requests_by_kind());
     let sent = (!sent.is_empty()).then(|| format!("since their start, the servers sent {sent}"));
-    let raise =
-        format!("a course can raise this limit: `limits.{}` in its grader.toml", limit.name);
+    let raise = format!(
+        "a course can raise this limit: `limits.{}` under [suites.ID] in grader.toml",
+        limit.name
+    );
     Failure { details: sent.into_iter().chain([raise]).collect(), ..cluster.ctx().failure(message) }
 }
 

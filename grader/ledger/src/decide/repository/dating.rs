@@ -95,6 +95,7 @@ impl<'a> Scenario<'_, 'a> {
         let mut commits = own.map(|(commit, _)| commit).chain(&history.commits);
         let Some(commit) = commits.find(is_rebased) else { return };
         let id = short(&commit.id);
+        // Stored answers hash this sentence. To reword the question, change only the shown text.
         let fact = format!(
             "Commit {id} was written on time, and rebased or amended later: which time counts?"
         );
@@ -295,6 +296,7 @@ impl<'a> Scenario<'_, 'a> {
             |at: &usize| is_new[*at] && self.cost_at(times[*at]) < self.cost_at(floor);
         let backdated: Vec<usize> = (0..times.len()).filter(is_backdated).collect();
         backdated.first()?;
+        // Stored answers hash this sentence, so the id must keep it.
         let text = "Its history was rewritten after a late commit was graded: which time counts?";
         let doubt = Doubt::new(Topic::Commit, &[&self.row.id, &floor.to_string(), text], text)
             .or(WRITTEN, "those that the commits have now", Role::IfBetter)
