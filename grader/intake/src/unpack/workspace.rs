@@ -167,10 +167,10 @@ impl Workspace {
 }
 
 /// The upload of a row, as far as an [`Edit`] has to know it.
-#[doc(hidden)]
 ///
 /// `S` is the type parameter of `classroom`'s `Entry`, which callers of [`Edit::is_of_upload`] may
 /// name.
+#[doc(hidden)]
 pub trait UploadPlace<S = ()> {
     /// The folder of its package.
     fn folder(&self) -> &Path;
