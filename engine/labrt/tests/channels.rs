@@ -121,9 +121,9 @@ in_both_worlds! {
     }
 
     fn after_delivers_once_and_tick_again_and_again() {
+        assert_eq!(after(Duration::from_mins(1)).try_recv(), Err(TryRecvError::Empty));
         let start = Instant::now();
         let once = after(3 * MILLI);
-        assert_eq!(once.try_recv(), Err(TryRecvError::Empty));
         assert!(once.recv().unwrap() >= start + 3 * MILLI);
         assert!(start.elapsed() >= 3 * MILLI);
         assert_eq!(once.recv_timeout(MILLI), Err(RecvTimeoutError::Timeout));

@@ -435,12 +435,10 @@ fn threads_without_end_are_a_verdict() {
 
 #[test]
 fn a_world_ends_at_its_time_limit() {
-    for (config, step) in
-        [(Config::sim(1), Duration::from_hours(5)), (Config::real(1), Duration::from_secs(5))]
-    {
+    for config in [Config::sim(1), Config::real(1)] {
         let limit = Duration::from_millis(50);
         let config = Config { time_limit: Some(limit), ..config };
-        let outcome = world::run(config, move || thread::sleep(step));
+        let outcome = world::run(config, || thread::sleep(Duration::from_hours(5)));
         let is_sim = outcome.stats.steps > 0;
         if is_sim {
             assert!(outcome.stats.time < 2 * limit, "{:?}", outcome.stats.time);
