@@ -179,7 +179,7 @@ mod tests {
 
         let refused = RequestVoteReply { term: 1, vote_granted: false };
         state.handle_vote_reply(1, &ballot, &refused);
-        let later = now + BALLOT * 2;
+        let later = Instant::now() + BALLOT * 2;
         assert_eq!(state.time_to_ask_again(later), Some(Duration::ZERO));
         assert_eq!(state.ask_again(later), (ballot.clone(), vec![2]), "server 1 has answered");
         assert_eq!(state.time_to_ask_again(later), Some(BALLOT));
