@@ -22,13 +22,26 @@ fn failure(test: &Test, knobs: Knobs, config: Config) -> Option<Failure> {
     }
 }
 
-/// All at once: on the real clock they mostly wait.
-fn passes(config: &Config) {
+/// The beginnings of the failure messages that a stalled thread can cause on the real clock.
+const TIMING_FAILURES: &[&str] = &[
+    "expected the call to take no time",
+    "expected the waiting call to fail promptly",
+    "expected the slowest call to fail after",
+    "expected 40 to 90 of 100 replies to be late",
+    "expected no reply to be later than",
+    "expected prompt replies",
+];
+
+/// Runs all tests at once, since they mostly wait on the real clock. Ignores failures whose message
+/// begins with one of `ignored`.
+fn passes(config: &Config, ignored: &[&str]) {
     std::thread::scope(|scope| {
         for test in SUITE.tests {
             for knobs in [Knobs::comp385(), Knobs::cs350()] {
                 scope.spawn(move || {
-                    let failure = failure(test, knobs, config.clone());
+                    let failure = failure(test, knobs, config.clone()).filter(|failure| {
+                        !ignored.iter().any(|start| failure.message.starts_with(start))
+                    });
                     assert_eq!(failure, None, "{} with {config:?}", test.id);
                 });
             }
@@ -38,12 +51,12 @@ fn passes(config: &Config) {
 
 #[test]
 fn passes_in_a_simulated_world() {
-    (0..5).for_each(|seed| passes(&Config::sim(seed)));
+    (0..5).for_each(|seed| passes(&Config::sim(seed), &[]));
 }
 
 #[test]
 fn passes_in_a_real_world() {
-    passes(&Config::real(0));
+    passes(&Config::real(0), TIMING_FAILURES);
 }
 
 #[test]
