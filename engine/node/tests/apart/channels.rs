@@ -177,13 +177,7 @@ channels! {
         }
         0
     }, |_from| share_of_common();
-    "wait-at-a-word-of-the-program": |to| {
-        let word = word(to);
-        std::thread::spawn(move || {
-            call!(SYS_futex, &raw const *word, libc::FUTEX_WAIT, *word, null_mut::<u8>())
-        });
-        0
-    }, |from| {
+    "wait-at-a-word-of-the-program": |to| start_futex_waiter(word(to)), |from| {
         // Who is to wait may take a moment.
         let wake = || call!(SYS_futex, &raw const *word(from), libc::FUTEX_WAKE, 1);
         let pause = || std::thread::sleep(Duration::from_millis(10));
@@ -221,6 +215,21 @@ fn word(other: u32) -> &'static u32 {
     static WORDS: [u32; 65_521] = [7; 65_521];
     let pair = u64::from(std::process::id()) * u64::from(other);
     &WORDS[pair as usize % WORDS.len()]
+}
+
+/// Starts a thread that waits on the futex `word`, and returns 0 once that thread is blocked. An
+/// isolated process cannot read the thread's state, and does not wait for it.
+fn start_futex_waiter(word: &'static u32) -> i64 {
+    let (sender, receiver) = std::sync::mpsc::channel();
+    std::thread::spawn(move || {
+        let _ = sender.send(call!(SYS_gettid));
+        call!(SYS_futex, &raw const *word, libc::FUTEX_WAIT, *word, null_mut::<u8>())
+    });
+    let stat_file = format!("/proc/self/task/{}/stat", receiver.recv().unwrap_or(0));
+    while fs::read_to_string(&stat_file).is_ok_and(|stat| !stat.contains(") S ")) {
+        std::thread::sleep(Duration::from_millis(1));
+    }
+    0
 }
 
 fn common_file() -> std::path::PathBuf {
