@@ -149,8 +149,14 @@ fn a_flaky_report(tools: &BrowserTools) {
     assert!(page.text(&failure).contains("check failed in 2 of 50 runs"));
     assert!(page.text(&failure).contains("What led there"));
     page.allow_clipboard();
+    // The button shows its new label for only three seconds, so the page records the label.
+    page.eval(&format!(
+        "const button = document.querySelector(\"{failure} .copy\"); \
+         const record = () => {{ window.firstNewLabel ??= button.textContent; }}; \
+         new MutationObserver(record).observe(button, {{childList: true}})"
+    ));
     page.click(&format!("{failure} .copy"));
-    page.until("it says so", |page| page.text(&format!("{failure} .copy")) == "Copied");
+    page.until("it says so", |page| page.eval("return window.firstNewLabel") == "Copied");
     assert!(
         page.clipboard()
             .starts_with("grader replay -S ../my-raft --test part2/reconcile-long-logs --seed ")
