@@ -73,7 +73,12 @@ fn processes_share_their_tmp_without_a_mount() {
 #[test]
 fn the_first_thing_that_went_wrong_is_the_headline() {
     let dir = dir();
-    let report = reported(&dir, "-S clock/fails --time-limit 1", TESTS_FAILED);
+    // Two tests are repeated on the real clock and must pass there, even on a busy machine.
+    let limits = "[limits]\ntime-limit = 1\n\
+                  [tests.'go/tool-starts-our-program']\ntime-limit = 120\n\
+                  [tests.'go/file-is-new']\ntime-limit = 120\n";
+    dir.write("grader.toml", limits);
+    let report = reported(&dir, "-S clock/fails", TESTS_FAILED);
     let tests = report["suites"][0]["tests"].as_array().expect("tests");
     let told = |test: &Value| {
         let failure = &test["failures"][0];
