@@ -111,7 +111,16 @@ fn the_first_thing_that_went_wrong_is_the_headline() {
 #[test]
 fn a_log_has_no_registers() {
     let dir = dir();
-    let words = "replay -S clock/fails --test go/spins --seed 1 --clock real --time-limit 0.5";
+    // The test signals itself. A short time limit could expire before Go handles the signal.
+    let test = r#"package fails
+import ("syscall"; "testing"; "time")
+func TestQuits(t *testing.T) {
+    if err := syscall.Kill(syscall.Getpid(), syscall.SIGQUIT); err != nil { t.Fatal("no signal") }
+    time.Sleep(time.Hour)
+}
+"#;
+    dir.write("clock/fails/quits_test.go", test);
+    let words = "replay -S clock/fails --test go/quits --seed 1 --clock real";
     let replayed = grader(&dir, words).assert().code(TESTS_FAILED);
     let output = replayed.get_output();
     let said = String::from_utf8_lossy(&[&*output.stdout, &output.stderr].concat()).into_owned();
