@@ -1,5 +1,7 @@
 //! Processes that die, stand still, come too late or do not belong.
 
+use std::fs;
+
 use rustix::process::{Signal, kill_process};
 
 use crate::processes::{Process, attempts, runs, stop, wait_for};
@@ -24,6 +26,20 @@ fn start_worker(dir: &TestDir) -> Process {
     Process::start(dir, "worker --app wc --output out")
 }
 
+/// Starts a worker for a running coordinator, and stops the worker in the middle of a task.
+///
+/// Until then the first book is a named pipe without a writer. Opening it blocks, so the worker
+/// cannot finish the job early. When the worker continues, it opens the restored book instead.
+fn start_stopped_worker(dir: &TestDir) -> Process {
+    let (book, saved) = (dir.path("book-0.txt"), dir.path("book-0.saved"));
+    fs::rename(&book, &saved).expect("the book is moved away");
+    snapbox::cmd::Command::new("mkfifo").arg(&book).assert().success();
+    let worker = start_worker(dir);
+    worker.stop_in_a_task(dir);
+    fs::rename(&saved, &book).expect("the book is restored");
+    worker
+}
+
 const WELL: (Option<i32>, String) = (Some(0), String::new());
 
 #[test]
@@ -32,8 +48,7 @@ fn a_worker_that_dies_in_a_task() {
     let books = dir.books(2, LONG_BOOK);
     let expected = expected(&dir, &books);
     let coordinator = start_coordinator(&dir, &format!("--reissue-after 200ms {books}"));
-    let victim = start_worker(&dir);
-    victim.stop_in_a_task(&dir);
+    let victim = start_stopped_worker(&dir);
     victim.signal(Signal::KILL);
     assert_eq!(victim.end().0, None);
     assert_eq!(attempts(&dir.path("out")).len(), 1, "what it leaves");
@@ -50,8 +65,7 @@ fn a_worker_that_wakes_up_after_the_job() {
     let books = dir.books(2, LONG_BOOK);
     let expected = expected(&dir, &books);
     let coordinator = start_coordinator(&dir, &format!("--reissue-after 200ms {books}"));
-    let sleeper = start_worker(&dir);
-    sleeper.stop_in_a_task(&dir);
+    let sleeper = start_stopped_worker(&dir);
     let other = start_worker(&dir);
     assert_eq!(coordinator.end(), WELL);
     assert_eq!(other.end(), WELL);
@@ -69,8 +83,7 @@ fn a_backup_task_does_not_wait_for_the_time_to_be_over() {
     let expected = expected(&dir, &books);
     let words = format!("--reissue-after 1h --backup-tasks {books}");
     let coordinator = start_coordinator(&dir, &words);
-    let sleeper = start_worker(&dir);
-    sleeper.stop_in_a_task(&dir);
+    let sleeper = start_stopped_worker(&dir);
     let other = start_worker(&dir);
     assert_eq!(coordinator.end(), WELL);
     assert_eq!(other.end(), WELL);
@@ -83,8 +96,7 @@ fn a_coordinator_that_dies() {
     let books = dir.books(2, LONG_BOOK);
     let expected = expected(&dir, &books);
     let coordinator = start_coordinator(&dir, &books);
-    let worker = start_worker(&dir);
-    worker.stop_in_a_task(&dir);
+    let worker = start_stopped_worker(&dir);
     coordinator.signal(Signal::KILL);
     assert_eq!(coordinator.end().0, None);
     worker.signal(Signal::CONT);
