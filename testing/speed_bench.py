@@ -46,13 +46,22 @@ def cpu_s(folder: Path, *command: str | Path, more: dict[str, str] | None = None
     return usage.ru_utime + usage.ru_stime
 
 
+def profile_flags(clone: Path) -> list[str]:
+    """Cargo's flags in the clone's README. Up to version 1.3.0, that was `--release`."""
+    return ["--release"] if "$ cargo run --release" in (clone / "README.md").read_text() else []
+
+
+def built_command(clone: Path) -> Path:
+    return clone / "target" / ("release" if profile_flags(clone) else "debug") / "grader"
+
+
 def grader(clone: Path, *words: str) -> Work:
-    return lambda: cpu_s(clone, clone / "target/release/grader", *words)
+    return lambda: cpu_s(clone, built_command(clone), *words)
 
 
 def after_edit(clone: Path, scratch: Path) -> Work:
     """A student's package with the reference Raft, in which each call changes one function."""
-    command, package = clone / "target/release/grader", Path(tempfile.mkdtemp(dir=scratch)) / "mine"
+    command, package = built_command(clone), Path(tempfile.mkdtemp(dir=scratch)) / "mine"
     cpu_s(clone, command, "new", "raft", package, "--toolkit", clone)
     shutil.rmtree(package / "src")
     shutil.copytree(clone / "raft/src", package / "src")
@@ -72,7 +81,7 @@ def after_edit(clone: Path, scratch: Path) -> Work:
 def first_command(clone: Path, _: Path) -> Work:
     if (clone / "target").exists():
         sys.exit(f"{clone} has been built in; take a fresh clone, or leave out the row `first`")
-    return lambda: cpu_s(clone, "cargo", "run", "--release", "--", *MAIN_JOB)
+    return lambda: cpu_s(clone, "cargo", "run", *profile_flags(clone), "--", *MAIN_JOB)
 
 
 def from_archive(clone: Path, home: Path, toolchain: str | None = None) -> Work:
@@ -112,7 +121,7 @@ def in_language(name: str) -> Callable[[Path, Path], Work]:
 
 ROWS: dict[str, Callable[[Path, Path], Work]] = {
     "first": first_command,
-    "tests": lambda clone, _: lambda: cpu_s(clone, "cargo", "test", "--release"),
+    "tests": lambda clone, _: lambda: cpu_s(clone, "cargo", "test", *profile_flags(clone)),
     "student": student,
     "other-rust": other_rust,
     "archive": student,

@@ -16,6 +16,8 @@ fn main() -> io::Result<()> {
     let commit = commit::of(&root, &mut pack.sources).unwrap_or_default();
     println!("cargo::rustc-env=TOOLKIT_COMMIT={commit}");
     println!("cargo::rustc-env=TOOLKIT_OPT_LEVEL={}", env::var("OPT_LEVEL").unwrap_or_default());
+    let is_release = env::var("PROFILE").is_ok_and(|profile| profile == "release");
+    println!("cargo::rustc-env=TOOLKIT_PROFILE={}", if is_release { "release" } else { "dev" });
     for source in &pack.sources {
         println!("cargo::rerun-if-changed={}", source.display());
     }

@@ -4,7 +4,7 @@
 //! that no candidate wins shows as a term without a leader. On a reliable network the votes were
 //! split; on an unreliable one most of these elections failed for lost ballots instead.
 //!
-//!     cargo run --release --example split_votes
+//!     cargo run --example split_votes
 
 #[path = "../tests/common/mod.rs"]
 mod common;

@@ -46,7 +46,11 @@ fn exec() -> Result<Infallible, String> {
 fn grader() -> PathBuf {
     let toolkit = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let noted = fs::read(toolkit.join("grader.path")).map(path);
-    let mut known = noted.into_iter().chain([toolkit.join("target/release/grader")]);
+    let newest_in_clone = ["target/debug/grader", "target/release/grader"]
+        .map(|file| toolkit.join(file))
+        .into_iter()
+        .max_by_key(|file| file.metadata().and_then(|metadata| metadata.modified()).ok());
+    let mut known = noted.into_iter().chain(newest_in_clone);
     known.find(|file| file.is_file()).unwrap_or_else(|| "grader".into())
 }
 

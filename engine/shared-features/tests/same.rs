@@ -29,3 +29,31 @@ fn adding_a_lab_compiles_no_library_again() {
     assert_eq!(changed.collect::<Vec<_>>(), ["harness", "submission-deps"]);
     assert!(!least.iter().any(|it| it.contains("-suite") || it.starts_with("regex")), "{least:?}");
 }
+
+/// The crates of other people that are built with `options`, and that the whole workspace builds
+/// with other features.
+fn rebuilt_with(options: &str, workspace: &BTreeSet<String>) -> Vec<String> {
+    // `cargo tree` shows the path of each of our own crates.
+    crates(options).difference(workspace).filter(|line| !line.contains(" (/")).cloned().collect()
+}
+
+#[test]
+fn the_readmes_commands_share_their_dependencies_with_the_whole_workspace() {
+    let workspace = crates("--workspace");
+    for options in ["--edges normal,build", "--edges normal,build,dev", "--package raft"] {
+        assert_eq!(rebuilt_with(options, &workspace), [""; 0], "{options}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn testing_one_package_compiles_no_dependency_again() {
+    let workspace = crates("--workspace");
+    let with_tests = crates("--workspace --invert test-features --depth 1");
+    assert!(with_tests.len() > 30, "{with_tests:?}");
+    let packages = with_tests.iter().filter_map(|line| line.split(' ').next());
+    for package in packages.filter(|package| *package != "test-features") {
+        let rebuilt = rebuilt_with(&format!("--package {package}"), &workspace);
+        assert_eq!(rebuilt, [""; 0], "{package}: add the missing features to testing/features");
+    }
+}

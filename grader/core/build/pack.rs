@@ -80,6 +80,7 @@ impl Pack {
             }
         }
         narrow(&mut workspace, &crates)?;
+        use_dev_settings_for_release(&mut workspace);
         let members = workspace["workspace"]["members"].as_array().into_iter().flatten();
         for lab in members.filter_map(|member| member.as_str()?.strip_suffix("/api")) {
             pack.add(root, &format!("{lab}/lab.toml"))?;
@@ -168,6 +169,7 @@ fn of_platforms(manifest: &mut Table, to_do: impl FnMut(&mut Table)) {
 fn narrow(workspace: &mut Table, crates: &[String]) -> io::Result<()> {
     let broken = || io::Error::other("the workspace's Cargo.toml has no members");
     let table = workspace.get_mut("workspace").and_then(Value::as_table_mut).ok_or_else(broken)?;
+    table.remove("default-members");
     let members = table.get_mut("members").and_then(Value::as_array_mut).ok_or_else(broken)?;
     let is_packed = |folder: &str| crates.iter().any(|known| known == folder);
     members.retain(|member| member.as_str().is_some_and(is_packed));
@@ -177,6 +179,18 @@ fn narrow(workspace: &mut Table, crates: &[String]) -> io::Result<()> {
         });
     }
     Ok(())
+}
+
+/// Replaces the release profile with a copy of the dev profile.
+///
+/// An installed command builds the unpacked toolkit with `--release` while a student waits for the
+/// first verdict. Optimizing every crate would make that wait longer.
+fn use_dev_settings_for_release(workspace: &mut Table) {
+    if let Some(profiles) = workspace.get_mut("profile").and_then(Value::as_table_mut)
+        && let Some(dev) = profiles.get("dev").cloned()
+    {
+        profiles.insert("release".to_owned(), dev);
+    }
 }
 
 fn shared_dependencies(workspace: &Table) -> Option<&Table> {

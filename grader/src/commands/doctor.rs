@@ -177,7 +177,7 @@ fn command() -> Finding {
     }
     Lacking(format!(
         "grader {} is not optimized, which slows down classes and labs in Go; use the release \
-         archive, or add `--config profile.release.opt-level=2` to `cargo install`",
+         archive, or build it in a clone with `--release` or `cargo install`",
         cli::version()
     ))
 }

@@ -19,6 +19,10 @@ use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity};
 
+/// The cargo profile that this command was built with: `dev` or `release`. The command builds the
+/// toolkit with the same profile, so that cargo reuses the crates that both have in common.
+pub(super) const PROFILE: &str = env!("TOOLKIT_PROFILE");
+
 /// A message of cargo, as far as it matters here.
 #[derive(Deserialize)]
 #[serde(tag = "reason")]
@@ -242,7 +246,14 @@ impl Order<'_> {
         let format =
             if terminal::stderr_has_colors() { "json-diagnostic-rendered-ansi" } else { "json" };
         let mut command = Command::new(program());
-        command.args(["build", "--release", "--message-format", format, "--manifest-path"]);
+        command.args([
+            "build",
+            "--profile",
+            PROFILE,
+            "--message-format",
+            format,
+            "--manifest-path",
+        ]);
         command.arg(&self.manifest).arg("--target-dir").arg(&self.target);
         command.current_dir(&self.folder);
         // Only its progress bar says how much there is to do.

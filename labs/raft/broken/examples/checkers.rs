@@ -1,8 +1,8 @@
 //! How many runs see a bug with the checkers that watch a cluster, and without them, as a table.
 //!
 //! ```text
-//! cargo build --release -p broken-raft --example checkers
-//! target/release/examples/checkers | xargs -P2 -n1 target/release/examples/checkers
+//! cargo build -p broken-raft --example checkers
+//! target/debug/examples/checkers | xargs -P2 -n1 target/debug/examples/checkers
 //! ```
 //!
 //! Without an argument it lists the bugs, and with the name of one it gives that line of the table:

@@ -1,7 +1,7 @@
 //! How many faulty Rafts the suites still catch when these speak in messages of their own.
 //!
 //! ```text
-//! cargo run --release -p broken-raft --example dialects [RUNS]
+//! cargo run -p broken-raft --example dialects [RUNS]
 //! ```
 //!
 //! A bug is caught if a test fails in one of `RUNS` runs, or warns where the bug is only a waste.

@@ -59,3 +59,19 @@ fn a_library_is_tested_exactly_if_it_has_tests() {
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
+
+#[test]
+fn a_package_with_tests_depends_on_the_shared_features() {
+    let workspace = manifest(root());
+    let members = workspace["workspace"]["members"].as_array().expect("members");
+    let lacks_them = |member: &&str| {
+        let folder = root().join(member);
+        let has_tests = folder.join("tests").is_dir()
+            || sources(&folder.join("src")).iter().any(|source| has_unit_test(source));
+        let manifest = manifest(&folder);
+        let dependencies = manifest.get("dev-dependencies");
+        has_tests && dependencies.and_then(|table| table.get("test-features")).is_none()
+    };
+    let wrong: Vec<&str> = members.iter().filter_map(Value::as_str).filter(lacks_them).collect();
+    assert_eq!(wrong, [""; 0], "add `test-features.workspace = true` to [dev-dependencies]");
+}
