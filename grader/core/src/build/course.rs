@@ -210,8 +210,10 @@ impl Builder<'_> {
         }
         let mut arguments = rustc::flags(&manifest.edition);
         if !own.is_api {
-            // As our own suites: at this level, rustc reuses the generic code that `labkit` has.
-            arguments.extend(option("-C", "opt-level=1"));
+            if rustc::optimizes() {
+                // As our own suites: at this level, rustc reuses the generic code of `labkit`.
+                arguments.extend(option("-C", "opt-level=1"));
+            }
             // An edit compiles only the units that it touches.
             arguments.extend(option("-C", "codegen-units=256"));
         }

@@ -7,8 +7,9 @@ use std::path::{Path, PathBuf};
 use toml::{Table, Value};
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::cargo::PROFILE;
 use super::manifest::Manifest;
-use super::prebuilt::{HARNESS, REFERENCE, SUBMISSION_DEPS};
+use super::prebuilt::{HARNESS, REFERENCE, SHARED_FEATURES, SUBMISSION_DEPS};
 use crate::exit::Result;
 use crate::files::write_if_changed;
 use crate::machine;
@@ -18,18 +19,38 @@ use crate::settings::BuildSettings;
 /// Name of the package.
 pub(super) const NAME: &str = "more";
 
-/// The dependencies in `settings`, if all of them are packages of the toolkit as they are. Cargo
-/// builds those in the toolkit's workspace. From another one, it would compile all of the toolkit's
-/// crates a second time.
+/// Returns the names of the dependencies in `settings`, if the toolkit's own workspace provides all
+/// of them. From another workspace, cargo would compile all of the toolkit's crates a second time.
 pub(super) fn in_workspace(toolkit: &Toolkit, settings: &BuildSettings) -> Option<Vec<String>> {
-    let member = |(name, dependency): (&String, &Value)| {
-        let mut keys = dependency.as_table()?.clone();
-        keys.retain(|key, value| key != "features" || *value != Value::Array(Vec::new()));
-        let folder = toolkit.package(name);
-        let is_member = keys.remove("path")?.as_str().map(Path::new) == Some(&folder);
-        (is_member && keys.is_empty()).then(|| name.clone())
+    let provided = |(name, dependency): (&String, &Value)| {
+        let dependency = dependency.as_table()?;
+        let is_provided = is_member(toolkit, name, dependency)
+            || shared_dependency(toolkit, name).as_ref() == Some(dependency);
+        is_provided.then(|| name.clone())
     };
-    settings.dependencies.iter().map(member).collect()
+    settings.dependencies.iter().map(provided).collect()
+}
+
+/// Whether `dependency` is the toolkit's package `name`, without extra features or other keys.
+fn is_member(toolkit: &Toolkit, name: &str, dependency: &Table) -> bool {
+    let mut keys = dependency.clone();
+    keys.retain(|key, value| key != "features" || *value != Value::Array(Vec::new()));
+    let path = keys.remove("path");
+    keys.is_empty() && path.as_ref().and_then(Value::as_str) == toolkit.package(name).to_str()
+}
+
+/// Returns the version and the features with which `shared-features` depends on the crate `name`.
+/// Every build of the toolkit includes that crate. The MapReduce reference uses `rustix` this way.
+fn shared_dependency(toolkit: &Toolkit, name: &str) -> Option<Table> {
+    let manifest = |folder: &Path| -> Option<Table> {
+        std::fs::read_to_string(folder.join(Manifest::FILE)).ok()?.parse().ok()
+    };
+    let (workspace, shared) =
+        (manifest(toolkit.root())?, manifest(&toolkit.package(SHARED_FEATURES))?);
+    let mut dependency = workspace.get("workspace")?.get("dependencies")?.get(name)?.clone();
+    let added = shared.get("dependencies")?.get(name)?.get("features")?.as_array()?;
+    dependency.get_mut("features")?.as_array_mut()?.extend(added.iter().cloned());
+    dependency.as_table().cloned()
 }
 
 /// Writes the package and returns the path of its `Cargo.toml`. Of the toolkit, it also depends on
@@ -65,7 +86,9 @@ pub(super) fn write(
     if let Some(mut profile) = root.parse::<Table>().ok().and_then(|mut it| it.remove("profile")) {
         // Submissions compute with the course's libraries. That they are optimized also tells them
         // from the copies for macros.
-        if let Some(level) = profile.get_mut("release").and_then(|it| it.get_mut("opt-level")) {
+        if let Some(level) = profile.get_mut(PROFILE).and_then(|active| active.get_mut("opt-level"))
+            && level.as_integer() == Some(0)
+        {
             *level = Value::from(1);
         }
         manifest.insert("profile".to_owned(), profile);

@@ -35,7 +35,7 @@ const JUDGE: &str = "judge";
 /// The library with the program that hosts a submission.
 const NODE: &str = "node";
 /// The package that gives each library the same features on both sides.
-const SHARED_FEATURES: &str = "shared-features";
+pub(super) const SHARED_FEATURES: &str = "shared-features";
 /// The library with the type of a submission.
 pub(super) const CONTRACTS: &str = "contracts";
 /// The reference solutions of all labs.
@@ -270,8 +270,8 @@ impl Prebuilt {
     }
 }
 
-/// Lets cargo build the libraries. Returns them, their lock file, and the toolkit's further
-/// packages that submissions may depend on.
+/// Lets cargo build the libraries. Returns them, their lock file, and the names of further
+/// crates from the toolkit's workspace that submissions may depend on.
 fn run_cargo(artifacts: &Artifacts<'_>, sides: Sides) -> Result<(Built, Lock, Vec<String>)> {
     let Artifacts { whose, toolkit, settings, interrupt, .. } = *artifacts;
     let (first, own): (_, &[String]) = match whose {
@@ -293,7 +293,8 @@ fn run_cargo(artifacts: &Artifacts<'_>, sides: Sides) -> Result<(Built, Lock, Ve
     };
     packages.extend((needs_all && first != SUBMISSION_DEPS).then_some(SUBMISSION_DEPS));
     packages.extend(more.is_some().then_some(extra_libraries::NAME));
-    packages.extend(own.iter().map(String::as_str));
+    // The other names in `own` are dependencies of `shared-features`, which cargo builds anyway.
+    packages.extend(own.iter().map(String::as_str).filter(|name| toolkit.package(name).is_dir()));
     let wanted = whose.wanted().filter(|_| settings.dependencies.is_empty());
     let choice = Choice::new(wanted, &packages, toolkit, interrupt).unwrap_or_default();
     let compiler = artifacts.compiler()?;

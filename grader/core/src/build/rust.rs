@@ -222,6 +222,9 @@ impl RustBuilder<'_> {
         if self.for_debugger {
             add(FOR_DEBUGGER.concat().as_bytes());
         }
+        if !rustc::optimizes() {
+            add(b"unoptimized");
+        }
         if parts.workshop.is_some() {
             add(CACHE.as_bytes());
         }

@@ -243,13 +243,24 @@ pub(super) fn messages() -> Vec<OsString> {
     words
 }
 
+/// If this environment variable is set, submissions and a course's crates are compiled without
+/// optimization. It is for the toolkit's own tests, which compile many packages and run each one
+/// only briefly.
+const UNOPTIMIZED: &str = "LAB_UNOPTIMIZED";
+
+/// Whether submissions and a course's crates are optimized. See [`UNOPTIMIZED`].
+pub(super) fn optimizes() -> bool {
+    std::env::var_os(UNOPTIMIZED).is_none()
+}
+
 /// Flags for everything that is linked to the prebuilt libraries. Two units are compiled side by
 /// side; with more, generic code is compiled in each of them. A submission is compiled once and
 /// runs for seconds: the third level, and optimising across units, would take more time than the
 /// runs save. An index that wraps is a mistake here, too, as under `cargo test`.
 pub(super) fn flags(edition: &str) -> Vec<OsString> {
     let flags = [
-        ["-C", "opt-level=2"],
+        ["-C", if optimizes() { "opt-level=2" } else { "opt-level=0" }],
+        ["-C", "debug-assertions=off"],
         ["-C", "lto=off"],
         ["-C", "embed-bitcode=no"],
         ["-C", "codegen-units=2"],

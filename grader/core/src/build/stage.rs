@@ -174,6 +174,8 @@ impl Stage<'_> {
             arguments.extend(FOR_DEBUGGER.into_iter().flat_map(|flag| option("-C", flag)));
         }
         if is_searched {
+            // The search is written for optimized code, so `LAB_UNOPTIMIZED` does not apply.
+            arguments.extend(option("-C", "opt-level=2"));
             // Of one unit there is one text.
             arguments.extend(option("-C", "codegen-units=1"));
             // With less, a program does not know the symbols of its functions.
