@@ -66,6 +66,8 @@ const OVERLAY: &str = "overlay.json";
 #[derive(Debug)]
 pub(super) struct Runtime {
     files: BTreeMap<String, String>,
+    /// A hash of `files`. They are large, and several cache keys depend on them.
+    digest: [u8; 32],
 }
 
 /// The file with the changes.
@@ -117,7 +119,12 @@ impl Runtime {
         for (file, text) in ADDED.into_iter().chain([(CALLS, calls)]) {
             files.insert(file.to_owned(), text.to_owned());
         }
-        Ok(Self { files })
+        let mut hash = Sha256::new();
+        for (file, text) in &files {
+            hash.update(file);
+            hash.update(text);
+        }
+        Ok(Self { files, digest: hash.finalize().into() })
     }
 
     /// Adds to a hash all that it consists of.
@@ -127,10 +134,7 @@ impl Runtime {
         hash.update(include_str!("spins.rs"));
         hash.update(include_str!("hooks.rs"));
         hash.update(include_str!("shapes.rs"));
-        for (file, text) in &self.files {
-            hash.update(file);
-            hash.update(text);
-        }
+        hash.update(self.digest);
     }
 
     /// Writes the changed files to `folder`, which stays.

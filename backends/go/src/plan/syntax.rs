@@ -139,14 +139,15 @@ pub(crate) fn tokens(text: &str) -> Vec<Token<'_>> {
     while let Some(first) = text[start..].chars().next() {
         let rest = &text[start..];
         let (kind, length) = match first {
-            _ if rest.starts_with("//") => (None, rest.find('\n').unwrap_or(rest.len())),
-            _ if rest.starts_with("/*") => {
+            '/' if rest.starts_with("//") => (None, rest.find('\n').unwrap_or(rest.len())),
+            '/' if rest.starts_with("/*") => {
                 (None, rest[2..].find("*/").map_or(rest.len(), |end| end + 4))
             }
             '`' => (Some(Kind::Text), rest[1..].find('`').map_or(rest.len(), |end| end + 2)),
             '"' => (Some(Kind::Text), quoted(rest, '"')),
             '\'' => (Some(Kind::Value), quoted(rest, '\'')),
             ';' => (Some(Kind::End), 1),
+            ' ' | '\t' => (None, 1),
             _ if is_of_word(first) => {
                 let end = rest.find(|letter| !is_of_word(letter)).unwrap_or(rest.len());
                 let is_number = first.is_ascii_digit();
@@ -156,14 +157,17 @@ pub(crate) fn tokens(text: &str) -> Vec<Token<'_>> {
             _ => (Some(Kind::Mark), first.len_utf8()),
         };
         let piece = &rest[..length];
+        // Only these pieces can contain a line break. Searching all others would be slow.
+        let newlines =
+            if matches!(first, '\n' | '/' | '`') { piece.matches('\n').count() } else { 0 };
         match kind {
             Some(kind) => tokens.push(Token { kind, text: piece, line, start }),
-            None if piece.contains('\n') && tokens.last().is_some_and(Token::may_end) => {
+            None if newlines > 0 && tokens.last().is_some_and(Token::may_end) => {
                 tokens.push(Token { kind: Kind::End, text: "\n", line, start });
             }
             None => {}
         }
-        line += piece.matches('\n').count();
+        line += newlines;
         start += length;
     }
     tokens
