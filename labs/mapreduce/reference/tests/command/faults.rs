@@ -83,7 +83,7 @@ fn a_backup_task_does_not_wait_for_the_time_to_be_over() {
     let expected = expected(&dir, &books);
     let words = format!("--reissue-after 1h --backup-tasks {books}");
     let coordinator = start_coordinator(&dir, &words);
-    let sleeper = start_stopped_worker(&dir);
+    let _sleeper = start_stopped_worker(&dir);
     let other = start_worker(&dir);
     assert_eq!(coordinator.end(), WELL);
     assert_eq!(other.end(), WELL);
