@@ -221,18 +221,15 @@ fn a_world_can_be_ended_from_any_thread() {
 fn more_threads_than_the_real_world_admits_wait_for_their_turn() {
     const THREADS: usize = 8_200;
     let outcome = world::run(world::Config::real(1), || {
-        let gate = Arc::new(AtomicBool::new(false));
+        // Each thread blocks until the sender is dropped. Polling would keep every core busy.
+        let (sender, receiver) = labrt::channel::unbounded::<()>();
         let threads: Vec<_> = (0..THREADS)
             .map(|_| {
-                let gate = Arc::clone(&gate);
-                thread::spawn(move || {
-                    while !gate.load(Ordering::SeqCst) {
-                        thread::sleep(Duration::from_millis(100));
-                    }
-                })
+                let receiver = receiver.clone();
+                thread::spawn(move || assert!(receiver.recv().is_err()))
             })
             .collect();
-        gate.store(true, Ordering::SeqCst);
+        drop(sender);
         for thread in threads {
             thread.join().unwrap();
         }

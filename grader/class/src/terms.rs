@@ -22,7 +22,7 @@ use crate::histories::{in_processes, seeds};
 #[test]
 #[ignore = "slow"]
 fn downloads_and_clones_give_the_grades_of_the_story() {
-    let Some(seeds) = seeds(120, 1) else {
+    let Some(seeds) = seeds(testkit::campaign::size(40, 120), 1) else {
         return in_processes("terms::downloads_and_clones_give_the_grades_of_the_story");
     };
     for seed in seeds {

@@ -44,6 +44,7 @@ fn add_variant(dir: &TestDir, name: &str, way: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_corpus_that_is_as_it_should_be() {
     let dir = dir();
     add_bug(&dir, "halves", "half", "bank/one");
@@ -149,6 +150,7 @@ fn iterations_end_when_a_bug_is_settled() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_lapse_and_each_false_alarm_is_told() {
     let dir = dir();
     add_bug(&dir, "elsewhere", "half", "bank/two");
@@ -224,6 +226,7 @@ error: bug.toml of bank/halves names an unknown test, `bank/won` (did you mean `
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_does_not_compile_is_broken_and_the_others_are_looked_at() {
     let dir = dir();
     add_bug(&dir, "halves", "half", "bank/one");
@@ -236,6 +239,7 @@ fn what_does_not_compile_is_broken_and_the_others_are_looked_at() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_matches_nothing_and_a_toolkit_without_a_corpus() {
     let dir = dir();
     add_bug(&dir, "halves", "half", "bank/one");

@@ -22,6 +22,7 @@ const MINE: &str =
     "pub fn submission() -> contracts::Submission { contracts::Submission(\"my own\") }";
 
 #[test]
+#[ignore = "slow"]
 fn the_submission_is_the_named_one_or_the_one_here() {
     let dir = dir(MINE);
     let submission = |command: Command| {
@@ -54,6 +55,7 @@ fn the_submission_is_the_named_one_or_the_one_here() {
 
 /// As in the images of containers. Root's own toolchain lies below a closed folder.
 #[test]
+#[ignore = "slow"]
 fn a_compiler_that_every_user_reaches_builds_a_submission() {
     let dir = incremental::dir();
     // It is large, and linked where that can be done.
@@ -458,7 +460,7 @@ fn a_compiler_reads_what_is_lent_and_not_the_reference() {
     let dir = dir(MINE);
     grader(&dir, "list --reference").assert().success();
     grader(&dir, "list -S mine").assert().success();
-    let all = dir.path("target/release/deps");
+    let all = dir.path("target").join(crate::profile_folder()).join("deps");
     let library = |name: &str| {
         let mut files = crate::files(&all).into_iter();
         let found = files.find(|file| {

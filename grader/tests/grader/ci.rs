@@ -108,6 +108,7 @@ fn a_command_that_came_along_is_not_compiled_unless_it_does_not_start() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_autograder_is_set_up_where_rust_is_old_and_its_installer_no_package() {
     let dir = machine();
     let calls = set_up(&dir);
@@ -200,6 +201,7 @@ fn servers_get_no_rust_where_the_course_names_a_package() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_grader_is_kept_before_anything_is_graded() {
     let dir = TestDir::new();
     dir.bare("new raft mine --ci github,gitlab").assert().success();
@@ -214,6 +216,7 @@ fn the_grader_is_kept_before_anything_is_graded() {
 
 #[needs(schemas)]
 #[test]
+#[ignore = "slow"]
 fn shellcheck_accepts_each_kind_of_installer() {
     let dir = TestDir::new();
     let package = format!("{{ url = 'https://127.0.0.1/a', sha256 = '{}' }}", "0".repeat(64));

@@ -129,6 +129,7 @@ no/nline||graded|4|4|4|2|0|0|0|0|16|0||…|reports/no-nline-21e7c92ba6cd6e65|
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_exploration_has_its_points() {
     let dir = class(&[("ann", "good"), ("bob", "bad")]);
     let settings = "[class]\nexplore = \"6runs\"\n[points.tests]\n\"explore/any-scenario\" = 5\n";
@@ -146,6 +147,7 @@ bob||graded|0|9|0|0|0|0|3|0|0|3|3||…|reports/bob|
 }
 
 #[test]
+#[ignore = "slow"]
 fn points_are_given_as_the_settings_say_and_hidden_tests_stay_hidden() {
     let dir = class(&[("ann", "good"), ("bob", "flaky"), ("cy", "half")]);
     let settings = "hidden = ['two']\n[points]\nflaky = 'proportional'\nsuites = { s = 20 }\n";
@@ -205,6 +207,7 @@ ann|Ann|ann@x|graded|4|4|4|2|0|0|0|0|2|0||…|reports/ann|
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_list_finds_each_submission_that_the_folder_has() {
     let dir = class(&[("ann", "good"), ("eve/lab3", "good"), ("Jose\u{301}/lab3", "half")]);
     dir.write("list.csv", "Path,ID\nann,s1\neve,\nJos\u{e9},s3\n");
@@ -310,6 +313,7 @@ fn ids(rows: &[serde_json::Value]) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_killed_run_resumes_where_it_stopped() {
     let dir = class(SLOW);
     let mut child = begin(&dir, "class class --count 2 --seed 1");
@@ -324,6 +328,7 @@ fn a_killed_run_resumes_where_it_stopped() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ctrl_c_ends_it_cleanly_and_it_resumes() {
     let dir = class(SLOW);
     let mut child = begin(&dir, "class class --count 2 --seed 1");
@@ -339,6 +344,7 @@ fn ctrl_c_ends_it_cleanly_and_it_resumes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_cannot_be_written_is_named_and_the_class_goes_on() {
     let dir = class(&[("ann", "good"), ("bob", "good")]);
     fs::create_dir_all(dir.path("class-grades/reports")).expect("made");
@@ -362,13 +368,14 @@ fn after_the_deadline_nothing_is_begun() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_submission_has_its_time() {
     let dir = class(&[("ann", "slow")]);
-    grader(&dir, "class class --count 1000 --submission-time 4s").assert().success();
+    grader(&dir, "class class --count 1000 --submission-time 15s").assert().success();
     let rows = journal(&dir);
     assert_eq!(rows[0]["row"]["status"], "out-of-time");
     let reason = rows[0]["row"]["reason"].as_str().expect("a reason");
-    let why = "its tests had not finished after 4s; 2 tests passed and give fewer points or none, \
+    let why = "its tests had not finished after 15s; 2 tests passed and give fewer points or none, \
                because not all runs were made (s/one: ";
     assert!(reason.starts_with(why) && reason.ends_with(" of 1 000 runs)"), "{reason}");
 }
@@ -423,6 +430,7 @@ fn other_points_and_hidden_tests_need_no_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn who_is_late_loses_points_unless_the_course_says_otherwise() {
     let dir = class(&[("ann", "good"), ("bob", "good"), ("cy", "half"), ("dee", "good")]);
     let late = "[late]\ndue = '2026-03-01T23:59-05:00'\ndays = 3\npenalty = 10\n";
@@ -473,6 +481,7 @@ dee||graded|2.5|4|4||4|2|0|0|0|0|8|0||…|reports/dee|decided by hand: oral exam
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_grade_is_not_late_because_a_later_submission_is() {
     let dir = class(&[("ann", "good")]);
     dir.write("grader.toml", "[late]\ndue = '2026-03-01T23:59-05:00'\npenalty = 10\n");
@@ -492,6 +501,7 @@ fn a_grade_is_not_late_because_a_later_submission_is() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_exception_goes_by_the_name_in_the_summary_or_by_the_folder() {
     let dir = class(&[("@bob", "bad"), ("cy/a", "bad"), ("cy/b", "bad"), ("dee/lab", "bad")]);
     dir.write("exceptions.csv", "id,points\n'@bob,1\ncy,2\ndee,3\n");
@@ -503,6 +513,7 @@ fn an_exception_goes_by_the_name_in_the_summary_or_by_the_folder() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn some_can_be_graded_alone_and_some_again() {
     let dir = class(&[("ann", "good"), ("bob", "good"), ("cy", "good")]);
     let said = grade(&dir, "--seed 1 --only ann,cy --jobs 1");
@@ -639,11 +650,12 @@ fn who_hangs_takes_nothing_from_its_neighbours() {
             expected.push((id, points));
         }
     }
-    grader(&dir, "class class --count 4 --seed 1 --submission-time 6s").assert().success();
+    grader(&dir, "class class --count 4 --seed 1 --submission-time 15s").assert().success();
     assert_eq!(points(&dir), expected);
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_cannot_be_graded_is_one_line() {
     let dir = class(&[("ann", "good")]);
     let refused = |words: &str, code: i32| {

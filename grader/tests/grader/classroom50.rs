@@ -51,6 +51,7 @@ fn result(dir: &TestDir, file: &str) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn failing_tests_give_exit_code_0_and_a_result_with_the_runners_values() {
     let dir = classroom();
     let settings = "[assignment]\nassignment = 'last-year'\n[points.suites]\ns = 40\n";
@@ -77,6 +78,7 @@ fn slow_labs_get_fewer_runs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn wrong_settings_are_an_error_and_a_committed_result_does_not_count() {
     let dir = classroom();
     let forged = dir.write("student/result.json", "{\"score\": 100}");

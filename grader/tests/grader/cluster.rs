@@ -107,6 +107,7 @@ fn accepted(dir: &TestDir, mut check: Command) {
 
 #[needs(schemas)]
 #[test]
+#[ignore = "slow"]
 fn kubernetes_can_read_its_file() {
     for work in ["run part2 --count 9", "class all --html --deadline 2h", "explore --for 2h"] {
         let mut check = Command::new("kubernetes-validate");

@@ -17,12 +17,13 @@ const PATIENCE: &str = "5m";
 const RUN: &str =
     "run -S lab --test part2/consensus-no-failure --seed 1 --isolation full --json report.json";
 
-/// `command` in `dir`, with this clone as its toolkit.
+/// `command` in `dir`, with this clone as its toolkit. Submissions are not optimized.
 pub(crate) fn with_toolkit(dir: &TestDir, command: &Path) -> process::Command {
     let target = program().ancestors().nth(2).expect("target/PROFILE/grader");
     let cargo = ["HOME", "CARGO_HOME", "RUSTUP_HOME", "RUSTUP_TOOLCHAIN"];
     let mut command = dir.process(command);
     command.envs(cargo.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?))));
+    command.env("LAB_UNOPTIMIZED", "1");
     command.env("GRADER_TOOLKIT", TOOLKIT).env("CARGO_TARGET_DIR", target);
     command
 }
@@ -130,6 +131,7 @@ fn gdb_stops_in_any_server_of_an_isolated_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_breakpoint_in_python_stops_only_a_debugged_run() {
     let mistake = "        if index == 2 and self.me == 1: breakpoint(); [][index]";
     let (dir, failure) = failed("sdk/python", "raft.py", "def commit_up_to(self, index):", mistake);

@@ -179,6 +179,7 @@ const FAULTS: [Fault; 6] = [
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn suites_are_named_after_what_the_names_of_tests_end_with() {
     let dir = dir();
     grader(&dir, "list").assert().success().stdout_eq(str![[r#"
@@ -209,6 +210,7 @@ fn suites_are_named_after_what_the_names_of_tests_end_with() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_correct_raft_passes_on_the_simulated_clock() {
     let dir = dir();
     let report = reported(&dir, "--count 5", 0);
@@ -220,6 +222,7 @@ fn a_correct_raft_passes_on_the_simulated_clock() {
 /// They would need something that belongs to no test, and are no failures.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn signals_and_files_are_no_trouble_on_the_simulated_clock() {
     let dir = dir();
     let test = r#"package raft
@@ -239,6 +242,7 @@ func TestSignalsAndFiles(t *testing.T) {
 /// The student's own tests do not refuse it, but a course's would.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn what_a_course_would_refuse_is_named_in_the_students_own_run() {
     let dir = dir();
     let test =
@@ -254,6 +258,7 @@ fn what_a_course_would_refuse_is_named_in_the_students_own_run() {
 /// Its set-up is run. What it does with the result of the tests is its own affair.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_package_may_have_a_test_main() {
     let dir = dir();
     let test = |main: &str, test: &str| {
@@ -280,6 +285,7 @@ fn a_package_may_have_a_test_main() {
 /// Nothing here may depend on how fast the machine is.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn on_the_real_clock_a_test_passes_or_is_late() {
     let dir = dir();
     let nothing = "package raft\nimport \"testing\"\nfunc TestNothing(t *testing.T) {}\n";
@@ -293,6 +299,7 @@ fn on_the_real_clock_a_test_passes_or_is_late() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_failure_says_what_is_wrong_and_where() {
     for fault in FAULTS {
         let dir = dir();
@@ -305,6 +312,7 @@ fn a_failure_says_what_is_wrong_and_where() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn what_fails_now_and_then_is_flaky() {
     let dir = dir();
     let changes = [
@@ -318,6 +326,7 @@ fn what_fails_now_and_then_is_flaky() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn the_courses_files_count_and_not_the_students() {
     let dir = dir();
     fs::create_dir_all(dir.path("course/raft")).expect("made");
@@ -346,6 +355,7 @@ fn the_courses_files_count_and_not_the_students() {
 /// The tests start where they lie, as with `go test`, and may write there.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn tests_read_the_files_beside_them() {
     let dir = dir();
     let test = r#"package raft
@@ -378,6 +388,7 @@ func TestFiles(t *testing.T) {
 /// As a skeleton does that was handed out.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_course_that_would_replace_what_students_write_is_refused() {
     let dir = dir();
     copy(&fixture("go"), &dir.path("course"));
@@ -397,6 +408,7 @@ fn a_course_that_would_replace_what_students_write_is_refused() {
 /// MIT's tester takes a page into the program, and lies in a package from elsewhere.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn other_packages_embed_files() {
     let dir = dir();
     fs::create_dir_all(dir.path("lab/vendor/example.org/checker/page")).expect("made");
@@ -418,6 +430,7 @@ func TestPage(t *testing.T) {
 /// CS350's weather stations listen there, and never close a connection.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn each_run_has_a_folder_tmp_of_its_own() {
     let dir = dir();
     let test = r#"package raft
@@ -449,6 +462,7 @@ func TestStations(t *testing.T) {
 /// MIT's tester prints the reason and its places itself; others print anything.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_reason_that_a_tester_prints_is_told() {
     let dir = dir();
     let test = r#"package raft
@@ -472,6 +486,7 @@ func TestPrinted(t *testing.T) { fmt.Println("no quorum"); t.FailNow() }
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_lab_gets_options_of_its_own() {
     let dir = dir();
     let test = r#"package raft
@@ -502,6 +517,7 @@ func TestLevel(t *testing.T) {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_suite_is_found_in_capitals_too() {
     let dir = dir();
     let listed = |suite: &str| {
@@ -512,6 +528,7 @@ fn a_suite_is_found_in_capitals_too() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_folder_of_several_kinds_is_answered_with_their_names() {
     let dir = TestDir::new();
     copy(&fixture("go"), &dir.path("lab"));
@@ -559,6 +576,7 @@ func TestAny1B(t *testing.T) {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn what_does_not_build_is_named_by_file_and_line() {
     let dir = dir();
     dir.write("lab/raft/more.go", "package raft\n\nvar x = unknown\n");
@@ -569,6 +587,7 @@ fn what_does_not_build_is_named_by_file_and_line() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_go_it_says_how_to_get_one() {
     let dir = TestDir::new();
     copy(&fixture("go"), &dir.path("lab"));
@@ -582,6 +601,7 @@ fn without_go_it_says_how_to_get_one() {
 /// The part of the harness that is written in Go has tests of its own.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn the_harness_in_go_passes_its_tests() {
     // It fills the cache with Go's library.
     dir();

@@ -77,6 +77,7 @@ fn each_edit_counts_and_the_rest_is_not_compiled_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn earlier_work_that_is_in_use_or_damaged_is_left_out() {
     let dir = dir();
     assert_eq!(name(&dir), "first");

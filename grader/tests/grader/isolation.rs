@@ -58,6 +58,7 @@ fn only_ones_own_code_without_points_gets_one_process() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_submission_cannot_lower_its_isolation() {
     let dir = dir("good");
     dir.write("mine/grader.toml", "isolation = 'none'\n");
@@ -91,6 +92,7 @@ fn a_replay_line_says_how_its_run_was_made() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_change_of_the_toolkit_is_built_although_cargo_is_not_always_asked() {
     let dir = dir("good");
     let run = || grader(&dir, "run --reference --count 2");

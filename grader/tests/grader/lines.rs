@@ -43,6 +43,7 @@ fn lines(grader: &str, text: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_report_of_a_class_has_the_same_lines_and_they_repeat_its_failures() {
     let dir = dir_with_toolkit();
     write_submission(&dir.path("class/ann lee"), "raft", &library("good"));
@@ -73,6 +74,7 @@ fn each_report_of_a_class_has_the_same_lines_and_they_repeat_its_failures() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_path_of_any_kind_gives_a_line_that_can_be_pasted() {
     let dir = dir_with_toolkit();
     let odd: [&[u8]; 4] =

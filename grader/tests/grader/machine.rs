@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use snapbox::cmd::Command;
 
 use crate::toolkit::{dir_with_toolkit, grader, library, variables, write_submission};
-use crate::{TestDir, program, read, read_json};
+use crate::{TestDir, profile_folder, program, read, read_json};
 
 /// The errors of a command that ends with `code`.
 fn said(command: Command, code: i32) -> String {
@@ -151,12 +151,13 @@ fn cargo_may_build_in_any_folder_and_layout() {
         .env("CARGO_UNSTABLE_BUILD_DIR_NEW_LAYOUT", "true")
         .assert()
         .success();
-    assert!(dir.path("spread/release/build").is_dir() && !dir.path("spread/release/deps").exists());
+    let spread = dir.path("spread").join(profile_folder());
+    assert!(spread.join("build").is_dir() && !spread.join("deps").exists());
 
     fs::create_dir(dir.path(".cargo")).expect("a folder");
     dir.write(".cargo/config.toml", "[build]\nbuild-dir = 'apart'\n");
     grader(&dir, "class class").assert().success();
-    assert!(dir.path("apart/release").is_dir());
+    assert!(dir.path("apart").join(profile_folder()).is_dir());
     assert!(summary(&dir).contains("\nann,,graded,4,4,"), "{}", summary(&dir));
 }
 
@@ -278,11 +279,13 @@ fn a_zero_of_an_earlier_version_counts_only_if_the_submission_fails_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn building_the_toolkit_takes_nothing_of_a_sessions_time() {
     let dir = ready("good");
     grader(&dir, "list -S mine").assert().success();
-    let slow = dir.write_program("slow-cargo", &format!("#!/bin/sh\nsleep 4; {}\n", real("cargo")));
-    grader(&dir, "run -S mine --session-time 4s").env("CARGO", slow).assert().success();
+    let slow =
+        dir.write_program("slow-cargo", &format!("#!/bin/sh\nsleep 15; {}\n", real("cargo")));
+    grader(&dir, "run -S mine --session-time 15s").env("CARGO", slow).assert().success();
 }
 
 #[test]
@@ -340,6 +343,7 @@ fn a_test_of_which_nothing_is_known_gives_no_result() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn gradescope_finds_no_result_where_the_machine_failed() {
     let dir = ready("good");
     let bin = path_with(&dir, &[("rustc", "echo nonsense")]);

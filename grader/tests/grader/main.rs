@@ -126,6 +126,11 @@ fn program() -> &'static Path {
     Path::new(env!("CARGO_BIN_EXE_grader"))
 }
 
+/// The name of the folder in which `grader` builds a toolkit: `debug` or `release`.
+fn profile_folder() -> &'static str {
+    if program().ends_with("release/grader") { "release" } else { "debug" }
+}
+
 fn fixture(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures").join(name)
 }

@@ -45,6 +45,7 @@ fn points(dir: &TestDir, grades: &str) -> Vec<f64> {
 
 #[needs(mounts)]
 #[test]
+#[ignore = "slow"]
 fn a_read_only_root_takes_a_few_folders_that_are_not() {
     let dir = dir();
     // All but the test's folder.
@@ -74,6 +75,7 @@ fn a_read_only_root_takes_a_few_folders_that_are_not() {
 
 #[needs(mounts)]
 #[test]
+#[ignore = "slow"]
 fn on_a_network_mount_that_only_root_enters_all_is_as_at_home() {
     let dir = dir();
     for folder in ["server", "net"] {

@@ -36,6 +36,7 @@ fn refused(command: Command, code: i32, why: impl IntoData) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_package_for_each_lab() {
     let dir = TestDir::new();
     dir.bare("new raft my-raft").assert().success().stderr_eq("").stdout_eq(str![[r#"
@@ -108,6 +109,7 @@ fn the_lock_file_has_only_what_the_package_needs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_sources_are_as_rustfmt_has_them() {
     let dir = TestDir::new();
     dir.bare("new all labs").assert().success();

@@ -45,6 +45,7 @@ fn a_session_goes_to_all_formats_and_an_old_report_does_too() {
 
 /// Findings about an earlier version would be taken for findings about this one.
 #[test]
+#[ignore = "slow"]
 fn what_does_not_build_leaves_no_older_report() {
     let dir = dir_with_toolkit();
     write_submission(&dir.path("mine"), "mine", &library("good"));

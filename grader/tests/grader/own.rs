@@ -41,6 +41,7 @@ fn a_submission_does_not_bring_its_own_toolkit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_student_says_once_which_runs_are_made() {
     let dir = dir("count = 3\n");
     let mine = |words: &str| grader(&dir, words).current_dir(dir.path("mine"));
@@ -81,6 +82,7 @@ fn a_broken_package_does_not_free_its_settings() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn settings_beside_a_submission_elsewhere_deserve_a_hint() {
     let dir = dir("count = 3\n");
     let hint = "mine/grader.toml is not used: settings are looked up from the current folder";

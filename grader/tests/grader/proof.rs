@@ -30,6 +30,7 @@ fn said(dir: &TestDir, words: &str, code: i32) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_reference_that_fails_keeps_everybody_from_a_grade_until_its_test_is_excused() {
     let dir = course("half", "bad", "");
     grader(&dir, "class class --seed 1").assert().code(119).stderr_eq(str![[r#"
@@ -54,6 +55,7 @@ error: the course cannot grade anybody: its reference in solution/ does not pass
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_reference_runs_under_the_limits_of_the_class_and_of_the_autograder() {
     let dir = course("good", "bad", "");
     assert!(said(&dir, "class class --rpc-limit 5", 119).contains("it rpc-limits"));
@@ -110,6 +112,7 @@ fn a_flaky_reference_does_not_get_through_with_another_seed_count_or_points() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_course_without_a_reference_is_told_in_every_grading_if_it_changes_something() {
     let dir = dir_with_toolkit();
     write_submission(&dir.path("class/ann"), "mine", &library("good"));

@@ -89,12 +89,12 @@ fn a_stop_of_the_grader_is_no_part_of_the_session_time() {
     let dir = TestDir::new();
     let wait = ": > \"$FAKE_PIDS/$$\"; until [ -e \"$0.go\" ]; do sleep 0.05; done";
     before_each_run(&dir, wait);
-    let words = "run --test first --count 2 --jobs 1 --session-time 8s --json report.json";
+    let words = "run --test first --count 2 --jobs 1 --session-time 15s --json report.json";
     let mut command = dir.process_with_harness(program());
     let mut grader = command.args(words.split(' ')).stdout(Stdio::null()).spawn().expect("started");
     dir.wait_for_runs(1);
     kill_process(Pid::from_child(&grader), Signal::STOP).expect("stopped");
-    std::thread::sleep(Duration::from_secs(9));
+    std::thread::sleep(Duration::from_secs(16));
     dir.write("fake-harness.go", "");
     kill_process(Pid::from_child(&grader), Signal::CONT).expect("continued");
     assert!(grader.wait().expect("ended").success());

@@ -59,16 +59,18 @@ fn a_test_that_only_hangs_is_given_up_and_that_is_said() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_session_has_its_time_and_says_what_was_not_run() {
     let dir = TestDir::new();
-    let words = "run --suite steady,stuck --seed 1 --jobs 1 --session-time 4s --json report.json";
+    let words = "run --suite steady,stuck --seed 1 --jobs 1 --session-time 15s --json report.json";
     let shown = dir.grader(words).assert().code(122);
     let shown = String::from_utf8_lossy(&shown.get_output().stdout).into_owned();
     assert!(shown.contains("3 tests: 2 pass, 1 not run; seed 1"), "{shown}");
     let report = read_json(&dir.path("report.json"));
     assert_eq!(report["interrupted"], true);
     assert_eq!((&report["totals"]["not_run"], &report["totals"]["pass"]), (&1.into(), &2.into()));
-    let note = "the session's time limit of 4s was reached after 2 of 3 runs; not run: stuck/hangs";
+    let note =
+        "the session's time limit of 15s was reached after 2 of 3 runs; not run: stuck/hangs";
     assert_eq!(report["notes"], Value::from(vec![note]));
 }
 

@@ -137,6 +137,7 @@ fn an_autograder_gets_the_courses_points_and_not_a_students_settings() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_written_through_a_link() {
     let dir = TestDir::new();
     said(&dir, "new raft lab", 0);
@@ -146,6 +147,7 @@ fn nothing_is_written_through_a_link() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_without_a_record_are_known_by_the_templates_in_their_archive() {
     let dir = TestDir::new();
     said(&dir, "new raft lab --language python", 0);
@@ -200,6 +202,7 @@ fn a_course_in_go_gets_them_too() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_cannot_be_right_is_refused_and_changes_nothing() {
     let dir = TestDir::new();
     let download = |url: &str, sum: &str| {

@@ -163,6 +163,7 @@ fn left_by_a_killed_session(dir: &TestDir, count: &str) -> (serde_json::Value, s
 }
 
 #[test]
+#[ignore = "slow"]
 fn whoever_is_killed_early_is_told_why_a_test_that_passed_gives_nothing() {
     let (results, _) = left_by_a_killed_session(&TestDir::new(), "1000000000");
     let told = results["output"].as_str().expect("a text");

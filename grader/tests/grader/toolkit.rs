@@ -173,6 +173,7 @@ pub(crate) fn dir_with_unbuilt_toolkit(suites: &str) -> TestDir {
     let members = "[workspace]\nresolver = '3'\n\
                    members = ['contracts', 'harness', 'node', 'submission-deps', 'reference', \
                    'extra']\n\
+                   [profile.dev]\nopt-level = 0\ndebug = false\nincremental = false\n\
                    [profile.release]\nopt-level = 0";
     package(&toolkit, members, "");
     let contracts = "[dependencies]\ncontracts = { path = '../contracts' }";

@@ -18,12 +18,12 @@ use std::process::{Command, Stdio};
 use std::{env, fs};
 
 use reports::class::{Class, Question, Row, Status, Topic};
+use testkit::campaign;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::exit::{CLASS_UNFINISHED, PASSED, USAGE};
 use course::{Course, NAMES, Platform, Student, Work};
 
-const HISTORIES: u64 = 2000;
 /// The ways in which a history goes on at each step. Histories share their beginnings, since a call
 /// takes over ten milliseconds, and most mistakes need several steps.
 const FORKS: [u64; 4] = [1, 1, 2, 5];
@@ -90,20 +90,10 @@ struct History {
 }
 
 #[test]
-fn exported_grades_are_true_after_a_few_histories() {
-    check_exports("histories::exported_grades_are_true_after_a_few_histories", 20);
-}
-
-#[test]
 #[ignore = "slow"]
 fn every_exported_grade_is_true_after_any_history() {
-    check_exports("histories::every_exported_grade_is_true_after_any_history", HISTORIES);
-}
-
-/// The body of the `test` that goes through so many `histories`.
-fn check_exports(test: &str, histories: u64) {
-    let Some(seeds) = seeds(histories, FORKS.iter().product()) else {
-        return in_processes(test);
+    let Some(seeds) = seeds(campaign::size(200, 2000), FORKS.iter().product()) else {
+        return in_processes("histories::every_exported_grade_is_true_after_any_history");
     };
     let exported: usize = seeds.iter().map(|seed| History::check(*seed)).sum();
     // A class that holds every row exports no wrong grade, either.

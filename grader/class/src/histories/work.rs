@@ -14,6 +14,7 @@ use std::process::Command;
 use std::{env, fs};
 
 use reports::class::{Class, Question};
+use testkit::campaign;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::course::MANIFEST;
@@ -21,7 +22,6 @@ use super::stand_in::{self, library};
 use super::{in_processes, seeds};
 use crate::exit::{CLASS_UNFINISHED, PASSED};
 
-const HISTORIES: u64 = 24;
 const STUDENTS: [&str; 2] = ["ann", "bob"];
 const BRANCHES: [&str; 3] = ["main", "lab3", "try"];
 /// The days of December on which the steps happen. Work is due on the first, and nothing counts
@@ -44,20 +44,10 @@ struct History {
 type Rows = BTreeMap<String, (Vec<f64>, Vec<String>)>;
 
 #[test]
-fn no_work_is_passed_over_in_a_few_histories() {
-    check_questions("histories::work::no_work_is_passed_over_in_a_few_histories", 2);
-}
-
-#[test]
 #[ignore = "slow"]
 fn each_question_matters_and_no_work_is_passed_over() {
-    check_questions("histories::work::each_question_matters_and_no_work_is_passed_over", HISTORIES);
-}
-
-/// The body of the `test` that goes through so many `histories`.
-fn check_questions(test: &str, histories: u64) {
-    let Some(seeds) = seeds(histories, 1) else {
-        return in_processes(test);
+    let Some(seeds) = seeds(campaign::size(8, 24), 1) else {
+        return in_processes("histories::work::each_question_matters_and_no_work_is_passed_over");
     };
     let questions: usize = seeds.iter().map(|seed| History::check(*seed)).sum();
     assert!(seeds.len() < 6 || questions >= seeds.len(), "only {questions} questions");

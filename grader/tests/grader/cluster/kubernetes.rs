@@ -27,6 +27,7 @@ esac
 "#;
 
 #[test]
+#[ignore = "slow"]
 fn pods_make_the_shards_and_merge_them() {
     let dir = TestDir::new();
     let whole = dir.report("run steady broken --count 7 --seed 5", 100);

@@ -44,6 +44,7 @@ fn assert_refused(dir: &TestDir, words: &str, line: &str) {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn the_courses_builds_in_a_students_own_run_and_in_the_graded_one() {
     let dir = handed_out();
     // This student's git has changed the ends of lines.
@@ -60,6 +61,7 @@ fn the_courses_builds_in_a_students_own_run_and_in_the_graded_one() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_students_is_refused_by_its_name() {
     let (added, changed) =
         ("is assembly that the course did not hand out;", "changes the course's");
@@ -78,6 +80,7 @@ fn a_students_is_refused_by_its_name() {
 /// With raw system calls, a submission would reach the memory of the tests.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn only_the_course_imports_the_package_for_system_calls() {
     let dir = handed_out();
     dir.write("ann/days/more.go", "package days\nimport _ \"golang.org/x/sys/unix\"\n");

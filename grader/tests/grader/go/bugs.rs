@@ -130,6 +130,7 @@ fn replace_each_once(text: &str, pieces: &BTreeMap<String, String>) -> String {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn the_checkers_name_the_property_that_each_bug_violates() {
     let dir = dir();
     let bugs = plant_all(&dir);
@@ -146,6 +147,7 @@ fn the_checkers_name_the_property_that_each_bug_violates() {
 /// A bug can spoil the facts by which a field would be read. That field is then left unread.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn they_name_most_whatever_the_fields_are_called() {
     let dir = dir();
     let bugs = plant_all(&dir);

@@ -23,6 +23,7 @@ const SOLUTION: [(&str, &str); 1] =
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn failures_count_only_if_the_dependency_works_without_c() {
     let dir = dir();
     write(&dir, "mine", &[&COURSE[..], &SOLUTION].concat());

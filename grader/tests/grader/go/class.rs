@@ -111,6 +111,7 @@ gus||no submission|0|1||0|0|0|0|0|0|0||…|reports/gus|no submission in class/gu
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_course_says_which_suites_there_are_and_what_they_are_worth() {
     let dir = class();
     hand_in(&dir, "ann");
@@ -133,6 +134,7 @@ ann||graded|0|10|0|0|0|2|0|0|2|2||…|reports/ann|
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_course_names_a_reference_and_is_shown_the_test_that_it_fails() {
     let dir = class();
     hand_in(&dir, "ann");

@@ -71,6 +71,7 @@ fn processes_share_their_tmp_without_a_mount() {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn the_first_thing_that_went_wrong_is_the_headline() {
     let dir = dir();
     // Two tests are repeated on the real clock and must pass there, even on a busy machine.
@@ -109,6 +110,7 @@ fn the_first_thing_that_went_wrong_is_the_headline() {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_log_has_no_registers() {
     let dir = dir();
     // The test signals itself. A short time limit could expire before Go handles the signal.

@@ -109,6 +109,7 @@ fn dir() -> TestDir {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_rare_failure_is_disputed_only_if_it_is_the_courses_race() {
     let report = reported(&dir(), "-S ann/lab --count 60 --confirm course,student", FLAKY);
     let tests = report["suites"][0]["tests"].as_array().expect("tests");
@@ -124,6 +125,7 @@ fn a_rare_failure_is_disputed_only_if_it_is_the_courses_race() {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_loop_that_serves_a_fixed_amount_of_work_is_not_paced() {
     let report = reported(&dir(), "-S ann/lab --count 2 --confirm echo", 0).to_string();
     assert!(!report.contains("paced"), "{report}");

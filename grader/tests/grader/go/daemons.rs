@@ -34,6 +34,7 @@ fn a_reply_before_persisting_is_caught() {
 /// The tester sees only a closed connection.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn the_panic_of_a_daemon_is_the_headline() {
     Mistake {
         changes: &[["board.go", "b.notices = all", "b.notices[0] = all[0]"]],

@@ -32,6 +32,7 @@ fn played(dir: &TestDir, scenario: &str, code: i32) -> String {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_bug_is_found_shrunk_and_replayed() {
     let dir = dir();
     change(&dir, "replication.go", &[CUTS_ITS_LOG]);
@@ -51,6 +52,7 @@ fn a_bug_is_found_shrunk_and_replayed() {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn each_event_is_played_or_refused_by_name() {
     let dir = dir();
     let scenario = "servers 3; duplicate 30%; until 9s; 0 restart voter; 2 hold requests from \
@@ -75,6 +77,7 @@ fn each_event_is_played_or_refused_by_name() {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_lost_snapshot_and_a_lack_of_progress_are_named() {
     let dir = dir();
     change(&dir, "snapshot.go", &[["rf.encode(), snapshot)", "rf.encode(), nil)"]]);
@@ -91,6 +94,7 @@ fn a_lost_snapshot_and_a_lack_of_progress_are_named() {
 /// the tester, and `CondInstallSnapshot`.
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn the_interface_is_found_by_its_shapes() {
     let dir = dir();
     for file in ["raft.go", "config.go", "persister.go"].map(|name| format!("lab/raft/{name}")) {
@@ -146,6 +150,7 @@ fn a_class_gets_points_for_exploration_only_if_the_course_sets_some() {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_scenario_does_not_hide_a_suite_of_several_labs() {
     let dir = dir();
     dir.write("grader.toml", "[tests.'4a/calm']\nscenario = 'servers 3; until 1s'\n");
@@ -154,6 +159,7 @@ fn a_scenario_does_not_hide_a_suite_of_several_labs() {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_raft_that_the_checkers_do_not_find_can_lose_the_points_of_scenarios() {
     let dir = dir();
     for file in fs::read_dir(dir.path("lab/raft")).expect("listed") {

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use needs::needs;
 use serde::Deserialize;
+use testkit::campaign;
 
 use super::{FLAKY, TESTS_FAILED, dir, grader};
 use crate::{TestDir, fixture, read, read_json};
@@ -71,14 +72,23 @@ fn the_tests_of_a_course_catch_the_mistakes_of_students() {
 /// race or a tie shows on the real clock depends on the machine's cores and load, from never to
 /// always. No comparison holds everywhere then, so only the simulated rate is demanded.
 ///
-/// Runs on the real clock sleep most of the time, so all 40 run at once. `LAB_CLOCK_RUNS=200` finds
-/// smaller differences, in a quarter of an hour.
+/// The load also changes the other rates on the real clock. So CI compares only a fault that fails
+/// at any load, and the release checks compare all of them.
+///
+/// Runs on the real clock sleep most of the time, so they all run at once. `LAB_CLOCK_RUNS=200`
+/// finds smaller differences.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn both_clocks_fail_as_often() {
+    const ALWAYS_FAILS: &str = "applies what is not committed";
     let runs = std::env::var("LAB_CLOCK_RUNS").unwrap_or_else(|_| "40".to_owned());
-    for fault in faults() {
+    let mut faults = faults();
+    assert!(faults.iter().any(|fault| fault.name == ALWAYS_FAILS));
+    faults.retain(|fault| {
+        campaign::is_full() || fault.simulated_percent.is_some() || fault.name == ALWAYS_FAILS
+    });
+    for fault in faults {
         let dir = dir();
         let package = fault.make(&dir);
         let run = |words: &str| {

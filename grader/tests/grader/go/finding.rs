@@ -33,6 +33,7 @@ fn listed(dir: &TestDir, words: &str) -> String {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn further_labs_are_graded_and_change_no_id() {
     let dir = dir();
     let second = [("extra/go.mod", "module extra\n"), ("extra/second/a_test.go", FAILS)];
@@ -47,6 +48,7 @@ fn further_labs_are_graded_and_change_no_id() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn each_assignment_has_its_own_module_or_gopath() {
     let dir = dir();
     let (of_module, of_gopath) = (importing("a.org/first/sum"), importing("b.org/util/sum"));
@@ -85,6 +87,7 @@ fn each_assignment_has_its_own_module_or_gopath() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn what_is_left_out_is_named_with_the_reason() {
     let dir = dir();
     let files = [

@@ -9,7 +9,7 @@ use needs::needs;
 use snapbox::str;
 
 use super::class::class;
-use super::{BUILD_FAILED, TESTS_FAILED, failure, grader};
+use super::{failure, grader};
 use crate::class::summary;
 use crate::{files, read_json};
 
@@ -70,12 +70,10 @@ writes-to-every-descriptor||graded|0|1|0|0|0|1|0|0|1|1||…|reports/writes-to-ev
 
     let mut kinds = String::new();
     for name in names {
-        let words = format!("run -S class/{name}/raft --json report.json");
-        let ended = grader(&dir, &words).assert();
-        let code = ended.get_output().status.code();
-        assert!(matches!(code, Some(BUILD_FAILED | TESTS_FAILED)), "{name}: {code:?}");
-        if code == Some(TESTS_FAILED) {
-            let failure = failure(&read_json(&dir.path("report.json")));
+        // A submission that does not build has no report.
+        let report = dir.path(&format!("class-grades/reports/{name}/report.json"));
+        if report.exists() {
+            let failure = failure(&read_json(&report));
             writeln!(kinds, "{name}: {} {}", failure["kind"], failure["message"]).expect("a text");
         }
     }

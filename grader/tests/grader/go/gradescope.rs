@@ -88,6 +88,7 @@ fn the_machine_is_checked_with_a_lab_in_the_archive() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn what_cannot_work_there_is_refused_here() {
     let dir = class();
     let refused = |settings: &str, why: &str| {
@@ -109,6 +110,7 @@ fn what_cannot_work_there_is_refused_here() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_renamed_test_leaves_no_copy_in_the_autograder() {
     let dir = dir();
     let test = "package days\nimport \"testing\"\nfunc TestWeek(t *testing.T) { Week() }\n";

@@ -28,6 +28,7 @@ const FAILURE: &[&str] = &[
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn the_guides_commands_find_its_bug_and_pass_after_its_fix() {
     assert!([BUG, FIX, PRINT].iter().all(|code| PAGE.contains(code)));
     let dir = dir();

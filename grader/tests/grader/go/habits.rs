@@ -15,6 +15,7 @@ fn printed(command: Command, code: i32) -> String {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn only_a_replay_gets_the_switches_that_the_lab_reads() {
     let dir = dir();
     let test = r#"package raft
@@ -46,6 +47,7 @@ func TestSwitch(t *testing.T) {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_long_log_opens_on_the_last_operations() {
     let dir = dir();
     let network = r#"package store

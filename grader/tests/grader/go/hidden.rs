@@ -8,6 +8,7 @@ use crate::read;
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn an_error_in_a_hidden_test_gives_only_the_missing_name() {
     let dir = dir();
     let mixed = "package kv\nimport \"testing\"\nfunc TestGet(t *testing.T) { Get() }\n\

@@ -66,6 +66,7 @@ func (c *Clerk) Append(key, value string) { c.end.Call("Server.Serve", &key, &va
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn the_report_names_the_operations_and_the_log_opens_there() {
     let dir = dir();
     for folder in ["lab/porcupine", "lab/store"] {

@@ -42,6 +42,7 @@ fn complaint(command: Command) -> String {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn labs_use_it_where_there_is_no_other() {
     let dir = dir();
     install(&dir, r#"ln -s "$(go env GOROOT)" "$target/go""#).assert().success();
@@ -52,6 +53,7 @@ fn labs_use_it_where_there_is_no_other() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_failure_has_pips_words_and_leaves_nothing() {
     let dir = dir();
     let script = "echo 'WARNING: old' >&2; echo 'ERROR: no such host' >&2; touch $target/x; exit 1";
@@ -63,6 +65,7 @@ fn a_failure_has_pips_words_and_leaves_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_a_supported_version_is_installed() {
     let dir = TestDir::new();
     let script =
@@ -72,6 +75,7 @@ fn only_a_supported_version_is_installed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_pip_another_go_downloads_it() {
     let dir = TestDir::new();
     other_go(&dir, "go1.99.0", &dir.path("new").display().to_string());
@@ -86,6 +90,7 @@ fn without_pip_another_go_downloads_it() {
 /// They are too old, too new, and of a supported version with other sources.
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn the_step_that_the_message_names_gets_a_known_go_used() {
     let dir = dir();
     dir.write("grader.toml", "[go]\nclock = 'seeded'\n");

@@ -8,6 +8,7 @@ const LAB: &str = "kv";
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn busy_clients_move_the_clock_and_the_seed_fixes_the_run() {
     passes_alike_twice(LAB, 6);
 }
@@ -37,6 +38,7 @@ fn an_append_that_a_retry_repeats_is_caught() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_stale_read_from_a_deposed_leader_is_caught() {
     Mistake {
         changes: &[[
@@ -54,6 +56,7 @@ fn a_stale_read_from_a_deposed_leader_is_caught() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_request_that_waits_for_a_heartbeat_is_too_slow() {
     Mistake {
         changes: &[["server.go", "\tdone := ", "time.Sleep(heartbeat / 2); done := "]],

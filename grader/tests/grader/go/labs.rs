@@ -53,6 +53,7 @@ fn solved() -> TestDir {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn the_top_folder_stands_for_all_labs() {
     let dir = solved();
     let done = grader(&dir, "list").env_remove("GRADER_SUBMISSION").current_dir(dir.path("mine"));
@@ -97,6 +98,7 @@ wire  the package's tests (lab/wire; budget 120 s)
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_class_and_gradescope_grade_all_labs_that_students_write() {
     let dir = dir();
     write(&dir, "course", &COURSE);

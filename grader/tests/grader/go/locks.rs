@@ -41,6 +41,7 @@ fn the_holder_of_the_lock_comes_first() {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_late_wait_is_no_deadlock_and_the_last_output_is_the_labs_own() {
     let rest = "println(`my words`); time.Sleep(100 * time.Second); mu.Lock()";
     let failure = failure_of("mu.Lock()", rest);

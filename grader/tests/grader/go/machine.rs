@@ -58,6 +58,7 @@ fn family() -> TestDir {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn programs_stay_on_the_simulated_clock_without_pidfd_open() {
     const LANDLOCK_CREATE_RULESET: i64 = 444;
     let dir = family();
@@ -70,6 +71,7 @@ fn programs_stay_on_the_simulated_clock_without_pidfd_open() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn programs_pass_where_pidfd_open_is_refused_and_the_sandbox_may_hide_processes() {
     let dir = family();
     refuse_call(PIDFD_OPEN, Errno::PERM);
@@ -90,6 +92,7 @@ fn class() -> TestDir {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn too_few_files_end_the_command_before_any_run() {
     let dir = class();
     let mut shell = dir.process(Path::new("bash"));
@@ -102,6 +105,7 @@ fn too_few_files_end_the_command_before_any_run() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn words_of_a_submission_blame_neither_machine_nor_course() {
     let dir = class();
     dir.write("grader.toml", "count = 1\n[go]\ntests = 'family'\nflags = ['-test.short']\n");
@@ -114,6 +118,7 @@ fn words_of_a_submission_blame_neither_machine_nor_course() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn too_few_threads_for_the_jobs_give_no_row_and_no_result() {
     let dir = class();
     let limited = |words: &str| {
@@ -133,6 +138,7 @@ fn too_few_threads_for_the_jobs_give_no_row_and_no_result() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn calls_that_never_return_end_the_checks_and_not_the_run() {
     let dir = dir();
     let odd = r#"package raft

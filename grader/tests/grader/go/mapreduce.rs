@@ -118,6 +118,7 @@ echo "--- early test: PASS"
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn the_interpreter_and_bash_agree() {
     let dir = dir();
     fs::create_dir_all(dir.path("other/main")).expect("made");
@@ -149,6 +150,7 @@ fn the_interpreter_and_bash_agree() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_script_that_cannot_be_run_is_refused_with_its_line() {
     let dir = dir();
     let script = read(&dir.path(SCRIPT));

@@ -50,6 +50,7 @@ fn said(dir: &TestDir, words: &str, proxy: &str, code: i32) -> String {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_module_may_be_a_folder_of_the_lab() {
     let dir = dir();
     reported(&dir, "-S lab/causal", 0);
@@ -61,6 +62,7 @@ fn a_module_may_be_a_folder_of_the_lab() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn required_modules_are_downloaded_once_and_checked() {
     let dir = dir();
     publish(&dir);
@@ -79,6 +81,7 @@ fn required_modules_are_downloaded_once_and_checked() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn only_the_courses_modules_count_and_gradescope_gets_them() {
     let dir = dir();
     publish(&dir);
@@ -132,6 +135,7 @@ func TestWay(t *testing.T) {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn tests_find_the_labs_data_and_the_programs_that_they_name() {
     let dir = dir();
     let show = "package main\nimport \"os\"\n\

@@ -37,6 +37,7 @@ fn with_test() -> (TestDir, TcpListener) {
 /// All of them listen at the same port.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn runs_reach_themselves_and_nobody_else() {
     let (dir, _outside) = with_test();
     reported(&dir, "calls --count 10", 0);
@@ -85,6 +86,7 @@ fn said(dir: &TestDir, words: &str, code: i32) -> String {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn without_namespaces_unix_sockets_need_no_network() {
     let dir = dir();
     refuse_namespaces();
@@ -94,6 +96,7 @@ fn without_namespaces_unix_sockets_need_no_network() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn without_namespaces_runs_take_turns_at_the_machines_ports() {
     let dir = dir();
     refuse_namespaces();
@@ -111,6 +114,7 @@ fn without_namespaces_runs_take_turns_at_the_machines_ports() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn without_namespaces_only_the_course_opens_the_machines_network() {
     let dir = class();
     refuse_namespaces();

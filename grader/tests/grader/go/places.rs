@@ -67,6 +67,7 @@ fn hash(dir: &TestDir, folder: &str, words: &str, variables: &[(&str, &str)]) ->
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_run_is_the_same_in_every_folder_and_by_every_route() {
     let dir = TestDir::new();
     write(&dir, "a", &[&TESTS[..], &[OWN, MODULE]].concat());
@@ -91,6 +92,7 @@ fn a_run_is_the_same_in_every_folder_and_by_every_route() {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_package_without_a_module_may_lie_in_any_folder() {
     let dir = TestDir::new();
     let hashes = ["a", ODD_NAME].map(|folder| {
@@ -102,6 +104,7 @@ fn a_package_without_a_module_may_lie_in_any_folder() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_test_still_finds_the_labs_folder_by_its_name() {
     let dir = TestDir::new();
     let test = "package a\nimport (\"os\"; \"testing\")\nfunc TestData(t *testing.T) {\n\

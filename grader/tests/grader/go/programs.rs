@@ -23,6 +23,7 @@ func TestDataOfThatName(t *testing.T) {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_program_is_where_the_tests_look_for_it() {
     let dir = dir();
     let files = [

@@ -42,6 +42,7 @@ fn a_correct_raft_has_no_data_race() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn without_a_c_compiler_it_says_how_to_get_one() {
     let dir = dir();
     let failed = grader(&dir, "run --race").env("CC", "/nowhere/gcc").assert().code(MACHINE);

@@ -51,6 +51,7 @@ fn opinions(report: &Value) -> Vec<String> {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_failure_that_the_real_clock_does_not_show_costs_no_points() {
     let dir = dir();
     assert_eq!(opinions(&reported(&dir, "-S class/ann/lab", TESTS_FAILED)), [""; 4]);
@@ -90,12 +91,14 @@ fn reads_file_time(package: &str) -> String {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_disputed_row_waits_for_the_instructor() {
     waits_for_the_instructor(&dir(), "simulated runs count");
 }
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_fallback_is_disputed_like_a_second_opinion() {
     let dir = dir();
     dir.write("class/ann/lab/time.go", &reads_file_time("lab"));
@@ -104,6 +107,7 @@ fn a_fallback_is_disputed_like_a_second_opinion() {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_course_can_let_the_simulation_stand() {
     let dir = dir();
     dir.write("grader.toml", "count = 2\n[go]\ntests = 'course'\ndisputes = 'simulated'\n");
@@ -118,6 +122,7 @@ fn a_course_can_let_the_simulation_stand() {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn merged_shards_mark_a_fallback_or_let_the_simulation_stand() {
     let dir = dir();
     dir.write("class/ann/lab/time.go", &reads_file_time("lab"));
@@ -144,6 +149,7 @@ fn a_pass_without_pacing_is_disputed() {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn no_real_run_excuses_a_violation() {
     let dir = super::dir();
     super::bugs::plant_all(&dir);

@@ -24,6 +24,7 @@ const BEHIND_A_SLEEPER: &str = "
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn whoever_waits_or_looks_again_and_again_sees_time_pass() {
     let dir = dir();
     add_test(&dir, "Lock", "sync time", BEHIND_A_SLEEPER);
@@ -46,6 +47,7 @@ fn whoever_waits_or_looks_again_and_again_sees_time_pass() {
 /// Synctest takes the sleeper for one that never wakes up. The real clock knows better.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn what_synctest_cannot_judge_is_judged_on_the_real_clock() {
     let dir = dir();
     dir.write("grader.toml", "[go]\nclock = \"synctest\"\n");
@@ -94,6 +96,7 @@ fn what_never_ends_is_ended_and_told() {
 /// One goroutine runs at a time, and is interrupted in the middle of what it does.
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn two_goroutines_that_write_at_once_are_caught() {
     let dir = dir();
     let writers = "
@@ -111,6 +114,7 @@ fn two_goroutines_that_write_at_once_are_caught() {
 /// Without a turn between two locks, this would never fail.
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn locks_that_are_taken_in_two_orders_are_caught() {
     let dir = dir();
     let movers = "
@@ -130,6 +134,7 @@ fn locks_that_are_taken_in_two_orders_are_caught() {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn what_many_solutions_do_is_no_fault() {
     let dir = dir();
     let random = "
@@ -152,6 +157,7 @@ fn replayed(dir: &TestDir) -> String {
 /// Random numbers, maps, `select`, goroutines and the garbage collector all follow from the seed.
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_failure_can_be_replayed() {
     let dir = dir();
     let collector = "func init() { debug.SetGCPercent(20) }\n\n// elect";
@@ -169,6 +175,7 @@ fn a_failure_can_be_replayed() {
 /// The report stands for one of a version whose clock began on another day.
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_replay_has_the_date_of_its_run() {
     let dir = dir();
     add_test(&dir, "Date", "time", "t.Fatal(time.Now().UTC().Format(time.DateTime))");
@@ -184,6 +191,7 @@ fn a_replay_has_the_date_of_its_run() {
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_run_that_takes_another_course_is_not_called_the_same() {
     let dir = dir();
     let body = "

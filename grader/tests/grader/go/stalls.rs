@@ -50,6 +50,7 @@ func Test_another_reason(t *testing.T) {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn each_missing_step_is_named_and_nothing_else_is() {
     let dir = dir();
     let Stalls { stall: stalls } = toml::from_str(&read(&fixture("go-stalls.toml"))).expect("TOML");
@@ -89,6 +90,7 @@ fn each_missing_step_is_named_and_nothing_else_is() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_snapshot_that_is_never_handed_over_is_named() {
     let dir = dir();
     let skips =

@@ -25,6 +25,7 @@ pub(super) fn has(text: &str, all: &[&str]) {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_failure_has_its_cause_a_log_a_picture_and_the_testers_page() {
     let dir = dir();
     let print = "println := func() { fmt.Println(\"I lead\", rf.me) }; println(); rf.role = leader";
@@ -66,6 +67,7 @@ fn a_failure_has_its_cause_a_log_a_picture_and_the_testers_page() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_violation_in_a_passing_run_is_a_warning_unless_the_course_says_otherwise() {
     let dir = dir();
     super::bugs::plant_all(&dir);
@@ -87,6 +89,7 @@ fn a_violation_in_a_passing_run_is_a_warning_unless_the_course_says_otherwise() 
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn calls_between_processes_are_recorded() {
     let dir = dir();
     let (log, _) = replayed(&dir, "-S lab/gossip --test 6b/persist --log", 0);
@@ -95,6 +98,7 @@ fn calls_between_processes_are_recorded() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn without_a_trace_one_line_says_so_and_a_course_can_name_its_calls() {
     let dir = dir();
     let words = "-S lab/kv --test 5b/deposed-leader --log --html run.html";
@@ -109,6 +113,7 @@ fn without_a_trace_one_line_says_so_and_a_course_can_name_its_calls() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn what_was_not_read_is_said_in_one_line_and_costs_no_points() {
     let dir = dir();
     change(&dir, "log.go", &[["Command any", "Command [1]any"]]);
@@ -125,6 +130,7 @@ fn what_was_not_read_is_said_in_one_line_and_costs_no_points() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_panic_after_half_a_line_is_named_and_annotated_from_the_submissions_folder() {
     let dir = dir();
     let panics = "fmt.Print(\"half a line\"); rf.next[len(rf.peers)] = 0";
@@ -145,6 +151,7 @@ fn a_panic_after_half_a_line_is_named_and_annotated_from_the_submissions_folder(
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn the_callers_of_a_panic_stay_beside_an_earlier_violation() {
     let dir = dir();
     change(&dir, "election.go", &[["votes := 1", "votes := 1; rf.lead()"]]);

@@ -50,6 +50,7 @@ func TestHelper(t *testing.T) {}
 
 #[needs(seeded_go)]
 #[test]
+#[ignore = "slow"]
 fn a_raft_that_is_not_checked_gets_one_line() {
     let dir = dir();
     std::fs::create_dir(dir.path("lab/other")).expect("made");

@@ -28,6 +28,7 @@ func TestCoin(t *testing.T) {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn it_finds_the_draw_that_dooms_a_run() {
     let dir = dir();
     dir.write("lab/raft/coin.go", COIN);

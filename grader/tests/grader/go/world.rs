@@ -162,6 +162,7 @@ const HANDED_OUT: [(&str, &str); 7] = [
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_build_error_is_one_failure_of_its_lab() {
     let dir = dir();
     write(&dir, "mine", &HANDED_OUT);
@@ -182,6 +183,7 @@ fn a_build_error_is_one_failure_of_its_lab() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_course_is_told_what_to_do_about_its_hand_out() {
     let dir = dir();
     write(&dir, "course", &HANDED_OUT);

@@ -37,6 +37,7 @@ pub(super) fn write(dir: &TestDir, folder: &str, files: &[(&str, &str)]) {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn students_may_write_several_packages() {
     let dir = dir();
     write(&dir, "course", &COURSE);
@@ -67,6 +68,7 @@ fn students_may_write_several_packages() {
 /// People name the folder with the tests, as with `-S`.
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn tests_without_the_packages_that_they_import_are_refused() {
     let dir = dir();
     write(&dir, "course", &COURSE);
@@ -101,6 +103,7 @@ fn results(dir: &TestDir, folder: &str) -> Vec<(f64, Vec<String>)> {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn a_forgotten_skeleton_puts_every_grade_under_review() {
     let dir = dir();
     write_calc(&dir, "course", &[("one.go", "// TODO: implement\nfunc One() int { return 0 }")]);
@@ -126,6 +129,7 @@ fn a_forgotten_skeleton_puts_every_grade_under_review() {
 
 #[needs(go)]
 #[test]
+#[ignore = "slow"]
 fn code_that_a_file_of_the_course_replaces_costs_no_points_unseen() {
     let dir = dir();
     write_calc(&dir, "course", &[("util.go", "const Debug = false")]);

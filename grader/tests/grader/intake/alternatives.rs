@@ -372,6 +372,7 @@ fn files_that_were_chosen_count_when_they_are_committed_too_late() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_detached_head_hides_no_work_that_is_on_time() {
     let dir = dir_with_toolkit();
     dir.write("grader.toml", LATE);

@@ -129,6 +129,7 @@ Student,ID,SIS User ID,SIS Login ID,Section,Lab 2 (72)
 }
 
 #[test]
+#[ignore = "slow"]
 fn from_moodle_back_to_moodle() {
     let dir = dir_with_toolkit();
     let download = zip(&[

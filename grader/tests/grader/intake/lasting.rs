@@ -90,6 +90,7 @@ fn a_leaver_stops_nothing_and_a_typo_still_does() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_student_whom_the_list_calls_differently_has_not_left() {
     let dir = dir_with_toolkit();
     put(&dir, &["u501", "u502", "bobby"].map(|name| package(&format!("class/{name}/"), "good")));
@@ -166,6 +167,7 @@ const MOODLE: &str = "class class --list list.csv --export moodle";
 const SUBMITTED: &str = "Submitted for grading";
 
 #[test]
+#[ignore = "slow"]
 fn a_reopened_attempt_is_no_zero() {
     let dir = dir_with_toolkit();
     moodle(&dir, &[("Ann", SUBMITTED, 1), ("Bob", SUBMITTED, 1), ("Cy", "Reopened", 0)], "Cy");

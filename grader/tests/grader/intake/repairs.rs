@@ -25,6 +25,7 @@ fn edit(dir: &TestDir, folder: &str, way: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_repair_counts_until_the_student_hands_in_again_or_it_is_deleted() {
     let dir = dir_with_toolkit();
     let mut uploads = [

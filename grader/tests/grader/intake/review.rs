@@ -32,6 +32,7 @@ pub(super) fn questions(text: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn answers_settle_rows_and_last_until_the_files_change() {
     let dir = dir_with_toolkit();
     let gradebook = "Student,ID,SIS Login ID,Section,Lab (72)\nPoints Possible,,,,200\n\
@@ -114,6 +115,7 @@ eve|Eve|0.0|no submission in class/eve: it has no code in Rust, Go, Python or Ja
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_answer_whose_question_has_gone_does_not_stop_the_others() {
     let dir = dir_with_toolkit();
     let cut_off = |student: &str| file(&format!("class/{student}.zip"), "PK\x03\x04");
@@ -141,6 +143,7 @@ fn an_export_rounds_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_worksheet_is_a_second_witness() {
     let dir = dir_with_toolkit();
     let mut sheet =
@@ -233,6 +236,7 @@ fn a_clone_with_work_elsewhere_or_without_history_is_held() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_pattern_describes_another_platform() {
     let dir = dir_with_toolkit();
     let work = |way| zip(&[package("", way)]);
@@ -291,6 +295,7 @@ fn an_upload_under_another_name_and_a_running_extension_are_asked_about() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn later_attempts_add_to_earlier_ones_on_some_platforms() {
     let dir = dir_with_toolkit();
     let name =
@@ -322,6 +327,7 @@ fn later_attempts_add_to_earlier_ones_on_some_platforms() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_corrected_answer_takes_the_grade_back() {
     let dir = dir_with_toolkit();
     let gradebook = "Student,ID,Section,Lab (72)\nPoints Possible,,,4\n\

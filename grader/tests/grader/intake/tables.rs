@@ -38,6 +38,7 @@ fn workbook(rows: &[[&str; 3]]) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn tables_are_read_as_they_are_meant_or_refused_by_name() {
     let dir = dir_with_toolkit();
     let late = "[late]\ndue = '2026-12-01 23:59'\npenalty = 25\n";

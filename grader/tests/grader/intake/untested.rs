@@ -85,6 +85,7 @@ fn a_repository_is_judged_by_all_its_references() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lone_document_implies_more_only_on_canvas() {
     let dir = dir_with_toolkit();
     let work = zip(&[package("", "good")]);

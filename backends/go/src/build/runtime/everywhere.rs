@@ -1,4 +1,7 @@
 //! Compiles our Go code with each supported Go for each processor. `.ci/go-versions` runs it.
+//!
+//! CI applies our changes to the runtime for every such pair, but compiles each version of Go for
+//! only one processor, in turns. `LAB_FULL=1` compiles all pairs.
 
 use std::process::Command;
 
@@ -10,11 +13,15 @@ use crate::build::{install, judge, library};
 #[ignore = "needs each supported Go: .ci/go-versions"]
 fn the_runtime_and_the_judge_compile() {
     let mut errors = Vec::new();
-    for release in &RELEASES {
+    for (index, release) in RELEASES.iter().enumerate() {
         let go = install::place(release).expect("a home").join("bin/go");
         let toolchain = Toolchain::of_any_version(&go).expect("it is installed");
-        for arch in ["amd64", "arm64"] {
-            let said = compile(&toolchain, arch).err();
+        for (turn, arch) in ["arm64", "amd64"].into_iter().enumerate() {
+            let said = if testkit::campaign::is_full() || turn == index % 2 {
+                compile(&toolchain, arch).err()
+            } else {
+                Runtime::changed(&toolchain, arch).err()
+            };
             errors.extend(said.map(|why| format!("{} for {arch}: {why:#}", toolchain.version)));
         }
     }

@@ -126,6 +126,7 @@ no feedback file for 504: the page is missing; `grader class --again ID` writes 
 }
 
 #[test]
+#[ignore = "slow"]
 fn moodle_gets_files_and_comments_and_keeps_those_of_others() {
     let dir = dir_with_toolkit();
     let ways = [("ann", "good"), ("bob", "half"), ("cy", "half")];

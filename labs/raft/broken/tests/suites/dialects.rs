@@ -2,6 +2,7 @@
 
 use broken_raft::{Dialect, RIGHT, bugs, closed};
 use labkit::Context;
+use testkit::campaign;
 
 use crate::run::{About, Found, cluster_tests, find, run, run_with};
 
@@ -11,9 +12,12 @@ const HARMLESS: [Dialect; 3] = [Dialect::Hello, Dialect::OwnReply, Dialect::OwnT
 #[test]
 #[ignore = "slow"]
 fn a_correct_raft_passes_every_test_in_every_dialect() {
-    for dialect in Dialect::ALL {
+    // In CI, each dialect gets a different third of the tests.
+    let step = campaign::size(3, 1);
+    for (index, dialect) in Dialect::ALL.into_iter().enumerate() {
         // `4b` has the workloads of `part4`, which take the longest.
-        for (seed, test) in (0..).zip(cluster_tests().filter(|(suite, _)| suite.id != "part4")) {
+        let tests = cluster_tests().filter(|(suite, _)| suite.id != "part4");
+        for (seed, test) in (0..).zip(tests).skip(index % step).step_by(step) {
             let raft = if seed % 2 == 0 { closed(RIGHT) } else { raft::submission() };
             let run = run(dialect.of(raft), test, seed);
             let name = format!("{} in {dialect:?}", test.1.course_name);
