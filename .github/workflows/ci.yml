@@ -13,13 +13,9 @@ jobs:
   all:
     runs-on: ubuntu-latest
     timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        job: [quick, slow]
     steps:
       - uses: actions/checkout@v7
-      - run: .ci/run ${{ matrix.job }}
+      - run: .ci/run
   book:
     runs-on: ubuntu-latest
     timeout-minutes: 30

@@ -9,15 +9,13 @@ permissions:
 jobs:
   tests:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
-    strategy:
-      matrix:
-        job: [quick, slow]
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v7
       - name: the tag is the workspace's version
         run: grep -Fx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
-      - run: .ci/run ${{ matrix.job }}
+      - name: all tests, with the full campaigns
+        run: LAB_FULL=1 .ci/run
   arm64:
     uses: ./.github/workflows/arm64.yml
   archive:
