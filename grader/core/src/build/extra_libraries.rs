@@ -36,7 +36,8 @@ fn is_member(toolkit: &Toolkit, name: &str, dependency: &Table) -> bool {
     let mut keys = dependency.clone();
     keys.retain(|key, value| key != "features" || *value != Value::Array(Vec::new()));
     let path = keys.remove("path");
-    keys.is_empty() && path.as_ref().and_then(Value::as_str) == toolkit.package(name).to_str()
+    let path = path.as_ref().and_then(Value::as_str).map(Path::new);
+    keys.is_empty() && path == Some(&toolkit.package(name))
 }
 
 /// Returns the version and the features with which `shared-features` depends on the crate `name`.

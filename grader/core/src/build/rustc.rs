@@ -18,10 +18,10 @@ pub(super) use super::diagnosis::CompileError;
 use super::diagnosis::{Diagnosis, Diagnostic};
 use super::incremental::CACHE;
 use crate::exit::{Result, Stop};
-use crate::machine;
 use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
 use crate::terminal;
+use crate::{cli, machine};
 
 /// Time for one call; the reference Raft takes three seconds. Some programs keep a compiler
 /// busy for ever.
@@ -243,14 +243,14 @@ pub(super) fn messages() -> Vec<OsString> {
     words
 }
 
-/// If this environment variable is set, submissions and a course's crates are compiled without
+/// If this environment variable is `1`, submissions and a course's crates are compiled without
 /// optimization. It is for the toolkit's own tests, which compile many packages and run each one
-/// only briefly.
+/// only briefly. An optimized command, such as a released one, ignores the variable.
 const UNOPTIMIZED: &str = "LAB_UNOPTIMIZED";
 
 /// Whether submissions and a course's crates are optimized. See [`UNOPTIMIZED`].
 pub(super) fn optimizes() -> bool {
-    std::env::var_os(UNOPTIMIZED).is_none()
+    cli::is_optimized() || std::env::var_os(UNOPTIMIZED).is_none_or(|value| value != "1")
 }
 
 /// Flags for everything that is linked to the prebuilt libraries. Two units are compiled side by
