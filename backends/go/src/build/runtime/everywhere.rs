@@ -1,7 +1,8 @@
 //! Compiles our Go code with each supported Go for each processor. `.ci/go-versions` runs it.
 //!
-//! CI applies our changes to the runtime for every such pair, but compiles each version of Go for
-//! only one processor, in turns. `LAB_FULL=1` compiles all pairs.
+//! CI applies our changes to the runtime for each combination of Go version and processor. It
+//! compiles each version for only one processor, alternating between the two. `LAB_FULL=1` compiles
+//! all combinations.
 
 use std::process::Command;
 
