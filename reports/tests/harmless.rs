@@ -87,7 +87,7 @@ fn formats(report: &Report) -> Vec<(&'static str, String)> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(48))]
+    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(24, 48)))]
 
     #[test]
     fn no_text_is_obeyed_in_any_format(text in hostile()) {

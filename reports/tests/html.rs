@@ -313,7 +313,7 @@ fn audit_saying(text: &str) -> Audit {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(32))]
+    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(16, 32)))]
 
     #[test]
     fn no_text_becomes_more_than_text(text in "[<>&\"'/`{}%#=a-z \\x00-\\x1f]{1,60}|\\PC{1,40}") {

@@ -286,7 +286,7 @@ fn outcome() -> impl Strategy<Value = RunOutcome> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(64))]
+    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(32, 64)))]
 
     #[test]
     fn any_report_obeys_the_schema_and_is_read_back_as_it_was(

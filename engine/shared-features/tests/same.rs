@@ -6,6 +6,7 @@ use std::process::Command;
 /// Each crate that is built with these options of `cargo tree`, with its features.
 fn crates(options: &str) -> BTreeSet<String> {
     let mut cargo = Command::new(env!("CARGO"));
+    cargo.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
     cargo.args(["tree", "--offline", "--prefix", "none", "--format", "{p} {f}"]);
     let done = cargo.args(options.split(' ')).output().expect("cargo");
     assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
