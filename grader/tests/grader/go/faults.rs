@@ -72,8 +72,8 @@ fn the_tests_of_a_course_catch_the_mistakes_of_students() {
 /// race or a tie shows on the real clock depends on the machine's cores and load, from never to
 /// always. No comparison holds everywhere then, so only the simulated rate is demanded.
 ///
-/// The load also changes the other rates on the real clock. So CI compares only a fault that fails
-/// at any load, and the release checks compare all of them.
+/// A busy machine can change the real-clock rate of any other fault, too. So CI compares the clocks
+/// for just one fault, which fails at any load. The release checks compare them for all faults.
 ///
 /// Runs on the real clock sleep most of the time, so they all run at once. `LAB_CLOCK_RUNS=200`
 /// finds smaller differences.
