@@ -185,7 +185,9 @@ mod tests {
 
     #[test]
     fn a_message_carries_what_the_follower_lacks_and_the_commit_index() {
-        let (now, mut state) = (Instant::now(), leader(3));
+        // Read the clock first, so that no follower can seem to have timed out by `now`.
+        let now = Instant::now();
+        let mut state = leader(3);
         let first = state.next_append(1, now);
         assert_eq!((first.prev_log_index, first.entries.len(), first.leader_commit), (0, 3, 0));
         assert_eq!(state.append_due(1, now), Some(HEARTBEAT));
@@ -212,7 +214,9 @@ mod tests {
 
     #[test]
     fn a_follower_far_behind_is_sent_parts() {
-        let (now, mut state) = (Instant::now(), leader(2_500));
+        // Read the clock first, so that no follower can seem to have timed out by `now`.
+        let now = Instant::now();
+        let mut state = leader(2_500);
         let mut sizes = Vec::new();
         while state.progress(1).is_some_and(|p| p.match_index < 2_500) {
             assert_eq!(state.append_due(1, now), Some(Duration::ZERO));
@@ -232,7 +236,9 @@ mod tests {
 
     #[test]
     fn a_follower_that_never_answers_is_sent_a_bounded_number_of_messages() {
-        let (now, mut state) = (Instant::now(), leader(3));
+        // Read the clock first, so that no follower can seem to have timed out by `now`.
+        let now = Instant::now();
+        let mut state = leader(3);
         let last = (0..MAX_OUTSTANDING).map(|_| state.next_append(1, now)).last();
         assert_eq!(state.append_due(1, now + HEARTBEAT), None);
         state.end_call(1);

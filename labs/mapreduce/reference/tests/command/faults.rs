@@ -31,12 +31,13 @@ fn start_worker(dir: &TestDir) -> Process {
 /// Until then the first book is a named pipe without a writer. Opening it blocks, so the worker
 /// cannot finish the job early. When the worker continues, it opens the restored book instead.
 fn start_stopped_worker(dir: &TestDir) -> Process {
-    let (book, saved) = (dir.path("book-0.txt"), dir.path("book-0.saved"));
-    fs::rename(&book, &saved).expect("the book is moved away");
+    let book = dir.path("book-0.txt");
+    let moved_book = dir.path("book-0.moved");
+    fs::rename(&book, &moved_book).expect("the book is moved away");
     snapbox::cmd::Command::new("mkfifo").arg(&book).assert().success();
     let worker = start_worker(dir);
     worker.stop_in_a_task(dir);
-    fs::rename(&saved, &book).expect("the book is restored");
+    fs::rename(&moved_book, &book).expect("the book is restored");
     worker
 }
 
