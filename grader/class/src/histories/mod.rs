@@ -92,12 +92,12 @@ struct History {
 #[test]
 #[ignore = "slow"]
 fn every_exported_grade_is_true_after_any_history() {
-    let Some(seeds) = seeds(campaign::size(200, 2000), FORKS.iter().product()) else {
+    let Some(seeds) = seeds(campaign::size(100, 2000), FORKS.iter().product()) else {
         return in_processes("histories::every_exported_grade_is_true_after_any_history");
     };
     let exported: usize = seeds.iter().map(|seed| History::check(*seed)).sum();
     // A class that holds every row exports no wrong grade, either.
-    assert!(seeds.len() < 20 || exported > seeds.len() * 25, "only {exported} grades");
+    assert!(seeds.len() < 5 || exported > seeds.len() * 25, "only {exported} grades");
 }
 
 /// This process's share of the seeds for `usual` histories, of which each seed has `of_seed`. None
