@@ -255,6 +255,8 @@ mod of_github {
     }
 
     proptest! {
+        #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(64, 256)))]
+
         #[test]
         fn no_text_makes_a_command_of_its_own(text in "[\\r\\n:,%a-z]{0,40}|.*") {
             let report = saying(flaky(), &format!("x\n::set-output name=a::{text}"));
@@ -299,6 +301,8 @@ mod of_markdown {
     }
 
     proptest! {
+        #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(64, 256)))]
+
         #[test]
         fn no_text_becomes_markup(text in "[`*_<>|\\[\\]()#!&~$a-z \\n-]{1,40}|\\PC{1,30}") {
             let with = |text: &str| skeleton(&markdown::render(&saying(flaky(), text), 1 << 20));
@@ -365,6 +369,8 @@ mod of_tap {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(64, 256)))]
+
     /// Any text at all leaves XML that is read back.
     #[test]
     fn no_text_breaks_xml(text in any::<String>()) {

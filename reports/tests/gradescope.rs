@@ -191,6 +191,8 @@ fn fails_with(message: String, details: Vec<String>) -> RunOutcome {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(64, 256)))]
+
     /// Whatever a submission says, the file is what Gradescope expects, and no text of it holds a
     /// control character but the end of a line.
     #[test]

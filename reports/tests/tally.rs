@@ -185,6 +185,8 @@ fn plan() -> impl Strategy<Value = Vec<RunOutcome>> {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(64, 256)))]
+
     #[test]
     fn the_order_in_which_runs_end_does_not_show(
         (runs, shuffled) in plan().prop_flat_map(|runs| {

@@ -307,6 +307,8 @@ fn line(trace: &mut TraceWriter, (what, server, other, number): (u8, u64, u64, u
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(64, 256)))]
+
     #[test]
     fn spans_of_any_run_are_in_order(
         lines in prop::collection::vec((0_u8..13, 0_u64..4, 0_u64..4, 0_u64..12), 0..200),
