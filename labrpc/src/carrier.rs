@@ -1,13 +1,14 @@
-//! The carrier of calls from a client end that leads out of this process.
+//! Defines the transport interface for calls to a server in another process.
 
 use crate::Answer;
 
-/// Carries encoded requests to a server that lives elsewhere, and replies back.
+/// A transport that sends encoded requests to a server outside this process, and returns the
+/// replies.
 ///
 /// ```
 /// use labrpc::{Answer, Carrier, ClientEnd, Server, Service};
 ///
-/// /// Stands for a socket, and for the server at its other end.
+/// /// Represents a socket and the server at its other end.
 /// struct Wire(Server);
 ///
 /// impl Carrier for Wire {
@@ -24,11 +25,13 @@ pub trait Carrier: Send + Sync {
     /// Sends `request` to `method`, and waits for the encoded reply.
     ///
     /// # Errors
-    /// As [`ClientEnd::call`](crate::ClientEnd::call).
+    /// Returns the same errors as [`ClientEnd::call`](crate::ClientEnd::call).
     fn carry(&self, method: &str, request: Vec<u8>) -> Answer;
 
-    /// Sends `request` to `method` one way, and returns at once. A carrier that cannot do that
-    /// returns the request, as the default does. It is then [carried](Self::carry) by a new thread.
+    /// Sends `request` to `method` as a one-way message, and returns `None` without waiting.
+    ///
+    /// A carrier that does not support one-way messages returns `Some(request)`, which is the
+    /// default. The caller then passes the request to [`carry`](Self::carry) on a new thread.
     fn post(&self, method: &str, request: Vec<u8>) -> Option<Vec<u8>> {
         let _ = method;
         Some(request)

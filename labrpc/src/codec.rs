@@ -1,17 +1,19 @@
-//! Messages as bytes: serde through postcard.
+//! Serializes and deserializes messages with serde, in the postcard format.
 
 use postcard::Error;
 use serde::{Deserialize, Serialize};
 
-/// Most messages of the labs fit in this many bytes without a second allocation.
-const USUAL_SIZE: usize = 64;
+/// Initial capacity of the encoding buffer, in bytes. Most messages in the labs fit without a
+/// second allocation.
+const INITIAL_CAPACITY: usize = 64;
 
-/// The encoding of `value`.
+/// Serializes `value` to bytes.
 pub(crate) fn encode<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, Error> {
-    postcard::to_extend(value, Vec::with_capacity(USUAL_SIZE))
+    postcard::to_extend(value, Vec::with_capacity(INITIAL_CAPACITY))
 }
 
-/// The `T` that `bytes` encode. Bytes left over are an error: they mean another type was sent.
+/// Deserializes a `T` from `bytes`. Trailing bytes are an error, because they mean that the sender
+/// used a different type.
 pub(crate) fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, Error> {
     match postcard::take_from_bytes(bytes)? {
         (value, []) => Ok(value),

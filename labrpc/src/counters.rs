@@ -1,8 +1,9 @@
-//! Calls and bytes in total. Incoming calls are counted per server by the routing table.
+//! Counts the calls and bytes on the whole network. The routing table counts the incoming calls of
+//! each server.
 
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
-/// Numbers of calls and bytes that the network has carried. Readable at any time from any thread.
+/// Total numbers of calls and bytes on a network. Any thread can read the counters at any time.
 #[derive(Debug, Default)]
 pub(crate) struct Counters {
     calls: AtomicU64,
@@ -12,39 +13,39 @@ pub(crate) struct Counters {
 }
 
 impl Counters {
-    /// Counts a call with a request of `bytes` bytes; returns the call's number, from 0.
-    pub(crate) fn sent(&self, bytes: usize) -> u32 {
+    /// Counts a call whose request has `bytes` bytes. Returns the call's ID. IDs count up from 0.
+    pub(crate) fn record_call(&self, bytes: usize) -> u32 {
         self.bytes.fetch_add(bytes as u64, Ordering::Relaxed);
         self.calls.fetch_add(1, Ordering::Relaxed) as u32
     }
 
-    /// Returns a call's number for a request that was held or duplicated. These count down from the
-    /// highest number: their sender has not made another call.
-    pub(crate) fn copied(&self) -> u32 {
+    /// Returns a new call ID for a request that was held or duplicated. These IDs count down from
+    /// `u32::MAX`, because the delivery must not count as another call by the sender.
+    pub(crate) fn next_copy_id(&self) -> u32 {
         u32::MAX - self.copies.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// Counts the body of a reply that reached its caller.
-    pub(crate) fn replied(&self, bytes: usize) {
+    /// Adds the size of a delivered reply to the byte count.
+    pub(crate) fn record_reply(&self, bytes: usize) {
         self.bytes.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
     /// Counts a one-way message that has reached a server.
-    pub(crate) fn arrived_one_way(&self) {
+    pub(crate) fn record_one_way(&self) {
         self.one_way.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// One-way messages that have reached a server.
-    pub(crate) fn one_way(&self) -> u64 {
+    /// Returns the number of one-way messages that have reached a server.
+    pub(crate) fn one_way_count(&self) -> u64 {
         self.one_way.load(Ordering::Relaxed)
     }
 
-    /// Calls sent.
+    /// Returns the number of calls that were sent.
     pub(crate) fn calls(&self) -> u64 {
         self.calls.load(Ordering::Relaxed)
     }
 
-    /// Bytes of requests sent and of replies delivered.
+    /// Returns the total size in bytes of all sent requests and delivered replies.
     pub(crate) fn bytes(&self) -> u64 {
         self.bytes.load(Ordering::Relaxed)
     }

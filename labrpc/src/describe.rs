@@ -1,8 +1,9 @@
-//! Messages that describe themselves to a [tap](crate::tap).
+//! Attaches a JSON copy to a message, so that a [tap](crate::tap) can read its fields by name.
 //!
-//! An encoded message has no field names, so a tap that reads it as another type reads wrong
-//! values. A test driver can therefore have the sender attach the same value as JSON. Only taps see
-//! this *description*: the network neither counts it nor delivers it.
+//! An encoded message has no field names. A tap that decodes it as a different type gets wrong
+//! values. A test can therefore make the sender attach the same value as JSON, which is called the
+//! message's *description*. Only taps see the description. The network does not count its bytes or
+//! deliver it to the receiver.
 //!
 //! ```
 //! use labrpc::describe::{attach, split};
@@ -19,28 +20,31 @@ use serde::Serialize;
 
 use crate::codec;
 
-/// Decides, from the full name of a method and the name of a Rust type, whether messages of that
-/// type get a description.
+/// A function that returns `true` if a message needs a JSON description. Its arguments are the full
+/// name of the RPC method and the name of the message's Rust type.
 pub type Filter = fn(method: &str, type_name: &str) -> bool;
 
-/// Ends a message that has a description. It is no UTF-8, so no text can end with it.
+/// The last bytes of a message that has a JSON description attached. The marker is not valid UTF-8,
+/// so no string can end with it.
 const MARKER: [u8; 8] = *b"\xff\xfejson\xfe\xff";
 
 static IS_LOGGED: AtomicBool = AtomicBool::new(false);
 
-/// Sets whether a person will read the messages of this process in a log.
+/// Sets whether the messages of this process are written to a log that a person will read.
 #[doc(hidden)]
 pub fn set_logged(is_logged: bool) {
     IS_LOGGED.store(is_logged, Ordering::Relaxed);
 }
 
-/// Whether a [`Filter`] should also pick the messages that only a log shows.
+/// Returns `true` if messages are written to a log. A [`Filter`] should then also select the
+/// messages whose descriptions only the log needs.
 #[doc(hidden)]
 pub fn is_logged() -> bool {
     IS_LOGGED.load(Ordering::Relaxed)
 }
 
-/// Appends `description` to the encoded `payload`.
+/// Appends the JSON `description` to the encoded `payload`, followed by the description's length
+/// and an end marker.
 pub fn attach(mut payload: Vec<u8>, description: &[u8]) -> Vec<u8> {
     payload.extend_from_slice(description);
     payload.extend_from_slice(&(description.len() as u64).to_le_bytes());
@@ -48,33 +52,34 @@ pub fn attach(mut payload: Vec<u8>, description: &[u8]) -> Vec<u8> {
     payload
 }
 
-/// Splits a message into its payload and its description, if it has one.
+/// Splits a message into its encoded payload and its JSON description, if it has a description.
 pub fn split(message: &[u8]) -> (&[u8], Option<&[u8]>) {
-    let described = || {
+    let try_split = || {
         let (rest, length) = message.strip_suffix(&MARKER)?.split_last_chunk()?;
         let length = usize::try_from(u64::from_le_bytes(*length)).ok()?;
         let (payload, description) = rest.split_at(rest.len().checked_sub(length)?);
         Some((payload, Some(description)))
     };
-    described().unwrap_or((message, None))
+    try_split().unwrap_or((message, None))
 }
 
-/// The part of a message that is counted and delivered.
+/// Returns `message` without its JSON description. Only this part is counted and delivered.
 pub(crate) fn payload(message: &[u8]) -> &[u8] {
     split(message).0
 }
 
-/// Encodes a message of `method`, with a description if `filter` wants one.
+/// Encodes a request or reply of `method`. Attaches a JSON description if `filter` selects the
+/// message.
 pub(crate) fn encode<T: Serialize + ?Sized>(
     value: &T,
     method: &str,
     filter: Option<Filter>,
 ) -> Result<Vec<u8>, postcard::Error> {
     let payload = codec::encode(value)?;
-    if !filter.is_some_and(|wants| wants(method, type_name::<T>())) {
+    if !filter.is_some_and(|selects| selects(method, type_name::<T>())) {
         return Ok(payload);
     }
-    // A value that JSON cannot express still travels; its description is empty.
+    // If the value cannot be serialized as JSON, send the message with an empty description.
     Ok(attach(payload, &serde_json::to_vec(value).unwrap_or_default()))
 }
 

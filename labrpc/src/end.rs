@@ -1,4 +1,4 @@
-//! A client's end of a connection.
+//! Defines `ClientEnd`, the client's side of a connection to a server.
 
 use std::fmt;
 use std::panic::Location;
@@ -9,22 +9,23 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use crate::carrier::Carrier;
 use crate::describe::{self, Filter};
-use crate::error::{Message, RpcError};
+use crate::error::{MessageKind, RpcError};
 use crate::intercept::Interceptor;
-use crate::network::Shared;
+use crate::network::NetworkState;
 use crate::routing::EndId;
 use crate::tap::SendTap;
 use crate::{Answer, Name, codec};
 
-/// Where calls start: one end of a connection to one server. Clones are the same end, and many
-/// threads may call through it at once.
+/// The client's end of a connection to one server. RPCs are sent through it.
+///
+/// Clones refer to the same end, and many threads may make calls through it at the same time.
 ///
 /// ```
 /// # use labrpc::{Network, Server, Service};
 /// use labrt::time::Duration;
 /// use labrt::world::{Config, run};
 ///
-/// // A candidate asks four peers at once, and goes on as soon as two of them vote for it.
+/// // A candidate calls four peers in parallel, and continues as soon as it has two votes.
 /// let outcome = run(Config::sim(1), || {
 /// #     let network = Network::new();
 /// #     let ends = [1, 2, 3, 4].map(|peer| {
@@ -48,63 +49,70 @@ use crate::{Answer, Name, codec};
 #[derive(Clone)]
 pub struct ClientEnd {
     name: Name,
-    way: Transport,
-    describes: Option<Filter>,
+    transport: Transport,
+    description_filter: Option<Filter>,
 }
 
-/// Where its calls go.
+/// The mechanism that delivers the calls of a `ClientEnd`.
 #[derive(Clone)]
 enum Transport {
-    /// Over a network in this process.
-    Here(NetworkEnd),
-    /// Out of it.
-    Elsewhere(Arc<dyn Carrier>),
+    /// Calls go over a `Network` in this process.
+    Local(NetworkEnd),
+    /// Calls leave this process through a `Carrier`.
+    Remote(Arc<dyn Carrier>),
 }
 
-/// An end of a network in this process.
+/// A client end that belongs to a `Network` in this process.
 #[derive(Clone)]
 pub(crate) struct NetworkEnd {
-    pub(crate) network: Arc<Shared>,
+    pub(crate) network: Arc<NetworkState>,
     pub(crate) id: EndId,
     pub(crate) name: Name,
     pub(crate) sender: Option<usize>,
-    /// The methods whose one-way messages are never answers.
-    pub(crate) requests: &'static [&'static str],
+    /// Methods whose one-way messages are always treated as requests, and never as answers to
+    /// another message.
+    pub(crate) request_methods: &'static [&'static str],
     pub(crate) tap: Option<Arc<dyn SendTap>>,
     pub(crate) interceptor: Option<Arc<dyn Interceptor>>,
 }
 
 impl ClientEnd {
-    /// An end whose calls `carrier` carries.
+    /// Creates a client end that sends its calls through `carrier`.
     pub fn over(name: impl Into<Name>, carrier: Arc<dyn Carrier>) -> Self {
-        Self { name: name.into(), way: Transport::Elsewhere(carrier), describes: None }
+        Self { name: name.into(), transport: Transport::Remote(carrier), description_filter: None }
     }
 
-    /// An end of a network in this process.
-    pub(crate) fn here(end: NetworkEnd) -> Self {
-        Self { name: Arc::clone(&end.name), way: Transport::Here(end), describes: None }
+    /// Creates a client end that sends its calls over a `Network` in this process.
+    pub(crate) fn from_network_end(end: NetworkEnd) -> Self {
+        Self {
+            name: Arc::clone(&end.name),
+            transport: Transport::Local(end),
+            description_filter: None,
+        }
     }
 
-    /// Calls `method`, as `"Service.Method"`, with `args`, and waits for its reply.
+    /// Calls `method` with `args`, and waits for the reply. The method name has the form
+    /// `"Service.Method"`.
     ///
-    /// There is no time limit: the call lasts as long as the handler runs, unless the network loses
-    /// it or cuts it off. A call that reaches nobody fails, too, after up to 7 s.
+    /// There is no timeout. The call lasts as long as the handler runs, unless the network loses a
+    /// message or disconnects the call. A call to an unreachable server fails after up to 7 s.
     ///
-    /// Messages do not say of which types they are, so `A` and `R` must be what the handler takes
-    /// and returns: a `u32` that is sent as an `i32` arrives as another number. (A literal `2` is
-    /// an `i32` unless told otherwise.)
+    /// Messages carry no type information, so `A` and `R` must be the handler's argument and return
+    /// types. For example, if you send an `i32` and the handler takes a `u32`, the handler receives
+    /// a different number. Note that a literal such as `2` is an `i32` by default.
     ///
     /// # Errors
     ///
-    /// [`RpcError::Failed`] when no reply came: the handler may have run or not.
-    /// [`RpcError::NoMethod`] when the server has no such method. [`RpcError::Codec`] when
-    /// arguments or reply do not encode, or do not decode as the type that the other side wants.
+    /// - [`RpcError::Failed`] if no reply arrived. The handler may or may not have run.
+    /// - [`RpcError::NoMethod`] if the server has no such method.
+    /// - [`RpcError::Codec`] if the arguments or the reply cannot be encoded, or cannot be decoded
+    ///   as the type that the receiver expects.
     ///
     /// ```
     /// # use labrpc::{Network, Server, Service};
     /// use labrt::world::{Config, run};
     ///
-    /// // A client tries again until it gets a reply.
+    /// // A client retries until it gets a reply.
     /// let outcome = run(Config::sim(1), || {
     /// #     let network = Network::new();
     /// #     let end = network.make_end("0 to 1");
@@ -126,48 +134,50 @@ impl ClientEnd {
         A: Serialize + ?Sized,
         R: DeserializeOwned,
     {
-        let request = describe::encode(args, method, self.describes)
-            .map_err(|why| RpcError::not_encodable::<A>(method, Message::Arguments, &why))?;
-        let at = Some(Location::caller());
-        let reply =
-            Call { awaits: "the reply to an RPC", at }.during(|| self.exchange(method, request));
+        let request = describe::encode(args, method, self.description_filter).map_err(|error| {
+            RpcError::not_encodable::<A>(method, MessageKind::Arguments, &error)
+        })?;
+        let location = Some(Location::caller());
+        let reply = Call { awaits: "the reply to an RPC", at: location }
+            .during(|| self.exchange(method, request));
         let decode = |reply: Vec<u8>| {
             codec::decode(&reply)
-                .map_err(|why| RpcError::not_decodable::<R>(method, Message::Reply, &why))
+                .map_err(|error| RpcError::not_decodable::<R>(method, MessageKind::Reply, &error))
         };
-        reply.and_then(decode).inspect_err(|error| error.keep_as_clue(at))
+        reply.and_then(decode).inspect_err(|error| error.keep_as_clue(location))
     }
 
-    /// As [`call`](Self::call), for whoever passes messages on without reading them: `request` and
-    /// the reply are encoded.
+    /// Sends an already encoded `request`, and waits for the encoded reply. This variant of
+    /// [`call`](Self::call) is for code that forwards messages without decoding them.
     ///
     /// # Errors
-    /// As [`call`](Self::call).
+    /// Returns the same errors as [`call`](Self::call).
     pub fn exchange(&self, method: &str, request: Vec<u8>) -> Answer {
-        match &self.way {
-            Transport::Here(end) => end.exchange(method, request),
-            Transport::Elsewhere(carrier) => carrier.carry(method, request),
+        match &self.transport {
+            Transport::Local(end) => end.exchange(method, request),
+            Transport::Remote(carrier) => carrier.carry(method, request),
         }
     }
 
-    /// Sends `args` to `method` one way, and returns at once, so it needs no thread of its own.
-    /// What the handler returns is dropped.
+    /// Sends `args` to `method` as a one-way message. This function returns immediately, so the
+    /// caller does not need a separate thread. The handler's return value is discarded.
     ///
-    /// The message may be lost, late or overtaken, and the sender is not told. If the receiver has
-    /// no such method, or takes another type, the run gets a warning.
+    /// The message may be lost, delayed or reordered, and the sender is not notified. If the
+    /// receiver has no such method, or expects a different type, the run reports a warning.
     ///
-    /// It meets the faults of a request. But the first message back within 25 ms of its arrival
-    /// counts as its *answer*, and meets those of a reply.
+    /// The network normally applies the same faults to a one-way message as to a request. However,
+    /// the first message that the receiver sends back within 25 ms of the arrival counts as the
+    /// *answer*. The network applies the faults of a reply to that answer.
     ///
     /// # Panics
-    /// When `args` cannot be encoded.
+    /// Panics if `args` cannot be encoded.
     ///
     /// ```
     /// # use labrpc::{Network, Server, Service};
     /// # let network = Network::new();
     /// # let end = network.make_end("0 to 1");
     /// let (rumours, heard) = labrt::channel::unbounded();
-    /// let gossip = Service::new("Gossip").method("Tell", move |it: u64| rumours.send(it).is_ok());
+    /// let gossip = Service::new("Gossip").method("Tell", move |n: u64| rumours.send(n).is_ok());
     /// # network.add_server("1", Server::new().service(gossip));
     /// # network.connect("0 to 1", "1");
     /// # network.enable("0 to 1", true);
@@ -176,19 +186,20 @@ impl ClientEnd {
     /// ```
     #[track_caller]
     pub fn send<A: Serialize + ?Sized>(&self, method: &str, args: &A) {
-        match describe::encode(args, method, self.describes) {
+        match describe::encode(args, method, self.description_filter) {
             Ok(request) => self.post(method, request),
-            Err(why) => {
-                panic!("{}", RpcError::not_encodable::<A>(method, Message::Arguments, &why))
+            Err(error) => {
+                panic!("{}", RpcError::not_encodable::<A>(method, MessageKind::Arguments, &error))
             }
         }
     }
 
-    /// Sends an encoded `request` to `method` one way; see [`send`](Self::send).
+    /// Sends an already encoded `request` to `method` as a one-way message. See
+    /// [`send`](Self::send).
     pub fn post(&self, method: &str, request: Vec<u8>) {
-        match &self.way {
-            Transport::Here(end) => end.post(method, request),
-            Transport::Elsewhere(carrier) => {
+        match &self.transport {
+            Transport::Local(end) => end.post(method, request),
+            Transport::Remote(carrier) => {
                 if let Some(request) = carrier.post(method, request) {
                     let (carrier, method) = (Arc::clone(carrier), method.to_owned());
                     labrt::thread::spawn(move || drop(carrier.carry(&method, request)));
@@ -197,55 +208,56 @@ impl ClientEnd {
         }
     }
 
-    /// Says that messages of `methods` never answer another. They then meet the faults of a
-    /// request, whenever they are [sent one way](Self::send).
+    /// Declares that [one-way messages](Self::send) to `methods` are never answers to another
+    /// message. The network then always applies the faults of a request to these messages.
     #[must_use]
     pub fn with_requests(mut self, methods: &'static [&'static str]) -> Self {
-        if let Transport::Here(end) = &mut self.way {
-            end.requests = methods;
+        if let Transport::Local(end) = &mut self.transport {
+            end.request_methods = methods;
         }
         self
     }
 
-    /// Lets [handlers](crate::Service::method_with_sender) know that the messages of this handle
-    /// and its clones come from the server or client number `sender`. A cluster sets it, and later
-    /// calls change nothing.
+    /// Sets the ID of the server or client that sends through this handle and its clones.
+    /// [Handlers](crate::Service::method_with_sender) can read this ID.
+    ///
+    /// A test cluster sets the ID. Once the ID is set, later calls to this method have no effect.
     #[must_use]
     pub fn sent_by(mut self, sender: usize) -> Self {
-        if let Transport::Here(end) = &mut self.way {
+        if let Transport::Local(end) = &mut self.transport {
             end.sender.get_or_insert(sender);
         }
         self
     }
 
-    /// The same end with a tap: it sees what is called through this handle and its clones. An end
-    /// that leads out of this process has none.
+    /// Attaches `tap`, which observes the calls made through this handle and its clones. Has no
+    /// effect on an end that sends through a `Carrier`.
     #[must_use]
     pub fn tapped(self, tap: Arc<dyn SendTap>) -> Self {
-        let way = match self.way {
-            Transport::Here(end) => Transport::Here(NetworkEnd { tap: Some(tap), ..end }),
-            elsewhere @ Transport::Elsewhere(_) => elsewhere,
+        let transport = match self.transport {
+            Transport::Local(end) => Transport::Local(NetworkEnd { tap: Some(tap), ..end }),
+            remote @ Transport::Remote(_) => remote,
         };
-        Self { way, ..self }
+        Self { transport, ..self }
     }
 
-    /// Lets `interceptor` decide about the messages of this handle and its clones. An end that
-    /// leads out of this process has none.
+    /// Attaches `interceptor`, which decides whether the messages of this handle and its clones are
+    /// delivered. Has no effect on an end that sends through a `Carrier`.
     #[must_use]
     pub fn intercepted(mut self, interceptor: Arc<dyn Interceptor>) -> Self {
-        if let Transport::Here(end) = &mut self.way {
+        if let Transport::Local(end) = &mut self.transport {
             end.interceptor = Some(interceptor);
         }
         self
     }
 
-    /// The same end, which attaches a [description](describe) to the requests that `filter` picks.
+    /// Makes this end attach a JSON [description](describe) to the requests that `filter` selects.
     #[must_use]
     pub fn describing(self, filter: Filter) -> Self {
-        Self { describes: Some(filter), ..self }
+        Self { description_filter: Some(filter), ..self }
     }
 
-    /// The end's name.
+    /// Returns the name of this client end.
     pub fn name(&self) -> &str {
         &self.name
     }

@@ -1,11 +1,11 @@
-//! Why a call failed.
+//! Defines the errors that an RPC can return.
 
 use std::any::type_name;
 use std::panic::Location;
 
 use labrt::diagnosis::{self, Clue};
 
-/// Why a call has no reply to give.
+/// The reason why an RPC did not return a reply.
 ///
 /// ```
 /// # use labrpc::{Network, RpcError, Server, Service};
@@ -19,7 +19,7 @@ use labrt::diagnosis::{self, Clue};
 /// let call = |method| match end.call::<_, String>(method, &()) {
 ///     Ok(reply) => reply,
 ///     Err(RpcError::Failed) => "try again".into(),
-///     Err(RpcError::NoMethod(why) | RpcError::Codec(why)) => why,
+///     Err(RpcError::NoMethod(message) | RpcError::Codec(message)) => message,
 /// };
 /// assert_eq!(call("Raft.Vote"), "server \"1\" has no method \"Raft.Vote\"; it has Raft.Term");
 /// assert!(call("Raft.Term").starts_with("Raft.Term: reply cannot be decoded as "));
@@ -28,27 +28,29 @@ use labrt::diagnosis::{self, Clue};
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RpcError {
-    /// No reply came. The request or the reply was lost, the end is disabled or leads nowhere, or
-    /// the server went away. The caller cannot know whether the handler has run.
+    /// No reply arrived. Possible causes are a lost request or reply, a disabled or unconnected
+    /// client end, and a server that was removed. The caller cannot know whether the handler has
+    /// run.
     #[error("the call failed: no reply")]
     Failed,
-    /// The server is there but has no such service or method; the text names what it has.
+    /// The server is running, but has no such service or method. The error message lists the
+    /// server's methods.
     #[error("{0}")]
     NoMethod(String),
-    /// Arguments or reply could not be encoded, or not be decoded as the type asked for; the text
-    /// names the method and the type.
+    /// The arguments or the reply could not be encoded, or could not be decoded as the expected
+    /// type. The error message includes the method and the type.
     #[error("{0}")]
     Codec(String),
 }
 
-/// Which of a call's two messages.
+/// Identifies the message of a call that an encoding error refers to.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Message {
+pub(crate) enum MessageKind {
     Arguments,
     Reply,
 }
 
-impl Message {
+impl MessageKind {
     fn noun(self) -> &'static str {
         match self {
             Self::Arguments => "arguments",
@@ -58,46 +60,53 @@ impl Message {
 }
 
 impl RpcError {
-    /// Whether the sender has made a mistake, and the network has not.
+    /// Returns `true` if the error is caused by a programming mistake, and not by a network fault.
     #[doc(hidden)]
     pub fn is_mistake(&self) -> bool {
         *self != Self::Failed
     }
 
-    /// Keeps a mistake as a clue to a later failure, since most callers take every error for a lost
-    /// message. `place` is that of the call, if it is known.
+    /// Records a wrong method name or type as a hint for diagnosing a later test failure. The hint
+    /// is needed because most callers treat every error as a lost message. `place` is the source
+    /// location of the call, if known.
     #[doc(hidden)]
     pub fn keep_as_clue(&self, place: Option<&Location<'_>>) {
-        let what = match self {
+        let suspect = match self {
             Self::Failed => return,
             Self::NoMethod(_) => "the method's name",
             Self::Codec(_) => "the types",
         };
         if place.is_none_or(diagnosis::is_submissions) {
-            let at = place.map(|place| format!(" at {place}")).unwrap_or_default();
-            let code = format!("{what} in the call{at}, and where its handler is registered");
+            let location_suffix = place.map(|place| format!(" at {place}")).unwrap_or_default();
+            let code = format!(
+                "{suspect} in the call{location_suffix}, and where its handler is registered"
+            );
             diagnosis::add_clue(Clue::new(format!("an RPC failed: {self}"), code));
         }
     }
 
-    /// A value of type `T` that cannot be encoded.
+    /// Creates the error for a value of type `T` that cannot be encoded.
     pub(crate) fn not_encodable<T: ?Sized>(
         method: &str,
-        message: Message,
-        why: &postcard::Error,
+        kind: MessageKind,
+        cause: &postcard::Error,
     ) -> Self {
         Self::Codec(format!(
-            "{method}: {} of type {} cannot be encoded: {why}",
-            message.noun(),
+            "{method}: {} of type {} cannot be encoded: {cause}",
+            kind.noun(),
             type_name::<T>(),
         ))
     }
 
-    /// Bytes that are no `T`.
-    pub(crate) fn not_decodable<T>(method: &str, message: Message, why: &postcard::Error) -> Self {
+    /// Creates the error for bytes that cannot be decoded as a `T`.
+    pub(crate) fn not_decodable<T>(
+        method: &str,
+        kind: MessageKind,
+        cause: &postcard::Error,
+    ) -> Self {
         Self::Codec(format!(
-            "{method}: {} cannot be decoded as {}: {why}",
-            message.noun(),
+            "{method}: {} cannot be decoded as {}: {cause}",
+            kind.noun(),
             type_name::<T>(),
         ))
     }

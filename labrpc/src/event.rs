@@ -1,7 +1,7 @@
-//! Events of the network in the trace.
+//! Records network events in the trace.
 //!
-//! The trace is the network's log; the same lines go to `tracing` at trace level under the target
-//! `labrpc`, for those who watch a run live.
+//! The trace serves as the network's log. Each event is also logged through `tracing`, at trace
+//! level with the target `labrpc`, so that a run can be watched live.
 
 use std::fmt;
 
@@ -38,7 +38,7 @@ kinds! {
     LONG_REORDERING = LongReordering;
 }
 
-/// Records an event.
+/// Records a network event in the trace, and logs it through `tracing`.
 pub(crate) fn record(event: TraceEvent, object: u32, data: u64, text: fmt::Arguments<'_>) {
     trace::emit(event, object, data, text);
     tracing::trace!(target: "labrpc", "#{object} {}: {text}", event.kind().name);

@@ -1,7 +1,8 @@
-//! Faults that a test driver aims at chosen messages: it holds, loses or duplicates them.
+//! Lets a test hold, drop or duplicate chosen messages.
 //!
-//! An [`Interceptor`] sits at one client end. It sees each request and reply of that end that the
-//! network has not lost, at the moment when the message would arrive.
+//! An [`Interceptor`] is attached to one client end. It sees each request and reply of that end at
+//! the moment when the message would arrive. It does not see messages that the network has already
+//! lost.
 //!
 //! ```
 //! use std::sync::Arc;
@@ -43,73 +44,78 @@ use crate::end::NetworkEnd;
 use crate::event::record;
 use crate::exchange::Recipient;
 
-/// Decides about the messages of one client end. It runs on the thread of the call.
+/// A hook that decides whether the messages of one client end are delivered. Its methods run on the
+/// thread of the call.
 pub trait Interceptor: Send + Sync {
-    /// Decides about a request whose handler is about to run.
+    /// Decides whether to deliver `request`. Called just before the request's handler would run.
     fn request(&self, request: &Request<'_>) -> Decision;
 
-    /// Decides about the encoded `reply` to `request`. To hold the reply, it waits.
+    /// Decides whether to deliver the encoded `reply` to `request`. An implementation can delay the
+    /// reply by blocking.
     fn reply(&self, request: &Request<'_>, reply: &[u8]) -> Decision;
 }
 
-/// An interceptor's decision about a message.
+/// An interceptor's decision to deliver or withhold a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Decision {
-    /// The message arrives.
+    /// The message is delivered.
     Deliver,
-    /// The message does not arrive now. Its call fails after
-    /// [`Knobs::unreachable`](crate::Knobs::unreachable), as after a time-out.
+    /// The message is not delivered now. The call fails after the delay
+    /// [`Knobs::unreachable`](crate::Knobs::unreachable), as if it had timed out.
     Withhold,
 }
 
-/// A request on its way.
+/// A request that has been sent, as an `Interceptor` sees it.
 pub struct Request<'a> {
     pub(crate) end: &'a NetworkEnd,
     pub(crate) call: u32,
     pub(crate) method: &'a str,
     pub(crate) message: &'a Arc<Vec<u8>>,
-    pub(crate) kind: Kind,
+    pub(crate) kind: RequestKind,
 }
 
-/// The part that a request plays.
+/// Distinguishes the request of a call from the two kinds of one-way message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
-    /// Its sender waits for the reply.
+pub(crate) enum RequestKind {
+    /// The request of a call, whose sender waits for the reply.
     Call,
-    /// A one-way message that answers no other.
+    /// A one-way message that is not an answer to another message.
     Question,
-    /// A one-way message in the place of a reply.
+    /// A one-way message that answers another message, and is treated like a reply.
     Answer,
 }
 
 impl Request<'_> {
-    /// The full name of its method.
+    /// Returns the full name of the request's method, in the form `Service.Method`.
     pub fn method(&self) -> &str {
         self.method
     }
 
-    /// Its encoded arguments, as a [tap](crate::tap) sees them.
+    /// Returns the request's encoded arguments, in the form that a [tap](crate::tap) sees.
     pub fn message(&self) -> &[u8] {
         self.message
     }
 
-    /// Whether it is a [one-way message](crate::ClientEnd::send) that answers another. If it is
-    /// delivered, the other's interceptor then decides about it as a [reply](Interceptor::reply).
+    /// Returns `true` if this request is a [one-way message](crate::ClientEnd::send) that answers
+    /// an earlier message.
+    ///
+    /// If an answer is delivered, it is also passed to [`reply`](Interceptor::reply) on the
+    /// interceptor of the earlier message, which can still withhold it.
     pub fn is_answer(&self) -> bool {
-        self.kind == Kind::Answer
+        self.kind == RequestKind::Answer
     }
 
-    /// Keeps a request that is [withheld](Decision::Withhold), to deliver it later.
+    /// Saves a [withheld](Decision::Withhold) request as a packet that can be delivered later.
     pub fn hold(&self) -> Packet {
-        self.packet(TraceEvent::Released)
+        self.to_packet(TraceEvent::Released)
     }
 
-    /// Copies a request that arrives, to deliver it once more.
+    /// Copies a delivered request into a packet that can be delivered a second time.
     pub fn duplicate(&self) -> Packet {
-        self.packet(TraceEvent::Duplicate)
+        self.to_packet(TraceEvent::Duplicate)
     }
 
-    fn packet(&self, arrival: TraceEvent) -> Packet {
+    fn to_packet(&self, arrival_event: TraceEvent) -> Packet {
         let (end, message) = (self.end.clone(), Arc::clone(self.message));
         Packet {
             end,
@@ -117,35 +123,36 @@ impl Request<'_> {
             method: self.method.into(),
             message,
             kind: self.kind,
-            arrival,
+            arrival_event,
         }
     }
 }
 
-/// A request that has outlived its call.
+/// A saved copy of a request, which can be delivered even after its call has finished.
 pub struct Packet {
     end: NetworkEnd,
     call: u32,
     method: Box<str>,
     message: Arc<Vec<u8>>,
-    kind: Kind,
-    /// The event that records its arrival.
-    arrival: TraceEvent,
+    kind: RequestKind,
+    /// The trace event to record when this packet is delivered.
+    arrival_event: TraceEvent,
 }
 
 impl Packet {
-    /// Starts its handler on the server that runs now under the receiver's name, even if the end is
-    /// disabled. Without such a server it is lost. Nobody gets the reply.
+    /// Delivers the saved request to the server that currently runs under the receiver's name, even
+    /// if the client end is disabled. The request is lost if there is no such server. The handler's
+    /// reply is discarded.
     pub fn deliver(self) {
-        let Some(route) = self.end.network.board().destination(self.end.id) else { return };
-        self.request().note_question(&route);
-        let Self { end, call: first, method, message, arrival, .. } = self;
-        let call = end.network.counters.copied();
-        record(arrival, call, first.into(), format_args!("{} to {method}", end.name));
+        let Some(route) = self.end.network.routing_table().destination(self.end.id) else { return };
+        self.request().record_question(&route);
+        let Self { end, call: original_call, method, message, arrival_event, .. } = self;
+        let call = end.network.counters.next_copy_id();
+        record(arrival_event, call, original_call.into(), format_args!("{} to {method}", end.name));
         if let Some(tap) = &end.tap {
             tap.copied(call, &method, &message);
         }
-        end.start_handler(call, &route, &method, message, Recipient::Gone);
+        end.start_handler(call, &route, &method, message, Recipient::CallFinished);
     }
 
     pub(crate) fn request(&self) -> Request<'_> {

@@ -1,38 +1,43 @@
-//! The constants of the published testers' networks, as values.
+//! Defines the network's delays and loss rates, with presets that match the courses' published
+//! testers.
 //!
-//! Delays are on the clock in use: virtual seconds in a simulated world, wall seconds in a real
-//! one. Where a published tester draws whole milliseconds, we draw the same range continuously.
+//! Delays are measured in simulated time on the simulated clock, and in wall-clock time on the real
+//! clock. The published testers choose random delays in whole milliseconds. This crate uses the
+//! same ranges, but does not round to milliseconds.
 
 use labrt::time::Duration;
 
-/// A probability as a fraction: `num` cases of `den`.
+/// A probability, expressed as the fraction `num / den`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Chance {
-    /// Cases in which it happens; at most `den`.
+    /// The numerator of the probability. Must not be greater than `den`.
     pub num: u32,
-    /// All cases; at least 1.
+    /// The denominator of the probability. Must be at least 1.
     pub den: u32,
 }
 
-/// How a time is drawn between zero and some longest time.
+/// The probability distribution of a random delay between zero and a maximum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Spread {
-    /// Every time is equally likely.
+    /// All delays are equally likely.
     Uniform,
-    /// A uniform draw below a uniform draw: short times are likelier.
+    /// Short delays are more likely. An upper bound is chosen uniformly, and then the delay is
+    /// chosen uniformly below that bound.
     Nested,
 }
 
-/// Settings for how a network treats messages, once its modes are switched on.
+/// The delays and loss rates of a network. Most of them apply only while the corresponding fault
+/// mode of the `Network` is enabled.
 ///
-/// Each course's tester has its own: [`comp385`](Self::comp385), [`cs350`](Self::cs350).
+/// The presets [`comp385`](Self::comp385) and [`cs350`](Self::cs350) match the testers of those
+/// courses.
 ///
 /// ```
 /// # use labrpc::{Network, RpcError, Server, Service};
 /// use labrpc::knobs::{Chance, Knobs};
 /// use labrt::world::{Config, run};
 ///
-/// // An unreliable network loses all replies, but no requests.
+/// // With these settings, an unreliable network loses all replies, but no requests.
 /// let request_loss = Chance { num: 0, den: 1 };
 /// let reply_loss = Chance { num: 1, den: 1 };
 /// let knobs = Knobs { request_loss, reply_loss, ..Knobs::comp385() };
@@ -50,36 +55,39 @@ pub enum Spread {
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Knobs {
-    /// Whether long delays are on from the start.
+    /// Whether the network starts in long-delay mode, in which `unreachable_long` applies.
     pub long_delays: bool,
-    /// Longest time until a call that reaches nobody fails; drawn uniformly from zero.
+    /// Maximum time until a call to an unreachable server fails. The actual time is chosen
+    /// uniformly between zero and this value.
     pub unreachable: Duration,
-    /// The same while long delays are on.
+    /// Maximum time until a call to an unreachable server fails while long delays are enabled.
     pub unreachable_long: Duration,
-    /// Longest time that a request that arrives, and that a reply, is on its way, whatever else
-    /// happens to it; drawn uniformly from the least.
+    /// Maximum base delay of a delivered request or reply. Each base delay is chosen uniformly
+    /// between `latency_least` and this value. Delays from faults are added to it.
     pub latency: Duration,
-    /// The least of these times; at most the longest.
+    /// Minimum base delay of a delivered request or reply. Must not be greater than `latency`.
     pub latency_least: Duration,
-    /// Unreliable: longest time until a request is delivered, or is lost and its call fails; drawn
-    /// uniformly from zero.
+    /// Maximum extra delay of a request on an unreliable network. The delay is chosen uniformly
+    /// between zero and this value. If the request is lost, the call fails after this delay.
     pub request_delay: Duration,
-    /// Unreliable: how often a request is lost. Its handler never runs.
+    /// Probability that an unreliable network loses a request. The handler of a lost request never
+    /// runs.
     pub request_loss: Chance,
-    /// Unreliable: how often a reply is lost. Its handler has run.
+    /// Probability that an unreliable network loses a reply, after the handler has run.
     pub reply_loss: Chance,
-    /// Long reordering: how often a reply that is not lost comes late.
+    /// Probability that a delivered reply is late, while long reordering is enabled.
     pub late_reply: Chance,
-    /// Long reordering: least time by which a late reply is late.
+    /// Minimum delay of a late reply, while long reordering is enabled.
     pub late_reply_least: Duration,
-    /// Long reordering: longest time added to the least.
+    /// Maximum random delay that is added to `late_reply_least` for a late reply.
     pub late_reply_extra: Duration,
-    /// Long reordering: how the added time is drawn.
+    /// Distribution of the random delay that is added to `late_reply_least` for a late reply.
     pub late_reply_spread: Spread,
 }
 
 impl Knobs {
-    /// The network of COMP385's tester. Its long delays are on from the start.
+    /// Returns the network settings of the COMP385 course's tester. Long delays are enabled from
+    /// the start.
     pub const fn comp385() -> Self {
         Self {
             long_delays: true,
@@ -97,7 +105,8 @@ impl Knobs {
         }
     }
 
-    /// The network of CS350's tester. Its long delays are off until a test asks for them.
+    /// Returns the network settings of the CS350 course's tester. Long delays are disabled until a
+    /// test enables them.
     pub const fn cs350() -> Self {
         Self {
             long_delays: false,
@@ -110,7 +119,7 @@ impl Knobs {
 }
 
 impl Default for Knobs {
-    /// [`Knobs::comp385`].
+    /// Returns [`Knobs::comp385`].
     fn default() -> Self {
         Self::comp385()
     }

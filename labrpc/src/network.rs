@@ -1,7 +1,9 @@
-//! The network as a test driver sees it: ends, servers, faults, counters.
+//! Defines `Network`, with which a test manages client ends and servers, enables faults and reads
+//! counters.
 
-// In a simulated world a labrt lock is a point of choice, and three of them an RPC would cost more
-// than the RPC. The locks of this file are never held across a call into labrt or into user code.
+// This file uses `std` locks for speed. In a simulation, each `labrt` lock is a scheduling point,
+// and three such points per RPC would cost more than the RPC itself. The `std` locks are never held
+// across a call into `labrt` or into user code.
 #![allow(
     clippy::disallowed_types,
     reason = "a lock under which nothing can wait needs no scheduler"
@@ -20,18 +22,18 @@ use crate::end::NetworkEnd;
 use crate::event::record;
 use crate::fault::{Conditions, Fate, ReplyFate};
 use crate::questions::Questions;
-use crate::routing::{CutOff, EndId, Replaced, RoutingTable};
-use crate::server::Instance;
+use crate::routing::{AbortedCalls, EndId, RoutingTable, ServerChange};
+use crate::server::ServerInstance;
 use crate::{ClientEnd, Knobs, Name, Server};
 
-/// A network. Clones are handles on the same one.
+/// A simulated network. Clones are handles to the same network.
 ///
-/// It starts reliable, without long reordering, and with long delays as its knobs have them. Modes
-/// and connections are read once for each call, when its request is sent; a change while a request
-/// is on its way does not stop it.
+/// A new network is reliable and has long reordering disabled. Its `Knobs` specify whether long
+/// delays are enabled. Each call reads the fault modes and the connections once, when its request
+/// is sent. A later change does not stop a request that is already in flight.
 ///
-/// Ends and servers have names. What the names mean is the driver's business, so a name that this
-/// network does not know is a bug in the driver, and panics where the method says so.
+/// The test chooses the names of client ends and servers. An unknown name is therefore a bug in the
+/// test, and causes a panic in the methods that document it.
 ///
 /// ```
 /// use labrpc::{Network, Server, Service};
@@ -46,85 +48,89 @@ use crate::{ClientEnd, Knobs, Name, Server};
 /// assert_eq!(network.rpc_count("1"), 1);
 /// ```
 #[derive(Clone)]
-pub struct Network(Arc<Shared>);
+pub struct Network(Arc<NetworkState>);
 
-/// State that all handles on a network share.
-pub(crate) struct Shared {
+/// The state that all clones of a `Network` share.
+pub(crate) struct NetworkState {
     pub(crate) knobs: Knobs,
     reliable: AtomicBool,
     long_delays: AtomicBool,
     long_reordering: AtomicBool,
     pub(crate) counters: Counters,
-    board: Mutex<RoutingTable>,
+    routing_table: Mutex<RoutingTable>,
     questions: Mutex<Questions>,
-    /// The network's own stream of draws; seeded from the world when the first fault is drawn.
-    draws: Mutex<Option<Xoshiro256PlusPlus>>,
+    /// The random number generator for faults. It is seeded from the `labrt` generator on first
+    /// use.
+    rng: Mutex<Option<Xoshiro256PlusPlus>>,
 }
 
 impl Network {
-    /// A network with the knobs of COMP385.
+    /// Creates a network with the delays and loss rates of the COMP385 course.
     pub fn new() -> Self {
         Self::with_knobs(Knobs::comp385())
     }
 
-    /// A network with these knobs.
+    /// Creates a network with the delays and loss rates in `knobs`.
     pub fn with_knobs(knobs: Knobs) -> Self {
-        Self(Arc::new(Shared {
+        Self(Arc::new(NetworkState {
             knobs,
             reliable: AtomicBool::new(true),
             long_delays: AtomicBool::new(knobs.long_delays),
             long_reordering: AtomicBool::new(false),
             counters: Counters::default(),
-            board: Mutex::default(),
+            routing_table: Mutex::default(),
             questions: Mutex::default(),
-            draws: Mutex::default(),
+            rng: Mutex::default(),
         }))
     }
 
-    /// Makes a client end. It is disabled and leads nowhere until [`connect`](Self::connect) and
-    /// [`enable`](Self::enable).
+    /// Creates a client end. The end is unconnected and disabled until you call
+    /// [`connect`](Self::connect) and [`enable`](Self::enable).
     ///
     /// # Panics
     ///
-    /// When there is an end of this name already. Ends are never removed.
+    /// Panics if an end with this name already exists. Ends are never removed.
     pub fn make_end(&self, name: impl Into<Name>) -> ClientEnd {
         let name = name.into();
-        let id = self.0.board().make_end(name.clone());
+        let id = self.0.routing_table().make_end(name.clone());
         let Some(id) = id else {
             panic!("the network has an end named {name:?} already");
         };
         record(TraceEvent::MakeEnd, id.0, 0, format_args!("{name}"));
         let network = self.0.clone();
-        ClientEnd::here(NetworkEnd {
+        ClientEnd::from_network_end(NetworkEnd {
             network,
             id,
             name,
             sender: None,
-            requests: &[],
+            request_methods: &[],
             tap: None,
             interceptor: None,
         })
     }
 
-    /// Leads `end` to `server`, which need not be there yet. It does not enable the end.
+    /// Connects the client end `end` to `server`, which does not have to exist yet. Does not enable
+    /// the end.
     ///
     /// # Panics
     ///
-    /// When there is no end of this name.
+    /// Panics if no end has this name.
     pub fn connect(&self, end: &str, server: impl Into<Name>) {
         let server = server.into();
-        let id = self.0.end(end);
-        let to = self.0.board().connect(id, &server);
+        let id = self.0.end_id(end);
+        let server_id = self.0.routing_table().connect(id, &server);
         let text = format_args!("{end} to {server}");
-        record(TraceEvent::ConnectEnd, id.0, to.0.into(), text);
+        record(TraceEvent::ConnectEnd, id.0, server_id.0.into(), text);
     }
 
-    /// Enables or disables `end`. Disabling fails at once those of its calls whose handlers run,
-    /// and discards their replies. Replies that are on their way still arrive.
+    /// Enables or disables the client end `end`.
+    ///
+    /// When an end is disabled, its calls fail immediately if their handlers are running. The
+    /// replies of those handlers are discarded. Replies that are already in flight still arrive.
     ///
     /// # Panics
     ///
-    /// When there is no end of this name.
+    /// Panics if no end has this name.
     ///
     /// ```
     /// # use labrpc::{Network, Server, Service};
@@ -148,33 +154,35 @@ impl Network {
     /// assert_eq!([term(0, 1), term(0, 2), term(2, 0)], [Some(3), None, None]);
     /// ```
     pub fn enable(&self, end: &str, enabled: bool) {
-        let id = self.0.end(end);
+        let id = self.0.end_id(end);
         if enabled {
-            self.0.board().enable(id);
+            self.0.routing_table().enable(id);
             record(TraceEvent::Enable, id.0, 0, format_args!("{end}"));
         } else {
-            let cut_off = self.0.board().disable(id);
+            let aborted = self.0.routing_table().disable(id);
             record(
                 TraceEvent::Disable,
                 id.0,
-                cut_off.len(),
-                format_args!("{end}, cutting off {} calls", cut_off.len()),
+                aborted.len(),
+                format_args!("{end}, cutting off {} calls", aborted.len()),
             );
-            cut_off.wake();
+            aborted.fail_all();
         }
     }
 
-    /// Adds a server, or replaces the one of this name as if it had been deleted first. Its count
-    /// of incoming calls goes on.
+    /// Adds `server` under `name`. An existing server with this name is replaced, as if it had been
+    /// deleted first. The count of incoming calls for the name is not reset.
     pub fn add_server(&self, name: impl Into<Name>, server: Server) {
         let name = name.into();
-        let instance = Arc::new(Instance { name: name.clone(), server });
-        let replaced = self.0.board().add_server(instance);
-        replaced.settle(TraceEvent::AddServer, &name);
+        let instance = Arc::new(ServerInstance { name: name.clone(), server });
+        let change = self.0.routing_table().add_server(instance);
+        change.finish(TraceEvent::AddServer, &name);
     }
 
-    /// Removes a server; without one of this name nothing happens. Calls whose handlers run fail at
-    /// once, and the handlers' replies are discarded. Replies that are on their way still arrive.
+    /// Removes the server called `name`, if it exists.
+    ///
+    /// Calls to the server fail immediately if their handlers are running. The replies of those
+    /// handlers are discarded. Replies that are already in flight still arrive.
     ///
     /// ```
     /// # use labrpc::{Network, RpcError, Server, Service};
@@ -200,16 +208,17 @@ impl Network {
     /// assert_eq!(outcome.returned().unwrap(), Err(RpcError::Failed));
     /// ```
     pub fn delete_server(&self, name: &str) {
-        let replaced = {
-            let mut board = self.0.board();
-            board.server(name).map(|server| board.delete_server(server))
+        let change = {
+            let mut table = self.0.routing_table();
+            table.server_id(name).map(|server| table.delete_server(server))
         };
-        if let Some(replaced) = replaced {
-            replaced.settle(TraceEvent::DeleteServer, name);
+        if let Some(change) = change {
+            change.finish(TraceEvent::DeleteServer, name);
         }
     }
 
-    /// Switches losses and short delays of requests, and losses of replies, off or on.
+    /// Makes the network reliable (`true`) or unreliable (`false`). An unreliable network loses
+    /// some requests and replies, and adds short delays to requests.
     ///
     /// ```
     /// # use labrpc::{Network, Server, Service};
@@ -232,10 +241,11 @@ impl Network {
     /// assert_eq!(replies(1), replies(1), "the same seed loses the same calls");
     /// ```
     pub fn reliable(&self, on: bool) {
-        switch(&self.0.reliable, on, TraceEvent::Reliable);
+        set_mode(&self.0.reliable, on, TraceEvent::Reliable);
     }
 
-    /// Switches between long and short waits for calls that reach nobody.
+    /// Sets whether calls to an unreachable server fail after a long delay (`true`) or a short
+    /// delay (`false`).
     ///
     /// ```
     /// use labrpc::Network;
@@ -252,27 +262,30 @@ impl Network {
     /// assert!(wait(true) > 10 * wait(false));
     /// ```
     pub fn long_delays(&self, on: bool) {
-        switch(&self.0.long_delays, on, TraceEvent::LongDelays);
+        set_mode(&self.0.long_delays, on, TraceEvent::LongDelays);
     }
 
-    /// Says that the server `owner` sends through the connected `end`, in place of its earlier
-    /// ends to that server. Only then can a [one-way message](ClientEnd::send) count as an answer.
+    /// Registers the server `owner` as the sender that uses the connected client end `end`. This
+    /// end replaces the owner's earlier ends to the same destination.
+    ///
+    /// The network needs the owner to recognize a [one-way message](ClientEnd::send) as an answer.
     ///
     /// # Panics
     ///
-    /// When there is no end of this name.
+    /// Panics if no end has this name.
     pub fn assign(&self, end: &str, owner: impl Into<Name>) {
-        let end = self.0.end(end);
-        self.0.board().assign(end, &owner.into());
+        let end = self.0.end_id(end);
+        self.0.routing_table().assign(end, &owner.into());
     }
 
-    /// Makes most replies late, or none.
+    /// Enables or disables long reordering. While it is enabled, most replies get a long random
+    /// delay, so they arrive out of order.
     ///
     /// ```
     /// # use labrpc::{Network, Server, Service};
     /// use labrt::world::{Config, run};
     ///
-    /// // Twenty calls start at once, and replies overtake each other.
+    /// // Twenty calls start at the same time, and their replies arrive out of order.
     /// let replies = run(Config::sim(1), || {
     /// #     let network = Network::new();
     /// #     let end = network.make_end("0 to 1");
@@ -292,31 +305,34 @@ impl Network {
     /// assert!(!replies.returned().unwrap().is_sorted());
     /// ```
     pub fn long_reordering(&self, on: bool) {
-        switch(&self.0.long_reordering, on, TraceEvent::LongReordering);
+        set_mode(&self.0.long_reordering, on, TraceEvent::LongReordering);
     }
 
-    /// Whether a server of this name was added and not deleted since.
+    /// Returns `true` if a server called `name` has been added and has not been deleted since.
     pub fn has_server(&self, name: &str) -> bool {
-        self.0.board().runs(name)
+        self.0.routing_table().is_running(name)
     }
 
-    /// Calls that arrived at `server`, over all its restarts; 0 for a name never seen.
+    /// Returns the number of calls that have arrived at `server`, including calls before its
+    /// restarts. Returns 0 for an unknown name.
     pub fn rpc_count(&self, server: &str) -> u64 {
-        let board = self.0.board();
-        board.server(server).map_or(0, |id| board.incoming(id))
+        let table = self.0.routing_table();
+        table.server_id(server).map_or(0, |id| table.incoming_calls(id))
     }
 
-    /// One-way messages that arrived at any server. [`rpc_count`](Self::rpc_count) includes them.
+    /// Returns the number of one-way messages that have arrived at any server.
+    /// [`rpc_count`](Self::rpc_count) also counts these messages.
     pub fn one_way_count(&self) -> u64 {
-        self.0.counters.one_way()
+        self.0.counters.one_way_count()
     }
 
-    /// Calls sent, also those that were lost or reached nobody.
+    /// Returns the number of calls that were sent, including lost calls and calls to unreachable
+    /// servers.
     pub fn total_count(&self) -> u64 {
         self.0.counters.calls()
     }
 
-    /// Bytes of encoded arguments sent and of encoded replies delivered.
+    /// Returns the total encoded size, in bytes, of all sent arguments and delivered replies.
     ///
     /// ```
     /// # use labrpc::{Network, Server, Service};
@@ -332,7 +348,7 @@ impl Network {
     /// assert!(end.call::<_, String>("Raft.Start", &"put").is_err());
     /// // The second call was sent, but did not arrive.
     /// assert_eq!((network.total_count(), network.rpc_count("1")), (2, 1));
-    /// // A short text takes one byte more than it has, for its length.
+    /// // The encoding of a short string has one extra byte for the length.
     /// assert_eq!(network.total_bytes(), 4 + 5 + 4);
     /// ```
     pub fn total_bytes(&self) -> u64 {
@@ -355,40 +371,42 @@ impl fmt::Debug for Network {
     }
 }
 
-fn switch(mode: &AtomicBool, on: bool, event: TraceEvent) {
+fn set_mode(mode: &AtomicBool, on: bool, event: TraceEvent) {
     mode.store(on, Ordering::Relaxed);
     let text = if on { "on" } else { "off" };
     record(event, 0, on.into(), format_args!("{text}"));
 }
 
-impl Shared {
-    /// The routing table, for as long as one look or one change takes.
-    pub(crate) fn board(&self) -> MutexGuard<'_, RoutingTable> {
-        self.board.lock().unwrap_or_else(PoisonError::into_inner)
+impl NetworkState {
+    /// Locks the routing table. Hold the guard only for a single lookup or update.
+    pub(crate) fn routing_table(&self) -> MutexGuard<'_, RoutingTable> {
+        self.routing_table.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn end(&self, name: &str) -> EndId {
-        let id = self.board().end(name);
+    fn end_id(&self, name: &str) -> EndId {
+        let id = self.routing_table().end_id(name);
         id.unwrap_or_else(|| panic!("the network has no end named {name:?}"))
     }
 
-    /// The one-way messages that may still get an answer.
+    /// Locks the table of one-way messages that may still get an answer.
     pub(crate) fn questions(&self) -> MutexGuard<'_, Questions> {
         self.questions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Decides what happens to a call that is sent now.
-    pub(crate) fn decide(&self, reachable: bool) -> Fate {
-        self.draw(reachable, Fate::decide).unwrap_or(Fate::PROMPT)
+    /// Decides whether the messages of a new call are delivered, delayed or lost.
+    pub(crate) fn decide_call(&self, reachable: bool) -> Fate {
+        self.decide_randomly(reachable, Fate::decide).unwrap_or(Fate::NO_DELAY)
     }
 
-    /// Decides what happens to a one-way answer that is sent now.
+    /// Decides whether a one-way message that answers another message is delivered, delayed or
+    /// lost.
     pub(crate) fn decide_reply(&self) -> ReplyFate {
-        self.draw(true, ReplyFate::decide).unwrap_or(ReplyFate::PROMPT)
+        self.decide_randomly(true, ReplyFate::decide).unwrap_or(ReplyFate::NO_DELAY)
     }
 
-    /// Draws a fate under the present conditions; none if they are perfect.
-    fn draw<T>(
+    /// Calls `decide` with the current network conditions and the random number generator. Returns
+    /// `None` without calling it if the conditions allow no faults or delays.
+    fn decide_randomly<T>(
         &self,
         reachable: bool,
         decide: impl FnOnce(&Knobs, Conditions, &mut Xoshiro256PlusPlus) -> T,
@@ -402,48 +420,52 @@ impl Shared {
         if conditions.are_perfect(&self.knobs) {
             return None;
         }
-        self.seed_draws();
-        let mut draws = self.draws();
-        Some(decide(&self.knobs, conditions, draws.as_mut().expect("seeded just now")))
+        self.seed_rng();
+        let mut rng = self.lock_rng();
+        Some(decide(&self.knobs, conditions, rng.as_mut().expect("seeded just now")))
     }
 
-    /// Seeds the draws from the world, unless that was done; the world is asked without the lock.
-    fn seed_draws(&self) {
+    /// Seeds the network's random number generator from the `labrt` generator, if it has no seed
+    /// yet. The lock is not held during the call into `labrt`.
+    fn seed_rng(&self) {
+        // A diagnostic replay can branch off from the original run. After the branch, seed the
+        // generator again, so that the faults do not depend on the original seed.
         if labrt::diagnosis::has_branched() {
-            *self.draws() = None;
+            *self.lock_rng() = None;
         }
-        let seeded = self.draws().is_some();
-        if !seeded {
+        let is_seeded = self.lock_rng().is_some();
+        if !is_seeded {
             let seed = labrt::rand::rng().random();
-            self.draws().get_or_insert_with(|| Xoshiro256PlusPlus::seed_from_u64(seed));
+            self.lock_rng().get_or_insert_with(|| Xoshiro256PlusPlus::seed_from_u64(seed));
         }
     }
 
-    fn draws(&self) -> MutexGuard<'_, Option<Xoshiro256PlusPlus>> {
-        self.draws.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock_rng(&self) -> MutexGuard<'_, Option<Xoshiro256PlusPlus>> {
+        self.rng.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl CutOff {
+impl AbortedCalls {
     fn len(&self) -> u64 {
         self.0.len() as u64
     }
 
-    /// Fails the calls.
-    fn wake(self) {
+    /// Wakes the waiting callers without a reply, so that their calls fail.
+    fn fail_all(self) {
         for caller in self.0 {
             caller.set(None);
         }
     }
 }
 
-impl Replaced {
-    /// Records the change, fails the calls that it cut off, and lets go of the old instance.
-    fn settle(self, event: TraceEvent, name: &str) {
-        let calls = self.cut_off.len();
-        let text = format_args!("{name}, cutting off {calls} calls");
-        record(event, self.server.0, calls, text);
-        self.cut_off.wake();
-        drop(self.old);
+impl ServerChange {
+    /// Records the server change in the trace, fails the aborted calls, and drops the old server
+    /// instance.
+    fn finish(self, event: TraceEvent, name: &str) {
+        let aborted_count = self.aborted.len();
+        let text = format_args!("{name}, cutting off {aborted_count} calls");
+        record(event, self.server.0, aborted_count, text);
+        self.aborted.fail_all();
+        drop(self.old_instance);
     }
 }

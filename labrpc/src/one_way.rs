@@ -1,8 +1,9 @@
-//! The way of a message that has no reply. Its sender never waits.
+//! Delivers one-way messages, which have no reply. The sender never waits.
 //!
-//! A design may send its answers one way, too. So that it meets the same network as a design with
-//! calls, a message that [answers](crate::questions) another has the fate of a reply, and any other
-//! that of a request.
+//! A protocol may also send its responses as one-way messages. Such a protocol should see the same
+//! faults as a protocol that uses calls. The network therefore treats a message that
+//! [answers](crate::questions) another message like a reply, and every other message like a
+//! request.
 
 use std::sync::Arc;
 
@@ -16,88 +17,109 @@ use crate::error::RpcError;
 use crate::event::record;
 use crate::exchange::Recipient;
 use crate::fault::{Fate, ReplyFate};
-use crate::intercept::{Decision, Kind, Packet, Request};
+use crate::intercept::{Decision, Packet, Request, RequestKind};
 
 impl NetworkEnd {
-    /// Sends an encoded message, and returns at once.
+    /// Sends an encoded one-way message, and returns without waiting.
     pub(crate) fn post(&self, method: &str, message: Vec<u8>) {
-        let (call, message) = (self.announce(method, &message), &Arc::new(message));
+        let (call, message) = (self.record_send(method, &message), &Arc::new(message));
         record(TraceEvent::OneWay, call, 0, format_args!("{}", self.name));
         if let Some(tap) = &self.tap {
             tap.returned(call, Err(&RpcError::Failed));
         }
-        let request = Request { end: self, call, method, message, kind: Kind::Question };
+        let request = Request { end: self, call, method, message, kind: RequestKind::Question };
         match self.take_question(method) {
-            Some(question) => Request { kind: Kind::Answer, ..request }.travel_back(question),
-            None => request.travel(),
+            Some(question) => {
+                Request { kind: RequestKind::Answer, ..request }.send_as_reply(question)
+            }
+            None => request.send_as_request(),
         }
     }
 }
 
 impl Request<'_> {
-    /// Carries it as the request of a call.
-    fn travel(&self) {
+    /// Sends this one-way message with the delays and losses that apply to a request.
+    fn send_as_request(&self) {
         let network = &self.end.network;
-        let is_reachable = network.board().route(self.end.id).is_some();
-        match network.decide(is_reachable) {
-            Fate::Unreachable { .. } => self.lose(TraceEvent::Unreachable),
-            Fate::RequestLost { .. } => self.lose(TraceEvent::RequestLost),
-            Fate::Delivered { after: Duration::ZERO, .. } => self.arrive(|| true),
-            Fate::Delivered { after, .. } => self.later(after, |it| it.arrive(|| true)),
+        let is_reachable = network.routing_table().route(self.end.id).is_some();
+        match network.decide_call(is_reachable) {
+            Fate::Unreachable { .. } => self.record_loss(TraceEvent::Unreachable),
+            Fate::RequestLost { .. } => self.record_loss(TraceEvent::RequestLost),
+            Fate::Delivered { after: Duration::ZERO, .. } => self.try_deliver(|| true),
+            Fate::Delivered { after, .. } => {
+                self.run_after_delay(after, |request| request.try_deliver(|| true))
+            }
         }
     }
 
-    /// Carries it as the reply to `question`.
-    fn travel_back(&self, question: Packet) {
+    /// Sends this one-way message as the answer to `question`, with the delays and losses that
+    /// apply to a reply.
+    fn send_as_reply(&self, question: Packet) {
         let (network, end) = (&self.end.network, self.end.id);
-        // A reply needs only the link that its request came on.
+        // A reply to a call needs only the client end of its request. In the same way, deliver an
+        // answer if the end of the original message is enabled, even if the answering end is
+        // disabled.
         let route = {
-            let board = network.board();
-            board
+            let table = network.routing_table();
+            table
                 .route(end)
-                .or_else(|| board.route(question.request().end.id).and(board.destination(end)))
+                .or_else(|| table.route(question.request().end.id).and(table.destination(end)))
         };
-        let Some(asker) = route.map(|it| Arc::downgrade(&it.instance)) else {
-            return self.lose(TraceEvent::Unreachable);
+        let Some(receiver) = route.map(|route| Arc::downgrade(&route.instance)) else {
+            return self.record_loss(TraceEvent::Unreachable);
         };
         let ReplyFate::Delivered { after } = network.decide_reply() else {
-            return self.lose(TraceEvent::RequestLost);
+            return self.record_loss(TraceEvent::RequestLost);
         };
-        self.later(after, move |answer| {
-            answer.arrive(|| {
-                let asked = question.request();
-                let interceptor = asked.end.interceptor.as_ref();
-                let decision = interceptor.map(|it| it.reply(&asked, answer.message));
-                // A reply never reaches a later life of the caller.
-                decision != Some(Decision::Withhold) && answer.end.leads_to(&asker)
+        self.run_after_delay(after, move |answer| {
+            answer.try_deliver(|| {
+                let original = question.request();
+                let interceptor = original.end.interceptor.as_ref();
+                let decision =
+                    interceptor.map(|interceptor| interceptor.reply(&original, answer.message));
+                // Like a reply, an answer must not reach a server that has restarted in the
+                // meantime.
+                decision != Some(Decision::Withhold) && answer.end.is_connected_to(&receiver)
             });
         });
     }
 
-    /// Goes on after `delay`, which follows neither the sender's clock nor its pauses.
-    fn later(&self, delay: Duration, go_on: impl FnOnce(&Request<'_>) + Send + 'static) {
+    /// Calls `callback` with this message on a new thread, after `delay`. The sender's pauses and
+    /// clock drift do not affect the delay.
+    fn run_after_delay(
+        &self,
+        delay: Duration,
+        callback: impl FnOnce(&Request<'_>) + Send + 'static,
+    ) {
         let packet = self.hold();
         Builder::new().server("network").name("message").group(&Group::new()).spawn(move || {
             thread::sleep(delay);
-            go_on(&packet.request());
+            callback(&packet.request());
         });
     }
 
-    /// Starts its handler, if the interceptor lets it through and it then `passes`.
-    fn arrive(&self, passes: impl FnOnce() -> bool) {
+    /// Starts the handler for this one-way message, unless the interceptor withholds the message or
+    /// `may_deliver` returns `false`.
+    fn try_deliver(&self, may_deliver: impl FnOnce() -> bool) {
         let end = self.end;
-        if end.interceptor.as_ref().is_some_and(|it| it.request(self) == Decision::Withhold) {
-            return self.lose(TraceEvent::RequestHeld);
+        if end
+            .interceptor
+            .as_ref()
+            .is_some_and(|interceptor| interceptor.request(self) == Decision::Withhold)
+        {
+            return self.record_loss(TraceEvent::RequestHeld);
         }
-        let route = passes().then(|| end.network.board().arrive_one_way(end.id)).flatten();
-        let Some(route) = route else { return self.lose(TraceEvent::CutOff) };
-        end.network.counters.arrived_one_way();
-        self.note_question(&route);
+        let route = may_deliver()
+            .then(|| end.network.routing_table().record_one_way_arrival(end.id))
+            .flatten();
+        let Some(route) = route else { return self.record_loss(TraceEvent::CutOff) };
+        end.network.counters.record_one_way();
+        self.record_question(&route);
         let message = Arc::clone(self.message);
         end.start_handler(self.call, &route, self.method, message, Recipient::OneWay);
     }
 
-    fn lose(&self, event: TraceEvent) {
+    fn record_loss(&self, event: TraceEvent) {
         record(event, self.call, 0, format_args!("the message does not arrive"));
     }
 }

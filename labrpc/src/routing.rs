@@ -1,7 +1,8 @@
-//! Connections between servers, and which calls are being handled.
+//! Tracks the connections between client ends and servers, and the calls that are being handled.
 //!
-//! Plain data behind the network's one lock: nothing here waits, wakes a thread, or runs or drops
-//! user code. What must be woken or dropped is returned to be dealt with outside the lock.
+//! The routing table is plain data that one lock protects. Its methods never wait, wake a thread,
+//! run user code or drop user values. They return the callers to wake and the values to drop, so
+//! that the network can handle these after releasing the lock.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,113 +11,118 @@ use labrt::sync::Slot;
 use slab::Slab;
 
 use crate::Name;
-use crate::server::Instance;
+use crate::server::ServerInstance;
 use crate::service::Answer;
 
-/// An end, by its place in the routing table's list.
+/// The ID of a client end, which is its index in `RoutingTable::ends`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct EndId(pub(crate) u32);
 
-/// A server's name, by its place in the routing table's list. Known from the first connect or add
-/// on, and kept when the server is removed.
+/// The ID of a server name, which is its index in `RoutingTable::hosts`. The ID is assigned when
+/// the name is first used, and stays valid after the server is removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ServerId(pub(crate) u32);
 
 #[derive(Debug)]
 struct End {
-    /// The server that sends through it, if that is known.
+    /// The server that sends through this client end, if known.
     owner: Option<ServerId>,
-    leads_to: Option<ServerId>,
+    destination: Option<ServerId>,
     enabled: bool,
 }
 
 #[derive(Debug, Default)]
 struct Host {
-    /// Calls that arrived, over all instances.
-    incoming: u64,
-    running: Option<Arc<Instance>>,
+    /// Number of calls that have arrived under this server name, including calls before restarts.
+    incoming_calls: u64,
+    instance: Option<Arc<ServerInstance>>,
 }
 
-/// Where a request goes: a server's name, and what ran under it when the request was sent.
+/// The destination of a request: a server ID, and the server instance that was running when the
+/// request was sent.
 #[derive(Clone, Debug)]
 pub(crate) struct Route {
     pub(crate) server: ServerId,
-    pub(crate) instance: Arc<Instance>,
+    pub(crate) instance: Arc<ServerInstance>,
 }
 
-/// Where a caller waits for its handler's answer; `None` when the call is cut off.
-pub(crate) type Caller = Slot<Option<Answer>>;
+/// The slot on which a caller waits for the handler's result. The slot is set to `None` if the call
+/// is aborted.
+pub(crate) type ReplySlot = Slot<Option<Answer>>;
 
-/// A call whose handler runs and whose caller waits.
+/// A call whose handler is running and whose caller is waiting for the reply.
 #[derive(Debug)]
-struct InFlight {
+struct InFlightCall {
     call: u32,
     end: EndId,
     server: ServerId,
-    caller: Caller,
+    caller: ReplySlot,
 }
 
-/// Ticket that a handler shows when it has ended.
+/// Identifies an entry in `RoutingTable::in_flight`. The handler's thread uses the ticket to remove
+/// the entry when the handler returns.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Ticket {
+pub(crate) struct CallTicket {
     call: u32,
-    place: usize,
+    slab_key: usize,
 }
 
-/// The calls that a change of the routing table cut off: their callers are to be woken.
+/// The calls that were aborted by a change to the routing table. Their callers still have to be
+/// woken.
 #[derive(Debug)]
-pub(crate) struct CutOff(pub(crate) Vec<Caller>);
+pub(crate) struct AbortedCalls(pub(crate) Vec<ReplySlot>);
 
-/// Result of adding, replacing or removing a server.
+/// The result of adding, replacing or removing a server.
 #[derive(Debug)]
-pub(crate) struct Replaced {
+pub(crate) struct ServerChange {
     pub(crate) server: ServerId,
-    pub(crate) cut_off: CutOff,
-    /// Dropping it may run user code, so the lock must be free by then.
-    pub(crate) old: Option<Arc<Instance>>,
+    pub(crate) aborted: AbortedCalls,
+    /// The server instance that was replaced or removed. Drop it only after releasing the lock,
+    /// because its destructor may run user code.
+    pub(crate) old_instance: Option<Arc<ServerInstance>>,
 }
 
-/// See the module.
+/// The client ends, servers and in-flight calls of a network.
 #[derive(Debug, Default)]
 pub(crate) struct RoutingTable {
     ends: Vec<End>,
     end_ids: BTreeMap<Name, EndId>,
     hosts: Vec<Host>,
     server_ids: BTreeMap<Name, ServerId>,
-    /// The latest end of one server that leads to another.
-    owned: BTreeMap<(ServerId, ServerId), EndId>,
-    in_flight: Slab<InFlight>,
+    /// The most recently assigned client end for each pair of (sending server, receiving server).
+    ends_by_pair: BTreeMap<(ServerId, ServerId), EndId>,
+    in_flight: Slab<InFlightCall>,
 }
 
 impl RoutingTable {
-    /// Adds an end, disabled and leading nowhere; `None` when the name is taken.
+    /// Adds a disabled, unconnected client end. Returns `None` if the name is already in use.
     pub(crate) fn make_end(&mut self, name: Name) -> Option<EndId> {
         let id = EndId(self.ends.len() as u32);
         if self.end_ids.contains_key(&name) {
             return None;
         }
         self.end_ids.insert(name, id);
-        self.ends.push(End { owner: None, leads_to: None, enabled: false });
+        self.ends.push(End { owner: None, destination: None, enabled: false });
         Some(id)
     }
 
-    /// The end of this name.
-    pub(crate) fn end(&self, name: &str) -> Option<EndId> {
+    /// Returns the ID of the client end called `name`, if it exists.
+    pub(crate) fn end_id(&self, name: &str) -> Option<EndId> {
         self.end_ids.get(name).copied()
     }
 
-    /// The server of this name, if it was ever mentioned.
-    pub(crate) fn server(&self, name: &str) -> Option<ServerId> {
+    /// Returns the ID of the server called `name`, or `None` if the name has never been used.
+    pub(crate) fn server_id(&self, name: &str) -> Option<ServerId> {
         self.server_ids.get(name).copied()
     }
 
-    /// Whether an instance runs under this name.
-    pub(crate) fn runs(&self, name: &str) -> bool {
-        self.server(name).is_some_and(|id| self.hosts[id.0 as usize].running.is_some())
+    /// Returns `true` if a server is currently running under `name`.
+    pub(crate) fn is_running(&self, name: &str) -> bool {
+        self.server_id(name).is_some_and(|id| self.hosts[id.0 as usize].instance.is_some())
     }
 
-    fn server_or_new(&mut self, name: &Name) -> ServerId {
-        self.server(name).unwrap_or_else(|| {
+    fn get_or_insert_server(&mut self, name: &Name) -> ServerId {
+        self.server_id(name).unwrap_or_else(|| {
             let id = ServerId(self.hosts.len() as u32);
             self.server_ids.insert(name.clone(), id);
             self.hosts.push(Host::default());
@@ -124,90 +130,105 @@ impl RoutingTable {
         })
     }
 
-    /// Leads an end to a server that may not be there yet.
+    /// Connects a client end to `server`, which does not have to be running yet. Returns the
+    /// server's ID.
     pub(crate) fn connect(&mut self, end: EndId, server: &Name) -> ServerId {
-        let server = self.server_or_new(server);
-        self.end_mut(end).leads_to = Some(server);
+        let server = self.get_or_insert_server(server);
+        self.end_mut(end).destination = Some(server);
         server
     }
 
-    /// Notes that `owner` sends through an end that leads somewhere.
+    /// Records that the server `owner` sends through the client end `id`. The end should already be
+    /// connected.
     pub(crate) fn assign(&mut self, id: EndId, owner: &Name) {
-        let owner = self.server_or_new(owner);
+        let owner = self.get_or_insert_server(owner);
         let end = self.end_mut(id);
         end.owner = Some(owner);
-        if let Some(server) = end.leads_to.filter(|server| *server != owner) {
-            self.owned.insert((owner, server), id);
+        if let Some(server) = end.destination.filter(|server| *server != owner) {
+            self.ends_by_pair.insert((owner, server), id);
         }
     }
 
-    /// The end that leads in the opposite direction.
-    pub(crate) fn way_back(&self, end: EndId) -> Option<EndId> {
-        let End { owner, leads_to, .. } = self.ends[end.0 as usize];
-        self.owned.get(&(leads_to?, owner?)).copied()
+    /// Returns the client end that connects the same two servers as `end`, in the opposite
+    /// direction.
+    pub(crate) fn reverse_end(&self, end: EndId) -> Option<EndId> {
+        let End { owner, destination: leads_to, .. } = self.ends[end.0 as usize];
+        self.ends_by_pair.get(&(leads_to?, owner?)).copied()
     }
 
-    /// Enables an end.
+    /// Enables a client end.
     pub(crate) fn enable(&mut self, end: EndId) {
         self.end_mut(end).enabled = true;
     }
 
-    /// Disables an end and cuts off its calls.
-    pub(crate) fn disable(&mut self, end: EndId) -> CutOff {
+    /// Disables a client end, and returns its in-flight calls, which are aborted.
+    pub(crate) fn disable(&mut self, end: EndId) -> AbortedCalls {
         self.end_mut(end).enabled = false;
-        self.cut_off(|call| call.end == end)
+        self.abort_calls(|call| call.end == end)
     }
 
-    /// Runs `instance` under its name from now on, instead of what ran there.
-    pub(crate) fn add_server(&mut self, instance: Arc<Instance>) -> Replaced {
-        let server = self.server_or_new(&instance.name);
-        self.replace(server, Some(instance))
+    /// Registers `instance` under its name, replacing any server that was running under that name.
+    pub(crate) fn add_server(&mut self, instance: Arc<ServerInstance>) -> ServerChange {
+        let server = self.get_or_insert_server(&instance.name);
+        self.replace_instance(server, Some(instance))
     }
 
-    /// Removes what runs under a name.
-    pub(crate) fn delete_server(&mut self, server: ServerId) -> Replaced {
-        self.replace(server, None)
+    /// Removes the running instance of `server`, if there is one.
+    pub(crate) fn delete_server(&mut self, server: ServerId) -> ServerChange {
+        self.replace_instance(server, None)
     }
 
-    fn replace(&mut self, server: ServerId, with: Option<Arc<Instance>>) -> Replaced {
-        let old = std::mem::replace(&mut self.host_mut(server).running, with);
-        Replaced { server, cut_off: self.cut_off(|call| call.server == server), old }
+    fn replace_instance(
+        &mut self,
+        server: ServerId,
+        instance: Option<Arc<ServerInstance>>,
+    ) -> ServerChange {
+        let old_instance = std::mem::replace(&mut self.host_mut(server).instance, instance);
+        ServerChange {
+            server,
+            aborted: self.abort_calls(|call| call.server == server),
+            old_instance,
+        }
     }
 
-    /// Calls that arrived at a server.
-    pub(crate) fn incoming(&self, server: ServerId) -> u64 {
-        self.hosts[server.0 as usize].incoming
+    /// Returns the number of calls that have arrived at `server`.
+    pub(crate) fn incoming_calls(&self, server: ServerId) -> u64 {
+        self.hosts[server.0 as usize].incoming_calls
     }
 
-    /// Where a request sent by `end` goes; `None` when it reaches nobody.
+    /// Returns the destination of a request that is sent through `end`. Returns `None` if the end
+    /// is disabled, or is not connected to a running server.
     pub(crate) fn route(&self, end: EndId) -> Option<Route> {
         if self.ends[end.0 as usize].enabled { self.destination(end) } else { None }
     }
 
-    /// Where `end` leads, whether or not it is enabled; `None` when no server runs there.
+    /// Returns the running server that `end` is connected to, if any, even if the end is disabled.
     pub(crate) fn destination(&self, end: EndId) -> Option<Route> {
-        let server = self.ends[end.0 as usize].leads_to?;
-        let instance = self.hosts[server.0 as usize].running.clone()?;
+        let server = self.ends[end.0 as usize].destination?;
+        let instance = self.hosts[server.0 as usize].instance.clone()?;
         Some(Route { server, instance })
     }
 
-    /// A call has arrived: counts it, and notes that its caller waits. `None` when the
-    /// call was cut off on its way: the handler is to run, but nobody waits for it.
-    pub(crate) fn arrive(
+    /// Counts a call that has arrived at its server, and registers the waiting caller.
+    ///
+    /// Returns `None` if the end was disabled or the server was removed or replaced while the
+    /// request was in transit. The handler should still run in that case, but no caller waits for
+    /// its reply.
+    pub(crate) fn begin_call(
         &mut self,
         call: u32,
         end: EndId,
         route: &Route,
-        caller: &Caller,
-    ) -> Option<Ticket> {
+        caller: &ReplySlot,
+    ) -> Option<CallTicket> {
         let enabled = self.ends[end.0 as usize].enabled;
         let host = self.host_mut(route.server);
-        host.incoming += 1;
-        let running = host.running.as_ref();
-        let same = running.is_some_and(|running| Arc::ptr_eq(running, &route.instance));
-        (enabled && same).then(|| Ticket {
+        host.incoming_calls += 1;
+        let running = host.instance.as_ref();
+        let is_same_instance = running.is_some_and(|running| Arc::ptr_eq(running, &route.instance));
+        (enabled && is_same_instance).then(|| CallTicket {
             call,
-            place: self.in_flight.insert(InFlight {
+            slab_key: self.in_flight.insert(InFlightCall {
                 call,
                 end,
                 server: route.server,
@@ -216,35 +237,35 @@ impl RoutingTable {
         })
     }
 
-    /// Counts a one-way message that has arrived, and returns where; `None` when no server runs
-    /// there.
-    pub(crate) fn arrive_one_way(&mut self, end: EndId) -> Option<Route> {
+    /// Counts a one-way message that has arrived through `end`, and returns its destination.
+    /// Returns `None` if no server is running at the destination.
+    pub(crate) fn record_one_way_arrival(&mut self, end: EndId) -> Option<Route> {
         let route = self.destination(end)?;
-        self.host_mut(route.server).incoming += 1;
+        self.host_mut(route.server).incoming_calls += 1;
         Some(route)
     }
 
-    /// The handler has ended. Whether its caller still waits; if so, nothing can cut it off any
-    /// more.
-    pub(crate) fn leave(&mut self, ticket: Ticket) -> bool {
-        let place = self.in_flight.get(ticket.place);
-        let waits = place.is_some_and(|call| call.call == ticket.call);
-        if waits {
-            self.in_flight.remove(ticket.place);
+    /// Removes an in-flight call after its handler has returned. Returns `true` if the caller is
+    /// still waiting. After this point, changes to the routing table cannot abort the call.
+    pub(crate) fn finish_call(&mut self, ticket: CallTicket) -> bool {
+        let entry = self.in_flight.get(ticket.slab_key);
+        let is_waiting = entry.is_some_and(|call| call.call == ticket.call);
+        if is_waiting {
+            self.in_flight.remove(ticket.slab_key);
         }
-        waits
+        is_waiting
     }
 
-    fn cut_off(&mut self, gone: impl Fn(&InFlight) -> bool) -> CutOff {
+    fn abort_calls(&mut self, should_abort: impl Fn(&InFlightCall) -> bool) -> AbortedCalls {
         let mut callers = Vec::new();
         self.in_flight.retain(|_, call| {
-            let gone = gone(call);
-            if gone {
+            let is_aborted = should_abort(call);
+            if is_aborted {
                 callers.push(call.caller.clone());
             }
-            !gone
+            !is_aborted
         });
-        CutOff(callers)
+        AbortedCalls(callers)
     }
 
     fn end_mut(&mut self, end: EndId) -> &mut End {
@@ -261,79 +282,80 @@ mod tests {
     use super::*;
     use crate::Server;
 
-    fn instance(name: &str) -> Arc<Instance> {
-        Arc::new(Instance { name: name.into(), server: Server::new() })
+    fn instance(name: &str) -> Arc<ServerInstance> {
+        Arc::new(ServerInstance { name: name.into(), server: Server::new() })
     }
 
-    /// A routing table with one enabled end that leads to a server that is there.
-    fn connected() -> (RoutingTable, EndId, ServerId) {
-        let mut board = RoutingTable::default();
-        let end = board.make_end("end".into()).unwrap();
-        let server = board.add_server(instance("server")).server;
-        assert_eq!(board.connect(end, &"server".into()), server);
-        board.enable(end);
-        (board, end, server)
+    /// Returns a routing table with one enabled client end that is connected to a running server.
+    /// Also returns the IDs of the end and the server.
+    fn connected_table() -> (RoutingTable, EndId, ServerId) {
+        let mut table = RoutingTable::default();
+        let end = table.make_end("end".into()).unwrap();
+        let server = table.add_server(instance("server")).server;
+        assert_eq!(table.connect(end, &"server".into()), server);
+        table.enable(end);
+        (table, end, server)
     }
 
     #[test]
     fn a_route_needs_an_enabled_end_that_leads_to_a_running_server() {
-        let (mut board, end, server) = connected();
-        assert_eq!(board.route(end).unwrap().server, server);
-        board.disable(end);
-        assert!(board.route(end).is_none());
-        board.enable(end);
-        board.delete_server(server);
-        assert!(board.route(end).is_none());
-        board.add_server(instance("server"));
-        assert!(board.route(end).is_some());
-        board.connect(end, &"not there".into());
-        assert!(board.route(end).is_none());
+        let (mut table, end, server) = connected_table();
+        assert_eq!(table.route(end).unwrap().server, server);
+        table.disable(end);
+        assert!(table.route(end).is_none());
+        table.enable(end);
+        table.delete_server(server);
+        assert!(table.route(end).is_none());
+        table.add_server(instance("server"));
+        assert!(table.route(end).is_some());
+        table.connect(end, &"not there".into());
+        assert!(table.route(end).is_none());
     }
 
     #[test]
     fn a_taken_name_makes_no_end() {
-        let (mut board, ..) = connected();
-        assert!(board.make_end("end".into()).is_none());
+        let (mut table, ..) = connected_table();
+        assert!(table.make_end("end".into()).is_none());
     }
 
     #[test]
     fn a_call_leaves_once_and_its_place_is_used_again() {
-        let (mut board, end, _) = connected();
-        let route = board.route(end).unwrap();
-        let first = board.arrive(1, end, &route, &Slot::new()).unwrap();
-        assert!(board.leave(first));
-        let second = board.arrive(2, end, &route, &Slot::new()).unwrap();
-        assert_eq!(first.place, second.place);
-        assert!(!board.leave(first), "the place belongs to another call now");
-        assert!(board.leave(second));
+        let (mut table, end, _) = connected_table();
+        let route = table.route(end).unwrap();
+        let first = table.begin_call(1, end, &route, &Slot::new()).unwrap();
+        assert!(table.finish_call(first));
+        let second = table.begin_call(2, end, &route, &Slot::new()).unwrap();
+        assert_eq!(first.slab_key, second.slab_key);
+        assert!(!table.finish_call(first), "the place belongs to another call now");
+        assert!(table.finish_call(second));
     }
 
     #[test]
     fn disabling_an_end_cuts_off_its_calls_only() {
-        let (mut board, end, _) = connected();
-        let other = board.make_end("other".into()).unwrap();
-        board.connect(other, &"server".into());
-        board.enable(other);
-        let route = board.route(end).unwrap();
-        let cut = board.arrive(1, end, &route, &Slot::new()).unwrap();
-        let kept = board.arrive(2, other, &route, &Slot::new()).unwrap();
-        assert_eq!(board.disable(end).0.len(), 1);
-        assert!(!board.leave(cut));
-        assert!(board.leave(kept));
+        let (mut table, end, _) = connected_table();
+        let other = table.make_end("other".into()).unwrap();
+        table.connect(other, &"server".into());
+        table.enable(other);
+        let route = table.route(end).unwrap();
+        let aborted_call = table.begin_call(1, end, &route, &Slot::new()).unwrap();
+        let other_call = table.begin_call(2, other, &route, &Slot::new()).unwrap();
+        assert_eq!(table.disable(end).0.len(), 1);
+        assert!(!table.finish_call(aborted_call));
+        assert!(table.finish_call(other_call));
     }
 
     #[test]
     fn a_successor_of_the_same_name_inherits_the_count_but_no_calls() {
-        let (mut board, end, server) = connected();
-        let route = board.route(end).unwrap();
-        let call = board.arrive(1, end, &route, &Slot::new()).unwrap();
-        let replaced = board.add_server(instance("server"));
-        assert_eq!(replaced.server, server);
-        assert_eq!(replaced.cut_off.0.len(), 1);
-        assert!(replaced.old.is_some());
-        assert!(!board.leave(call));
-        let late = board.arrive(2, end, &route, &Slot::new());
-        assert!(late.is_none(), "the route leads to the old instance");
-        assert_eq!(board.incoming(server), 2);
+        let (mut table, end, server) = connected_table();
+        let route = table.route(end).unwrap();
+        let call = table.begin_call(1, end, &route, &Slot::new()).unwrap();
+        let change = table.add_server(instance("server"));
+        assert_eq!(change.server, server);
+        assert_eq!(change.aborted.0.len(), 1);
+        assert!(change.old_instance.is_some());
+        assert!(!table.finish_call(call));
+        let late_call = table.begin_call(2, end, &route, &Slot::new());
+        assert!(late_call.is_none(), "the route leads to the old instance");
+        assert_eq!(table.incoming_calls(server), 2);
     }
 }

@@ -1,4 +1,4 @@
-//! Services of a server: named methods over encoded messages.
+//! Defines `Service`, a named group of RPC handlers that take and return encoded messages.
 
 use std::fmt;
 use std::sync::Arc;
@@ -6,23 +6,24 @@ use std::sync::Arc;
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::describe::{self, Filter};
-use crate::error::{Message, RpcError};
+use crate::error::{MessageKind, RpcError};
 use crate::{Name, codec};
 
-/// An encoded reply, or why there is none.
+/// The result of an RPC, which is either the encoded reply or an error.
 pub type Answer = Result<Vec<u8>, RpcError>;
 
-/// Function that answers a sender's encoded arguments. The filter is the server's.
+/// A function that handles an RPC. It takes the sender's ID, the encoded arguments, and the
+/// server's filter for attaching JSON descriptions to replies.
 pub(crate) type Handler = Arc<dyn Fn(Option<usize>, &[u8], Option<Filter>) -> Answer + Send + Sync>;
 
-/// A method: its full name, `Service.Method`, and its handler.
+/// An RPC handler together with its full name, which has the form `Service.Method`.
 #[derive(Clone)]
 pub(crate) struct Method {
     pub(crate) name: Name,
     pub(crate) handler: Handler,
 }
 
-/// A named group of methods, called as `Service.Method`.
+/// A named group of RPC methods. Clients call each method as `Service.Method`.
 ///
 /// ```
 /// use labrpc::{Network, Server, Service};
@@ -40,15 +41,15 @@ pub struct Service {
 }
 
 impl Service {
-    /// A service without methods.
+    /// Creates a service without methods.
     pub fn new(name: impl Into<Name>) -> Self {
         Self { name: name.into(), methods: Vec::new() }
     }
 
-    /// Adds the method `name`; one of the same name is replaced.
+    /// Adds the method `name`, replacing any existing method with that name.
     ///
-    /// Each call runs `handle` on a lab thread of its own, which carries the server's name, so a
-    /// handler may block. Calls of one method can run at the same time.
+    /// Each call runs `handle` on a new `labrt` thread, which is labelled with the server's name. A
+    /// handler may therefore block, and several calls of one method can run at the same time.
     ///
     /// ```
     /// # use labrpc::{Network, Server, Service};
@@ -76,11 +77,11 @@ impl Service {
         A: DeserializeOwned,
         R: Serialize,
     {
-        self.typed(name, move |_, args| Ok(handle(args)))
+        self.add_typed_method(name, move |_, args| Ok(handle(args)))
     }
 
-    /// Like [`method`](Self::method), for a handler that also gets the number of the server or
-    /// client that has sent the message. A server's number is its place in the cluster's `peers`.
+    /// Adds a method like [`method`](Self::method), but also passes the sender's ID to the handler.
+    /// The sender is a server or a client. A server's ID is its index in the cluster's `peers`.
     ///
     /// ```
     /// # use labrpc::{Network, Server, Service};
@@ -99,33 +100,36 @@ impl Service {
         name: &str,
         handle: impl Fn(usize, A) -> R + Send + Sync + 'static,
     ) -> Self {
-        let unknown = format!("{name} needs its sender; make the end with `ClientEnd::sent_by`");
-        self.typed(name, move |sender, args| {
-            Ok(handle(sender.ok_or_else(|| RpcError::NoMethod(unknown.clone()))?, args))
+        let no_sender_message =
+            format!("{name} needs its sender; make the end with `ClientEnd::sent_by`");
+        self.add_typed_method(name, move |sender, args| {
+            Ok(handle(sender.ok_or_else(|| RpcError::NoMethod(no_sender_message.clone()))?, args))
         })
     }
 
-    fn typed<A: DeserializeOwned, R: Serialize>(
+    fn add_typed_method<A: DeserializeOwned, R: Serialize>(
         self,
         name: &str,
         handle: impl Fn(Option<usize>, A) -> Result<R, RpcError> + Send + Sync + 'static,
     ) -> Self {
         let name: Name = format!("{}.{name}", self.name).into();
         let full_name = name.clone();
-        let handler = Arc::new(move |sender, request: &[u8], describes| {
-            let args = codec::decode(request).map_err(|why| {
-                RpcError::not_decodable::<A>(&full_name, Message::Arguments, &why)
+        let handler = Arc::new(move |sender, request: &[u8], filter| {
+            let args = codec::decode(request).map_err(|error| {
+                RpcError::not_decodable::<A>(&full_name, MessageKind::Arguments, &error)
             })?;
-            describe::encode(&handle(sender, args)?, &full_name, describes)
-                .map_err(|why| RpcError::not_encodable::<R>(&full_name, Message::Reply, &why))
+            describe::encode(&handle(sender, args)?, &full_name, filter).map_err(|error| {
+                RpcError::not_encodable::<R>(&full_name, MessageKind::Reply, &error)
+            })
         });
-        self.add(Method { name, handler })
+        self.add_method(Method { name, handler })
     }
 }
 
 impl Service {
-    /// Adds the method `name` for whoever passes messages on without reading them: `handle` takes
-    /// the encoded arguments and gives the encoded reply. Else as [`method`](Self::method).
+    /// Adds the method `name` with a handler that takes the encoded arguments and returns the
+    /// encoded reply. Use it to forward messages without decoding them. In all other respects, it
+    /// behaves like [`method`](Self::method).
     ///
     /// ```
     /// # use labrpc::{Network, Server, Service};
@@ -138,7 +142,7 @@ impl Service {
     /// # let client = network.make_end("client");
     /// # network.connect("client", "proxy");
     /// # network.enable("client", true);
-    /// // A proxy passes calls on to the server at `end`.
+    /// // A proxy forwards calls to the server that `end` is connected to.
     /// let pass_on = move |request: &[u8]| end.exchange("Raft.Term", request.to_vec());
     /// let proxy = Service::new("Proxy").relayed("Term", pass_on);
     /// network.add_server("proxy", Server::new().service(proxy));
@@ -153,8 +157,8 @@ impl Service {
         self.relayed_with_sender(name, move |_, request| handle(request))
     }
 
-    /// Like [`relayed`](Self::relayed), for a handler that also gets the sender's number; `None`
-    /// outside a cluster.
+    /// Adds a method like [`relayed`](Self::relayed), but also passes the sender's ID to the
+    /// handler. The ID is `None` if the sender is not part of a test cluster.
     #[must_use]
     pub fn relayed_with_sender(
         self,
@@ -162,13 +166,13 @@ impl Service {
         handle: impl Fn(Option<usize>, &[u8]) -> Answer + Send + Sync + 'static,
     ) -> Self {
         let name: Name = format!("{}.{name}", self.name).into();
-        self.add(Method {
+        self.add_method(Method {
             name,
             handler: Arc::new(move |sender, request, _| handle(sender, request)),
         })
     }
 
-    fn add(mut self, method: Method) -> Self {
+    fn add_method(mut self, method: Method) -> Self {
         self.methods.retain(|old| old.name != method.name);
         self.methods.push(method);
         self

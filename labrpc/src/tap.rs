@@ -1,19 +1,19 @@
-//! Listening in: what a test driver may see of the calls of an end and of a server.
+//! Defines *taps*, which are hooks that let a test observe the calls of a client end or a server.
 //!
-//! A tap sees encoded messages, as they really travel. It runs on the thread of the call, must not
-//! wait for anything that the scheduler knows, and may end the world.
+//! A tap sees messages in their encoded form, and runs on the thread of the call. It must not block
+//! on anything that the `labrt` scheduler manages. It may stop the simulation.
 
 use serde::Deserialize;
 
 use crate::{Answer, RpcError, codec};
 
-/// Listens at a client end.
+/// A hook that observes the calls made through a client end.
 ///
 /// ```
 /// use std::sync::Arc;
 /// use std::sync::atomic::{AtomicU32, Ordering};
 ///
-/// /// Counts calls for votes, whether or not they arrive.
+/// /// Counts RequestVote calls, whether or not they arrive.
 /// #[derive(Default)]
 /// struct Votes(AtomicU32);
 ///
@@ -31,25 +31,27 @@ use crate::{Answer, RpcError, codec};
 /// assert_eq!(votes.0.load(Ordering::Relaxed), 1);
 /// ```
 pub trait SendTap: Send + Sync {
-    /// `request` leaves for `method`; whether it arrives is not decided yet. `call` is the number
-    /// under which the trace knows the call.
+    /// Called when `request` is sent to `method`, before the network decides whether to deliver it.
+    /// `call` is the ID of the call in the trace.
     fn sent(&self, call: u32, method: &str, request: &[u8]);
 
-    /// The call is over, with this answer; its caller has not seen it yet. Nothing by default.
+    /// Called when a call has finished, before the caller receives `answer`. Does nothing by
+    /// default.
     ///
-    /// A call that fails brings [`RpcError::Failed`], whatever became of it.
+    /// Every network fault is reported as [`RpcError::Failed`], regardless of its cause.
     fn returned(&self, call: u32, answer: Result<&[u8], &RpcError>) {
         let _ = (call, answer);
     }
 
-    /// A `request` that was sent earlier is about to arrive as the new call `call`, since it was
-    /// [held or duplicated](crate::intercept). That call never returns. Nothing by default.
+    /// Called when a [held or duplicated](crate::intercept) `request` is about to be delivered. The
+    /// delivery gets the new ID `call`, for which `returned` is never called. Does nothing by
+    /// default.
     fn copied(&self, call: u32, method: &str, request: &[u8]) {
         let _ = (call, method, request);
     }
 }
 
-/// Listens at a server.
+/// A hook that observes the calls that a server handles.
 ///
 /// ```
 /// use labrpc::tap::{HandleTap, decode};
@@ -71,12 +73,13 @@ pub trait SendTap: Send + Sync {
 /// assert_eq!(decode(&server.handle("Raft.Heartbeat", &[2]).unwrap()), Some(3_u64));
 /// ```
 pub trait HandleTap: Send + Sync {
-    /// `request` has come for `method`. Runs its handler by calling `handle`, once, and returns
-    /// what that answers. Nobody sees the answer before this returns, and it may still get lost
-    /// afterwards.
+    /// Wraps the handling of `request`, which has arrived for `method`.
+    ///
+    /// An implementation must call `handle` once to run the handler, and return its result. The
+    /// reply is sent only after this method returns, and the network may still lose it.
     ///
     /// # Errors
-    /// Those of the handler.
+    /// Returns any error from the handler.
     fn around(
         &self,
         call: u32,
@@ -86,7 +89,8 @@ pub trait HandleTap: Send + Sync {
     ) -> Answer;
 }
 
-/// The `T` that an encoded message holds; `None` when it is something else. `T` may borrow from it.
+/// Decodes `message` as a `T`, which may borrow from the message. Returns `None` if the bytes are
+/// not a valid encoding of a `T`.
 pub fn decode<'a, T: Deserialize<'a>>(message: &'a [u8]) -> Option<T> {
     codec::decode(message).ok()
 }

@@ -1,8 +1,9 @@
-//! Measures how often votes split, and how long a cluster is without a leader.
+//! Measures how often votes split, and how long a cluster has no leader.
 //!
-//! Each line is a number of simulated worlds in which leader after leader is cut off. An election
-//! that no candidate wins shows as a term without a leader. On a reliable network the votes were
-//! split; on an unreliable one most of these elections failed for lost ballots instead.
+//! Each output line summarizes several simulations, in which the current leader is disconnected
+//! again and again. A term without a leader counts as a failed election. On a reliable network,
+//! these elections fail because the votes split. On an unreliable network, most of them fail
+//! because vote messages are lost.
 //!
 //!     cargo run --example split_votes
 
@@ -14,35 +15,37 @@ use labrt::thread;
 use labrt::time::{Duration, Instant};
 use labrt::world::{self, Config};
 
-const WORLDS: u64 = 20;
+const SIMULATIONS: u64 = 20;
 const REELECTIONS: u32 = 100;
 
-/// Elections in a world, and how long it had no leader.
+/// Election counts and time without a leader, measured in one or more simulations.
 #[derive(Default)]
-struct Seen {
+struct ElectionStats {
     elections: u64,
-    failed: u64,
-    leaderless: Duration,
-    longest: Duration,
+    failed_elections: u64,
+    total_leaderless: Duration,
+    max_leaderless: Duration,
 }
 
 fn main() {
     println!("servers  network     elections  no winner  mean leaderless  longest");
     for size in [3, 5, 7] {
         for reliable in [true, false] {
-            let mut total = Seen::default();
-            for seed in 0..WORLDS {
-                let outcome = world::run(Config::sim(seed), move || observe(size, reliable));
-                let seen = outcome.returned().expect("a correct Raft");
-                total.elections += seen.elections;
-                total.failed += seen.failed;
-                total.leaderless += seen.leaderless;
-                total.longest = total.longest.max(seen.longest);
+            let mut total = ElectionStats::default();
+            for seed in 0..SIMULATIONS {
+                let outcome =
+                    world::run(Config::sim(seed), move || measure_elections(size, reliable));
+                let stats = outcome.returned().expect("a correct Raft");
+                total.elections += stats.elections;
+                total.failed_elections += stats.failed_elections;
+                total.total_leaderless += stats.total_leaderless;
+                total.max_leaderless = total.max_leaderless.max(stats.max_leaderless);
             }
             let network = if reliable { "reliable" } else { "unreliable" };
-            let no_winner = 100.0 * total.failed as f64 / total.elections as f64;
-            let mean = total.leaderless.as_secs_f64() / (WORLDS * u64::from(REELECTIONS)) as f64;
-            let longest = total.longest.as_secs_f64();
+            let no_winner = 100.0 * total.failed_elections as f64 / total.elections as f64;
+            let mean = total.total_leaderless.as_secs_f64()
+                / (SIMULATIONS * u64::from(REELECTIONS)) as f64;
+            let longest = total.max_leaderless.as_secs_f64();
             let elections = total.elections;
             println!(
                 "{size:>7}  {network:<10}  {elections:>9}  {no_winner:>7.2} %  {mean:>13.2} s  \
@@ -52,22 +55,22 @@ fn main() {
     }
 }
 
-fn observe(size: usize, reliable: bool) -> Seen {
+fn measure_elections(size: usize, reliable: bool) -> ElectionStats {
     let mut cluster = Cluster::new(size);
     cluster.network.reliable(reliable);
-    let mut seen = Seen::default();
+    let mut stats = ElectionStats::default();
     for _ in 0..REELECTIONS {
-        let (old, before) = eventually("a leader", || cluster.leader_now());
-        cluster.disconnect(old);
-        let cut_off = Instant::now();
-        let newer = || cluster.leader_now().filter(|(_, term)| *term > before);
-        let (_, after) = eventually("a new leader", newer);
-        seen.elections += after - before;
-        seen.failed += after - before - 1;
-        seen.leaderless += cut_off.elapsed();
-        seen.longest = seen.longest.max(cut_off.elapsed());
-        cluster.connect(old);
+        let (old_leader, old_term) = eventually("a leader", || cluster.leader_now());
+        cluster.disconnect(old_leader);
+        let disconnected_at = Instant::now();
+        let find_new_leader = || cluster.leader_now().filter(|(_, term)| *term > old_term);
+        let (_, new_term) = eventually("a new leader", find_new_leader);
+        stats.elections += new_term - old_term;
+        stats.failed_elections += new_term - old_term - 1;
+        stats.total_leaderless += disconnected_at.elapsed();
+        stats.max_leaderless = stats.max_leaderless.max(disconnected_at.elapsed());
+        cluster.connect(old_leader);
         thread::sleep(MS * 500);
     }
-    seen
+    stats
 }

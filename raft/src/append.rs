@@ -1,55 +1,58 @@
-//! A follower: answers AppendEntries (Figure 2, "AppendEntries RPC"; §5.3).
+//! Handles incoming AppendEntries requests (Figure 2, "AppendEntries RPC"; §5.3).
 //!
-//! A heartbeat is an AppendEntries without entries, and nothing here asks which of the two it is.
+//! A heartbeat is an AppendEntries request without entries, so it needs no special handling.
 
 use contracts::raft::{AppendEntriesArgs, AppendEntriesReply, Entry, LogIndex};
 use tracing::{debug, trace};
 
 use crate::state::State;
 
-/// Requires the lock.
+/// Follower methods that run while the server's lock is held.
 impl State {
-    /// Handles an incoming AppendEntries.
+    /// Handles an incoming AppendEntries request and returns the reply.
     pub(crate) fn append_entries(&mut self, args: AppendEntriesArgs) -> AppendEntriesReply {
         let (prev, count) = (args.prev_log_index, args.entries.len());
         trace!(server = self.me, leader = args.leader_id, prev, count, "asked to append");
-        // Receiver's rule 1 (§5.1): an old leader's request changes nothing.
+        // Reject a request from an earlier term without changing any state (Figure 2, receiver rule
+        // 1; §5.1).
         if self.killed || args.term < self.current_term() {
             return self.append_reply(false, 0);
         }
-        // The sender won this term: it is the current leader, and a candidate gives way (§5.2).
+        // The sender is the leader of this term, so even a candidate becomes a follower (§5.2).
         self.become_follower(args.term);
         self.restart_timer();
 
-        // Rule 2.
-        if let Some(hint) = self.log().conflict(prev, args.prev_log_term) {
+        // Reject the request if the log has no matching entry at `prev` (Figure 2, rule 2).
+        if let Some(hint) = self.log().conflict_hint(prev, args.prev_log_term) {
             debug!(server = self.me, prev, hint, "refused: the log differs before the entries");
             return self.append_reply(false, hint);
         }
-        // Rules 3 and 4.
+        // Delete conflicting entries and append the new entries (Figure 2, rules 3 and 4).
         let last_new = prev + count as LogIndex;
-        self.merge(prev + 1, args.entries);
-        // Rule 5. What this server holds beyond `last_new` may differ from the leader's log.
+        self.merge_entries(prev + 1, args.entries);
+        // Advance the commit index (Figure 2, rule 5). Stop at `last_new`, because later entries in
+        // this log may differ from the leader's log.
         self.commit_up_to(args.leader_commit.min(last_new));
         self.append_reply(true, last_new + 1)
     }
 
-    /// Stores `entries`, the first of them at `first`.
+    /// Merges the leader's `entries` into the log, starting at `first_index`.
     ///
-    /// Entries that are there already stay, and so do those that follow them: this may be an old
-    /// request, overtaken by later ones. Only a conflict proves what follows to be wrong.
-    fn merge(&mut self, first: LogIndex, mut entries: Vec<Entry>) {
-        let stored = (first..)
+    /// Existing entries are deleted only from the first conflict onwards. Without a conflict, the
+    /// rest of the log is kept, because the request may be older than requests that were already
+    /// handled.
+    fn merge_entries(&mut self, first_index: LogIndex, mut entries: Vec<Entry>) {
+        let stored_count = (first_index..)
             .zip(&entries)
-            .take_while(|(index, entry)| self.log().holds(*index, entry.term))
+            .take_while(|(index, entry)| self.log().matches_entry(*index, entry.term))
             .count();
-        let first_new = first + stored as LogIndex;
-        if stored < entries.len() && first_new <= self.log().last_index() {
+        let first_new = first_index + stored_count as LogIndex;
+        if stored_count < entries.len() && first_new <= self.log().last_index() {
             debug!(server = self.me, from = first_new, "conflict: deleted the rest of the log");
             assert!(self.commit_index < first_new, "deletes committed entries (Figure 3)");
             self.stable.truncate_from(first_new);
         }
-        for entry in entries.drain(stored..) {
+        for entry in entries.drain(stored_count..) {
             self.stable.append(entry);
         }
     }
@@ -64,8 +67,12 @@ mod tests {
     use super::*;
     use crate::fixtures::{entry, follower};
 
-    /// AppendEntries of term 5 with entries of these terms.
-    fn append(prev: (LogIndex, u64), terms: &[u64], leader_commit: LogIndex) -> AppendEntriesArgs {
+    /// Builds an AppendEntries request for term 5, with one entry for each element of `terms`.
+    fn append_request(
+        prev: (LogIndex, u64),
+        terms: &[u64],
+        leader_commit: LogIndex,
+    ) -> AppendEntriesArgs {
         AppendEntriesArgs {
             term: 5,
             leader_id: 1,
@@ -76,13 +83,14 @@ mod tests {
         }
     }
 
-    fn terms(state: &State) -> Vec<u64> {
+    fn log_terms(state: &State) -> Vec<u64> {
         state.log().entries().iter().map(|e| e.term).collect()
     }
 
     #[test]
     fn only_a_conflict_deletes() {
-        // prev, new entries, log afterwards; before it is 1 1 2 2
+        // Each row has the previous entry (index, term), the terms of the new entries, and the
+        // expected terms in the log. The log starts with the terms 1, 1, 2, 2.
         let table: [(_, &[u64], &[u64]); 6] = [
             ((0, 0), &[], &[1, 1, 2, 2]),
             ((0, 0), &[1], &[1, 1, 2, 2]),
@@ -91,13 +99,13 @@ mod tests {
             ((2, 1), &[2, 3], &[1, 1, 2, 3]),
             ((1, 1), &[4], &[1, 4]),
         ];
-        for (prev, new, expected) in table {
+        for (prev, new_terms, expected) in table {
             let mut state = follower();
             for term in [1, 1, 2, 2] {
                 state.stable.append(entry(term));
             }
-            assert!(state.append_entries(append(prev, new, 0)).success);
-            assert_eq!(terms(&state), expected, "{new:?} after {prev:?}");
+            assert!(state.append_entries(append_request(prev, new_terms, 0)).success);
+            assert_eq!(log_terms(&state), expected, "{new_terms:?} after {prev:?}");
             assert!(state.stable.image_follows_log());
         }
     }
@@ -106,15 +114,15 @@ mod tests {
     #[should_panic(expected = "deletes committed entries")]
     fn a_committed_entry_is_never_deleted() {
         let mut state = follower();
-        state.append_entries(append((0, 0), &[1, 1], 2));
-        state.append_entries(append((1, 1), &[2], 2));
+        state.append_entries(append_request((0, 0), &[1, 1], 2));
+        state.append_entries(append_request((1, 1), &[2], 2));
     }
 
     #[test]
     fn a_killed_server_stores_nothing() {
         let mut state = follower();
         state.kill();
-        assert!(!state.append_entries(append((0, 0), &[1], 1)).success);
-        assert_eq!((state.current_term(), terms(&state)), (0, vec![]));
+        assert!(!state.append_entries(append_request((0, 0), &[1], 1)).success);
+        assert_eq!((state.current_term(), log_terms(&state)), (0, vec![]));
     }
 }

@@ -1,4 +1,4 @@
-//! Committed entries go to the state machine, in order and without a gap (§5.3).
+//! Sends committed entries to the state machine, in order and without gaps (§5.3).
 
 use contracts::raft::{ApplyMsg, LogIndex, Update, Updates};
 
@@ -6,29 +6,31 @@ use crate::server::Server;
 use crate::state::State;
 use crate::timing::MAX_APPLY;
 
-/// Requires the lock.
+/// Applier methods that run while the server's lock is held.
 impl State {
-    /// The next committed entries that were not applied; none when all were. Where the log no
-    /// longer has them, the snapshot (§7).
-    fn unapplied(&self) -> Vec<Update> {
+    /// Returns the next batch of committed entries that have not been applied, which may be empty.
+    /// Returns the snapshot instead if the next entry was removed by log compaction (§7).
+    fn unapplied_updates(&self) -> Vec<Update> {
         if self.last_applied < self.stable.snapshot().index {
             return vec![self.stable.snapshot().clone().into()];
         }
-        let committed = (self.commit_index - self.last_applied) as usize;
-        let first = self.last_applied + 1;
-        let entries = self.log().entries_from(first, committed.min(MAX_APPLY));
-        (first..)
+        let unapplied_count = (self.commit_index - self.last_applied) as usize;
+        let first_index = self.last_applied + 1;
+        let entries = self.log().entries_from(first_index, unapplied_count.min(MAX_APPLY));
+        (first_index..)
             .zip(entries)
             .map(|(index, entry)| ApplyMsg { index, command: entry.command.clone() }.into())
             .collect()
     }
 }
 
-/// Excludes the lock.
+/// Methods of the applier thread. The caller must not hold the server's lock.
 impl Server {
-    /// The applier thread: the only one that sends, so that order needs no further care. It never
-    /// sends while it holds the lock, for the state machine may be slow. When it ends, it closes
-    /// the channel, of which it has the only sender.
+    /// Runs the applier thread, which sends committed entries to the state machine.
+    ///
+    /// No other thread sends on `apply`, so the entries arrive in order. The lock is not held
+    /// during a send, because the state machine may be slow. `apply` is the only sender, so the
+    /// channel closes when this function returns.
     pub(crate) fn apply_committed(&self, apply: Updates) {
         let mut applied = 0;
         while let Some(messages) = self.await_committed(applied) {
@@ -41,14 +43,14 @@ impl Server {
         }
     }
 
-    /// Takes note that everything up to `applied` was handed over, and waits for more. `None` once
-    /// the server was killed.
+    /// Records that all entries up to index `applied` were sent to the state machine, then waits
+    /// for the next updates to send. Returns `None` if the server has been killed.
     fn await_committed(&self, applied: LogIndex) -> Option<Vec<Update>> {
         let mut state = self.lock();
         state.last_applied = applied;
         while !state.killed {
             if state.last_applied < state.commit_index {
-                return Some(state.unapplied());
+                return Some(state.unapplied_updates());
             }
             state = state.wait(&self.signals.commit);
         }
@@ -67,9 +69,9 @@ mod tests {
         state.commit_up_to(550);
         let mut applied = Vec::new();
         while state.last_applied < state.commit_index {
-            let part = state.unapplied();
-            assert!(part.len() <= MAX_APPLY);
-            applied.extend(part.iter().map(Update::index));
+            let batch = state.unapplied_updates();
+            assert!(batch.len() <= MAX_APPLY);
+            applied.extend(batch.iter().map(Update::index));
             state.last_applied = *applied.last().unwrap();
         }
         assert_eq!(applied, (1..=550).collect::<Vec<_>>());

@@ -1,34 +1,34 @@
-//! How many RPCs to each server wait for a reply: a bound that keeps a dead server from collecting
-//! our threads.
+//! Limits the number of RPCs to each peer that are waiting for a reply. Each waiting RPC occupies a
+//! thread, so an unresponsive peer would otherwise accumulate threads.
 
 use contracts::raft::ServerId;
 
 use crate::timing::MAX_OUTSTANDING;
 
-/// The outstanding RPCs, counted per server.
+/// The number of outstanding RPCs to each server.
 #[derive(Debug)]
-pub(crate) struct Calls {
+pub(crate) struct OutstandingCalls {
     outstanding: Vec<u32>,
 }
 
-impl Calls {
-    /// None outstanding, in a cluster of `servers`.
+impl OutstandingCalls {
+    /// Creates zeroed counters for a cluster of `servers` servers.
     pub(crate) fn new(servers: usize) -> Self {
         Self { outstanding: vec![0; servers] }
     }
 
-    /// Whether one more call to `peer` may begin.
+    /// Returns `true` if fewer than `MAX_OUTSTANDING` calls to `peer` are outstanding.
     pub(crate) fn may_begin(&self, peer: ServerId) -> bool {
         self.outstanding[peer] < MAX_OUTSTANDING
     }
 
-    /// A call to `peer` begins.
+    /// Records that a call to `peer` has started.
     pub(crate) fn begin(&mut self, peer: ServerId) {
         self.outstanding[peer] += 1;
     }
 
-    /// A call to `peer` is over, answered or not. Returns whether it was the one that the bound
-    /// allowed last, so that others may have waited for its end.
+    /// Records that a call to `peer` has finished, with or without a reply. Returns `true` if the
+    /// limit had been reached, in which case a thread may be waiting to start another call.
     pub(crate) fn end(&mut self, peer: ServerId) -> bool {
         let was_full = !self.may_begin(peer);
         self.outstanding[peer] -= 1;
@@ -42,7 +42,7 @@ mod tests {
 
     #[test]
     fn a_server_that_never_answers_is_called_a_bounded_number_of_times() {
-        let mut calls = Calls::new(2);
+        let mut calls = OutstandingCalls::new(2);
         for _ in 0..MAX_OUTSTANDING {
             assert!(calls.may_begin(1));
             calls.begin(1);

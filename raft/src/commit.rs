@@ -1,48 +1,49 @@
-//! When an entry is committed (§5.3, §5.4.2).
+//! Decides when a log entry is committed (§5.3, §5.4.2).
 
 use contracts::raft::LogIndex;
 
 use crate::role::Role;
 use crate::state::State;
 
-/// How many of `servers` are a majority.
+/// Returns the size of the smallest majority in a cluster of `servers` servers.
 pub(crate) fn majority(servers: usize) -> usize {
     servers / 2 + 1
 }
 
-/// The highest index that a majority of servers has reached, when each has reached the index given
-/// for it. The order does not matter.
+/// Returns the highest log index that is replicated on a majority of the servers. `match_indices`
+/// contains one index for each server, in any order.
 ///
 /// # Panics
-/// When there is no server.
-pub(crate) fn reached_by_majority(mut reached: Vec<LogIndex>) -> LogIndex {
-    let nth = majority(reached.len()) - 1;
-    let (_, index, _) = reached.select_nth_unstable_by(nth, |a, b| b.cmp(a));
+/// Panics if `match_indices` is empty.
+pub(crate) fn majority_match_index(mut match_indices: Vec<LogIndex>) -> LogIndex {
+    let nth = majority(match_indices.len()) - 1;
+    let (_, index, _) = match_indices.select_nth_unstable_by(nth, |a, b| b.cmp(a));
     *index
 }
 
-/// Requires the lock.
+/// Commit methods that run while the server's lock is held.
 impl State {
-    /// Last rule for leaders in Figure 2: commits up to the highest N that a majority stores, if
-    /// the entry at N is of the leader's own term.
+    /// Advances a leader's commit index to the highest index N that a majority stores, provided
+    /// that the entry at N is from the current term (Figure 2, last rule for leaders).
     ///
-    /// Entries of earlier terms are never committed by counting replicas, only together with a
-    /// later one of this term (§5.4.2, Figure 8). Terms do not decrease along the log, so when the
-    /// entry at N is too old, those before it are, too.
+    /// Entries from earlier terms are never committed by counting replicas. They are committed
+    /// together with a later entry from the current term (§5.4.2, Figure 8). Only N needs to be
+    /// checked, because terms never decrease along the log.
     pub(crate) fn update_commit_index(&mut self) {
         let Role::Leader { followers } = &self.role else {
             return;
         };
-        // The leader has reached the end of its own log.
-        let own = self.log().last_index();
-        let reached = followers.iter().map(|f| f.match_index).chain([own]);
-        let index = reached_by_majority(reached.collect());
+        // `followers` does not include the leader, so add the leader's last log index.
+        let own_last_index = self.log().last_index();
+        let match_indices = followers.iter().map(|f| f.match_index).chain([own_last_index]);
+        let index = majority_match_index(match_indices.collect());
         if self.log().term_at(index) == Some(self.current_term()) {
             self.commit_up_to(index);
         }
     }
 
-    /// Moves the commit index forward to `index`, never back, and wakes the applier.
+    /// Raises the commit index to `index` and wakes the applier thread. Does nothing if the commit
+    /// index is already at least `index`.
     pub(crate) fn commit_up_to(&mut self, index: LogIndex) {
         if index > self.commit_index {
             self.commit_index = index;
@@ -78,8 +79,8 @@ mod tests {
             (&[9, 1, 1, 7, 2], 2),
             (&[0, 0, 0, 0, 5], 0),
         ];
-        for (reached, expected) in table {
-            assert_eq!(reached_by_majority(reached.to_vec()), expected, "{reached:?}");
+        for (match_indices, expected) in table {
+            assert_eq!(majority_match_index(match_indices.to_vec()), expected, "{match_indices:?}");
         }
     }
 
@@ -88,9 +89,10 @@ mod tests {
         fn it_is_the_highest_index_that_a_majority_has_reached(
             reached in prop::collection::vec(0..12u64, 1..10),
         ) {
-            let enough = |n| reached.iter().filter(|r| **r >= n).count() >= majority(reached.len());
-            let by_trial = (0..=12).filter(|n| enough(*n)).max().unwrap();
-            prop_assert_eq!(reached_by_majority(reached), by_trial);
+            let is_on_majority =
+                |n| reached.iter().filter(|r| **r >= n).count() >= majority(reached.len());
+            let expected = (0..=12).filter(|n| is_on_majority(*n)).max().unwrap();
+            prop_assert_eq!(majority_match_index(reached), expected);
         }
     }
 }

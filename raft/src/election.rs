@@ -1,7 +1,8 @@
-//! A candidate: starts an election, asks for votes, counts them (§5.2).
+//! Implements the candidate, which starts an election, requests votes and counts them (§5.2).
 //!
-//! A server that does not answer is asked again (§5.1), until the election is over: where most
-//! messages are lost or late, the first ballots of an election seldom decide it.
+//! A *ballot* is a RequestVote request. The candidate resends its ballot to servers that have not
+//! replied, until the election is over (§5.1). If most messages are lost or delayed, the first
+//! ballots are rarely enough to decide an election.
 
 use std::sync::Arc;
 
@@ -15,18 +16,19 @@ use crate::server::Server;
 use crate::state::State;
 use crate::timing::BALLOT;
 
-/// Requires the lock.
+/// Candidate methods that run while the server's lock is held.
 impl State {
-    /// The election timer has run out: becomes a candidate of a new term. Returns the ballot for
-    /// every other server.
+    /// Starts an election in a new term, after the election timer has expired. Returns the
+    /// RequestVote request to send to all other servers.
     pub(crate) fn start_election(&mut self) -> RequestVoteArgs {
         self.become_candidate();
         self.restart_timer();
         let ballot = self.ballot();
-        self.win_with_majority();
+        self.become_leader_if_elected();
         ballot
     }
 
+    /// Builds this server's RequestVote request for the current term.
     fn ballot(&self) -> RequestVoteArgs {
         RequestVoteArgs {
             term: self.current_term(),
@@ -36,20 +38,21 @@ impl State {
         }
     }
 
-    /// How long until a candidate asks those again that have not answered; `None` when there are
-    /// none or somebody leads already.
-    fn time_to_ask_again(&self, now: Instant) -> Option<Duration> {
+    /// Returns the time until RequestVote must be resent to the servers that have not replied.
+    /// Returns `None` if all servers have replied, or if this server is not a candidate.
+    fn time_until_resend(&self, now: Instant) -> Option<Duration> {
         match &self.role {
-            Role::Candidate { unanswered, ask_again, .. } if !unanswered.is_empty() => {
+            Role::Candidate { unanswered, resend_at: ask_again, .. } if !unanswered.is_empty() => {
                 Some(ask_again.saturating_duration_since(now))
             }
             _ => None,
         }
     }
 
-    /// A candidate asks again: the ballot, and the voters that have not answered it.
-    fn ask_again(&mut self, now: Instant) -> (RequestVoteArgs, Vec<ServerId>) {
-        let Role::Candidate { unanswered, ask_again, .. } = &mut self.role else {
+    /// Returns the RequestVote request and the servers that have not replied to it. Also schedules
+    /// the next resend.
+    fn prepare_resend(&mut self, now: Instant) -> (RequestVoteArgs, Vec<ServerId>) {
+        let Role::Candidate { unanswered, resend_at: ask_again, .. } = &mut self.role else {
             panic!("only a candidate asks for votes (Figure 4)");
         };
         *ask_again = now + BALLOT;
@@ -57,7 +60,7 @@ impl State {
         (self.ballot(), voters)
     }
 
-    /// Handles the reply of server `from` to the ballot `args`.
+    /// Handles `reply`, which server `from` sent in response to the RequestVote request `args`.
     pub(crate) fn handle_vote_reply(
         &mut self,
         from: ServerId,
@@ -69,20 +72,20 @@ impl State {
         }
         trace!(server = self.me, from, term = args.term, granted = reply.vote_granted, "vote");
         self.observe_term(reply.term);
-        // A vote counts in the term it was asked for and given in, and in no other.
-        let current = args.term == self.current_term() && reply.term == self.current_term();
+        // Count the vote only if both the request and the reply are from the current term.
+        let is_current_term = args.term == self.current_term() && reply.term == self.current_term();
         if let Role::Candidate { votes, unanswered, .. } = &mut self.role
-            && current
+            && is_current_term
         {
             unanswered.remove(&from);
             if reply.vote_granted {
                 votes.insert(from);
-                self.win_with_majority();
+                self.become_leader_if_elected();
             }
         }
     }
 
-    fn win_with_majority(&mut self) {
+    fn become_leader_if_elected(&mut self) {
         if let Role::Candidate { votes, .. } = &self.role
             && votes.len() >= majority(self.cluster_size())
         {
@@ -91,9 +94,9 @@ impl State {
     }
 }
 
-/// Excludes the lock.
+/// Methods of the election threads. The caller must not hold the server's lock.
 impl Server {
-    /// The thread that holds an election each time the timer runs out.
+    /// Runs the election thread, which starts an election each time the election timer expires.
     pub(crate) fn run_elections(self: &Arc<Self>) {
         while let Some((ballot, voters)) = self.await_ballots() {
             for peer in voters {
@@ -103,13 +106,15 @@ impl Server {
         }
     }
 
-    /// Sleeps until the election timer's deadline, wherever it moves, and starts an election; or
-    /// until voters of the one that goes on are to be asked again. Returns the ballot and whom to
-    /// send it to; `None` once the server was killed.
+    /// Waits until RequestVote requests must be sent, and returns the request and its recipients.
+    /// Returns `None` if the server has been killed.
+    ///
+    /// If the election timer expires, this function starts a new election. The timer's deadline may
+    /// move during the wait. During an election, the function also returns when a resend is due.
     fn await_ballots(&self) -> Option<(RequestVoteArgs, Vec<ServerId>)> {
         let mut state = self.lock();
         while !state.killed {
-            // A leader holds no elections; stepping down wakes this thread.
+            // A leader starts no elections, so wait until `become_follower` wakes this thread.
             if state.is_leader() {
                 state = state.wait(&self.signals.timer);
                 continue;
@@ -121,16 +126,17 @@ impl Server {
                 let voters = state.others.clone();
                 return Some((ballot, state.begin_calls(voters)));
             }
-            let again = state.time_to_ask_again(now).unwrap_or(timer);
-            if again.is_zero() {
-                let (ballot, voters) = state.ask_again(now);
+            let until_resend = state.time_until_resend(now).unwrap_or(timer);
+            if until_resend.is_zero() {
+                let (ballot, voters) = state.prepare_resend(now);
                 return Some((ballot, state.begin_calls(voters)));
             }
-            state = state.wait_timeout(&self.signals.timer, timer.min(again));
+            state = state.wait_timeout(&self.signals.timer, timer.min(until_resend));
         }
         None
     }
 
+    /// Sends RequestVote to `peer`, waits for the reply and handles it.
     fn send_ballot(&self, peer: ServerId, ballot: &RequestVoteArgs) {
         let reply = self.peers[peer].call(REQUEST_VOTE, ballot);
         let mut state = self.lock();
@@ -157,15 +163,15 @@ mod tests {
         assert!(state.is_leader());
         let Role::Leader { followers } = &state.role else { unreachable!() };
         let now = labrt::time::Instant::now();
-        assert!(followers.iter().all(|f| f.due(0, now).is_zero()));
+        assert!(followers.iter().all(|f| f.time_until_due(0, now).is_zero()));
     }
 
     #[test]
     fn a_vote_counts_only_in_its_election() {
         let mut state = follower();
-        let old = state.start_election();
+        let old_ballot = state.start_election();
         state.start_election();
-        state.handle_vote_reply(2, &old, &GRANTED);
+        state.handle_vote_reply(2, &old_ballot, &GRANTED);
         assert!(!state.is_leader());
     }
 
@@ -173,28 +179,28 @@ mod tests {
     fn voters_are_asked_again_until_they_answer() {
         let mut state = follower();
         let now = Instant::now();
-        assert_eq!(state.time_to_ask_again(now), None, "a follower asks nobody");
+        assert_eq!(state.time_until_resend(now), None, "a follower asks nobody");
         let ballot = state.start_election();
-        assert!(state.time_to_ask_again(now).is_some_and(|time| !time.is_zero()));
+        assert!(state.time_until_resend(now).is_some_and(|time| !time.is_zero()));
 
-        let refused = RequestVoteReply { term: 1, vote_granted: false };
-        state.handle_vote_reply(1, &ballot, &refused);
+        let refusal = RequestVoteReply { term: 1, vote_granted: false };
+        state.handle_vote_reply(1, &ballot, &refusal);
         let later = Instant::now() + BALLOT * 2;
-        assert_eq!(state.time_to_ask_again(later), Some(Duration::ZERO));
-        assert_eq!(state.ask_again(later), (ballot.clone(), vec![2]), "server 1 has answered");
-        assert_eq!(state.time_to_ask_again(later), Some(BALLOT));
+        assert_eq!(state.time_until_resend(later), Some(Duration::ZERO));
+        assert_eq!(state.prepare_resend(later), (ballot.clone(), vec![2]), "server 1 has answered");
+        assert_eq!(state.time_until_resend(later), Some(BALLOT));
 
-        state.handle_vote_reply(2, &ballot, &refused);
-        assert_eq!(state.time_to_ask_again(later + BALLOT), None, "all have answered");
+        state.handle_vote_reply(2, &ballot, &refusal);
+        assert_eq!(state.time_until_resend(later + BALLOT), None, "all have answered");
     }
 
     #[test]
     fn who_has_not_answered_in_an_election_is_asked_in_the_next() {
         let mut state = follower();
-        let old = state.start_election();
-        state.handle_vote_reply(1, &old, &RequestVoteReply { term: 1, vote_granted: false });
+        let old_ballot = state.start_election();
+        state.handle_vote_reply(1, &old_ballot, &RequestVoteReply { term: 1, vote_granted: false });
         let ballot = state.start_election();
-        assert_eq!(state.ask_again(Instant::now()), (ballot, vec![1, 2]));
+        assert_eq!(state.prepare_resend(Instant::now()), (ballot, vec![1, 2]));
     }
 
     #[test]

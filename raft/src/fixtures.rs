@@ -1,4 +1,4 @@
-//! Servers for unit tests: number 0 of three.
+//! Builds server states for unit tests. Each state belongs to server 0 of a three-server cluster.
 
 use contracts::raft::{Command, Entry, LogIndex, Persister, ServerId, Term};
 
@@ -6,16 +6,17 @@ use crate::role::Role;
 use crate::server::Server;
 use crate::state::State;
 
-/// A follower that starts for the first time.
+/// Returns the state of a follower that starts for the first time.
 pub(crate) fn follower() -> State {
     Server::initial_state(0, 3, Persister::new())
 }
 
-/// The leader of term 1, elected by itself and server 1, with `count` entries of that term.
+/// Returns the state of a leader in term 1, whose log has `count` entries from that term. The
+/// leader was elected by itself and server 1.
 pub(crate) fn leader(count: LogIndex) -> State {
     let mut state = follower();
     state.become_candidate();
-    vote(&mut state, 1);
+    add_vote(&mut state, 1);
     state.become_leader();
     for _ in 0..count {
         state.stable.append(entry(1));
@@ -23,13 +24,13 @@ pub(crate) fn leader(count: LogIndex) -> State {
     state
 }
 
-/// A candidate counts the vote of `from`, and draws no conclusion from it.
-pub(crate) fn vote(state: &mut State, from: ServerId) {
+/// Adds the vote of server `from` to a candidate's votes, without checking for a majority.
+pub(crate) fn add_vote(state: &mut State, from: ServerId) {
     let Role::Candidate { votes, .. } = &mut state.role else { panic!("not a candidate") };
     votes.insert(from);
 }
 
-/// An entry of this term.
+/// Returns a log entry with the given term and a fixed command.
 pub(crate) fn entry(term: Term) -> Entry {
     Entry { term, command: Command::Int(7) }
 }

@@ -1,8 +1,9 @@
-//! The bytes that a server saves: a header of fixed size, the snapshot, then the entries one after
-//! another.
+//! Encodes the persistent state as a byte buffer, called the *image*. The image contains a
+//! fixed-size header, then the snapshot, then the log entries.
 //!
-//! The image is kept and patched rather than made anew: an append encodes one entry, a truncation
-//! cuts bytes off the end, a new term or vote overwrites the header. Only a snapshot starts over.
+//! The image is updated in place, to avoid encoding the whole state for each save. An append
+//! encodes one entry, a truncation removes bytes from the end, and a new term or vote overwrites
+//! the header. Only a new snapshot rebuilds the image.
 
 use std::fmt;
 
@@ -10,12 +11,13 @@ use contracts::raft::{Entry, ServerId, Snapshot, Term};
 use postcard::fixint;
 use serde::{Deserialize, Serialize};
 
-/// Term and vote. Every field has a fixed width, so that the header can be overwritten in place.
+/// The encoded form of the current term and vote. Each field has a fixed width, so that the header
+/// can be overwritten in place.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Header {
     #[serde(with = "fixint::le")]
     current_term: u64,
-    /// 0 for no vote, else the candidate's number + 1.
+    /// ID of the candidate that this server voted for, plus 1. The value 0 means no vote.
     #[serde(with = "fixint::le")]
     vote: u64,
 }
@@ -36,89 +38,91 @@ impl Header {
     }
 }
 
-/// A snapshot, and the term of its last entry.
-pub(crate) type Base = (Snapshot, Term);
+/// A snapshot and the term of the last log entry that it includes.
+pub(crate) type SnapshotWithTerm = (Snapshot, Term);
 
-/// The encoded state.
+/// The persistent state of a server, encoded as bytes.
 #[derive(Clone, Debug)]
 pub(crate) struct Image {
     bytes: Vec<u8>,
-    /// Where the first entry begins in `bytes`.
-    start: usize,
-    /// Where each entry ends in `bytes`.
-    ends: Vec<usize>,
+    /// Offset in `bytes` at which the first log entry starts.
+    entries_start: usize,
+    /// Offset in `bytes` of the end of each log entry.
+    entry_ends: Vec<usize>,
 }
 
-/// Saved bytes that are no image.
+/// The error for saved bytes that cannot be decoded.
 #[derive(Debug)]
-pub(crate) struct Corrupt {
-    /// The first byte of what cannot be read.
-    at: usize,
+pub(crate) struct CorruptImage {
+    /// Byte offset at which the undecodable part starts.
+    offset: usize,
     size: usize,
     error: postcard::Error,
 }
 
-impl fmt::Display for Corrupt {
+impl fmt::Display for CorruptImage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { at, size, error } = self;
-        write!(f, "the saved state is corrupt at byte {at} of {size}: {error}")
+        let Self { offset, size, error } = self;
+        write!(f, "the saved state is corrupt at byte {offset} of {size}: {error}")
     }
 }
 
 impl Image {
-    /// An image with the zero header, this snapshot and no entries.
-    pub(crate) fn new(base: &Base) -> Self {
+    /// Creates an image with a zeroed header, the snapshot in `base`, and no log entries.
+    pub(crate) fn new(base: &SnapshotWithTerm) -> Self {
         let bytes = postcard::to_stdvec(&(Header::default(), base)).expect("it can be encoded");
-        Self { start: bytes.len(), bytes, ends: Vec::new() }
+        Self { entries_start: bytes.len(), bytes, entry_ends: Vec::new() }
     }
 
-    /// Takes saved bytes apart.
+    /// Decodes saved bytes. Returns the image, its header, its snapshot and its log entries.
     ///
     /// # Errors
-    /// When the bytes are no image.
-    pub(crate) fn decode(bytes: &[u8]) -> Result<(Self, Header, Base, Vec<Entry>), Corrupt> {
-        let corrupt = |at: usize, error| Corrupt { at, size: bytes.len(), error };
+    /// Returns an error if `bytes` is not a valid image.
+    pub(crate) fn decode(
+        bytes: &[u8],
+    ) -> Result<(Self, Header, SnapshotWithTerm, Vec<Entry>), CorruptImage> {
+        let corrupt = |offset: usize, error| CorruptImage { offset, size: bytes.len(), error };
         let ((header, base), mut rest) =
             postcard::take_from_bytes(bytes).map_err(|e| corrupt(0, e))?;
-        let (mut ends, mut entries) = (Vec::new(), Vec::new());
-        let until = |rest: &[u8]| bytes.len() - rest.len();
-        let start = until(rest);
+        let (mut entry_ends, mut entries) = (Vec::new(), Vec::new());
+        let offset_of = |rest: &[u8]| bytes.len() - rest.len();
+        let entries_start = offset_of(rest);
         while !rest.is_empty() {
-            let (entry, left) =
-                postcard::take_from_bytes(rest).map_err(|e| corrupt(until(rest), e))?;
-            rest = left;
+            let (entry, remainder) =
+                postcard::take_from_bytes(rest).map_err(|e| corrupt(offset_of(rest), e))?;
+            rest = remainder;
             entries.push(entry);
-            ends.push(until(rest));
+            entry_ends.push(offset_of(rest));
         }
         let bytes = bytes.to_vec();
-        Ok((Self { bytes, start, ends }, header, base, entries))
+        Ok((Self { bytes, entries_start, entry_ends }, header, base, entries))
     }
 
-    /// Overwrites term and vote.
+    /// Overwrites the header, which contains the term and the vote.
     pub(crate) fn set_header(&mut self, header: Header) {
         let written = postcard::to_slice(&header, &mut self.bytes[..Header::SIZE])
             .expect("a header has a fixed size");
         assert_eq!(written.len(), Header::SIZE);
     }
 
-    /// Adds an entry at the end.
+    /// Encodes `entry` and appends it to the image.
     pub(crate) fn push(&mut self, entry: &Entry) {
         postcard::to_io(entry, &mut self.bytes).expect("an entry can be encoded into memory");
-        self.ends.push(self.bytes.len());
+        self.entry_ends.push(self.bytes.len());
     }
 
-    /// Keeps the first `count` entries.
+    /// Removes all log entries after the first `count` entries.
     pub(crate) fn truncate(&mut self, count: usize) {
-        self.ends.truncate(count);
-        self.bytes.truncate(self.ends.last().copied().unwrap_or(self.start));
+        self.entry_ends.truncate(count);
+        self.bytes.truncate(self.entry_ends.last().copied().unwrap_or(self.entries_start));
     }
 
-    /// How many entries the image holds.
-    pub(crate) fn entries(&self) -> usize {
-        self.ends.len()
+    /// Returns the number of log entries in the image.
+    pub(crate) fn entry_count(&self) -> usize {
+        self.entry_ends.len()
     }
 
-    /// The bytes to save.
+    /// Returns the encoded bytes to write to stable storage.
     pub(crate) fn bytes(&self) -> &[u8] {
         &self.bytes
     }
@@ -133,7 +137,7 @@ mod tests {
 
     #[test]
     fn a_cut_image_is_refused_with_the_place() {
-        let mut image = Image::new(&Base::default());
+        let mut image = Image::new(&SnapshotWithTerm::default());
         image.push(&Entry { term: 1, command: Command::from("hello") });
         let bytes = image.bytes();
         let error = Image::decode(&bytes[..bytes.len() - 1]).unwrap_err().to_string();
@@ -166,10 +170,11 @@ mod tests {
     }
 
     proptest! {
-        /// Patched or made anew, the bytes are the same, and they give back what went in.
+        /// An image that is updated in place has the same bytes as a newly built image. Decoding
+        /// those bytes returns the original header and entries.
         #[test]
         fn a_patched_image_equals_a_new_one(changes in prop::collection::vec(change(), 0..40)) {
-            let mut image = Image::new(&Base::default());
+            let mut image = Image::new(&SnapshotWithTerm::default());
             let (mut header, mut entries) = (Header::default(), vec![]);
             for change in changes {
                 match change {
@@ -187,15 +192,16 @@ mod tests {
                         entries.truncate(count);
                     }
                 }
-                let mut fresh = Image::new(&Base::default());
+                let mut fresh = Image::new(&SnapshotWithTerm::default());
                 fresh.set_header(header);
                 for entry in &entries {
                     fresh.push(entry);
                 }
                 prop_assert_eq!(image.bytes(), fresh.bytes());
-                let (decoded, its_header, _, its_entries) = Image::decode(image.bytes()).unwrap();
-                prop_assert_eq!(decoded.ends, image.ends.clone());
-                prop_assert_eq!((its_header, &its_entries), (header, &entries));
+                let (decoded, decoded_header, _, decoded_entries) =
+                    Image::decode(image.bytes()).unwrap();
+                prop_assert_eq!(decoded.entry_ends, image.entry_ends.clone());
+                prop_assert_eq!((decoded_header, &decoded_entries), (header, &entries));
             }
         }
     }

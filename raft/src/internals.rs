@@ -1,4 +1,5 @@
-//! The white-box view: a server in a given state, without peers and threads.
+//! Implements the white-box test interface, which builds a server in a given state without peers or
+//! threads.
 
 use contracts::raft::{
     self, AppendEntriesArgs, AppendEntriesReply, Follower, Persister, RaftInternals,
@@ -13,12 +14,12 @@ use crate::server::Server;
 use crate::state::State;
 
 impl RaftInternals for Server {
-    fn build(given: raft::State) -> Self {
-        Self::new(State::from(given), Vec::new())
+    fn build(initial: raft::State) -> Self {
+        Self::new(State::from(initial), Vec::new())
     }
 
     fn state(&self) -> raft::State {
-        self.lock().describe()
+        self.lock().to_contract_state()
     }
 
     fn election_timer(&self) -> Duration {
@@ -56,28 +57,28 @@ impl RaftInternals for Server {
 }
 
 impl From<raft::State> for State {
-    fn from(given: raft::State) -> Self {
+    fn from(initial: raft::State) -> Self {
         let mut stable = Persistent::restore(Persister::new());
-        if given.current_term > 0 {
-            stable.enter_term(given.current_term);
+        if initial.current_term > 0 {
+            stable.enter_term(initial.current_term);
         }
-        if let Some(candidate) = given.voted_for {
+        if let Some(candidate) = initial.voted_for {
             stable.vote_for(candidate);
         }
-        for entry in given.log {
+        for entry in initial.log {
             stable.append(entry);
         }
         let now = Instant::now();
         let progress = |f: &Follower| Progress::new(f.id, f.next_index, f.match_index, now);
-        let others = given.followers.iter().map(|f| f.id).collect();
-        let mut state = Self::new(given.me, others, stable);
-        state.commit_index = given.commit_index;
-        state.last_applied = given.last_applied;
-        state.role = match given.role {
+        let others = initial.followers.iter().map(|f| f.id).collect();
+        let mut state = Self::new(initial.me, others, stable);
+        state.commit_index = initial.commit_index;
+        state.last_applied = initial.last_applied;
+        state.role = match initial.role {
             raft::Role::Follower => Role::Follower,
             raft::Role::Candidate => Role::candidate(state.me, &state.others),
             raft::Role::Leader => {
-                Role::Leader { followers: given.followers.iter().map(progress).collect() }
+                Role::Leader { followers: initial.followers.iter().map(progress).collect() }
             }
         };
         state
@@ -85,10 +86,12 @@ impl From<raft::State> for State {
 }
 
 impl State {
-    /// The state as the contract has it. Who does not lead knows nothing of its followers, and
-    /// answers with what it would begin with as a leader.
-    pub(crate) fn describe(&self) -> raft::State {
-        let unknown = |id: &ServerId| Follower {
+    /// Converts the state to the `State` type of the lab's API.
+    ///
+    /// Only a leader tracks its followers. For other roles, the follower indices are the values
+    /// that a new leader would start with.
+    pub(crate) fn to_contract_state(&self) -> raft::State {
+        let initial_follower = |id: &ServerId| Follower {
             id: *id,
             next_index: self.log().last_index() + 1,
             match_index: 0,
@@ -108,7 +111,7 @@ impl State {
             last_applied: self.last_applied,
             followers: match followers {
                 Some(followers) => followers.iter().map(Follower::from).collect(),
-                None => self.others.iter().map(unknown).collect(),
+                None => self.others.iter().map(initial_follower).collect(),
             },
         }
     }

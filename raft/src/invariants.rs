@@ -1,4 +1,4 @@
-//! Invariants of the state, which hold whenever nobody holds the lock.
+//! Checks the invariants of a server's state, which must be true whenever the lock is free.
 
 use contracts::raft::{LogIndex, Term};
 
@@ -6,34 +6,35 @@ use crate::commit::majority;
 use crate::role::Role;
 use crate::state::State;
 
-/// Values that must not go back while somebody holds the lock.
+/// Values that are recorded when the lock is acquired, to check later that they have not decreased.
 #[derive(Clone, Debug)]
 pub(crate) struct Checkpoint {
     term: Term,
     commit_index: LogIndex,
     last_applied: LogIndex,
-    /// The end of a leader's log.
-    led: Option<LogIndex>,
+    /// The last log index if the server is the leader, otherwise `None`.
+    leader_last_index: Option<LogIndex>,
 }
 
 impl Checkpoint {
-    /// The values in `state` now.
-    pub(crate) fn of(state: &State) -> Self {
-        let leads = matches!(state.role, Role::Leader { .. });
+    /// Records the current values of `state`.
+    pub(crate) fn from_state(state: &State) -> Self {
+        let is_leader = matches!(state.role, Role::Leader { .. });
         Self {
             term: state.current_term(),
             commit_index: state.commit_index,
             last_applied: state.last_applied,
-            led: leads.then(|| state.log().last_index()),
+            leader_last_index: is_leader.then(|| state.log().last_index()),
         }
     }
 }
 
 impl State {
-    /// Checks the state by itself and against what it was when the lock was taken.
+    /// Checks that the state is consistent, and that no value has decreased since the checkpoint
+    /// `before`.
     ///
     /// # Panics
-    /// When an invariant is broken.
+    /// Panics if an invariant is violated.
     pub(crate) fn check_invariants(&self, before: &Checkpoint) {
         self.check_progress_since(before);
         self.check_log();
@@ -44,9 +45,13 @@ impl State {
         assert!(before.term <= self.current_term(), "the term went back (§5.1)");
         assert!(before.commit_index <= self.commit_index, "the commit index went back");
         assert!(before.last_applied <= self.last_applied, "last applied went back");
-        if let (Some(led), Role::Leader { .. }) = (before.led, &self.role) {
+        if let (Some(old_last_index), Role::Leader { .. }) = (before.leader_last_index, &self.role)
+        {
             let last = self.log().last_index();
-            assert!(led <= last, "a leader never deletes entries (Figure 3, append-only)");
+            assert!(
+                old_last_index <= last,
+                "a leader never deletes entries (Figure 3, append-only)"
+            );
         }
     }
 
@@ -57,8 +62,8 @@ impl State {
         assert!(self.stable.snapshot().index <= self.commit_index, "compacted, not committed");
         assert!(log.last_term() <= term, "an entry of a term to come");
         assert!(self.stable.image_follows_log(), "the image differs from the log");
-        if let Some(before_last) = log.last_index().checked_sub(1).and_then(|i| log.term_at(i)) {
-            assert!(before_last <= log.last_term(), "terms decrease along the log");
+        if let Some(previous_term) = log.last_index().checked_sub(1).and_then(|i| log.term_at(i)) {
+            assert!(previous_term <= log.last_term(), "terms decrease along the log");
         }
     }
 
@@ -89,7 +94,7 @@ mod tests {
     use crate::fixtures::{entry, follower, leader};
 
     fn check(state: &State) {
-        state.check_invariants(&Checkpoint::of(state));
+        state.check_invariants(&Checkpoint::from_state(state));
     }
 
     #[test]
@@ -118,7 +123,7 @@ mod tests {
     #[should_panic(expected = "the commit index went back")]
     fn a_commit_index_that_goes_back_is_found() {
         let state = follower();
-        let before = Checkpoint { commit_index: 1, ..Checkpoint::of(&state) };
+        let before = Checkpoint { commit_index: 1, ..Checkpoint::from_state(&state) };
         state.check_invariants(&before);
     }
 
@@ -126,7 +131,7 @@ mod tests {
     #[should_panic(expected = "a leader never deletes entries")]
     fn a_leader_that_deletes_entries_is_found() {
         let mut state = leader(3);
-        let before = Checkpoint::of(&state);
+        let before = Checkpoint::from_state(&state);
         state.stable.truncate_from(3);
         state.check_invariants(&before);
     }
@@ -136,7 +141,7 @@ mod tests {
     fn a_leader_that_believes_too_much_of_a_follower_is_found() {
         let mut state = leader(3);
         let Role::Leader { followers } = &mut state.role else { unreachable!() };
-        followers[0].matched(4);
+        followers[0].record_match(4);
         check(&state);
     }
 }

@@ -1,42 +1,43 @@
-//! The reference Raft: Figure 2 of the extended Raft paper ("In Search of an Understandable
-//! Consensus Algorithm"), with the conflict hint of §5.3 and the snapshots of §7. Section numbers
-//! (§) are the paper's.
+//! The reference implementation of Raft. It follows Figure 2 of the extended Raft paper ("In Search
+//! of an Understandable Consensus Algorithm"), and adds the conflict hint of §5.3 and the snapshots
+//! of §7. Section numbers (§) refer to that paper.
 //!
-//! Read it in this order:
+//! Read the modules in this order:
 //!
-//! | module | what |
+//! | module | contents |
 //! | --- | --- |
-//! | `state` | everything that the lock protects, and the rule "all servers" |
-//! | `role` | follower, candidate, leader, and the three transitions between them (Figure 4) |
-//! | `vote` | a voter answers RequestVote (§5.2, §5.4.1) |
-//! | `election` | a candidate asks for votes and counts them (§5.2) |
-//! | `append` | a follower answers AppendEntries (§5.3) |
-//! | `replication` | a leader sends AppendEntries and uses the replies (§5.3) |
-//! | `progress` | a leader's view of one follower, and when it sends to it |
-//! | `commit` | when an entry is committed (§5.3, §5.4.2) |
-//! | `apply` | committed entries go to the state machine |
-//! | `snapshot` | the log is compacted; InstallSnapshot (§7, Figure 13) |
+//! | `state` | the state that the lock protects, and the term rule for all servers |
+//! | `role` | follower, candidate and leader, and the three role transitions (Figure 4) |
+//! | `vote` | the RequestVote handler (§5.2, §5.4.1) |
+//! | `election` | how a candidate requests and counts votes (§5.2) |
+//! | `append` | the AppendEntries handler (§5.3) |
+//! | `replication` | how a leader sends AppendEntries and handles the replies (§5.3) |
+//! | `progress` | a leader's record of one follower, and when the next message is due |
+//! | `commit` | the rule for committing entries (§5.3, §5.4.2) |
+//! | `apply` | delivery of committed entries to the state machine |
+//! | `snapshot` | log compaction and InstallSnapshot (§7, Figure 13) |
 //! | `log` | the log and its indices |
 //! | `persist`, `image` | the state that survives a crash, and its encoding |
-//! | `server`, `lock` | the server: its threads and its one lock |
-//! | `timer`, `calls` | the election timer; a bound on outstanding RPCs |
-//! | [`timing`] | every period and limit, with its reason |
-//! | `invariants` | conditions that hold whenever nobody holds the lock |
-//! | `internals` | the white-box view that unit tests use |
+//! | `server`, `lock` | the server, its threads and its single lock |
+//! | `timer`, `calls` | the election timer, and the limit on outstanding RPCs |
+//! | [`timing`] | all timeouts and limits, with the reasons for their values |
+//! | `invariants` | conditions that must be true whenever the lock is free |
+//! | `internals` | the white-box interface for unit tests |
 //!
-//! # Who holds the lock
+//! # Locking
 //!
-//! Courses annotate functions with "requires the lock" and "excludes the lock". Here the two are
-//! types. What *requires* the lock is a method of `State`, and the only way to a `State` is
-//! `Server::lock`. What *excludes* it (because it waits, calls a peer, or takes the lock itself) is
-//! a method of [`Server`]. A `State` has no reference to its server, so a function that requires
-//! the lock cannot call one that excludes it.
+//! Courses annotate functions with "requires the lock" or "excludes the lock". This crate uses
+//! types instead. A function that *requires* the lock is a method of `State`, and a server's
+//! `State` is only accessible through `Server::lock`. A function that *excludes* the lock is a
+//! method of [`Server`]. Such a function must be called without the lock, because it waits, calls a
+//! peer, or acquires the lock itself. `State` has no reference to its server, so a function that
+//! requires the lock cannot call a function that excludes it.
 //!
-//! # Who saves
+//! # Persistence
 //!
-//! Nobody has to remember to. Changes to term, vote and log mark the state, and releasing the lock
-//! saves what is marked. What was not saved was therefore never seen by another thread, let alone
-//! by another server.
+//! The RPC handlers do not save the state explicitly. Each change to the term, the vote or the log
+//! marks the state as changed, and changed state is saved when the lock is released. As a result,
+//! no other thread or server can observe a change before it is saved.
 
 mod append;
 mod apply;
@@ -63,7 +64,8 @@ mod vote;
 
 pub use server::Server;
 
-/// The reference as a submission: Raft with snapshots, its internals open to the white-box suite.
+/// Returns the reference Raft as a submission. The submission supports snapshots, and exposes its
+/// internals to the white-box test suite.
 pub fn submission() -> contracts::Submission {
     contracts::Submission::new("reference-raft").open_raft::<Server>().raft_snapshots::<Server>()
 }

@@ -1,7 +1,7 @@
-//! The server's one lock.
+//! Provides the guard for the server's single lock.
 //!
-//! Releasing the lock saves the state that must survive a crash. The invariants are checked when it
-//! is taken and when it is released.
+//! The guard saves the persistent state before it releases the lock. It also checks the invariants
+//! each time the lock is acquired or released.
 
 use std::ops::{Deref, DerefMut};
 
@@ -12,60 +12,64 @@ use crate::invariants::Checkpoint;
 use crate::server::Server;
 use crate::state::State;
 
-/// The state, while its lock is held.
-pub(crate) struct Locked<'a> {
-    /// Empty only inside [`leave`](Self::leave).
+/// A lock guard that gives access to the server's state.
+pub(crate) struct StateGuard<'a> {
+    /// The mutex guard. It is `None` only after [`prepare_release`](Self::prepare_release) has
+    /// taken it.
     guard: Option<MutexGuard<'a, State>>,
-    entered: Checkpoint,
+    checkpoint: Checkpoint,
 }
 
-/// Excludes the lock.
+/// Access to the server's lock. The caller must not already hold the lock.
 impl Server {
-    /// Takes the lock.
-    pub(crate) fn lock(&self) -> Locked<'_> {
-        Locked::enter(self.state.lock())
+    /// Acquires the server's lock.
+    pub(crate) fn lock(&self) -> StateGuard<'_> {
+        StateGuard::from_guard(self.state.lock())
     }
 }
 
-impl<'a> Locked<'a> {
-    fn enter(guard: MutexGuard<'a, State>) -> Self {
-        let entered = Checkpoint::of(&guard);
-        guard.check_invariants(&entered);
-        Self { guard: Some(guard), entered }
+impl<'a> StateGuard<'a> {
+    fn from_guard(guard: MutexGuard<'a, State>) -> Self {
+        let checkpoint = Checkpoint::from_state(&guard);
+        guard.check_invariants(&checkpoint);
+        Self { guard: Some(guard), checkpoint }
     }
 
-    /// Saves and checks; the lock is still held.
-    fn leave(&mut self) -> Option<MutexGuard<'a, State>> {
+    /// Saves the state and checks its invariants. Returns the mutex guard, which still holds the
+    /// lock, or `None` if the guard was already taken.
+    fn prepare_release(&mut self) -> Option<MutexGuard<'a, State>> {
         let mut guard = self.guard.take()?;
-        // After a panic the state is worth nothing, and must not overwrite what was saved.
+        // Do not save during a panic, because an inconsistent state must not overwrite the last
+        // saved state.
         if !std::thread::panicking() {
             guard.stable.save();
-            guard.check_invariants(&self.entered);
+            guard.check_invariants(&self.checkpoint);
         }
         Some(guard)
     }
 
-    /// Lets go of the lock until `condvar` is notified.
+    /// Releases the lock, waits until `condvar` is notified, and acquires the lock again.
     pub(crate) fn wait(mut self, condvar: &Condvar) -> Self {
-        let guard = self.leave().expect("the lock is held");
-        Self::enter(condvar.wait(guard))
+        let guard = self.prepare_release().expect("the lock is held");
+        Self::from_guard(condvar.wait(guard))
     }
 
-    /// Lets go of the lock until `condvar` is notified or `timeout` has passed.
+    /// Releases the lock, waits until `condvar` is notified or `timeout` has passed, and acquires
+    /// the lock again.
     pub(crate) fn wait_timeout(mut self, condvar: &Condvar, timeout: Duration) -> Self {
-        let guard = self.leave().expect("the lock is held");
+        let guard = self.prepare_release().expect("the lock is held");
         let (guard, _timed_out) = condvar.wait_timeout(guard, timeout);
-        Self::enter(guard)
+        Self::from_guard(guard)
     }
 }
 
-impl Drop for Locked<'_> {
+impl Drop for StateGuard<'_> {
     fn drop(&mut self) {
-        drop(self.leave());
+        drop(self.prepare_release());
     }
 }
 
-impl Deref for Locked<'_> {
+impl Deref for StateGuard<'_> {
     type Target = State;
 
     fn deref(&self) -> &State {
@@ -73,7 +77,7 @@ impl Deref for Locked<'_> {
     }
 }
 
-impl DerefMut for Locked<'_> {
+impl DerefMut for StateGuard<'_> {
     fn deref_mut(&mut self) -> &mut State {
         self.guard.as_mut().expect("the lock is held")
     }
@@ -86,14 +90,14 @@ mod tests {
     use super::*;
     use crate::persist::Persistent;
 
-    fn server(storage: &Persister) -> Server {
+    fn new_server(storage: &Persister) -> Server {
         Server::new(Server::initial_state(0, 3, storage.clone()), Vec::new())
     }
 
     #[test]
     fn what_changed_is_saved_when_the_lock_is_released_and_not_before() {
         let storage = Persister::new();
-        let server = server(&storage);
+        let server = new_server(&storage);
         let mut state = server.lock();
         state.become_candidate();
         assert_eq!(storage.size(), 0);
@@ -105,7 +109,7 @@ mod tests {
     #[test]
     fn what_changed_is_saved_before_a_wait() {
         let storage = Persister::new();
-        let server = server(&storage);
+        let server = new_server(&storage);
         let mut state = server.lock();
         state.become_candidate();
         let state = state.wait_timeout(&server.signals.timer, Duration::from_millis(1));

@@ -1,18 +1,20 @@
-//! State that survives a crash: term, vote and log (Figure 2, "Persistent state on all servers"),
-//! and the snapshot before the log (§7).
+//! Manages the state that survives a crash. This state consists of the term, the vote, the log
+//! (Figure 2, "Persistent state on all servers") and the latest snapshot (§7).
 
 use contracts::raft::{Entry, LogIndex, Persister, ServerId, Snapshot, Term};
 
-use crate::image::{Base, Header, Image};
+use crate::image::{Header, Image, SnapshotWithTerm};
 use crate::log::Log;
 
-/// The persistent state. Each change goes through a method here, which patches the encoded image
-/// and marks it; [`save`](Self::save) writes what is marked.
+/// The persistent state of a server.
+///
+/// Each method that modifies the state sets the `changed` flag. Changes to the log also update the
+/// encoded `image`. [`save`](Self::save) writes the image to storage if the flag is set.
 #[derive(Debug)]
 pub(crate) struct Persistent {
     current_term: Term,
     voted_for: Option<ServerId>,
-    /// Includes the entries up to the base of the log.
+    /// The latest snapshot, which replaces the entries before the start of `log`.
     snapshot: Snapshot,
     log: Log,
     image: Image,
@@ -21,21 +23,27 @@ pub(crate) struct Persistent {
 }
 
 impl Persistent {
-    /// Restores the state that `storage` holds; the state of a first start when it is empty.
+    /// Loads the persistent state from `storage`. Returns the state of a new server if the storage
+    /// is empty.
     ///
     /// # Panics
-    /// When the storage holds something that this server cannot have written.
+    /// Panics if the stored bytes cannot be decoded.
     pub(crate) fn restore(storage: Persister) -> Self {
         let saved = storage.load();
         let (image, header, (snapshot, base_term), entries) = if saved.is_empty() {
-            (Image::new(&Base::default()), Header::default(), Base::default(), Vec::new())
+            (
+                Image::new(&SnapshotWithTerm::default()),
+                Header::default(),
+                SnapshotWithTerm::default(),
+                Vec::new(),
+            )
         } else {
             Image::decode(&saved).unwrap_or_else(|error| panic!("cannot restart: {error}"))
         };
         Self {
             current_term: header.current_term(),
             voted_for: header.voted_for(),
-            log: Log::after(snapshot.index, base_term, entries),
+            log: Log::with_base(snapshot.index, base_term, entries),
             snapshot,
             image,
             changed: false,
@@ -43,27 +51,27 @@ impl Persistent {
         }
     }
 
-    /// The latest term this server has seen.
+    /// Returns the latest term that this server has seen.
     pub(crate) fn current_term(&self) -> Term {
         self.current_term
     }
 
-    /// The candidate that received this server's vote in the current term.
+    /// Returns the candidate that this server voted for in the current term, if any.
     pub(crate) fn voted_for(&self) -> Option<ServerId> {
         self.voted_for
     }
 
-    /// The log, to be read.
+    /// Returns a read-only reference to the log.
     pub(crate) fn log(&self) -> &Log {
         &self.log
     }
 
-    /// The latest snapshot; its index is 0 before the first.
+    /// Returns the latest snapshot. If there has been no snapshot yet, the result has index 0.
     pub(crate) fn snapshot(&self) -> &Snapshot {
         &self.snapshot
     }
 
-    /// Enters a later term, in which this server has not voted yet (§5.1).
+    /// Advances to the later term `term` and clears the vote (§5.1).
     pub(crate) fn enter_term(&mut self, term: Term) {
         assert!(term > self.current_term, "terms only increase (§5.1)");
         self.current_term = term;
@@ -71,14 +79,17 @@ impl Persistent {
         self.changed = true;
     }
 
-    /// Gives the one vote of this term (§5.2).
+    /// Records a vote for `candidate`. Panics if this server has already voted for a different
+    /// candidate in the current term (§5.2).
     pub(crate) fn vote_for(&mut self, candidate: ServerId) {
         match self.voted_for {
             None => {
                 self.voted_for = Some(candidate);
                 self.changed = true;
             }
-            Some(earlier) => assert_eq!(earlier, candidate, "at most one vote a term (§5.2)"),
+            Some(previous_vote) => {
+                assert_eq!(previous_vote, candidate, "at most one vote a term (§5.2)")
+            }
         }
     }
 
@@ -89,14 +100,15 @@ impl Persistent {
         self.log.append(entry)
     }
 
-    /// Deletes the entry at `first` and all that follow it.
+    /// Deletes the entry at index `first` and all later entries.
     pub(crate) fn truncate_from(&mut self, first: LogIndex) {
         self.log.truncate_from(first);
         self.image.truncate(self.log.entries().len());
         self.changed = true;
     }
 
-    /// Replaces the log up to an entry of `term` with `snapshot`. One save stores both.
+    /// Replaces the log entries up to `snapshot.index` with `snapshot`. `term` is the term of the
+    /// entry at that index. The next save writes the snapshot and the shortened log together.
     pub(crate) fn compact(&mut self, snapshot: Snapshot, term: Term) {
         self.log.compact(snapshot.index, term);
         self.image = Image::new(&(snapshot.clone(), term));
@@ -105,7 +117,7 @@ impl Persistent {
         self.changed = true;
     }
 
-    /// Makes what changed since the last save durable.
+    /// Writes the state to stable storage if it has changed since the last save.
     pub(crate) fn save(&mut self) {
         if std::mem::take(&mut self.changed) {
             let header = Header::new(self.current_term, self.voted_for);
@@ -114,9 +126,10 @@ impl Persistent {
         }
     }
 
-    /// Whether the image has as many entries as the log; for the invariants.
+    /// Returns `true` if the encoded image has the same number of entries as the log. The invariant
+    /// checks use this method.
     pub(crate) fn image_follows_log(&self) -> bool {
-        self.image.entries() == self.log.entries().len()
+        self.image.entry_count() == self.log.entries().len()
     }
 }
 

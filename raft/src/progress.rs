@@ -1,77 +1,85 @@
-//! A leader's view of one follower, and when it sends to it.
+//! Tracks how much of the log one follower has, and decides when the leader sends to it.
 //!
-//! A message is due when nothing was sent for one heartbeat, or when there are entries to send and
-//! none of the earlier ones still waits for its acknowledgement. Whichever reason it has, a message
-//! carries all that the follower is not known to hold. From this follows:
+//! A message is due if the leader has sent nothing for one heartbeat interval. A message is also
+//! due if there are entries to send and no earlier entries are waiting for an acknowledgement. In
+//! both cases, the message carries the entries from the follower's next index onwards. As a result:
 //!
-//! - what is started while entries are on their way shares the next message;
-//! - entries are sent once, unless a heartbeat passes without an acknowledgement;
-//! - a lost message is made good by the next heartbeat, which waits for no reply;
-//! - the news of a commit rides on the next message, and never is one by itself.
+//! - Commands that are started while entries are in flight are batched into the next message.
+//! - Entries are sent once, unless a heartbeat interval passes without an acknowledgement.
+//! - The next heartbeat resends the entries of a lost message. It does not wait for any reply.
+//! - A new commit index is sent with the next message. It never causes an extra message.
 
 use contracts::raft::{Follower, LogIndex, ServerId};
 use labrt::time::{Duration, Instant};
 
 use crate::timing::{HEARTBEAT, SILENCE};
 
-/// A leader's view of one follower.
+/// The replication state that a leader keeps for one follower.
 #[derive(Clone, Debug)]
 pub(crate) struct Progress {
     pub(crate) id: ServerId,
-    /// The next entry to send (Figure 2). Only replies move it.
+    /// Index of the next entry to send (Figure 2). It changes when a reply arrives, not when a
+    /// request is sent.
     pub(crate) next_index: LogIndex,
-    /// The highest entry known to be replicated (Figure 2).
+    /// Index of the highest entry that is known to be replicated on the follower (Figure 2).
     pub(crate) match_index: LogIndex,
-    /// The last entry of the latest message, until it is acknowledged; none if that had no entries.
+    /// Index of the last entry in the latest message, while the leader waits for its
+    /// acknowledgement. `None` if the leader is not waiting, or if that message had no entries.
     unacknowledged: Option<LogIndex>,
-    /// When the latest message left; none before the first.
-    sent: Option<Instant>,
-    /// When the follower last answered; at first, when the leadership began.
-    heard: Instant,
+    /// Time at which the latest message was sent, or `None` before the first message.
+    last_sent_at: Option<Instant>,
+    /// Time of the follower's latest reply. The initial value is the time at which the leader was
+    /// elected.
+    last_reply_at: Instant,
 }
 
 impl Progress {
-    /// A follower to which nothing was sent in this term.
+    /// Creates the record for a follower that has not been sent any message in this term.
     pub(crate) fn new(id: ServerId, next: LogIndex, matched: LogIndex, now: Instant) -> Self {
         Self {
             id,
             next_index: next,
             match_index: matched,
             unacknowledged: None,
-            sent: None,
-            heard: now,
+            last_sent_at: None,
+            last_reply_at: now,
         }
     }
 
-    /// How long until the next message is due; zero when it is. `last` is the end of the log.
-    pub(crate) fn due(&self, last: LogIndex, now: Instant) -> Duration {
-        let has_news = self.next_index <= last && self.unacknowledged.is_none();
-        match self.sent {
+    /// Returns the time until the next message to this follower is due, or zero if it is due now.
+    /// `last_index` is the index of the leader's last log entry.
+    pub(crate) fn time_until_due(&self, last_index: LogIndex, now: Instant) -> Duration {
+        let has_new_entries = self.next_index <= last_index && self.unacknowledged.is_none();
+        match self.last_sent_at {
             None => Duration::ZERO,
-            Some(_) if has_news && !self.is_silent(now) => Duration::ZERO,
-            Some(sent) => (sent + HEARTBEAT).saturating_duration_since(now),
+            Some(_) if has_new_entries && !self.is_silent(now) => Duration::ZERO,
+            Some(sent_at) => (sent_at + HEARTBEAT).saturating_duration_since(now),
         }
     }
 
-    /// Whether the follower has not answered for so long that entries would be wasted on it.
+    /// Returns `true` if the follower has not replied for longer than `SILENCE`. The leader sends
+    /// no entries to such a follower, because they would probably be wasted.
     pub(crate) fn is_silent(&self, now: Instant) -> bool {
-        now.saturating_duration_since(self.heard) > SILENCE
+        now.saturating_duration_since(self.last_reply_at) > SILENCE
     }
 
-    /// A message with `count` entries leaves.
-    pub(crate) fn sent(&mut self, count: usize, now: Instant) {
-        self.sent = Some(now);
+    /// Records that a message with `count` entries was sent to the follower.
+    pub(crate) fn record_send(&mut self, count: usize, now: Instant) {
+        self.last_sent_at = Some(now);
         self.unacknowledged = (count > 0).then(|| self.next_index + count as LogIndex - 1);
     }
 
-    /// The follower answered.
-    pub(crate) fn heard(&mut self, now: Instant) {
-        self.heard = now;
+    /// Records that a reply from the follower was received at time `now`.
+    pub(crate) fn record_reply(&mut self, now: Instant) {
+        self.last_reply_at = now;
     }
 
-    /// The follower's log matches up to `index`, as computed from what was sent. Replies may come
-    /// late and in any order; what matched once does so for the rest of the term.
-    pub(crate) fn matched(&mut self, index: LogIndex) {
+    /// Records that the follower's log matches the leader's log up to `index`. The caller computes
+    /// `index` from the request that it sent.
+    ///
+    /// The indices never decrease here, because replies may arrive late and out of order. An entry
+    /// that matched once still matches for the rest of the term.
+    pub(crate) fn record_match(&mut self, index: LogIndex) {
         self.match_index = self.match_index.max(index);
         self.next_index = self.next_index.max(self.match_index + 1);
         if self.unacknowledged.is_some_and(|last| last <= self.match_index) {
@@ -79,11 +87,13 @@ impl Progress {
         }
     }
 
-    /// The follower did not hold the entry at `prev` and suggests to go on at `hint` (§5.3).
+    /// Records that the follower refused a request, because it has no matching entry at index
+    /// `prev`. `hint` is the index from which the follower wants the leader to retry (§5.3).
     ///
-    /// A refusal of what has matched since is late. One that does not lower the next index tells
-    /// nothing new either: what is on its way starts there already.
-    pub(crate) fn refused(&mut self, prev: LogIndex, hint: LogIndex) {
+    /// The refusal is ignored as stale if the entry at `prev` is already known to match. It is also
+    /// ignored if it would not lower `next_index`, because the message in flight already starts
+    /// early enough.
+    pub(crate) fn record_rejection(&mut self, prev: LogIndex, hint: LogIndex) {
         if prev <= self.match_index {
             return;
         }
@@ -114,29 +124,33 @@ mod tests {
     #[test]
     fn a_new_leaders_first_message_is_due_at_once() {
         let now = Instant::now();
-        assert_eq!(Progress::new(1, 5, 0, now).due(4, now), Duration::ZERO);
+        assert_eq!(Progress::new(1, 5, 0, now).time_until_due(4, now), Duration::ZERO);
     }
 
     #[test]
     fn an_idle_follower_gets_one_message_each_heartbeat() {
         let now = Instant::now();
         let mut follower = Progress::new(1, 5, 4, now);
-        follower.sent(0, now);
-        assert_eq!(follower.due(4, now), HEARTBEAT);
-        assert_eq!(follower.due(4, now + MS * 40), MS * 60);
-        assert_eq!(follower.due(4, now + HEARTBEAT), Duration::ZERO);
+        follower.record_send(0, now);
+        assert_eq!(follower.time_until_due(4, now), HEARTBEAT);
+        assert_eq!(follower.time_until_due(4, now + MS * 40), MS * 60);
+        assert_eq!(follower.time_until_due(4, now + HEARTBEAT), Duration::ZERO);
     }
 
     #[test]
     fn entries_leave_at_once_and_later_ones_share_the_next_message() {
         let now = Instant::now();
         let mut follower = Progress::new(1, 5, 4, now);
-        follower.sent(0, now);
-        assert_eq!(follower.due(5, now), Duration::ZERO, "entry 5 was started");
-        follower.sent(1, now);
-        assert_eq!(follower.due(8, now), HEARTBEAT, "entries 6 to 8 wait for the reply to 5");
-        follower.matched(5);
-        assert_eq!(follower.due(8, now), Duration::ZERO);
+        follower.record_send(0, now);
+        assert_eq!(follower.time_until_due(5, now), Duration::ZERO, "entry 5 was started");
+        follower.record_send(1, now);
+        assert_eq!(
+            follower.time_until_due(8, now),
+            HEARTBEAT,
+            "entries 6 to 8 wait for the reply to 5"
+        );
+        follower.record_match(5);
+        assert_eq!(follower.time_until_due(8, now), Duration::ZERO);
         assert_eq!(indices(&follower), (6, 5));
     }
 
@@ -144,8 +158,8 @@ mod tests {
     fn a_heartbeat_waits_for_no_reply_and_starts_over() {
         let now = Instant::now();
         let mut follower = Progress::new(1, 5, 4, now);
-        follower.sent(3, now);
-        assert_eq!(follower.due(7, now + HEARTBEAT), Duration::ZERO);
+        follower.record_send(3, now);
+        assert_eq!(follower.time_until_due(7, now + HEARTBEAT), Duration::ZERO);
         assert_eq!(indices(&follower), (5, 4), "sending moves neither index");
     }
 
@@ -153,7 +167,7 @@ mod tests {
     fn replies_may_come_in_any_order() {
         let mut follower = Progress::new(1, 5, 4, Instant::now());
         for (matched, expected) in [(7, (8, 7)), (5, (8, 7)), (4, (8, 7)), (9, (10, 9))] {
-            follower.matched(matched);
+            follower.record_match(matched);
             assert_eq!(indices(&follower), expected, "after a match at {matched}");
         }
     }
@@ -161,7 +175,8 @@ mod tests {
     #[test]
     fn refusals_lower_the_next_index_but_never_into_what_matched() {
         let table = [
-            // prev, hint, next index afterwards; next is 9 and match 3 before
+            // Each row has `prev`, `hint` and the expected `next_index`. The follower starts with
+            // `next_index` 9 and `match_index` 3.
             (8, 6, 6),
             (8, 2, 4),
             (8, 0, 4),
@@ -171,7 +186,7 @@ mod tests {
         ];
         for (prev, hint, expected) in table {
             let mut follower = Progress::new(1, 9, 3, Instant::now());
-            follower.refused(prev, hint);
+            follower.record_rejection(prev, hint);
             assert_eq!(indices(&follower), (expected, 3), "prev {prev}, hint {hint}");
         }
     }
@@ -180,10 +195,10 @@ mod tests {
     fn a_repeated_refusal_sends_nothing_twice() {
         let now = Instant::now();
         let mut follower = Progress::new(1, 9, 3, now);
-        follower.refused(8, 6);
-        follower.sent(3, now);
-        follower.refused(8, 6);
-        assert_eq!(follower.due(8, now), HEARTBEAT);
+        follower.record_rejection(8, 6);
+        follower.record_send(3, now);
+        follower.record_rejection(8, 6);
+        assert_eq!(follower.time_until_due(8, now), HEARTBEAT);
     }
 
     #[test]
@@ -191,10 +206,10 @@ mod tests {
         let now = Instant::now();
         let mut follower = Progress::new(1, 5, 4, now);
         let later = now + SILENCE + MS;
-        follower.sent(0, later);
+        follower.record_send(0, later);
         assert!(follower.is_silent(later));
-        assert_eq!(follower.due(8, later), HEARTBEAT);
-        follower.heard(later);
-        assert_eq!(follower.due(8, later), Duration::ZERO);
+        assert_eq!(follower.time_until_due(8, later), HEARTBEAT);
+        follower.record_reply(later);
+        assert_eq!(follower.time_until_due(8, later), Duration::ZERO);
     }
 }

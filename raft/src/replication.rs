@@ -1,8 +1,9 @@
-//! A leader: sends AppendEntries and uses the replies (§5.3).
+//! Implements log replication on the leader, which sends AppendEntries and handles the replies
+//! (§5.3).
 //!
-//! Each follower has a replicator, a thread that decides when to send. Each message is sent by a
-//! thread of its own, which waits for the reply: a call to an unreachable server may hang for
-//! seconds, and heartbeats must go on.
+//! Each follower has a *replicator* thread, which decides when to send. The replicator spawns a new
+//! thread for each message, and that thread waits for the reply. This lets heartbeats continue
+//! while a call to an unreachable server blocks for seconds.
 
 use std::sync::Arc;
 
@@ -18,13 +19,13 @@ use crate::server::Server;
 use crate::state::State;
 use crate::timing::MAX_ENTRIES;
 
-/// A leader's message to a follower.
+/// A request that a leader sends to a follower.
 enum Message {
     Append(AppendEntriesArgs),
     Snapshot(InstallSnapshotArgs),
 }
 
-/// Requires the lock.
+/// Replication methods that run while the server's lock is held.
 impl State {
     fn progress(&self, peer: ServerId) -> Option<&Progress> {
         match &self.role {
@@ -40,14 +41,14 @@ impl State {
         }
     }
 
-    /// How long until a message to `peer` is due; `None` as long as nothing else happens: this
-    /// server does not lead, or too many calls to that peer are outstanding.
-    fn append_due(&self, peer: ServerId, now: Instant) -> Option<Duration> {
+    /// Returns the time until the next message to `peer` is due. Returns `None` if this server is
+    /// not the leader, or if too many calls to `peer` are outstanding.
+    fn time_until_append(&self, peer: ServerId, now: Instant) -> Option<Duration> {
         if !self.calls.may_begin(peer) {
             return None;
         }
-        let due = self.progress(peer)?.due(self.log().last_index(), now);
-        Some(due)
+        let until_due = self.progress(peer)?.time_until_due(self.log().last_index(), now);
+        Some(until_due)
     }
 
     fn next_message(&mut self, peer: ServerId, now: Instant) -> Message {
@@ -57,17 +58,19 @@ impl State {
         }
     }
 
-    /// The next AppendEntries to `peer`: heartbeat and append are the same thing.
+    /// Builds the next AppendEntries request for `peer`, and records it as sent. A heartbeat is
+    /// built in the same way, and may have no entries.
     fn next_append(&mut self, peer: ServerId, now: Instant) -> AppendEntriesArgs {
         let progress = self.progress(peer).expect("only a leader appends");
-        // A silent follower is sent no snapshot, but heartbeats at the base of the log.
+        // An unresponsive follower gets heartbeats instead of a snapshot, so its next index may
+        // point into the compacted part of the log. Start no earlier than the snapshot's index.
         let prev = (progress.next_index - 1).max(self.stable.snapshot().index);
         let limit = if progress.is_silent(now) { 0 } else { MAX_ENTRIES };
         let entries = self.log().entries_from(prev + 1, limit).to_vec();
         let count = entries.len();
         trace!(server = self.me, peer, prev, count, "append");
         if let Some(progress) = self.progress_mut(peer) {
-            progress.sent(count, now);
+            progress.record_send(count, now);
         }
         self.calls.begin(peer);
         AppendEntriesArgs {
@@ -80,10 +83,9 @@ impl State {
         }
     }
 
-    /// Handles the reply of server `from` to `args`.
+    /// Handles `reply`, which server `from` sent in response to the AppendEntries request `args`.
     ///
-    /// The reply is used however old it is, as long as this server still leads the term in which it
-    /// asked.
+    /// Even a very late reply is used, if this server is still the leader of the request's term.
     pub(crate) fn handle_append_reply(
         &mut self,
         from: ServerId,
@@ -97,24 +99,25 @@ impl State {
         if args.term != self.current_term() || reply.term != self.current_term() {
             return;
         }
-        let (now, last) = (Instant::now(), self.log().last_index());
+        let (now, last_index) = (Instant::now(), self.log().last_index());
         let Some(progress) = self.progress_mut(from) else {
             return;
         };
-        progress.heard(now);
+        progress.record_reply(now);
         let prev = args.prev_log_index;
         if reply.success {
-            progress.matched(prev + args.entries.len() as LogIndex);
+            progress.record_match(prev + args.entries.len() as LogIndex);
         } else {
-            progress.refused(prev, reply.next_index);
+            progress.record_rejection(prev, reply.next_index);
         }
-        if progress.due(last, now).is_zero() {
+        if progress.time_until_due(last_index, now).is_zero() {
             self.signals.replicate[from].notify_all();
         }
         self.update_commit_index();
     }
 
-    /// A call to each of `peers` begins, save those that let too many wait. Returns whom to call.
+    /// Records the start of a call to each of `peers`, except for peers that already have too many
+    /// outstanding calls. Returns the peers to call.
     pub(crate) fn begin_calls(&mut self, mut peers: Vec<ServerId>) -> Vec<ServerId> {
         peers.retain(|peer| self.calls.may_begin(*peer));
         for peer in &peers {
@@ -123,7 +126,8 @@ impl State {
         peers
     }
 
-    /// A call to `peer` is over, answered or not.
+    /// Records that a call to `peer` has finished, with or without a reply. Wakes the peer's
+    /// replicator thread if the limit on outstanding calls had been reached.
     pub(crate) fn end_call(&mut self, peer: ServerId) {
         if self.calls.end(peer) {
             self.signals.replicate[peer].notify_all();
@@ -131,9 +135,10 @@ impl State {
     }
 }
 
-/// Excludes the lock.
+/// Methods of the replication threads. The caller must not hold the server's lock.
 impl Server {
-    /// The replicator of `peer`.
+    /// Runs the replicator thread for `peer`, which spawns a sending thread whenever a message is
+    /// due.
     pub(crate) fn replicate_to(self: &Arc<Self>, peer: ServerId) {
         while let Some(message) = self.await_message(peer) {
             self.spawn("append", move |server| match message {
@@ -143,12 +148,13 @@ impl Server {
         }
     }
 
-    /// Sleeps until a message to `peer` is due and returns it; `None` once the server was killed.
+    /// Waits until a message to `peer` is due, and returns the message. Returns `None` if the
+    /// server has been killed.
     fn await_message(&self, peer: ServerId) -> Option<Message> {
         let mut state = self.lock();
         while !state.killed {
             let now = Instant::now();
-            state = match state.append_due(peer, now) {
+            state = match state.time_until_append(peer, now) {
                 Some(Duration::ZERO) => return Some(state.next_message(peer, now)),
                 Some(remaining) => state.wait_timeout(&self.signals.replicate[peer], remaining),
                 None => state.wait(&self.signals.replicate[peer]),
@@ -179,18 +185,19 @@ mod tests {
 
     #[test]
     fn only_a_leader_has_something_to_send() {
-        assert_eq!(follower().append_due(1, Instant::now()), None);
-        assert_eq!(leader(0).append_due(1, Instant::now()), Some(Duration::ZERO));
+        assert_eq!(follower().time_until_append(1, Instant::now()), None);
+        assert_eq!(leader(0).time_until_append(1, Instant::now()), Some(Duration::ZERO));
     }
 
     #[test]
     fn a_message_carries_what_the_follower_lacks_and_the_commit_index() {
-        // Read the clock first, so that no follower can seem to have timed out by `now`.
+        // Read the clock before creating the leader, so that no follower counts as unresponsive at
+        // `now`.
         let now = Instant::now();
         let mut state = leader(3);
         let first = state.next_append(1, now);
         assert_eq!((first.prev_log_index, first.entries.len(), first.leader_commit), (0, 3, 0));
-        assert_eq!(state.append_due(1, now), Some(HEARTBEAT));
+        assert_eq!(state.time_until_append(1, now), Some(HEARTBEAT));
         state.handle_append_reply(1, &first, &reply(true, 4));
         assert_eq!(state.commit_index, 3);
         let next = state.next_append(1, now + HEARTBEAT);
@@ -208,18 +215,19 @@ mod tests {
         let first = state.next_append(2, now);
         assert_eq!(first.prev_log_index, 3);
         state.handle_append_reply(2, &first, &reply(false, 2));
-        assert_eq!(state.append_due(2, now), Some(Duration::ZERO));
+        assert_eq!(state.time_until_append(2, now), Some(Duration::ZERO));
         assert_eq!(state.next_append(2, now).prev_log_index, 1);
     }
 
     #[test]
     fn a_follower_far_behind_is_sent_parts() {
-        // Read the clock first, so that no follower can seem to have timed out by `now`.
+        // Read the clock before creating the leader, so that no follower counts as unresponsive at
+        // `now`.
         let now = Instant::now();
         let mut state = leader(2_500);
         let mut sizes = Vec::new();
         while state.progress(1).is_some_and(|p| p.match_index < 2_500) {
-            assert_eq!(state.append_due(1, now), Some(Duration::ZERO));
+            assert_eq!(state.time_until_append(1, now), Some(Duration::ZERO));
             let args = state.next_append(1, now);
             sizes.push(args.entries.len());
             state.handle_append_reply(1, &args, &reply(true, 0));
@@ -230,19 +238,20 @@ mod tests {
     #[test]
     fn a_silent_follower_is_sent_no_entries() {
         let mut state = leader(3);
-        let late = Instant::now() + SILENCE + HEARTBEAT;
-        assert!(state.next_append(1, late).entries.is_empty());
+        let after_silence = Instant::now() + SILENCE + HEARTBEAT;
+        assert!(state.next_append(1, after_silence).entries.is_empty());
     }
 
     #[test]
     fn a_follower_that_never_answers_is_sent_a_bounded_number_of_messages() {
-        // Read the clock first, so that no follower can seem to have timed out by `now`.
+        // Read the clock before creating the leader, so that no follower counts as unresponsive at
+        // `now`.
         let now = Instant::now();
         let mut state = leader(3);
-        let last = (0..MAX_OUTSTANDING).map(|_| state.next_append(1, now)).last();
-        assert_eq!(state.append_due(1, now + HEARTBEAT), None);
+        let last_request = (0..MAX_OUTSTANDING).map(|_| state.next_append(1, now)).last();
+        assert_eq!(state.time_until_append(1, now + HEARTBEAT), None);
         state.end_call(1);
-        state.handle_append_reply(1, &last.unwrap(), &reply(true, 4));
-        assert_eq!(state.append_due(1, now + HEARTBEAT), Some(Duration::ZERO));
+        state.handle_append_reply(1, &last_request.unwrap(), &reply(true, 4));
+        assert_eq!(state.time_until_append(1, now + HEARTBEAT), Some(Duration::ZERO));
     }
 }

@@ -1,6 +1,7 @@
-//! Follower, candidate, leader, and the transitions between them (§5.1, Figure 4).
+//! Defines the follower, candidate and leader roles, and the transitions between them (§5.1, Figure
+//! 4).
 //!
-//! A transition that Figure 4 does not draw is a bug of this crate, and panics.
+//! A transition that is not in Figure 4 indicates a bug in this crate, and causes a panic.
 
 use std::collections::BTreeSet;
 
@@ -13,57 +14,60 @@ use crate::progress::Progress;
 use crate::state::State;
 use crate::timing::BALLOT;
 
-/// A server's role, with what only that role knows.
+/// A server's role, together with the state that only exists in that role.
 #[derive(Debug)]
 pub(crate) enum Role {
-    /// Answers to leaders and candidates.
+    /// A passive server that responds to requests from leaders and candidates.
     Follower,
-    /// Runs for leader.
+    /// A server that is trying to be elected leader.
     Candidate {
-        /// The servers that voted for it in this term, itself included.
+        /// The servers that have voted for this candidate in the current term, including the
+        /// candidate itself.
         votes: BTreeSet<ServerId>,
-        /// The servers that have not answered its ballot.
+        /// The servers that have not replied to this candidate's RequestVote.
         unanswered: BTreeSet<ServerId>,
-        /// When it asks these again.
-        ask_again: Instant,
+        /// Time at which to resend RequestVote to the servers in `unanswered`.
+        resend_at: Instant,
     },
-    /// Handles all client requests.
+    /// The elected server, which handles all client requests.
     Leader {
-        /// One for each other server, in order.
+        /// The replication state of each other server, in the order of `State::others`.
         followers: Vec<Progress>,
     },
 }
 
 impl Role {
-    /// A candidate that has its own vote, and has just asked the others.
+    /// Creates the role of a new candidate, which has voted for itself and is waiting for replies
+    /// from `others`.
     pub(crate) fn candidate(me: ServerId, others: &[ServerId]) -> Self {
         Self::Candidate {
             votes: BTreeSet::from([me]),
             unanswered: others.iter().copied().collect(),
-            ask_again: Instant::now() + BALLOT,
+            resend_at: Instant::now() + BALLOT,
         }
     }
 }
 
-/// Requires the lock.
+/// Role transitions, which run while the server's lock is held.
 impl State {
-    /// "Discovers current leader or new term": any server in a later term, a candidate also in its
-    /// own.
+    /// Makes this server a follower in `term` (Figure 4, "discovers current leader or new term"). A
+    /// leader may only step down for a later term. A candidate also steps down in its current term.
     pub(crate) fn become_follower(&mut self, term: Term) {
-        let later = term > self.current_term();
-        assert!(later || term == self.current_term(), "terms only increase (§5.1)");
+        let is_later_term = term > self.current_term();
+        assert!(is_later_term || term == self.current_term(), "terms only increase (§5.1)");
         assert!(
-            later || !matches!(self.role, Role::Leader { .. }),
+            is_later_term || !matches!(self.role, Role::Leader { .. }),
             "server {} leads term {term} and met another leader of it (§5.2, election safety)",
             self.me
         );
-        if later {
+        if is_later_term {
             self.stable.enter_term(term);
         }
         match std::mem::replace(&mut self.role, Role::Follower) {
             Role::Follower => return,
             Role::Candidate { .. } => {}
-            // A leader's timer stood still, and its ticker waits for this moment.
+            // A leader does not use its election timer. Restart the timer, and wake the election
+            // thread, which waits while this server is the leader.
             Role::Leader { .. } => {
                 self.timer.restart();
                 self.signals.timer.notify_one();
@@ -72,8 +76,8 @@ impl State {
         info!(server = self.me, term, "follower");
     }
 
-    /// "Times out, starts election" or "times out, new election": enters a new term and votes for
-    /// itself.
+    /// Makes this server a candidate, which increments its term and votes for itself (Figure 4,
+    /// "times out, starts election" and "times out, new election").
     pub(crate) fn become_candidate(&mut self) {
         assert!(
             !matches!(self.role, Role::Leader { .. }),
@@ -85,7 +89,8 @@ impl State {
         info!(server = self.me, term = self.current_term(), "candidate");
     }
 
-    /// "Receives votes from majority of servers": its first AppendEntries leave at once.
+    /// Makes this candidate the leader (Figure 4, "receives votes from majority of servers"). Wakes
+    /// the replicator threads, so that the first AppendEntries requests are sent immediately.
     pub(crate) fn become_leader(&mut self) {
         let Role::Candidate { votes, .. } = &self.role else {
             panic!("only a candidate becomes leader (Figure 4)");
@@ -94,8 +99,8 @@ impl State {
             votes.len() >= majority(self.cluster_size()),
             "only a majority elects a leader (§5.2)"
         );
-        let (next, now) = (self.log().last_index() + 1, Instant::now());
-        let progress = |id: &ServerId| Progress::new(*id, next, 0, now);
+        let (next_index, now) = (self.log().last_index() + 1, Instant::now());
+        let progress = |id: &ServerId| Progress::new(*id, next_index, 0, now);
         self.role = Role::Leader { followers: self.others.iter().map(progress).collect() };
         info!(server = self.me, term = self.current_term(), "leader");
         self.signals.replicate_to_all();
@@ -105,7 +110,7 @@ impl State {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixtures::{follower, leader, vote};
+    use crate::fixtures::{add_vote, follower, leader};
 
     #[test]
     fn a_term_in_figure_4() {
@@ -114,7 +119,7 @@ mod tests {
         assert_eq!((state.current_term(), state.stable.voted_for()), (1, Some(0)));
         state.become_candidate();
         assert_eq!(state.current_term(), 2);
-        vote(&mut state, 1);
+        add_vote(&mut state, 1);
         state.become_leader();
         assert!(state.is_leader());
         state.become_follower(5);

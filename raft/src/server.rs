@@ -1,4 +1,5 @@
-//! The server: its lock, its threads, and what clients and peers call.
+//! Defines the Raft server, starts its threads, and implements the methods that clients and peers
+//! call.
 
 use std::sync::Arc;
 
@@ -15,7 +16,7 @@ use crate::state::{Signals, State};
 
 /// A Raft server.
 ///
-/// The methods here exclude the lock: they take it themselves.
+/// The server's methods acquire its lock themselves, so the caller must not hold the lock.
 #[derive(Debug)]
 pub struct Server {
     pub(crate) state: Mutex<State>,
@@ -24,18 +25,19 @@ pub struct Server {
 }
 
 impl Server {
-    /// A server without threads.
+    /// Creates a server without starting its threads.
     pub(crate) fn new(state: State, peers: Vec<ClientEnd>) -> Self {
         Self { signals: Arc::clone(&state.signals), state: Mutex::new(state), peers }
     }
 
-    /// The state of a server that starts: a follower with what `persister` holds.
+    /// Returns the state in which a server starts. The server is a follower, and its persistent
+    /// state is loaded from `persister`.
     pub(crate) fn initial_state(me: ServerId, servers: usize, persister: Persister) -> State {
         let others = (0..servers).filter(|id| *id != me).collect();
         State::new(me, others, Persistent::restore(persister))
     }
 
-    /// Starts a thread of this server.
+    /// Spawns a thread named `name`, which calls `body` with this server.
     pub(crate) fn spawn(
         self: &Arc<Self>,
         name: &'static str,
@@ -67,7 +69,11 @@ impl Snapshots for Server {
     fn inspect(&self) -> Option<Compacted> {
         let state = self.lock();
         let (last_included_index, last_included_term) = state.log().base();
-        Some(Compacted { last_included_index, last_included_term, state: state.describe() })
+        Some(Compacted {
+            last_included_index,
+            last_included_term,
+            state: state.to_contract_state(),
+        })
     }
 }
 

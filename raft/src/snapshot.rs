@@ -1,5 +1,7 @@
-//! Log compaction (§7): each server takes its own snapshots, and a leader sends its latest to a
-//! follower whose next entry it has discarded (Figure 13).
+//! Implements log compaction (§7).
+//!
+//! Each server takes snapshots independently. If a follower needs an entry that the leader has
+//! discarded, the leader sends its latest snapshot instead (Figure 13).
 
 use contracts::raft::{
     INSTALL_SNAPSHOT, InstallSnapshotArgs, InstallSnapshotReply, ServerId, Snapshot,
@@ -10,11 +12,11 @@ use tracing::debug;
 use crate::server::Server;
 use crate::state::State;
 
-/// Requires the lock.
+/// Snapshot methods that run while the server's lock is held.
 impl State {
-    /// Discards the entries that the state machine's `snapshot` includes.
+    /// Stores the state machine's `snapshot`, and discards the log entries that it includes.
     pub(crate) fn take_snapshot(&mut self, snapshot: Snapshot) {
-        // A later one may have come from the leader meanwhile.
+        // Ignore an outdated snapshot. The leader may have sent a newer snapshot in the meantime.
         if self.killed || snapshot.index <= self.stable.snapshot().index {
             return;
         }
@@ -22,27 +24,30 @@ impl State {
         self.stable.compact(snapshot, term);
     }
 
-    /// Handles an incoming InstallSnapshot.
+    /// Handles an incoming InstallSnapshot request and returns the reply.
     pub(crate) fn install_snapshot(&mut self, args: InstallSnapshotArgs) -> InstallSnapshotReply {
-        // Receiver's rule 1.
+        // Reject a request from an earlier term (Figure 13, receiver rule 1).
         if self.killed || args.term < self.current_term() {
             return InstallSnapshotReply { term: self.current_term() };
         }
         self.become_follower(args.term);
         self.restart_timer();
 
-        // A late or repeated snapshot brings nothing, and would take the state machine back.
+        // Ignore a snapshot that includes only entries that are already committed here. Installing
+        // a late or duplicate snapshot could roll the state machine back.
         let index = args.last_included_index;
         if index > self.commit_index {
             debug!(server = self.me, index, "installs a snapshot");
-            // Rules 5 to 7; the applier does rule 8.
+            // Store the snapshot and discard the log entries that it replaces (Figure 13, rules 5
+            // to 7). The applier thread then resets the state machine (rule 8).
             self.stable.compact(Snapshot { index, data: args.data }, args.last_included_term);
             self.commit_up_to(index);
         }
         InstallSnapshotReply { term: self.current_term() }
     }
 
-    /// The snapshot for `peer`, if it needs one and answers.
+    /// Builds an InstallSnapshot request for `peer`, and records it as sent. Returns `None` if
+    /// `peer` needs no snapshot or is unresponsive, or if this server is not the leader.
     pub(crate) fn next_snapshot(
         &mut self,
         peer: ServerId,
@@ -53,7 +58,7 @@ impl State {
         if progress.next_index > last_included_index || progress.is_silent(now) {
             return None;
         }
-        progress.sent((last_included_index + 1 - progress.next_index) as usize, now);
+        progress.record_send((last_included_index + 1 - progress.next_index) as usize, now);
         self.calls.begin(peer);
         Some(InstallSnapshotArgs {
             term: self.current_term(),
@@ -64,7 +69,9 @@ impl State {
         })
     }
 
-    /// Handles the reply of server `from` to `args`, if this server still leads that term.
+    /// Handles `reply`, which server `from` sent in response to the InstallSnapshot request `args`.
+    /// The follower's progress is updated only if this server is still the leader of the request's
+    /// term.
     fn handle_snapshot_reply(
         &mut self,
         from: ServerId,
@@ -77,14 +84,14 @@ impl State {
         self.observe_term(reply.term);
         let is_current = args.term == self.current_term();
         if let Some(progress) = self.progress_mut(from).filter(|_| is_current) {
-            progress.heard(Instant::now());
-            progress.matched(args.last_included_index);
+            progress.record_reply(Instant::now());
+            progress.record_match(args.last_included_index);
             self.signals.replicate[from].notify_all();
         }
     }
 }
 
-/// Excludes the lock.
+/// Methods that send snapshots. The caller must not hold the server's lock.
 impl Server {
     pub(crate) fn send_snapshot(&self, peer: ServerId, args: &InstallSnapshotArgs) {
         let reply = self.peers[peer].call(INSTALL_SNAPSHOT, args);
@@ -103,7 +110,8 @@ mod tests {
 
     #[test]
     fn entries_after_a_snapshot_stay_only_if_its_last_entry_matches() {
-        // The snapshot's last index and term, and the log afterwards; before it is 1 1 2 2.
+        // Each row has the snapshot's last index, its last term, and the expected terms in the log.
+        // The log starts with the terms 1, 1, 2, 2.
         let table: [(_, _, &[u64]); 4] = [(2, 1, &[2, 2]), (3, 3, &[]), (4, 2, &[]), (9, 3, &[])];
         for (index, term, expected) in table {
             let mut state = follower();
@@ -117,7 +125,7 @@ mod tests {
                 last_included_term: term,
                 data: [7].into(),
             });
-            let terms: Vec<_> = state.log().entries().iter().map(|it| it.term).collect();
+            let terms: Vec<_> = state.log().entries().iter().map(|entry| entry.term).collect();
             assert_eq!((state.log().base(), &terms[..]), ((index, term), expected));
             assert!(state.stable.image_follows_log());
         }

@@ -1,38 +1,41 @@
-//! The election timer (§5.2).
+//! Implements the randomized election timer (§5.2).
 
 use labrt::time::{Duration, Instant};
 use rand::RngExt;
 
 use crate::timing::ELECTION_TIMEOUT;
 
-/// A deadline, drawn afresh at each restart so that servers rarely time out together (§5.2).
+/// The deadline for starting an election. Each restart chooses a new random timeout, so that
+/// servers rarely time out at the same moment (§5.2).
 #[derive(Debug)]
 pub(crate) struct ElectionTimer {
     deadline: Instant,
 }
 
 impl ElectionTimer {
-    /// A timer that starts now.
+    /// Starts a timer with a random timeout.
     pub(crate) fn start() -> Self {
-        Self { deadline: draw() }
+        Self { deadline: random_deadline() }
     }
 
-    /// Starts anew. Returns whether the deadline is now earlier than before, in which case whoever
-    /// sleeps until the old one has to be woken.
+    /// Restarts the timer with a new random timeout. Returns `true` if the new deadline is earlier
+    /// than the old deadline. In that case, the caller must wake the thread that waits for the
+    /// timer.
     pub(crate) fn restart(&mut self) -> bool {
-        let before = self.deadline;
-        self.deadline = draw();
-        self.deadline < before
+        let old_deadline = self.deadline;
+        self.deadline = random_deadline();
+        self.deadline < old_deadline
     }
 
-    /// The time left; zero once the timer has run out.
+    /// Returns the time until the deadline, or zero if the timer has expired.
     pub(crate) fn remaining(&self) -> Duration {
         self.deadline.saturating_duration_since(Instant::now())
     }
 }
 
-/// A deadline from now, by the world's randomness.
-fn draw() -> Instant {
+/// Returns the current time plus a random election timeout, using the random number generator of
+/// `labrt`.
+fn random_deadline() -> Instant {
     Instant::now() + labrt::rand::rng().random_range(ELECTION_TIMEOUT)
 }
 
@@ -43,25 +46,25 @@ mod tests {
     #[test]
     fn each_restart_draws_afresh_from_the_range() {
         let mut timer = ElectionTimer::start();
-        let drawn: std::collections::BTreeSet<Duration> = (0..50)
+        let timeouts: std::collections::BTreeSet<Duration> = (0..50)
             .map(|_| {
                 let now = Instant::now();
                 timer.restart();
-                let left = timer.deadline - now;
-                assert!(left >= *ELECTION_TIMEOUT.start());
+                let timeout = timer.deadline - now;
+                assert!(timeout >= *ELECTION_TIMEOUT.start());
                 assert!(timer.remaining() <= *ELECTION_TIMEOUT.end());
-                left
+                timeout
             })
             .collect();
-        assert!(drawn.len() > 40, "50 draws gave {} values", drawn.len());
+        assert!(timeouts.len() > 40, "50 draws gave {} values", timeouts.len());
     }
 
     #[test]
     fn a_restart_says_when_the_deadline_comes_nearer() {
         let mut timer = ElectionTimer::start();
         for _ in 0..50 {
-            let before = timer.deadline;
-            assert_eq!(timer.restart(), timer.deadline < before);
+            let old_deadline = timer.deadline;
+            assert_eq!(timer.restart(), timer.deadline < old_deadline);
         }
     }
 }

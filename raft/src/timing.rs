@@ -1,50 +1,58 @@
-//! Every period and limit of the reference, with its reason. Periods are on the world's clock.
+//! Defines the timeouts and limits of the reference Raft, and explains their values. Durations are
+//! measured on the `labrt` clock, which may be simulated.
 
 use std::ops::RangeInclusive;
 
 use labrt::time::Duration;
 
-/// An election timer runs for a time drawn from here, afresh at each restart (§5.2, §9.3).
+/// Range from which a random election timeout is chosen each time the timer restarts (§5.2, §9.3).
 ///
-/// The shortest time outlasts three heartbeats, so that the loss of two in a row deposes nobody.
-/// The width of the range is many times a reliable round trip, so that votes rarely split. The
-/// longest time lets several elections fail within the 5 s that a course grants for a new leader.
+/// The minimum is longer than three heartbeat intervals, so two consecutive lost heartbeats do not
+/// cause an election. The range is many times wider than a round trip on a reliable network, so
+/// votes rarely split. The maximum leaves time for several failed elections within the 5 s that a
+/// course allows for electing a new leader.
 ///
-/// Measured over 2 000 simulated elections each, with a reliable network: votes split once with
-/// three servers, never with five or seven; on average there is a new leader after 0.46, 0.42 and
-/// 0.40 s, at the latest after 0.98 s (`cargo run --release --example split_votes`).
+/// `cargo run --release --example split_votes` simulates 2 000 elections for each cluster size. On
+/// a reliable network, the votes split once with three servers, and never with five or seven. The
+/// mean time to elect a new leader was 0.46, 0.42 and 0.40 s respectively, and the maximum was 0.98
+/// s.
 pub const ELECTION_TIMEOUT: RangeInclusive<Duration> =
     Duration::from_millis(350)..=Duration::from_millis(700);
 
-/// A leader that has sent nothing to a follower for this long sends a heartbeat (§5.2).
+/// Time without a message to a follower after which the leader sends a heartbeat (§5.2).
 ///
-/// It is also the time after which entries that were not acknowledged are sent again, and hence the
-/// longest that a follower waits for the news of a commit on a network that loses nothing.
-/// One course allows ten heartbeats a second to each peer.
+/// Unacknowledged entries are also resent after this interval. On a network without message loss,
+/// it is the maximum time that a follower waits to learn of a commit. One course allows at most ten
+/// heartbeats per second to each peer.
 pub const HEARTBEAT: Duration = Duration::from_millis(100);
 
-/// A candidate asks those voters again that have not answered for this long (§5.1).
+/// Interval at which a candidate resends RequestVote to servers that have not replied (§5.1).
 ///
-/// Many times a reliable round trip, so that nobody is asked twice without a loss; and a part of
-/// the shortest election, which would else be lost with its first ballots.
+/// The interval is many times longer than a round trip on a reliable network, so a request is not
+/// repeated unless a message was lost. It is a fraction of the minimum election timeout, so an
+/// election can still succeed if its first requests are lost.
 pub const BALLOT: Duration = Duration::from_millis(100);
 
-/// A follower that has answered nothing for this long gets heartbeats without entries.
+/// Time without a reply after which a follower counts as unresponsive. The leader sends only empty
+/// heartbeats to an unresponsive follower.
 ///
-/// A call to an unreachable server may hang for seconds; without this rule each of them would hold
-/// a copy of everything that the follower misses. Its first answer brings it the entries at once.
+/// A call to an unreachable server may block for seconds. Without this rule, each blocked call
+/// would hold a copy of the entries that the follower is missing. The leader sends those entries as
+/// soon as the follower replies again.
 pub const SILENCE: Duration = Duration::from_secs(1);
 
-/// The most entries in one AppendEntries: bounds the size of a message to a follower that is far
-/// behind. What is left follows as soon as the first part is acknowledged.
+/// Maximum number of entries in one AppendEntries request. This limits the message size when a
+/// follower is far behind. The leader sends the next batch as soon as a batch is acknowledged.
 pub const MAX_ENTRIES: usize = 1_000;
 
-/// The most RPCs to one server that wait for a reply at the same time.
+/// Maximum number of RPCs to one server that may wait for a reply at the same time.
 ///
-/// Heartbeats do not wait for earlier replies, and a call to an unreachable server hangs for up to
-/// 7 s: 70 heartbeats or repeated ballots, and at most 20 first ballots of elections between. Only
-/// a server that accepts calls and never answers brings us to this bound.
+/// Heartbeats do not wait for earlier replies, and a call to an unreachable server blocks for up to
+/// 7 s. In that time, a server sends up to 70 heartbeats or RequestVote retries to the peer, and
+/// starts at most 20 elections. The limit is therefore only reached if a peer accepts calls and
+/// never replies.
 pub const MAX_OUTSTANDING: u32 = 100;
 
-/// The most entries that the applier takes out of the log while it holds the lock.
+/// Maximum number of entries that the applier thread copies from the log each time it holds the
+/// lock.
 pub const MAX_APPLY: usize = 256;

@@ -1,4 +1,4 @@
-//! Which contracts a submission implements.
+//! Defines `Submission`, with which a package registers the contracts that it implements.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,16 +16,17 @@ use crate::raft::{self, Config, Raft, RaftInternals, Snapshots, State};
 pub use crate::raft::{Process, RaftInstance};
 use crate::weather::{self, Aggregator, AggregatorHost, Aggregators, GetWeatherData, Solution};
 
-/// A bank that was made.
+/// A bank that a submission created, together with the process that hosts the bank.
 #[derive(Clone)]
 pub struct BankInstance {
-    /// The bank.
+    /// The submission's implementation of the bank.
     pub bank: Arc<dyn Bank>,
-    /// The process that hosts it; none when that is the test's own.
+    /// The process that hosts the bank, or `None` if the bank runs in the test's process.
     pub process: Option<Arc<dyn BankProcess>>,
 }
 
-/// Earlier releases returned the bank itself from [`Submission::make_bank`].
+/// Supports code written for earlier releases, in which [`Submission::make_bank`] returned the bank
+/// itself.
 impl std::ops::Deref for BankInstance {
     type Target = Arc<dyn Bank>;
 
@@ -34,44 +35,48 @@ impl std::ops::Deref for BankInstance {
     }
 }
 
-/// Requests to the process that hosts a bank. Only for code written against earlier releases.
+/// Interface for sending requests to the process that hosts a bank. This trait exists only for code
+/// written against earlier releases.
 pub trait BankProcess: Send + Sync {
-    /// Makes a call. Returns what it comes to, and how many lines were logged meanwhile: none where
-    /// that is not known.
+    /// Performs `call` on the bank. Returns the result and the number of lines that were logged
+    /// during the call. The line count is `None` if it is unknown.
     fn listen_to(&self, call: Call) -> (Result<Answer, BankError>, Option<u64>);
 
-    /// Makes a call that is paused at its point of choice of this number, counted from 0, until
-    /// somebody [resumes](Self::resume) it. Returns what it comes to; none where nobody can pause
-    /// it, and then it was not made.
+    /// Performs `call`, and pauses it at the scheduling point with index `point` (counted from 0)
+    /// until [`resume`](Self::resume) is called.
+    ///
+    /// Returns the result of the call. If pausing is not supported, returns `None` and does not
+    /// perform the call.
     fn pause(&self, call: Call, point: u64) -> Option<Result<Answer, BankError>>;
 
-    /// Where a call is paused, in words; none when none is.
+    /// Describes the location at which a call is paused. Returns `None` if no call is paused.
     fn paused_at(&self) -> Option<String>;
 
-    /// Lets the paused call go on.
+    /// Resumes the paused call.
     fn resume(&self);
 }
 
 type HostAggregator =
     Arc<dyn Fn(Solution, usize, Duration, GetWeatherData) -> Arc<dyn AggregatorHost> + Send + Sync>;
-/// Where the weather aggregators live.
+/// How a submission's weather aggregators are run: in this process or in another process.
 #[derive(Clone)]
-enum Weather {
-    Here(Aggregators),
-    Elsewhere(HostAggregator),
+enum WeatherHosting {
+    InProcess(Aggregators),
+    Remote(HostAggregator),
 }
 
 type MakeBank = Arc<dyn Fn() -> BankInstance + Send + Sync>;
 
-/// A submission: a name and the contracts it implements. Suites of contracts that it leaves out are
-/// reported as not implemented.
+/// A submission's name and the contracts that it implements. If the submission does not implement a
+/// contract, the suites of that contract are reported as not implemented.
 #[derive(Clone)]
 pub struct Submission {
-    /// The name, and the solutions that need no field here.
-    others: labapi::Submission,
+    /// The submission's name, and the solutions of all contracts that have no dedicated field in
+    /// this struct.
+    base: labapi::Submission,
     raft: Option<raft::object::Make>,
     raft_internals: Option<raft::object::Build>,
-    weather: Option<Weather>,
+    weather: Option<WeatherHosting>,
     bank: Option<MakeBank>,
     #[cfg(feature = "mapreduce")]
     mapreduce: Option<MapReduce>,
@@ -80,10 +85,10 @@ pub struct Submission {
 }
 
 impl Submission {
-    /// A submission that implements nothing yet.
+    /// Creates a submission that does not implement any contract yet.
     pub fn new(name: impl Into<String>) -> Self {
         Self {
-            others: labapi::Submission::new(name),
+            base: labapi::Submission::new(name),
             raft: None,
             raft_internals: None,
             weather: None,
@@ -95,14 +100,16 @@ impl Submission {
         }
     }
 
-    /// Implements the contract `C` of a course's own lab by the objects that `make` makes.
+    /// Registers a solution of `C`, the contract of a lab that a course wrote itself. The function
+    /// `make` creates the solution's objects.
     #[must_use]
     pub fn implement<C: Contract, O: Object<C>>(
         self,
         make: impl Fn(C::Init, Env<C::Event>) -> Arc<O> + Send + Sync + 'static,
     ) -> Self {
-        // Their objects report on the solution inside, so a submission must not replace them.
-        let ours = [
+        // The objects of the built-in contracts wrap a solution and report on its behaviour, so a
+        // submission must not replace those objects.
+        let builtin_kinds = [
             raft::object::Server::KIND,
             raft::object::Internals::KIND,
             raft::compacting::Compacting::KIND,
@@ -112,11 +119,11 @@ impl Submission {
             #[cfg(feature = "mapreduce")]
             mapreduce::process::KIND,
         ];
-        assert!(!ours.contains(&C::KIND), "`{}` has a method of its own", C::KIND);
-        Self { others: self.others.implement::<C, O>(make), ..self }
+        assert!(!builtin_kinds.contains(&C::KIND), "`{}` has a method of its own", C::KIND);
+        Self { base: self.base.implement::<C, O>(make), ..self }
     }
 
-    /// Implements Raft (suites `part1` to `part4`, `4a`, `4b`).
+    /// Registers `R` as the Raft implementation (suites `part1` to `part4`, `4a`, `4b`).
     #[must_use]
     pub fn raft<R: Raft>(mut self) -> Self {
         let make = |config| RaftInstance { raft: R::make(config), internals: None, process: None };
@@ -124,7 +131,8 @@ impl Submission {
         self
     }
 
-    /// Implements Raft by what `make` makes: for servers that live elsewhere.
+    /// Registers a function that creates Raft servers. Use this method for servers that run in
+    /// another process.
     #[must_use]
     pub fn raft_from(
         mut self,
@@ -134,9 +142,11 @@ impl Submission {
         self
     }
 
-    /// Implements Raft and opens its internals in one type: as [`raft`](Self::raft) and
-    /// [`raft_internals`](Self::raft_internals) together, and the checkers that watch a cluster
-    /// also read the state of its running servers, instead of only their traffic.
+    /// Registers `R` as the Raft implementation and exposes its internals, like calling both
+    /// [`raft`](Self::raft) and [`raft_internals`](Self::raft_internals).
+    ///
+    /// In addition, the checkers that monitor a cluster then read the state of the running servers,
+    /// and not only their network traffic.
     #[must_use]
     pub fn open_raft<R: Raft + RaftInternals>(mut self) -> Self {
         let make = |config| {
@@ -147,14 +157,15 @@ impl Submission {
         self.raft_internals::<R>()
     }
 
-    /// Opens Raft's internals (suite `p2unit`).
+    /// Exposes the internals of the Raft implementation `R` to the unit tests (suite `p2unit`).
     #[must_use]
     pub fn raft_internals<R: RaftInternals>(mut self) -> Self {
         self.raft_internals = Some(Arc::new(|state| Box::new(R::build(state))));
         self
     }
 
-    /// Opens the internals of what `build` builds: for servers that live elsewhere.
+    /// Registers a function that builds a Raft server in a given state and exposes its internals.
+    /// Use this method for servers that run in another process.
     #[must_use]
     pub fn raft_internals_from(
         mut self,
@@ -164,30 +175,32 @@ impl Submission {
         self
     }
 
-    /// Implements Raft's snapshots (suite `snapshots`), which explorations then draw, too.
+    /// Registers `R` as the Raft implementation with snapshots (suite `snapshots`). Explorations
+    /// then also generate scenarios with snapshots.
     #[must_use]
     pub fn raft_snapshots<R: Snapshots>(self) -> Self {
         let make: raft::compacting::Make = Arc::new(|config| R::make_with_snapshots(config));
-        Self { others: raft::compacting::implement(self.others, make), ..self }
+        Self { base: raft::compacting::implement(self.base, make), ..self }
     }
 
-    /// Implements the key/value service (suite `kv`).
+    /// Registers the server and the client of the key/value service (suite `kv`).
     #[must_use]
     pub fn kv<S: KvServer, C: KvClient>(self) -> Self {
-        Self { others: kv::object::implement::<S, C>(self.others), ..self }
+        Self { base: kv::object::implement::<S, C>(self.base), ..self }
     }
 
-    /// Implements the weather aggregator (suite `weather`): once with channels and no lock, once
-    /// with locks.
+    /// Registers the two weather aggregators (suite `weather`). The aggregator `channels` uses
+    /// channels and no lock, and the aggregator `mutex` uses locks.
     #[must_use]
     pub fn weather(mut self, channels: Aggregator, mutex: Aggregator) -> Self {
-        self.weather = Some(Weather::Here(Aggregators { channels, mutex }));
+        self.weather = Some(WeatherHosting::InProcess(Aggregators { channels, mutex }));
         self
     }
 
-    /// Implements the weather aggregator by what `host` runs, for aggregators that live elsewhere:
-    /// it is given which of the two, the number of stations, the period and the way to the
-    /// stations.
+    /// Registers a function that starts a weather aggregator in another process.
+    ///
+    /// The arguments of `host` are the solution to run (channels or mutex), the number of stations,
+    /// the averaging period, and the function that queries a station.
     #[must_use]
     pub fn weather_from(
         mut self,
@@ -196,11 +209,11 @@ impl Submission {
         + Sync
         + 'static,
     ) -> Self {
-        self.weather = Some(Weather::Elsewhere(Arc::new(host)));
+        self.weather = Some(WeatherHosting::Remote(Arc::new(host)));
         self
     }
 
-    /// Implements the bank (suite `bank`).
+    /// Registers `B` as the bank implementation (suite `bank`).
     #[must_use]
     pub fn bank<B: Bank>(mut self) -> Self {
         let make = || BankInstance { bank: Arc::new(B::new()), process: None };
@@ -208,14 +221,15 @@ impl Submission {
         self
     }
 
-    /// Implements the bank by what `make` makes: for banks that live elsewhere.
+    /// Registers a function that creates banks. Use this method for banks that run in another
+    /// process.
     #[must_use]
     pub fn bank_from(mut self, make: impl Fn() -> BankInstance + Send + Sync + 'static) -> Self {
         self.bank = Some(Arc::new(make));
         self
     }
 
-    /// Implements MapReduce (suite `mapreduce`).
+    /// Registers the MapReduce coordinator and worker (suite `mapreduce`).
     #[must_use]
     #[cfg(feature = "mapreduce")]
     pub fn mapreduce<C: Coordinator>(mut self, worker: Worker) -> Self {
@@ -225,7 +239,7 @@ impl Submission {
         self
     }
 
-    /// Implements the application `credit` (one test of the suite `mapreduce`).
+    /// Registers the MapReduce application `credit`, which one test of the suite `mapreduce` runs.
     #[must_use]
     #[cfg(feature = "mapreduce")]
     pub fn credit(mut self, app: impl Application) -> Self {
@@ -233,28 +247,30 @@ impl Submission {
         self
     }
 
-    /// The submission's name, for reports.
+    /// Returns the submission's name, which reports show.
     pub fn name(&self) -> &str {
-        self.others.name()
+        self.base.name()
     }
 
-    /// Whether [`raft`](Self::raft) was given.
+    /// Returns whether a Raft implementation was registered, for example with [`raft`](Self::raft).
     pub fn has_raft(&self) -> bool {
         self.raft.is_some()
     }
 
-    /// Whether [`raft_internals`](Self::raft_internals) was given.
+    /// Returns whether Raft's internals were exposed, for example with
+    /// [`raft_internals`](Self::raft_internals).
     pub fn has_raft_internals(&self) -> bool {
         self.raft_internals.is_some()
     }
 
-    /// Whether [`weather`](Self::weather) or [`weather_from`](Self::weather_from) was given.
+    /// Returns whether weather aggregators were registered with [`weather`](Self::weather) or
+    /// [`weather_from`](Self::weather_from).
     pub fn has_weather(&self) -> bool {
         self.weather.is_some()
     }
 
-    /// Has an aggregator hosted that lives elsewhere, as [`weather_from`](Self::weather_from) says;
-    /// none where none does.
+    /// Starts an aggregator in another process by calling the function that was passed to
+    /// [`weather_from`](Self::weather_from). Returns `None` if no such function was registered.
     pub fn host_aggregator(
         &self,
         solution: Solution,
@@ -263,72 +279,74 @@ impl Submission {
         get_weather_data: GetWeatherData,
     ) -> Option<Arc<dyn AggregatorHost>> {
         match self.weather.as_ref()? {
-            Weather::Here(_) => None,
-            Weather::Elsewhere(host) => Some(host(solution, k, period, get_weather_data)),
+            WeatherHosting::InProcess(_) => None,
+            WeatherHosting::Remote(host) => Some(host(solution, k, period, get_weather_data)),
         }
     }
 
-    /// Returns the submission's weather aggregators, if they live in this process.
+    /// Returns the submission's weather aggregators, or `None` if it has no aggregators that run in
+    /// this process.
     pub fn aggregators(&self) -> Option<Aggregators> {
         match self.weather.as_ref()? {
-            Weather::Here(both) => Some(*both),
-            Weather::Elsewhere(_) => None,
+            WeatherHosting::InProcess(aggregators) => Some(*aggregators),
+            WeatherHosting::Remote(_) => None,
         }
     }
 
-    /// Whether [`bank`](Self::bank) was given.
+    /// Returns whether a bank was registered, for example with [`bank`](Self::bank).
     pub fn has_bank(&self) -> bool {
         self.bank.is_some()
     }
 
-    /// Makes a bank without accounts; `None` when the submission has no bank.
+    /// Creates a bank without accounts. Returns `None` if the submission has no bank.
     pub fn make_bank(&self) -> Option<BankInstance> {
         Some((self.bank.as_ref()?)())
     }
 
-    /// Returns the submission's MapReduce, if it has one.
+    /// Returns the submission's MapReduce implementation, or `None` if none was registered.
     #[cfg(feature = "mapreduce")]
     pub fn map_reduce(&self) -> Option<MapReduce> {
         self.mapreduce
     }
 
-    /// Returns the submission's application `credit`, if it has one.
+    /// Returns the submission's MapReduce application `credit`, or `None` if none was registered.
     #[cfg(feature = "mapreduce")]
     pub fn credit_app(&self) -> Option<Arc<dyn Application>> {
         self.credit.clone()
     }
 
-    /// Makes a Raft server; `None` when the submission has no Raft.
+    /// Creates a Raft server. Returns `None` if the submission does not implement Raft.
     pub fn make_raft(&self, config: Config) -> Option<RaftInstance> {
         Some((self.raft.as_ref()?)(config))
     }
 
-    /// Builds a bare Raft server in a given state; `None` when the internals are not open.
+    /// Builds a Raft server in the given `state` for a unit test. Returns `None` if the submission
+    /// does not expose Raft's internals.
     pub fn build_raft(&self, state: State) -> Option<Box<dyn RaftInternals>> {
         Some((self.raft_internals.as_ref()?)(state))
     }
 }
 
 impl From<Submission> for labapi::Submission {
-    fn from(of: Submission) -> Self {
-        let mut all = of.others;
-        if let Some(make) = of.raft {
-            all = raft::object::implement(all, make);
+    fn from(submission: Submission) -> Self {
+        let mut converted = submission.base;
+        if let Some(make) = submission.raft {
+            converted = raft::object::implement(converted, make);
         }
-        if let Some(build) = of.raft_internals {
-            all = raft::object::implement_internals(all, build);
+        if let Some(build) = submission.raft_internals {
+            converted = raft::object::implement_internals(converted, build);
         }
-        if let Some(Weather::Here(both)) = of.weather {
-            all = weather::object::implement(all, both);
+        if let Some(WeatherHosting::InProcess(aggregators)) = submission.weather {
+            converted = weather::object::implement(converted, aggregators);
         }
-        if let Some(make) = of.bank {
-            all = bank::object::implement(all, move || make().bank);
+        if let Some(make) = submission.bank {
+            converted = bank::object::implement(converted, move || make().bank);
         }
         #[cfg(feature = "mapreduce")]
-        if let Some(job) = of.mapreduce {
-            all = mapreduce::process::implement(all, job, of.credit);
+        if let Some(map_reduce) = submission.mapreduce {
+            converted = mapreduce::process::implement(converted, map_reduce, submission.credit);
         }
-        all
+        converted
     }
 }
 

@@ -1,11 +1,12 @@
-//! A lab's types, and what an object is given.
+//! Defines the `Contract` and `Object` traits, and the environment that an object receives when it
+//! starts.
 
 use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 
 use labrpc::describe::Filter;
-/// Reads what [`encode`] has written.
+/// Deserializes bytes that [`encode`] produced.
 pub use labrpc::tap::decode;
 use labrpc::{ClientEnd, Service};
 use serde::Serialize;
@@ -13,8 +14,8 @@ use serde::de::DeserializeOwned;
 
 use crate::Persister;
 
-/// A value that travels between a test and an object. Every type with `Serialize`, `Deserialize`
-/// and `Debug` is one.
+/// A value that can be sent between a test and an object. This trait is implemented for every type
+/// that implements `Serialize`, `Deserialize` and `Debug`.
 ///
 /// ```
 /// #[derive(Debug, serde::Serialize, serde::Deserialize)]
@@ -30,10 +31,11 @@ pub trait Message: Serialize + DeserializeOwned + fmt::Debug + Send + 'static {}
 
 impl<T: Serialize + DeserializeOwned + fmt::Debug + Send + 'static> Message for T {}
 
-/// Returns `message` as bytes, for example to save them. [`decode`] reads them back.
+/// Serializes `message` to bytes, for example to persist it. Use [`decode`] to deserialize the
+/// bytes.
 ///
-/// The format is postcard's, which stores no field names. So serde's `untagged`, `flatten` and
-/// `skip_serializing_if` do not work with it.
+/// The format is postcard, which stores no field names. Therefore the serde attributes `untagged`,
+/// `flatten` and `skip_serializing_if` do not work.
 ///
 /// ```
 /// use labapi::{decode, encode};
@@ -46,10 +48,10 @@ pub fn encode(message: &impl Serialize) -> Vec<u8> {
     postcard::to_stdvec(message).expect("a contract's types can be encoded")
 }
 
-/// The types that a lab's tests and a solution exchange. A lab's `api` crate implements it on an
-/// empty struct.
+/// The types that a lab's tests and a solution exchange. A lab's `api` crate implements this trait
+/// on an empty struct.
 ///
-/// The contract says nothing of the RPCs between servers: each solution chooses its own.
+/// The contract does not define the RPCs between servers. Each solution defines its own RPCs.
 ///
 /// ```
 /// use labapi::Contract;
@@ -73,59 +75,64 @@ pub fn encode(message: &impl Serialize) -> Vec<u8> {
 /// pub struct Committed(pub u64, pub String);
 /// ```
 pub trait Contract: Sized + 'static {
-    /// The contract's name, which no other contract may have. `lab.toml` lists it in `contracts`,
-    /// and a suite names it in `needs`.
+    /// The unique name of the contract. `lab.toml` lists this name under `contracts`, and a suite
+    /// lists it under `needs`.
     const KIND: &'static str;
-    /// Picks the messages of RPCs that also travel as JSON, for logs and checkers. The function
-    /// gets the full name of the method and the name of the message's Rust type. By default it
-    /// picks all.
+    /// Filter that selects the RPC messages that are also sent as JSON, for logs and checkers. The
+    /// filter receives the full method name and the name of the message's Rust type. The default
+    /// filter selects all messages.
     const DESCRIBED: Filter = |_, _| true;
-    /// Whether an object in a process of its own gets its turn only when no thread of the test can
-    /// run. Then the calls of all those threads overlap, and no time passes meanwhile. Set it for a
-    /// lab that tests locking. The default is `false`.
+    /// Whether an object in a separate process is scheduled only when all threads of the test are
+    /// blocked. The calls of all those threads then overlap, and no simulated time passes while
+    /// they are collected. Set this flag for a lab that tests locking. The default is `false`.
     const GATHERS_CALLS: bool = false;
-    /// Whether a test of the toolkit checks the encoding of its types, so that no run has to.
+    /// Whether one of the toolkit's own tests checks that the contract's types can be serialized
+    /// and deserialized. If `true`, runs skip that check.
     #[doc(hidden)]
     const IS_ENCODING_TESTED: bool = false;
 
-    /// What an object is made from at each start, such as its number or its role.
+    /// The data from which an object is created at each start, such as its server number or its
+    /// role.
     type Init: Message;
-    /// What a test asks of the object: the argument of [`Object::call`].
+    /// A request from a test to the object. This type is the argument of [`Object::call`].
     type Call: Message;
-    /// What the object returns for a call.
+    /// The object's response to a call.
     type Answer: Message;
-    /// What the object tells the test unasked, through [`Events::emit`].
+    /// A notification that the object sends to the test through [`Events::emit`], without a
+    /// request.
     type Event: Message;
 
-    /// Returns the name of the thread that runs `call`, for logs. `None` runs the call without a
-    /// thread of its own, which is faster, but such a call must never wait. By default each call
-    /// has a thread named `call`.
+    /// Returns the name of the thread that runs `call`, for use in logs. By default, each call runs
+    /// on a new thread named `call`.
+    ///
+    /// Return `None` to run the call without a new thread. That is faster, but such a call must
+    /// never block.
     fn thread(call: &Self::Call) -> Option<Cow<'static, str>> {
         let _ = call;
         Some("call".into())
     }
 
-    /// Returns the call that tells a crashed object to end its threads, like Raft's `kill`. With
-    /// `None`, the default, it gets no such call.
+    /// Returns the call that tells a crashed object to stop its threads, like Raft's `kill`. The
+    /// default is `None`, which means that the object receives no such call.
     ///
-    /// It matters only where objects share the test's process, since threads cannot be ended from
-    /// outside there. Nothing that a crashed object saves, sends or emits counts.
+    /// This call matters only if objects run in the test's process, because their threads cannot be
+    /// stopped from outside. Anything that a crashed object saves, sends or emits is ignored.
     fn last_call() -> Option<Self::Call> {
         None
     }
 
-    /// Returns the text that logs show for the arguments or the reply of an RPC between objects.
+    /// Formats the arguments or the reply of an RPC between objects for the logs.
     ///
-    /// `method` is the RPC's full name, such as `Store.Put`. `json` is the message as JSON. The
-    /// default is that JSON without its quotation marks.
+    /// `method` is the RPC's full name, such as `Store.Put`. `json` is the message as JSON. By
+    /// default, this function returns the JSON without quotation marks.
     fn describe(method: &str, json: &str) -> String {
         let _ = method;
         if json == "null" { "()".to_owned() } else { json.replace('"', "") }
     }
 }
 
-/// A solution of the contract `C`: one server, from its start until it crashes. Many threads call
-/// it at once.
+/// One server of a solution of the contract `C`, from the server's start until its crash. Many
+/// threads call the object concurrently.
 ///
 /// ```
 /// # use std::sync::Arc;
@@ -159,30 +166,33 @@ pub trait Contract: Sized + 'static {
 /// assert!(Submission::new("mine").implement::<Counter, _>(new).has("counter"));
 /// ```
 pub trait Object<C: Contract>: Send + Sync + 'static {
-    /// Answers `call` of the test. It may wait, unless [`Contract::thread`] gives the call no
-    /// thread.
+    /// Handles `call`, a request from the test, and returns the answer. This method may block,
+    /// unless [`Contract::thread`] returns `None` for the call.
     fn call(&self, call: C::Call) -> C::Answer;
 
-    /// Returns the RPC services that its peers can call; none by default.
+    /// Returns the RPC services that the object's peers can call. The default is an empty list.
     fn services(self: Arc<Self>) -> Vec<Service> {
         Vec::new()
     }
 
-    /// Returns the names of the optional parts of the contract that it implements; none by default.
-    /// A test asks with [`Instance::has_feature`](crate::Instance::has_feature).
+    /// Returns the names of the optional parts of the contract that this object implements. The
+    /// default is an empty list. A test checks for a feature with
+    /// [`Instance::has_feature`](crate::Instance::has_feature).
     fn features(&self) -> Vec<String> {
         Vec::new()
     }
 
-    /// Is called once, after the object was made. Threads that are started here do not count among
-    /// [the object's threads](crate::Instance::threads), so it suits helper threads of a lab's API.
+    /// Runs once, after the object has been created.
+    ///
+    /// Threads that this method spawns are not listed among [the object's
+    /// threads](crate::Instance::threads). A lab's API can therefore spawn its helper threads here.
     fn ready(self: Arc<Self>) {}
 }
 
-/// What an object is given at its start: its peers, its storage, and the way to emit events of type
-/// `E`.
+/// The environment that an object receives when it starts. It contains the object's peers, its
+/// storage, and a sender for events of type `E`.
 ///
-/// `Env::default()` has no peers and empty storage, and drops all events.
+/// `Env::default()` has no peers and an empty storage, and discards all events.
 ///
 /// ```
 /// use labapi::{Env, decode, encode};
@@ -200,12 +210,13 @@ pub trait Object<C: Contract>: Send + Sync + 'static {
 /// ```
 #[derive(Debug)]
 pub struct Env<E> {
-    /// One client end for each server of the cluster, indexed by the server's number. A server's
-    /// own end is among them.
+    /// One RPC endpoint for each server of the cluster, indexed by server number. The list includes
+    /// this server's own endpoint.
     pub peers: Vec<ClientEnd>,
-    /// Stable storage: empty on the first start, else what was saved before the last crash.
+    /// The server's stable storage. It is empty on the first start. After a restart, it contains
+    /// the data that was saved before the crash.
     pub storage: Persister,
-    /// Where the object emits its events.
+    /// The sender with which the object emits events to the test.
     pub events: Events<E>,
 }
 
@@ -215,7 +226,8 @@ impl<E> Default for Env<E> {
     }
 }
 
-/// The sender of an object's events, which are of type `E`. Clones send to the same test.
+/// Sends an object's events, which have the type `E`, to the test. All clones send to the same
+/// test.
 ///
 /// ```
 /// use labapi::Events;
@@ -229,13 +241,13 @@ impl<E> Default for Env<E> {
 pub struct Events<E>(Arc<dyn Fn(E) + Send + Sync>);
 
 impl<E> Events<E> {
-    /// Returns a sender that calls `listener` with each event, on the thread that emits it.
+    /// Creates a sender that calls `listener` with each event, on the thread that emits the event.
     pub fn new(listener: impl Fn(E) + Send + Sync + 'static) -> Self {
         Self(Arc::new(listener))
     }
 
-    /// Tells the test that `event` has happened. The test's checker gets an object's events in the
-    /// order in which they were emitted.
+    /// Sends `event` to the test. The test's checker receives an object's events in the order in
+    /// which they were emitted.
     pub fn emit(&self, event: E) {
         (self.0)(event);
     }

@@ -1,12 +1,12 @@
-//! Earlier names of public items, which courses' crates may still use.
+//! Keeps the deprecated names of public items, because the crates of courses may still use them.
 
 use crate::{Contract, Instance};
 
 impl<C: Contract> Instance<C> {
     #[doc(hidden)]
     #[deprecated = "renamed to `contract_violated`"]
-    pub fn broke(&self, why: &str) -> ! {
-        self.contract_violated(why)
+    pub fn broke(&self, reason: &str) -> ! {
+        self.contract_violated(reason)
     }
 
     #[doc(hidden)]

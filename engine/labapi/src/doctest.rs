@@ -1,6 +1,7 @@
-//! A toy contract and its solution, which the examples in the docs share.
+//! Provides a toy contract and its solution for the documentation examples.
 //!
-//! The functions are generic or `#[inline]`, so only the examples compile them.
+//! The functions are generic or `#[inline]`, so their machine code is generated only for the
+//! examples.
 
 use std::sync::Arc;
 
@@ -11,7 +12,8 @@ use labrt::world::{self, Config};
 
 use crate::{Contract, Env, Instance, Object, Submission};
 
-/// A counter that starts at its `Init`. A call adds to it and returns the sum, after 1 s.
+/// Contract of a counter whose initial value is `Init`. Each call sleeps for 1 s, adds its argument
+/// to the counter, and returns the new sum.
 #[derive(Debug)]
 pub struct Counter;
 
@@ -39,7 +41,7 @@ impl Object<Counter> for Solution {
 /// Returns a submission that implements [`Counter`].
 #[inline]
 pub fn submission() -> Submission {
-    Submission::new("toy").implement(|first, env| Arc::new(Solution(Mutex::new(first), env)))
+    Submission::new("toy").implement(|initial, env| Arc::new(Solution(Mutex::new(initial), env)))
 }
 
 /// Runs `example` on the simulated clock, with a counter that starts at 0.

@@ -1,8 +1,10 @@
-//! Checks that a contract's types survive postcard, which writes no names of fields or variants.
+//! Checks that a contract's types can be serialized and deserialized with postcard, which stores no
+//! field names or variant names.
 //!
-//! The types are tried before the first object is made, with values that no submission has chosen.
-//! So a faulty type leaves the runs of all submissions undetermined, the reference's too. An answer
-//! or an event that fails to decode later is always the submission's failure.
+//! The check runs before the first object is created, and uses values that do not come from a
+//! submission. A faulty type therefore makes the verdict undetermined for every submission,
+//! including the reference. If an answer or an event fails to decode later, the failure is always
+//! attributed to the submission.
 
 use std::any::{TypeId, type_name};
 use std::cell::RefCell;
@@ -13,118 +15,139 @@ use protocol::Failure;
 
 use crate::{Contract, Message, decode};
 
-/// Length of a trial input. Zeros decode as 0, `None`, an empty list and an enum's first variant.
+/// Length of each generated input, in bytes. Zero bytes decode as 0, `None`, an empty list, or the
+/// first variant of an enum.
 const INPUT_BYTES: usize = 256;
-/// The most inputs that are tried for one type.
-const MOST_INPUTS: usize = 500;
-/// The largest number of one byte. Integers and lengths accept it; options and enums do not.
-const LARGE: u8 = 127;
+/// Limit on the number of inputs that are tried for one type.
+const MAX_INPUTS: usize = 500;
+/// The largest number that postcard encodes in one byte. This byte is valid as an integer or a
+/// length, but invalid as the tag of an `Option` or an enum.
+const MAX_ONE_BYTE_VARINT: u8 = 127;
 
-const CAUSES: &str = "serde's `untagged`, `tag`, `flatten`, `skip_serializing_if` or a one-sided \
-                      `skip`, or a `serde_json::Value`";
+const LIKELY_CAUSES: &str = "serde's `untagged`, `tag`, `flatten`, `skip_serializing_if` or a \
+                      one-sided `skip`, or a `serde_json::Value`";
 
-/// Ends the run as the course's mistake if one of the types of `C` does not survive.
-pub(crate) fn check<C: Contract>() {
+/// Checks that the types of `C` can be serialized and deserialized. If a type fails the check, ends
+/// the run and reports an error in the course's test suite.
+pub(crate) fn check_types<C: Contract>() {
     thread_local!(static CHECKED: RefCell<Vec<TypeId>> = RefCell::default());
-    if !C::IS_ENCODING_TESTED && !CHECKED.with_borrow(|all| all.contains(&TypeId::of::<C>())) {
+    if !C::IS_ENCODING_TESTED
+        && !CHECKED.with_borrow(|checked| checked.contains(&TypeId::of::<C>()))
+    {
         if let Some(name) = faulty_type::<C>() {
-            refuse(name);
+            reject_faulty_type(name);
         }
-        CHECKED.with_borrow_mut(|all| all.push(TypeId::of::<C>()));
+        CHECKED.with_borrow_mut(|checked| checked.push(TypeId::of::<C>()));
     }
 }
 
-/// Returns the name of the first type of `C` that does not survive its encoding.
+/// Returns the name of the first type of `C` that cannot be serialized and deserialized correctly,
+/// or `None` if all types pass the check.
 #[doc(hidden)]
 pub fn faulty_type<C: Contract>() -> Option<&'static str> {
-    fn name<T: Message>() -> Option<&'static str> {
-        search(trial::<T>).is_none().then(type_name::<T>)
+    fn name_if_faulty<T: Message>() -> Option<&'static str> {
+        find_valid_encodings(try_round_trip::<T>).is_none().then(type_name::<T>)
     }
-    name::<C::Init>().or_else(name::<C::Call>).or_else(name::<C::Answer>).or_else(name::<C::Event>)
+    name_if_faulty::<C::Init>()
+        .or_else(name_if_faulty::<C::Call>)
+        .or_else(name_if_faulty::<C::Answer>)
+        .or_else(name_if_faulty::<C::Event>)
 }
 
-/// Encodes a value that the test has made. If it does not survive, that is the course's mistake.
-pub(crate) fn of_test<T: Message>(value: &T) -> Vec<u8> {
+/// Serializes a value that the test created. If the bytes cannot be deserialized again, ends the
+/// run and reports an error in the course's test suite.
+pub(crate) fn encode_test_value<T: Message>(value: &T) -> Vec<u8> {
     let bytes = postcard::to_stdvec(value).ok().filter(|bytes| decode::<T>(bytes).is_some());
-    bytes.unwrap_or_else(|| refuse(type_name::<T>()))
+    bytes.unwrap_or_else(|| reject_faulty_type(type_name::<T>()))
 }
 
-/// Says that `what`, which an object has sent, is no `T`.
-pub(crate) fn refusal<T>(what: &str) -> String {
-    format!("{what} does not decode as `{}`", type_name::<T>())
+/// Returns the error message for data from an object that does not decode as `T`. `description`
+/// identifies the data, for example "an event".
+pub(crate) fn decode_error_message<T>(description: &str) -> String {
+    format!("{description} does not decode as `{}`", type_name::<T>())
 }
 
-fn refuse(name: &str) -> ! {
-    let why = format!(
-        "the contract's type `{name}` does not survive its encoding (postcard); remove {CAUSES} \
-         from it and from its fields"
+fn reject_faulty_type(name: &str) -> ! {
+    let message = format!(
+        "the contract's type `{name}` does not survive its encoding (postcard); remove \
+         {LIKELY_CAUSES} from it and from its fields"
     );
-    labrt::world::end(Failure::of_suite(&why, None))
+    labrt::world::end(Failure::of_suite(&message, None))
 }
 
-/// The result of decoding one input.
+/// The result of trying to decode one generated input.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Trial {
-    /// How many bytes were read.
-    read: usize,
-    /// Whether the input is a value of the type.
-    is_value: bool,
+pub(crate) struct DecodeAttempt {
+    /// Number of input bytes that the decoder consumed.
+    bytes_read: usize,
+    /// Whether the input decoded as a valid value of the type.
+    is_valid: bool,
 }
 
-/// Decodes `input`, and encodes and decodes its value again. None if that shows a faulty type.
-pub(crate) fn trial<T: Message>(input: &[u8]) -> Option<Trial> {
+/// Decodes `input` as `T`. If that succeeds, checks that the value can be encoded and decoded again
+/// without changing. Returns `None` if the attempt shows that the type `T` is faulty.
+pub(crate) fn try_round_trip<T: Message>(input: &[u8]) -> Option<DecodeAttempt> {
     let mut reader = postcard::Deserializer::from_bytes(input);
     let value = T::deserialize(&mut reader);
     let read = input.len() - reader.finalize().ok()?.len();
     match &value {
-        // The type asks what comes next, which postcard cannot say.
+        // The type needs a self-describing format, and postcard is not self-describing.
         Err(Error::WontImplement) => return None,
         Err(_) => {}
         Ok(value) => {
             let first = postcard::to_stdvec(value).ok()?;
             let second = postcard::to_stdvec(&decode::<T>(&first)?).ok()?;
-            is_alike(first, second).then_some(())?;
+            has_same_bytes(first, second).then_some(())?;
         }
     }
-    Some(Trial { read, is_value: value.is_ok() })
+    Some(DecodeAttempt { bytes_read: read, is_valid: value.is_ok() })
 }
 
-/// Whether two encodings are the same but for their order, which a hash map does not keep.
-fn is_alike(mut first: Vec<u8>, mut second: Vec<u8>) -> bool {
+/// Returns whether two encodings contain the same bytes in any order. The order is ignored because
+/// a hash map serializes its entries in an arbitrary order.
+fn has_same_bytes(mut first: Vec<u8>, mut second: Vec<u8>) -> bool {
     first.sort_unstable();
     second.sort_unstable();
     first == second
 }
 
-/// Tries a type with inputs that reach each variant, option and list in it, the simplest first.
-/// Returns the encoded values among them, or none at the first input that shows a faulty type.
-pub(crate) fn search(trial: fn(&[u8]) -> Option<Trial>) -> Option<Vec<Vec<u8>>> {
+/// Runs `try_input` on generated inputs that cover each variant, option and list of a type,
+/// starting with the simplest input.
+///
+/// Returns the inputs that are valid encodings. Returns `None` as soon as an input shows that the
+/// type is faulty.
+pub(crate) fn find_valid_encodings(
+    try_input: fn(&[u8]) -> Option<DecodeAttempt>,
+) -> Option<Vec<Vec<u8>>> {
     let zeros = [0; INPUT_BYTES];
-    // Each input comes with the place from which on it has only zeros.
-    let mut open = VecDeque::from([(zeros, 0, trial(&zeros)?)]);
-    let (mut inputs, mut values) = (0, Vec::new());
-    while let Some((input, from, before)) = open.pop_front() {
-        values.extend(before.is_value.then(|| input[..before.read].to_vec()));
-        if inputs >= MOST_INPUTS {
+    // Each queue entry contains an input, the offset from which that input is all zeros, and the
+    // result of decoding the input.
+    let mut queue = VecDeque::from([(zeros, 0, try_input(&zeros)?)]);
+    let (mut input_count, mut values) = (0, Vec::new());
+    while let Some((input, zeros_start, before)) = queue.pop_front() {
+        values.extend(before.is_valid.then(|| input[..before.bytes_read].to_vec()));
+        if input_count >= MAX_INPUTS {
             continue;
         }
-        for at in from..before.read {
-            let mut with = |byte| {
+        for offset in zeros_start..before.bytes_read {
+            let mut try_byte = |byte| {
                 let mut input = input;
-                input[at] = byte;
-                inputs += 1;
-                Some((input, trial(&input)?))
+                input[offset] = byte;
+                input_count += 1;
+                Some((input, try_input(&input)?))
             };
-            let is_refused = |it: Trial| !it.is_value && it.read == at + 1;
-            let is_choice = is_refused(with(LARGE)?.1);
-            for byte in 1..if is_choice { LARGE } else { 2 } {
-                let (input, after) = with(byte)?;
-                if is_refused(after) {
+            let is_rejected =
+                |attempt: DecodeAttempt| !attempt.is_valid && attempt.bytes_read == offset + 1;
+            let is_tag = is_rejected(try_byte(MAX_ONE_BYTE_VARINT)?.1);
+            for byte in 1..if is_tag { MAX_ONE_BYTE_VARINT } else { 2 } {
+                let (input, after) = try_byte(byte)?;
+                if is_rejected(after) {
                     break;
                 }
-                // Another integer leads nowhere new.
-                if is_choice || after != before {
-                    open.push_back((input, at + 1, after));
+                // Skip an input that only changes the value of an integer, because it reaches no
+                // new part of the type.
+                if is_tag || after != before {
+                    queue.push_back((input, offset + 1, after));
                 }
             }
         }
@@ -159,25 +182,27 @@ mod tests {
         enum Deep<T> { First(u64, u64), Second, Third { id: NonZeroU8, all: Vec<Option<T>> } }
     }
 
-    /// Whether `T` survives by itself, and deep inside another type.
-    fn verdicts<T: Message>() -> [bool; 2] {
-        [trial::<T>, trial::<BTreeMap<String, Deep<T>>>].map(|it| search(it).is_some())
+    /// Returns two results of the serialization check: for `T` alone, and for `T` nested deeply in
+    /// another type.
+    fn check_alone_and_nested<T: Message>() -> [bool; 2] {
+        [try_round_trip::<T>, try_round_trip::<BTreeMap<String, Deep<T>>>]
+            .map(|try_input| find_valid_encodings(try_input).is_some())
     }
 
     #[test]
     fn plain_types_survive() {
-        assert_eq!(verdicts::<()>(), [true; 2]);
-        assert_eq!(verdicts::<Plain>(), [true; 2]);
-        assert_eq!(verdicts::<Endless>(), [true; 2]);
-        assert_eq!(verdicts::<Result<Cached, String>>(), [true; 2]);
+        assert_eq!(check_alone_and_nested::<()>(), [true; 2]);
+        assert_eq!(check_alone_and_nested::<Plain>(), [true; 2]);
+        assert_eq!(check_alone_and_nested::<Endless>(), [true; 2]);
+        assert_eq!(check_alone_and_nested::<Result<Cached, String>>(), [true; 2]);
     }
 
     #[test]
     fn types_that_need_names_or_leave_fields_out_are_found() {
-        assert_eq!(verdicts::<Untagged>(), [false; 2]);
-        assert_eq!(verdicts::<Tagged>(), [false; 2]);
-        assert_eq!(verdicts::<Flat>(), [false; 2]);
-        assert_eq!(verdicts::<Sparse>(), [false; 2]);
-        assert_eq!(verdicts::<Unsent>(), [false; 2]);
+        assert_eq!(check_alone_and_nested::<Untagged>(), [false; 2]);
+        assert_eq!(check_alone_and_nested::<Tagged>(), [false; 2]);
+        assert_eq!(check_alone_and_nested::<Flat>(), [false; 2]);
+        assert_eq!(check_alone_and_nested::<Sparse>(), [false; 2]);
+        assert_eq!(check_alone_and_nested::<Unsent>(), [false; 2]);
     }
 }

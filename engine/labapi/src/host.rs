@@ -1,4 +1,5 @@
-//! Runs an object of any contract. A node has one host, and so has each object beside its test.
+//! Runs an object of any contract. Each object has one `Host`, whether the object runs in a node or
+//! in the test's process.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -17,44 +18,48 @@ use protocol::{Failure, FailureKind};
 
 use crate::{Contract, Env, Events, Object, Persister, Process, decode, encode, encoding, logged};
 
-/// An object that is to be made, with its contract's types as bytes.
+/// The parameters for creating an object. Values of the contract's types are stored as serialized
+/// bytes.
 pub struct Launch {
-    /// The object's name for people: `server 2`.
+    /// The object's human-readable name, such as `server 2`.
     pub name: Arc<str>,
-    /// See [`Contract::KIND`].
+    /// The name of the object's contract. See [`Contract::KIND`].
     pub kind: String,
-    /// See [`Contract::GATHERS_CALLS`].
+    /// Whether the object is scheduled only when all threads of the test are blocked. See
+    /// [`Contract::GATHERS_CALLS`].
     pub gathers_calls: bool,
-    /// See [`Contract::Init`].
+    /// The serialized [`Contract::Init`] value from which the object is created.
     pub init: Vec<u8>,
-    /// See [`Env::peers`].
+    /// The RPC endpoints of the cluster's servers. See [`Env::peers`].
     pub peers: Vec<ClientEnd>,
-    /// See [`Env::storage`].
+    /// The object's stable storage. See [`Env::storage`].
     pub storage: Persister,
-    /// Takes an event, and says whether it is one of the contract's.
+    /// Callback that receives each serialized event. It returns `false` if the bytes do not decode
+    /// as the contract's event type.
     pub events: Listener,
 }
 
-/// See [`Launch::events`].
+/// Callback that receives an object's serialized events. See [`Launch::events`].
 pub type Listener = Arc<dyn Fn(Vec<u8>) -> bool + Send + Sync>;
 
-/// Makes objects of one contract.
-pub(crate) type Factory = Arc<dyn Fn(Launch) -> Arc<dyn Erased> + Send + Sync>;
+/// A function that creates objects of one contract.
+pub(crate) type Factory = Arc<dyn Fn(Launch) -> Arc<dyn ErasedObject> + Send + Sync>;
 
-/// A call that is decoded: the name of its thread, and its work.
-type Prepared = (Option<Cow<'static, str>>, Box<dyn FnOnce() -> Vec<u8> + Send>);
+/// A decoded call that is ready to run. It consists of an optional thread name and a closure that
+/// performs the call and returns the serialized answer.
+type PreparedCall = (Option<Cow<'static, str>>, Box<dyn FnOnce() -> Vec<u8> + Send>);
 
-/// An [`Object`] whose types are bytes.
-pub(crate) trait Erased: Send + Sync {
-    fn prepare(&self, call: &[u8]) -> Prepared;
+/// A type-erased [`Object`], which receives calls and returns answers as serialized bytes.
+pub(crate) trait ErasedObject: Send + Sync {
+    fn prepare(&self, call: &[u8]) -> PreparedCall;
     fn services(&self) -> (Vec<Service>, Filter);
     fn features(&self) -> Vec<String>;
     fn ready(&self);
 }
 
-impl<C: Contract> Erased for Arc<dyn Object<C>> {
-    fn prepare(&self, call: &[u8]) -> Prepared {
-        let (object, call) = (Arc::clone(self), decode(call).expect(SAME_TYPES));
+impl<C: Contract> ErasedObject for Arc<dyn Object<C>> {
+    fn prepare(&self, call: &[u8]) -> PreparedCall {
+        let (object, call) = (Arc::clone(self), decode(call).expect(SAME_CONTRACT));
         (C::thread(&call), Box::new(move || encode(&object.call(call))))
     }
 
@@ -71,9 +76,10 @@ impl<C: Contract> Erased for Arc<dyn Object<C>> {
     }
 }
 
-const SAME_TYPES: &str = "test and solution have the same contract";
+const SAME_CONTRACT: &str = "test and solution have the same contract";
 
-/// The factory that has its objects from `make`.
+/// Wraps `make` in a type-erased factory, which decodes the `Init` value and encodes the object's
+/// events.
 pub(crate) fn factory<C: Contract>(
     make: impl Fn(C::Init, Env<C::Event>) -> Arc<dyn Object<C>> + Send + Sync + 'static,
 ) -> Factory {
@@ -81,59 +87,61 @@ pub(crate) fn factory<C: Contract>(
         let peers = peers.into_iter().map(|peer| peer.describing(C::DESCRIBED)).collect();
         let events = Events::new(move |event| {
             if !events(encode(&event)) {
-                broke(&name, &encoding::refusal::<C::Event>("an event"));
+                report_violation(&name, &encoding::decode_error_message::<C::Event>("an event"));
             }
         });
-        Arc::new(make(decode(&init).expect(SAME_TYPES), Env { peers, storage, events }))
+        Arc::new(make(decode(&init).expect(SAME_CONTRACT), Env { peers, storage, events }))
     })
 }
 
-/// An object, and the threads that it has started.
+/// A running object, together with the group of threads that the object has spawned.
 #[derive(Clone)]
 pub struct Host {
     name: Arc<str>,
-    object: Arc<dyn Erased>,
+    object: Arc<dyn ErasedObject>,
     group: Group,
 }
 
 impl Host {
-    /// Makes an object on a thread that [works for](Builder::works_for) `caller`.
+    /// Creates an object on a new thread that [works for](Builder::works_for) the thread `caller`,
+    /// and waits until the object exists.
     pub(crate) fn new(factory: Factory, launch: Launch, caller: u32) -> Self {
-        let (name, group, made) = (Arc::clone(&launch.name), Group::new(), Slot::new());
-        let place = made.clone();
-        let maker = Builder::new().server(Arc::clone(&name)).name("make").group(&group);
-        maker.works_for(caller).spawn(move || place.set(factory(launch)));
-        Self { name, object: made.wait(), group }
+        let (name, group, slot) = (Arc::clone(&launch.name), Group::new(), Slot::new());
+        let slot_writer = slot.clone();
+        let builder = Builder::new().server(Arc::clone(&name)).name("make").group(&group);
+        builder.works_for(caller).spawn(move || slot_writer.set(factory(launch)));
+        Self { name, object: slot.wait(), group }
     }
 
-    /// The server that answers the object's peers.
+    /// Returns an RPC server that handles the requests from the object's peers.
     pub fn server(&self) -> Server {
-        let (services, described) = self.object.services();
-        services.into_iter().fold(Server::new(), Server::service).describing(described)
+        let (services, json_filter) = self.object.services();
+        services.into_iter().fold(Server::new(), Server::service).describing(json_filter)
     }
 
-    /// See [`Object::ready`].
+    /// Notifies the object that it has been created, by calling [`Object::ready`].
     pub fn ready(&self) {
         thread::with_server(Arc::clone(&self.name), || self.object.ready());
     }
 
-    /// A builder for a thread that counts as the object's.
+    /// Returns a builder for a thread that belongs to the object's thread group.
     pub fn thread(&self, name: &str) -> Builder {
         Builder::new().server(Arc::clone(&self.name)).name(name).group(&self.group)
     }
 
-    /// Makes `call` for `caller`, and hands its value to `done`.
+    /// Performs `call` on behalf of the thread `caller`, and passes the result to the callback
+    /// `on_done`. The call either finishes immediately or runs on a new thread.
     pub fn take<T: Send + 'static>(
         &self,
         call: Call,
         caller: u32,
-        done: impl FnOnce(Value) -> T + Send + 'static,
+        on_done: impl FnOnce(Value) -> T + Send + 'static,
     ) -> Taken<T> {
         let value = match call {
             Call::Object(call) => match self.object.prepare(&call) {
                 (None, work) => Value::Answer(work().into()),
                 (Some(name), work) => {
-                    let work = move || done(Value::Answer(work().into()));
+                    let work = move || on_done(Value::Answer(work().into()));
                     return Taken::Running(self.thread(&name).works_for(caller).spawn(work));
                 }
             },
@@ -147,35 +155,36 @@ impl Host {
                 self.group.resume();
                 Value::Done
             }
-            Call::LoggedLines => Value::Count(logged::lines()),
-            // Only a node merges saves.
+            Call::LoggedLines => Value::Count(logged::line_count()),
+            // There is nothing to do here, because only a node merges consecutive saves.
             Call::SeparateSaves(_) => Value::Done,
         };
-        Taken::Done(done(value))
+        Taken::Done(on_done(value))
     }
 }
 
-/// A call that a host has taken.
+/// The status of a call that was passed to a `Host`.
 pub enum Taken<T> {
-    /// It is over.
+    /// The call has already finished with this result.
     Done(T),
-    /// This thread makes it.
+    /// The call is running on the thread with this join handle.
     Running(JoinHandle<T>),
 }
 
-/// A host beside the test.
+/// Lets a test call an object that runs in the test's own process.
 impl Process for Host {
     fn call(&self, call: Call, timeout: Option<Duration>) -> Option<Value> {
-        // Setting a slot would be one more point of choice of the object's.
+        // Return the value through the join handle instead of a `Slot`, because setting a slot
+        // would add a scheduling point to the object's thread.
         let running = match self.take(call, thread::ordinal(), |value| value) {
             Taken::Done(value) => return Some(value),
             Taken::Running(running) => running,
         };
-        // A panic has ended the world.
+        // `join` fails only if the call panicked, and such a panic has already ended the run.
         let Some(timeout) = timeout else { return running.join().ok() };
         let value = Slot::new();
-        let place = value.clone();
-        Builder::new().name("caller").spawn(move || place.set(running.join().ok()));
+        let slot_writer = value.clone();
+        Builder::new().name("caller").spawn(move || slot_writer.set(running.join().ok()));
         value.wait_timeout(timeout).flatten()
     }
 
@@ -191,30 +200,33 @@ impl Process for Host {
         self.object.features()
     }
 
-    fn broke(&self, why: &str) -> ! {
-        broke(&self.name, why)
+    fn broke(&self, reason: &str) -> ! {
+        report_violation(&self.name, reason)
     }
 }
 
-/// Ends the run, since the object `name` has broken its contract.
-fn broke(name: &str, why: &str) -> ! {
-    // A panic on the test's thread would be taken for a mistake of the suite.
-    let message = format!("{name} broke its contract: {why}");
+/// Ends the run with a failure, because the object `name` has violated its contract.
+fn report_violation(name: &str, reason: &str) -> ! {
+    // End the run explicitly, because a panic on the test's thread would be reported as a bug in
+    // the test suite.
+    let message = format!("{name} broke its contract: {reason}");
     labrt::world::end(Failure::new(FailureKind::Crash, message))
 }
 
-/// Removes the places in code that hosts a submission: they tell its author nothing.
+/// Removes from `threads` the source locations that are in the toolkit's hosting code. Those
+/// locations do not help the author of a submission.
 pub fn without_our_places(mut threads: Vec<Thread>) -> Vec<Thread> {
     for thread in &mut threads {
-        thread.at.take_if(|at| is_ours(at));
+        thread.at.take_if(|location| is_ours(location));
     }
     threads
 }
 
-/// Whether a place is in code that hosts a submission.
-pub fn is_ours(at: &str) -> bool {
+/// Returns whether the source `location` is in the toolkit code that hosts a submission: `labapi`,
+/// `node`, or the API crate of a lab.
+pub fn is_ours(location: &str) -> bool {
     let toolkit = file!().strip_suffix("engine/labapi/src/host.rs");
-    let parts = toolkit.and_then(|top| at.strip_prefix(top)).unwrap_or_default().split('/');
+    let parts = toolkit.and_then(|root| location.strip_prefix(root)).unwrap_or_default().split('/');
     matches!(
         parts.collect::<Vec<_>>()[..],
         ["engine", "labapi" | "node", ..] | ["labs", _, "api", ..]
@@ -233,9 +245,16 @@ mod tests {
 
     #[test]
     fn only_places_of_ours_are_removed() {
-        let at =
-            |at: &str| Thread { name: "t".into(), wait: None, at: Some(at.into()), holds: vec![] };
-        let left = without_our_places(vec![at("src/lib.rs:8:9"), at(concat!(file!(), ":1:2"))]);
-        assert_eq!(left, [at("src/lib.rs:8:9"), Thread { at: None, ..at("") }]);
+        let thread_at = |location: &str| Thread {
+            name: "t".into(),
+            wait: None,
+            at: Some(location.into()),
+            holds: vec![],
+        };
+        let stripped = without_our_places(vec![
+            thread_at("src/lib.rs:8:9"),
+            thread_at(concat!(file!(), ":1:2")),
+        ]);
+        assert_eq!(stripped, [thread_at("src/lib.rs:8:9"), Thread { at: None, ..thread_at("") }]);
     }
 }

@@ -1,4 +1,4 @@
-//! An object, as a test calls it.
+//! Defines `Instance`, the handle through which a test calls an object.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -11,38 +11,42 @@ use protocol::node::{Call, Value};
 
 use crate::{Contract, decode, encoding};
 
-/// Where an object lives: beside the test, or in a node.
+/// Interface to the host of an object. The host is either the test's own process or a node.
 #[doc(hidden)]
 pub trait Process: Send + Sync {
-    /// Makes a call and waits for its value; none after `timeout`. A node that has ended answers
-    /// nobody.
+    /// Performs `call` and waits for the result. Returns `None` if `timeout` expires first. A node
+    /// that has exited never responds.
     fn call(&self, call: Call, timeout: Option<Duration>) -> Option<Value>;
 
-    /// Makes a call that nobody waits for.
+    /// Starts `call` without waiting for its result.
     fn tell(&self, call: Call);
 
-    /// See [`Object::services`](crate::Object::services).
+    /// Returns the RPC services that the object's peers can call. See
+    /// [`Object::services`](crate::Object::services).
     fn services(self: Arc<Self>) -> Vec<Service> {
         Vec::new()
     }
 
-    /// See [`Object::features`](crate::Object::features).
+    /// Returns the optional features that the object implements. See
+    /// [`Object::features`](crate::Object::features).
     fn features(&self) -> Vec<String> {
         Vec::new()
     }
 
-    /// Ends the run, since the object has broken its contract in this way.
-    fn broke(&self, why: &str) -> !;
+    /// Ends the run with a failure, because the object has violated its contract. The argument
+    /// describes the violation.
+    fn broke(&self, reason: &str) -> !;
 
-    /// Ends a node. Threads beside the test cannot be ended, and go on.
+    /// Terminates the node that hosts the object. If the object runs in the test's process, its
+    /// threads cannot be stopped and keep running.
     fn end(&self) {}
 }
 
-/// A test's handle on one object of the contract `C`.
-/// [`Submission::start`](crate::Submission::start) returns it.
+/// A test's handle to one object of the contract `C`.
+/// [`Submission::start`](crate::Submission::start) returns this handle.
 ///
-/// Clones call the same object. If the object has a process of its own, that process ends with the
-/// last clone.
+/// All clones call the same object. If the object runs in a separate process, that process is
+/// terminated when the last clone is dropped.
 ///
 /// ```
 /// # labapi::doctest::run(|counter| {
@@ -53,13 +57,14 @@ pub trait Process: Send + Sync {
 /// ```
 pub struct Instance<C> {
     process: Arc<dyn Process>,
-    owner: Option<Arc<Owner>>,
+    owner: Option<Arc<ProcessGuard>>,
     contract: PhantomData<fn() -> C>,
 }
 
-struct Owner(Arc<dyn Process>);
+/// Terminates the object's process when dropped.
+struct ProcessGuard(Arc<dyn Process>);
 
-impl Drop for Owner {
+impl Drop for ProcessGuard {
     fn drop(&mut self) {
         self.0.end();
     }
@@ -67,24 +72,24 @@ impl Drop for Owner {
 
 impl<C: Contract> Instance<C> {
     pub(crate) fn new(process: Arc<dyn Process>) -> Self {
-        let owner = Some(Arc::new(Owner(Arc::clone(&process))));
+        let owner = Some(Arc::new(ProcessGuard(Arc::clone(&process))));
         Self { process, owner, contract: PhantomData }
     }
 
-    /// Returns a clone that does not keep the object's process alive. Give it to a thread that may
-    /// wait for ever.
+    /// Returns a clone that does not keep the object's process alive. Give such a clone to a thread
+    /// that may block forever.
     #[must_use]
     pub fn borrowed(&self) -> Self {
         Self { owner: None, ..self.clone() }
     }
 
-    /// Makes `call`, waits without a limit, and returns the answer.
+    /// Sends `call` to the object, waits without a timeout, and returns the answer.
     pub fn call(&self, call: &C::Call) -> C::Answer {
-        self.answer(call, None).expect("only a timeout ends the wait")
+        self.call_and_decode(call, None).expect("only a timeout ends the wait")
     }
 
-    /// Makes `call` and returns the answer, or `None` if it has not returned within `timeout`. The
-    /// object then goes on with the call.
+    /// Sends `call` to the object and returns the answer. Returns `None` if the call does not
+    /// finish within `timeout`. In that case the object continues to process the call.
     ///
     /// ```
     /// # use labrt::time::Duration;
@@ -95,10 +100,10 @@ impl<C: Contract> Instance<C> {
     /// # });
     /// ```
     pub fn call_timeout(&self, call: &C::Call, timeout: Duration) -> Option<C::Answer> {
-        self.answer(call, Some(timeout))
+        self.call_and_decode(call, Some(timeout))
     }
 
-    /// Makes `call` and returns at once. The answer is dropped.
+    /// Sends `call` to the object and returns immediately. The answer is discarded.
     ///
     /// ```
     /// # use labrt::time::Duration;
@@ -109,76 +114,80 @@ impl<C: Contract> Instance<C> {
     /// # });
     /// ```
     pub fn tell(&self, call: &C::Call) {
-        self.process.tell(Call::Object(encoding::of_test(call).into()));
+        self.process.tell(Call::Object(encoding::encode_test_value(call).into()));
     }
 
-    fn answer(&self, call: &C::Call, timeout: Option<Duration>) -> Option<C::Answer> {
-        let value = self.process.call(Call::Object(encoding::of_test(call).into()), timeout)?;
+    fn call_and_decode(&self, call: &C::Call, timeout: Option<Duration>) -> Option<C::Answer> {
+        let value =
+            self.process.call(Call::Object(encoding::encode_test_value(call).into()), timeout)?;
         let Value::Answer(answer) = &value else { self.unexpected(&value) };
-        let why = || encoding::refusal::<C::Answer>("an answer");
-        Some(decode(answer).unwrap_or_else(|| self.contract_violated(&why())))
+        let reason = || encoding::decode_error_message::<C::Answer>("an answer");
+        Some(decode(answer).unwrap_or_else(|| self.contract_violated(&reason())))
     }
 
-    /// Ends the run with a failure of the submission, because `answer` does not fit the call that
-    /// was made. Use it in the last arm of a `match` on an answer.
+    /// Ends the run with a failure of the submission, because `answer` is not a valid response to
+    /// the call. Use this method in the last arm of a `match` on an answer.
     pub fn unexpected(&self, answer: &dyn fmt::Debug) -> ! {
         self.contract_violated(&format!("a call was answered by {answer:?}"))
     }
 
-    /// Ends the run with a failure of the submission. `why` completes the message `NAME broke its
-    /// contract: …`.
-    pub fn contract_violated(&self, why: &str) -> ! {
-        self.process.broke(why)
+    /// Ends the run with a failure of the submission. The failure message is
+    /// `NAME broke its contract: `, followed by `reason`.
+    pub fn contract_violated(&self, reason: &str) -> ! {
+        self.process.broke(reason)
     }
 
-    /// Returns the RPC services that the object's peers can call, to put them on a network.
+    /// Returns the RPC services that the object's peers can call, so that a test can register them
+    /// on a network.
     pub fn services(&self) -> Vec<Service> {
         Arc::clone(&self.process).services()
     }
 
     /// Returns whether the object lists `feature` in [`Object::features`](crate::Object::features).
     pub fn has_feature(&self, feature: &str) -> bool {
-        self.process.features().iter().any(|it| it == feature)
+        self.process.features().iter().any(|name| name == feature)
     }
 
-    /// Returns the object's live threads; `None` if its process does not tell them.
+    /// Returns the object's live threads, or `None` if the object's process does not report them.
     ///
-    /// Each has a `name`, a `wait` that is `None` while it can run, and the place `at` which it
-    /// waits.
+    /// Each thread has a `name`, a `wait` field that is `None` while the thread is runnable, and an
+    /// `at` field with the source location at which the thread is blocked.
     pub fn threads(&self) -> Option<Vec<Thread>> {
         let Value::Threads(threads) = self.process.call(Call::Threads, None)? else { return None };
         Some(threads)
     }
 
-    /// Pauses whichever thread of the object reaches the scheduling point number `point`, counted
-    /// from now and from 0. Each use of a lock, a channel or the clock's `sleep` is such a point.
-    /// On the real clock it does nothing.
+    /// Pauses the thread of the object that reaches the scheduling point with index `point`. Index
+    /// 0 is the next scheduling point. Each use of a lock, a channel or `sleep` is a scheduling
+    /// point.
+    ///
+    /// This method does nothing on the real clock.
     pub fn pause_at(&self, point: u64) {
         self.process.tell(Call::PauseAt(point));
     }
 
-    /// Returns the place in the sources at which [`pause_at`](Self::pause_at) has paused a thread;
+    /// Returns the source location at which [`pause_at`](Self::pause_at) has paused a thread, or
     /// `None` if no thread is paused.
     pub fn paused_at(&self) -> Option<String> {
-        let Value::Place(place) = self.process.call(Call::PausedAt, None)? else { return None };
-        place
+        let Value::Place(location) = self.process.call(Call::PausedAt, None)? else { return None };
+        location
     }
 
-    /// Lets the thread go on that [`pause_at`](Self::pause_at) has paused.
+    /// Resumes the thread that [`pause_at`](Self::pause_at) has paused.
     pub fn resume(&self) {
         self.process.call(Call::Resume, None);
     }
 
-    /// Returns how many lines the object's process has logged with `tracing`; `None` if nobody
-    /// counts them, as in a unit test.
+    /// Returns the number of lines that the object's process has logged with `tracing`. Returns
+    /// `None` if lines are not being counted, as in a unit test.
     pub fn logged_lines(&self) -> Option<u64> {
         let Value::Count(lines) = self.process.call(Call::LoggedLines, None)? else { return None };
         lines
     }
 
-    /// Lets each of the object's next `count` saves reach the storage by itself, so that a crash
-    /// can come between them. Otherwise an object in a process of its own merges saves that follow
-    /// each other at once.
+    /// Makes the object write each of its next `count` saves to the storage separately, so that a
+    /// crash can happen between two saves. By default, an object in a separate process merges saves
+    /// that directly follow each other.
     pub fn separate_saves(&self, count: u32) {
         self.process.tell(Call::SeparateSaves(count));
     }

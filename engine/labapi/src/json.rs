@@ -1,4 +1,4 @@
-//! A contract's types as JSON, for solutions in other languages.
+//! Converts a contract's types to and from JSON, for solutions in other languages.
 
 use std::any::type_name;
 use std::collections::BTreeSet;
@@ -7,48 +7,52 @@ use std::sync::Arc;
 use serde::de::Error as _;
 use serde_json::{Error, Result, Value};
 
-use crate::encoding::{self, Trial};
+use crate::encoding::{self, DecodeAttempt};
 use crate::host::Launch;
 use crate::{Contract, Message, Process, decode, encode};
 
-/// Examples show what lies up to this many levels deep. A recursive type has no end.
+/// Maximum nesting depth that the generated examples must cover. The limit is needed because a
+/// recursive type has unbounded depth.
 const MAX_DEPTH: usize = 6;
 
-/// Makes an object in another language. Its last argument is the object's number in its cluster.
+/// A function that starts an object written in another language. The last argument is the object's
+/// index in its cluster.
 pub type Launcher = Arc<dyn Fn(Launch, Codec, usize) -> Arc<dyn Process> + Send + Sync>;
 
-/// Reads a value of one type from JSON, and returns it [encoded](encode).
+/// A function that parses a value of one type from JSON, and returns the value as [encoded](encode)
+/// bytes.
 pub type Reader = fn(Value) -> Result<Vec<u8>>;
 
-/// Converts between JSON and the encoded values of one contract.
+/// Converts the values of one contract between JSON and their binary encoding.
 #[derive(Clone, Copy, Debug)]
 pub struct Codec {
-    /// See [`Contract::Init`].
+    /// JSON converter for the type [`Contract::Init`].
     pub init: Type,
-    /// See [`Contract::Call`].
+    /// JSON converter for the type [`Contract::Call`].
     pub call: Type,
-    /// See [`Contract::Answer`].
+    /// JSON converter for the type [`Contract::Answer`].
     pub answer: Type,
-    /// See [`Contract::Event`].
+    /// JSON converter for the type [`Contract::Event`].
     pub event: Type,
-    /// Reads an answer. Only what a program writes has a reader, since each is slow to compile.
+    /// Parses an answer from JSON. Only the types that a solution sends (answers and events) have a
+    /// parser, because each parser is slow to compile.
     pub read_answer: Reader,
-    /// Reads an event.
+    /// Parses an event from JSON.
     pub read_event: Reader,
-    /// Returns [`Contract::last_call`], encoded.
+    /// Returns the serialized result of [`Contract::last_call`].
     pub last_call: fn() -> Option<Vec<u8>>,
 }
 
 impl Codec {
-    pub(crate) fn of<C: Contract>() -> Self {
+    pub(crate) fn for_contract<C: Contract>() -> Self {
         fn read<T: Message>(json: Value) -> Result<Vec<u8>> {
             T::deserialize(&json).map(|value| encode(&value))
         }
         Self {
-            init: Type::of::<C::Init>(),
-            call: Type::of::<C::Call>(),
-            answer: Type::of::<C::Answer>(),
-            event: Type::of::<C::Event>(),
+            init: Type::new::<C::Init>(),
+            call: Type::new::<C::Call>(),
+            answer: Type::new::<C::Answer>(),
+            event: Type::new::<C::Event>(),
             read_answer: read::<C::Answer>,
             read_event: read::<C::Event>,
             last_call: || C::last_call().map(|call| encode(&call)),
@@ -56,54 +60,60 @@ impl Codec {
     }
 }
 
-/// One of a contract's types.
+/// Converts the values of one of a contract's types to JSON, and generates example values.
 #[derive(Clone, Copy, Debug)]
 pub struct Type {
     name: &'static str,
-    trial: fn(&[u8]) -> Option<Trial>,
-    write: fn(&[u8]) -> Result<Value>,
+    try_round_trip: fn(&[u8]) -> Option<DecodeAttempt>,
+    encoded_to_json: fn(&[u8]) -> Result<Value>,
 }
 
 impl Type {
-    fn of<T: Message>() -> Self {
+    fn new<T: Message>() -> Self {
         let write = |bytes: &[u8]| serde_json::to_value(decode::<T>(bytes));
-        Self { name: type_name::<T>(), trial: encoding::trial::<T>, write }
+        Self {
+            name: type_name::<T>(),
+            try_round_trip: encoding::try_round_trip::<T>,
+            encoded_to_json: write,
+        }
     }
 
-    /// Returns an encoded value of this type as JSON.
+    /// Converts an encoded value of this type to JSON.
     ///
     /// # Errors
-    /// When JSON cannot express it, as with a map whose keys are tuples.
+    /// Fails if JSON cannot represent the value, for example a map whose keys are tuples.
     pub fn to_json(&self, encoded: &[u8]) -> Result<Value> {
-        (self.write)(encoded).map_err(|why| {
+        (self.encoded_to_json)(encoded).map_err(|error| {
             Error::custom(format!(
-                "the contract's type `{}` cannot be written as JSON ({why}); use strings or \
+                "the contract's type `{}` cannot be written as JSON ({error}); use strings or \
                  numbers as keys of maps, and numbers of at most 64 bits",
                 self.name
             ))
         })
     }
 
-    /// Returns a few values that together show each variant, field and list of this type, in the
-    /// order of the variants.
+    /// Returns a few example values that together cover each variant, field and list of this type.
+    /// The examples are sorted in the order of the variants.
     ///
     /// # Errors
-    /// When JSON cannot express one of them.
+    /// Fails if JSON cannot represent one of the values.
     pub fn examples(&self) -> Result<Vec<Value>> {
         let mut candidates = Vec::new();
-        for encoded in encoding::search(self.trial).unwrap_or_default() {
-            // The search fills strings with zero bytes.
+        for encoded in encoding::find_valid_encodings(self.try_round_trip).unwrap_or_default() {
+            // The generated strings consist of zero bytes, so replace those bytes with a readable
+            // letter.
             let text = self.to_json(&encoded)?.to_string().replace("\\u0000", "x");
             let Ok(value) = serde_json::from_str::<Value>(&text) else { continue };
-            candidates.push((paths(&value, "", MAX_DEPTH), encoded, value));
+            candidates.push((json_paths(&value, "", MAX_DEPTH), encoded, value));
         }
-        // A greedy set cover. Of equals, the earliest is the simplest.
-        let (mut shown, mut chosen) = (BTreeSet::new(), Vec::new());
+        // Choose examples greedily until they cover all JSON paths. On a tie, prefer the earliest
+        // candidate, because it is the simplest.
+        let (mut covered, mut chosen) = (BTreeSet::new(), Vec::new());
         while let Some((paths, encoded, value)) = (candidates.iter().rev())
-            .filter(|(paths, ..)| !paths.is_subset(&shown))
-            .max_by_key(|(paths, ..)| (paths.difference(&shown).count(), paths.len()))
+            .filter(|(paths, ..)| !paths.is_subset(&covered))
+            .max_by_key(|(paths, ..)| (paths.difference(&covered).count(), paths.len()))
         {
-            shown.extend(paths.iter().cloned());
+            covered.extend(paths.iter().cloned());
             chosen.push((encoded, value));
         }
         chosen.sort_by_key(|(encoded, _)| *encoded);
@@ -111,22 +121,28 @@ impl Type {
     }
 }
 
-/// Returns the path of each part of `value`, which lies at `path`, down to `depth` more levels.
-fn paths(value: &Value, path: &str, depth: usize) -> BTreeSet<String> {
-    let below = |key: &str, part| paths(part, &format!("{path}/{key}"), depth - 1);
-    let mut all = match value {
+/// Returns the JSON paths of `value` and of its nested values, down to `depth` more levels. `path`
+/// is the path of `value` itself.
+fn json_paths(value: &Value, path: &str, depth: usize) -> BTreeSet<String> {
+    let child_paths = |key: &str, child| json_paths(child, &format!("{path}/{key}"), depth - 1);
+    let mut paths = match value {
         _ if depth == 0 => BTreeSet::new(),
-        Value::Object(fields) => fields.iter().flat_map(|(key, it)| below(key, it)).collect(),
-        Value::Array(items) => {
-            items.iter().enumerate().flat_map(|(at, it)| below(&at.to_string(), it)).collect()
+        Value::Object(fields) => {
+            fields.iter().flat_map(|(key, child)| child_paths(key, child)).collect()
         }
+        Value::Array(items) => items
+            .iter()
+            .enumerate()
+            .flat_map(|(index, child)| child_paths(&index.to_string(), child))
+            .collect(),
         Value::String(text) if text.is_empty() => BTreeSet::new(),
-        // A string may be the name of a variant.
+        // Include a string's content in the path, because the string may be the name of an enum
+        // variant.
         Value::String(_) | Value::Null => [format!("{path}={value}")].into(),
         Value::Bool(_) | Value::Number(_) => [format!("{path}=")].into(),
     };
-    all.insert(path.to_owned());
-    all
+    paths.insert(path.to_owned());
+    paths
 }
 
 #[cfg(test)]
@@ -153,13 +169,13 @@ mod tests {
             json!({ "Join": { "servers": [0], "after": null } }),
             json!({ "Join": { "servers": [0], "after": 0 } }),
         ];
-        assert_eq!(Type::of::<Call>().examples().unwrap(), expected);
-        assert_eq!(Type::of::<()>().examples().unwrap(), [Value::Null]);
+        assert_eq!(Type::new::<Call>().examples().unwrap(), expected);
+        assert_eq!(Type::new::<()>().examples().unwrap(), [Value::Null]);
     }
 
     #[test]
     fn a_type_without_json_is_named() {
-        let why = Type::of::<BTreeMap<(u8, u8), u8>>().examples().unwrap_err().to_string();
-        assert!(why.contains("BTreeMap<(u8, u8), u8>` cannot be written as JSON"), "{why}");
+        let message = Type::new::<BTreeMap<(u8, u8), u8>>().examples().unwrap_err().to_string();
+        assert!(message.contains("BTreeMap<(u8, u8), u8>` cannot be written as JSON"), "{message}");
     }
 }

@@ -2,20 +2,20 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-static IS_COUNTED: AtomicBool = AtomicBool::new(false);
-static LINES: AtomicU64 = AtomicU64::new(0);
+static IS_COUNTING: AtomicBool = AtomicBool::new(false);
+static LINE_COUNT: AtomicU64 = AtomicU64::new(0);
 
-/// Says that every line is counted from now on.
+/// Records that this process counts every logged line from this point on.
 pub fn begin() {
-    IS_COUNTED.store(true, Ordering::Relaxed);
+    IS_COUNTING.store(true, Ordering::Relaxed);
 }
 
-/// Counts a line.
+/// Adds one to the number of logged lines.
 pub fn count() {
-    LINES.fetch_add(1, Ordering::Relaxed);
+    LINE_COUNT.fetch_add(1, Ordering::Relaxed);
 }
 
-/// The lines so far; none where nobody counts them.
-pub(crate) fn lines() -> Option<u64> {
-    IS_COUNTED.load(Ordering::Relaxed).then(|| LINES.load(Ordering::Relaxed))
+/// Returns the number of lines logged so far, or `None` if counting is not enabled.
+pub(crate) fn line_count() -> Option<u64> {
+    IS_COUNTING.load(Ordering::Relaxed).then(|| LINE_COUNT.load(Ordering::Relaxed))
 }

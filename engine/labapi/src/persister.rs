@@ -1,15 +1,15 @@
-//! The stable storage of one server.
+//! Defines `Persister`, the stable storage of one server.
 
 use std::fmt;
 use std::sync::Arc;
 
 use labrt::sync::Mutex;
 
-/// The stable storage of one server: the only bytes that it keeps over a crash.
+/// The stable storage of one server. Only the data in this storage survives a crash.
 ///
-/// Clones share the storage: what one saves, the other loads. At a crash the cluster takes a
-/// [`copy`](Persister::copy), so a late write of the crashed server never reaches the restarted
-/// one.
+/// All clones share the same storage. When a server crashes, the cluster makes a
+/// [`copy`](Persister::copy) of the storage, so a late write by the crashed server never reaches
+/// the restarted server.
 ///
 /// ```
 /// use labapi::{Persister, decode, encode};
@@ -25,7 +25,7 @@ use labrt::sync::Mutex;
 #[derive(Clone, Default)]
 pub struct Persister {
     state: Arc<Mutex<Arc<[u8]>>>,
-    /// Is told of everything that is saved, in order.
+    /// Callback that receives the bytes of every save, in order.
     listener: Option<Listener>,
     began_with_state: bool,
 }
@@ -33,32 +33,33 @@ pub struct Persister {
 type Listener = Arc<dyn Fn(&[u8]) + Send + Sync>;
 
 impl Persister {
-    /// Returns an empty storage, as on a server's first start.
+    /// Creates an empty storage, as a server has on its first start.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Returns a storage that holds `state`, and calls `listener` with the bytes of each later
-    /// save, in order. The listener must not use this storage.
+    /// Creates a storage that initially contains `state`, and that calls `listener` with the bytes
+    /// of each later save, in order. The listener must not use this storage.
     pub fn forwarding(
         state: impl Into<Arc<[u8]>>,
         listener: impl Fn(&[u8]) + Send + Sync + 'static,
     ) -> Self {
-        Self { listener: Some(Arc::new(listener)), ..Self::holding(state.into()) }
+        Self { listener: Some(Arc::new(listener)), ..Self::with_state(state.into()) }
     }
 
-    fn holding(state: Arc<[u8]>) -> Self {
+    fn with_state(state: Arc<[u8]>) -> Self {
         let began_with_state = !state.is_empty();
         Self { state: Arc::new(Mutex::new(state)), listener: None, began_with_state }
     }
 
-    /// Whether it was made with a saved state. Unlike `size`, this is no point of choice.
+    /// Returns whether this storage was created with a non-empty state. Unlike `size`, this method
+    /// takes no lock, so it is not a scheduling point.
     #[doc(hidden)]
     pub fn began_with_state(&self) -> bool {
         self.began_with_state
     }
 
-    /// Replaces all that is stored with `state`. The write is atomic, and durable when the call
+    /// Replaces the stored data with `state`. The write is atomic, and is durable when this method
     /// returns.
     pub fn save(&self, state: impl Into<Arc<[u8]>>) {
         let mut stored = self.state.lock();
@@ -68,7 +69,7 @@ impl Persister {
         }
     }
 
-    /// Returns the bytes that were saved last; they are empty before the first save.
+    /// Returns the most recently saved bytes. The result is empty before the first save.
     pub fn load(&self) -> Arc<[u8]> {
         self.state.lock().clone()
     }
@@ -78,11 +79,11 @@ impl Persister {
         self.state.lock().len()
     }
 
-    /// Returns a separate storage with the same content. Later saves to either do not show in the
-    /// other.
+    /// Returns an independent storage with the same content. Later saves to one storage do not
+    /// affect the other storage.
     #[must_use]
     pub fn copy(&self) -> Self {
-        Self::holding(self.load())
+        Self::with_state(self.load())
     }
 }
 

@@ -1,4 +1,4 @@
-//! The contracts that a package implements.
+//! Defines `Submission`, the registry of the contracts that a package implements.
 
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -12,22 +12,24 @@ use crate::host::{self, Factory, Host, Launch};
 use crate::json::{self, Codec};
 use crate::{Contract, Env, Error, Instance, Object, Process, decode, encoding};
 
-/// Makes objects in nodes.
+/// A function that starts an object in a node, which is a separate process.
 #[doc(hidden)]
 pub type Launcher = Arc<dyn Fn(Launch) -> Arc<dyn Process> + Send + Sync>;
 
-/// Says whether a kind of contract is implemented.
-type Accepts = Arc<dyn Fn(&str) -> bool + Send + Sync>;
+/// A predicate that returns whether the contract with the given name (`Contract::KIND`) is
+/// implemented.
+type KindFilter = Arc<dyn Fn(&str) -> bool + Send + Sync>;
 
-/// A solution that is a whole process on the real clock, as in MapReduce. Its arguments are the
-/// instructions that the test has written, and a connection to the test. Hand it in with
-/// [`Submission::provide`].
+/// A solution that runs as a whole process on the real clock, as in the MapReduce lab. Its
+/// arguments are the instructions from the test and a connection to the test. Register a program
+/// with [`Submission::provide`].
 pub type Program = Arc<dyn Fn(&str, OwnedFd) -> Result<(), Error> + Send + Sync>;
 
-/// The solutions of one package, by the [kinds](Contract::KIND) of their contracts.
+/// The solutions of one package, indexed by the [kinds](Contract::KIND) of their contracts.
 ///
-/// A package's `submission()` function returns a `contracts::Submission`. That type has the same
-/// [`new`](Self::new) and [`implement`](Self::implement), and becomes this one with `.into()`.
+/// A package's `submission()` function returns a `contracts::Submission`. That type also has the
+/// methods [`new`](Self::new) and [`implement`](Self::implement), and converts to this type with
+/// `.into()`.
 ///
 /// ```
 /// # use std::sync::Arc;
@@ -51,25 +53,27 @@ pub struct Submission {
     factories: BTreeMap<&'static str, Factory>,
     values: BTreeMap<&'static str, Arc<dyn Any + Send + Sync>>,
     launcher: Option<Launcher>,
-    /// Makes the objects of the kinds that it accepts, in another language.
-    bridge: Option<(Accepts, json::Launcher)>,
+    /// Launcher for solutions written in another language, with a filter that selects the contracts
+    /// that the launcher handles.
+    bridge: Option<(KindFilter, json::Launcher)>,
 }
 
 impl Submission {
-    /// Returns a submission that implements nothing yet. Reports show its `name`.
+    /// Creates a submission that does not implement any contract yet. Reports show its `name`.
     pub fn new(name: impl Into<String>) -> Self {
         let (factories, values) = (BTreeMap::new(), BTreeMap::new());
         Self { name: name.into(), factories, values, launcher: None, bridge: None }
     }
 
-    /// A submission all of whose objects live in nodes.
+    /// Creates a submission that starts all its objects in nodes (separate processes) through
+    /// `launcher`.
     #[doc(hidden)]
     pub fn remote(launcher: Launcher) -> Self {
         Self { launcher: Some(launcher), ..Self::new("nodes") }
     }
 
-    /// Lets `launcher` make the objects of each kind that `accepts` picks and that has no solution
-    /// in Rust.
+    /// Registers `launcher` for solutions written in another language. The launcher is used for
+    /// each contract that `accepts` selects and that has no solution in Rust.
     #[doc(hidden)]
     #[must_use]
     pub fn bridged(
@@ -80,14 +84,15 @@ impl Submission {
         Self { bridge: Some((Arc::new(accepts), launcher)), ..self }
     }
 
-    fn bridge_of(&self, kind: &str) -> Option<&json::Launcher> {
+    fn bridge_launcher(&self, kind: &str) -> Option<&json::Launcher> {
         let (accepts, launcher) = self.bridge.as_ref()?;
         (accepts(kind) && !self.factories.contains_key(kind)).then_some(launcher)
     }
 
-    /// Adds a solution of the contract `C`, in place of an earlier one. `make` is called at each
-    /// start of a server, with the test's [`Init`](Contract::Init) and the server's [`Env`]. It may
-    /// start threads, and should return without waiting for a peer.
+    /// Registers a solution of the contract `C`, replacing any earlier solution of `C`.
+    ///
+    /// `make` is called each time a server starts, with the test's [`Init`](Contract::Init) and the
+    /// server's [`Env`]. `make` may spawn threads, and should return without waiting for a peer.
     #[must_use]
     pub fn implement<C: Contract, O: Object<C>>(
         mut self,
@@ -97,8 +102,9 @@ impl Submission {
         self
     }
 
-    /// Stores `value` as the solution of the contract named `kind`. It is a [`Program`], or
-    /// anything that a suite calls directly where it shares the submission's process.
+    /// Stores `value` as the solution of the contract named `kind`. The value is either a
+    /// [`Program`], or anything that a suite calls directly when the suite runs in the submission's
+    /// process.
     ///
     /// ```
     /// let submission = labapi::Submission::new("mine").provide("answer", 42_u8);
@@ -111,8 +117,8 @@ impl Submission {
         self
     }
 
-    /// Returns the value that was [provided](Self::provide) for `kind`. It is `None` if there is no
-    /// value, if the value is not a `T`, or if the submission runs in other processes.
+    /// Returns the value that was [provided](Self::provide) for `kind`. Returns `None` if there is
+    /// no value, if the value is not a `T`, or if the submission runs in other processes.
     pub fn get<T: Any>(&self, kind: &str) -> Option<&T> {
         self.values.get(kind)?.downcast_ref()
     }
@@ -122,25 +128,29 @@ impl Submission {
         &self.name
     }
 
-    /// Returns the kinds of the contracts that it implements in this process.
+    /// Returns the names (`Contract::KIND`) of the contracts that this submission implements in
+    /// this process.
     pub fn kinds(&self) -> Vec<String> {
         let only_values = self.values.keys().filter(|kind| !self.factories.contains_key(*kind));
         self.factories.keys().chain(only_values).map(|&kind| kind.to_owned()).collect()
     }
 
-    /// Returns whether it implements the contract named `kind`. For a submission that runs in other
-    /// processes this is always `true`, since only a start can tell.
+    /// Returns whether this submission implements the contract named `kind`.
+    ///
+    /// For a submission that runs in other processes, the result is always `true`, because the only
+    /// way to find out is to start an object.
     pub fn has(&self, kind: &str) -> bool {
         self.launcher.is_some()
             || self.factories.contains_key(kind)
             || self.values.contains_key(kind)
-            || self.bridge_of(kind).is_some()
+            || self.bridge_launcher(kind).is_some()
     }
 
-    /// Makes an object of the contract `C`; `None` if the submission has no solution of `C`.
+    /// Creates an object of the contract `C` from `init` and `env`. Returns `None` if the
+    /// submission has no solution of `C`.
     ///
-    /// `name` is the object's name in logs and failures. The object is made from `init` and `env`.
-    /// Only tests of a single object need this: a `labkit::Cluster` starts its own servers.
+    /// `name` identifies the object in logs and failure messages. Only tests of a single object
+    /// need this method, because a `labkit::Cluster` starts its servers itself.
     ///
     /// ```
     /// # use labapi::doctest::{Counter, run, submission};
@@ -159,8 +169,9 @@ impl Submission {
         self.start_as(0, name, init, env)
     }
 
-    /// Like [`start`](Self::start), for the member `me` of a cluster: a server's index in
-    /// `env.peers`, or a client's number. A solution in another language is told that number.
+    /// Creates an object like [`start`](Self::start), as member number `me` of a cluster. `me` is a
+    /// server's index in `env.peers`, or a client's number. A solution written in another language
+    /// receives this number.
     #[doc(hidden)]
     pub fn start_as<C: Contract>(
         &self,
@@ -170,28 +181,31 @@ impl Submission {
         env: Env<C::Event>,
     ) -> Option<Instance<C>> {
         let Env { peers, storage, events } = env;
-        encoding::check::<C>();
+        encoding::check_types::<C>();
         let launch = Launch {
             name: name.into(),
             kind: C::KIND.into(),
             gathers_calls: C::GATHERS_CALLS,
-            init: encoding::of_test(init),
+            init: encoding::encode_test_value(init),
             peers,
             storage,
-            events: Arc::new(move |event| decode(&event).map(|it| events.emit(it)).is_some()),
+            events: Arc::new(move |event| {
+                decode(&event).map(|decoded| events.emit(decoded)).is_some()
+            }),
         };
         if let Some(launcher) = &self.launcher {
             return Some(Instance::new(launcher(launch)));
         }
-        if let Some(launcher) = self.bridge_of(C::KIND) {
-            return Some(Instance::new(launcher(launch, Codec::of::<C>(), me)));
+        if let Some(launcher) = self.bridge_launcher(C::KIND) {
+            return Some(Instance::new(launcher(launch, Codec::for_contract::<C>(), me)));
         }
         let host = self.host(launch, thread::ordinal())?;
         host.ready();
         Some(Instance::new(Arc::new(host)))
     }
 
-    /// Makes an object in this process, for `caller`; none when it has no solution of that kind.
+    /// Creates an object in this process on behalf of the thread `caller`. Returns `None` if the
+    /// submission has no solution of the contract `launch.kind`.
     #[doc(hidden)]
     pub fn host(&self, launch: Launch, caller: u32) -> Option<Host> {
         Some(Host::new(Arc::clone(self.factories.get(&*launch.kind)?), launch, caller))

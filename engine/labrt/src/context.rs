@@ -1,93 +1,105 @@
-//! Which world the current OS thread belongs to.
+//! Tracks whether the current OS thread belongs to a simulation, to a run on the real clock, or to
+//! neither.
 
 use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::foreign;
+use crate::foreign_thread;
 use crate::real::RealWorld;
 use crate::sim::Sim;
 
-/// The world that an OS thread belongs to, if any. Worlds are never freed: threads that a world
-/// left behind may still look at it.
+/// The run (simulated or real) that an OS thread belongs to, if any.
+///
+/// The state of a run is never freed, because leftover threads may still access it after the run
+/// has ended.
 #[derive(Clone, Copy)]
-enum Membership {
+enum RunMembership {
     Outside,
     Sim(&'static Sim),
     Real(&'static RealWorld),
 }
 
 thread_local! {
-    static MEMBERSHIP: Cell<Membership> = const { Cell::new(Membership::Outside) };
+    static MEMBERSHIP: Cell<RunMembership> = const { Cell::new(RunMembership::Outside) };
 }
 
-/// Whether this process belongs to one simulated world, so that a call from outside is an error.
-static EXCLUSIVE: AtomicBool = AtomicBool::new(false);
+/// Whether one simulation owns the whole process. If so, a call into labrt from any other OS thread
+/// is an error.
+static SIM_OWNS_PROCESS: AtomicBool = AtomicBool::new(false);
 
-/// Where a call into labrt goes.
+/// The implementation that handles a call into labrt.
 #[derive(Clone, Copy)]
-pub(crate) enum Current {
-    /// To the scheduler of this world, from one of its lab threads.
+pub(crate) enum Runtime {
+    /// The caller is a lab thread of this simulation, so the simulation's scheduler handles the
+    /// call.
     Sim(&'static Sim),
-    /// To the operating system; outside any world as well.
+    /// The operating system handles the call. This also applies to threads outside any run.
     Real,
 }
 
-/// Where a call of the current thread goes. In a process that belongs to a simulated world, a call
-/// from a thread that the world does not know ends the world.
+/// Returns the implementation that handles the current thread's calls into labrt.
+///
+/// If a simulation owns the whole process, a call from an OS thread outside the simulation ends the
+/// simulation and never returns.
 #[inline]
-pub(crate) fn current() -> Current {
+pub(crate) fn runtime() -> Runtime {
     match MEMBERSHIP.get() {
-        Membership::Sim(sim) if sim.in_task() => Current::Sim(sim),
-        Membership::Outside if EXCLUSIVE.load(Ordering::Relaxed) => foreign::stop(),
-        // In a simulated world it is labrt's own code between two steps, which uses no primitive of
-        // its own.
-        Membership::Outside | Membership::Real(_) | Membership::Sim(_) => Current::Real,
+        RunMembership::Sim(sim) if sim.is_in_task() => Runtime::Sim(sim),
+        RunMembership::Outside if SIM_OWNS_PROCESS.load(Ordering::Relaxed) => {
+            foreign_thread::record_and_park()
+        }
+        // `Sim` reaches this arm only when labrt's own code runs between two steps of the lab
+        // threads. That code does not use labrt's primitives.
+        RunMembership::Outside | RunMembership::Real(_) | RunMembership::Sim(_) => Runtime::Real,
     }
 }
 
-/// The simulated world of this OS thread, whether or not one of its lab threads is running.
+/// Returns the simulation that runs on this OS thread, even if no lab thread is currently running.
 #[inline]
-pub(crate) fn sim() -> Option<&'static Sim> {
+pub(crate) fn current_sim() -> Option<&'static Sim> {
     match MEMBERSHIP.get() {
-        Membership::Sim(sim) => Some(sim),
+        RunMembership::Sim(sim) => Some(sim),
         _ => None,
     }
 }
 
-/// The simulated world whose lab thread is running here; none while the runtime uses the world's
-/// state, since what it then calls, such as a lock of the standard library, is not the thread's.
+/// Returns the current simulation if one of its lab threads is running.
+///
+/// Returns `None` while the runtime has borrowed the simulation's state. Calls made during that
+/// time, for example to a std lock, come from the runtime and not from the lab thread.
 #[inline]
 pub(crate) fn sim_in_task() -> Option<&'static Sim> {
-    sim().filter(|sim| sim.in_task() && !sim.is_at_work())
+    current_sim().filter(|sim| sim.is_in_task() && !sim.is_core_borrowed())
 }
 
-/// The real world of this OS thread.
-pub(crate) fn real() -> Option<&'static RealWorld> {
+/// Returns the real-clock run that this OS thread belongs to, if any.
+pub(crate) fn current_real_world() -> Option<&'static RealWorld> {
     match MEMBERSHIP.get() {
-        Membership::Real(world) => Some(world),
+        RunMembership::Real(world) => Some(world),
         _ => None,
     }
 }
 
-/// Whether the current thread is a lab thread of any world.
-pub(crate) fn is_in_world() -> bool {
-    sim_in_task().is_some() || real().is_some()
+/// Returns whether the current thread is a lab thread, either in a simulation or on the real clock.
+pub(crate) fn is_lab_thread() -> bool {
+    sim_in_task().is_some() || current_real_world().is_some()
 }
 
-/// Makes the current OS thread the one of this simulated world.
+/// Registers the current OS thread as the thread that runs `sim`. If `exclusive` is true, the
+/// simulation owns the whole process.
 pub(crate) fn enter_sim(sim: &'static Sim, exclusive: bool) {
-    MEMBERSHIP.set(Membership::Sim(sim));
+    MEMBERSHIP.set(RunMembership::Sim(sim));
     if exclusive {
-        EXCLUSIVE.store(true, Ordering::Relaxed);
+        SIM_OWNS_PROCESS.store(true, Ordering::Relaxed);
     }
 }
 
-/// Makes the current OS thread one of this real world, or of none.
+/// Registers the current OS thread with the real-clock run `world`. `None` unregisters the thread.
 pub(crate) fn enter_real(world: Option<&'static RealWorld>) {
-    MEMBERSHIP.set(world.map_or(Membership::Outside, Membership::Real));
+    MEMBERSHIP.set(world.map_or(RunMembership::Outside, RunMembership::Real));
 }
 
-/// Makes the current OS thread one of no world.
-pub(crate) fn leave() {
-    MEMBERSHIP.set(Membership::Outside);
+/// Unregisters the current OS thread from its run.
+pub(crate) fn leave_world() {
+    MEMBERSHIP.set(RunMembership::Outside);
 }

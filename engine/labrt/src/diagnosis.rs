@@ -1,5 +1,5 @@
-//! These functions let the toolkit explain a failure in a simulated world. No function here is a
-//! point of choice, and none does anything on the real clock.
+//! Functions that help the toolkit explain a failure in a simulation. They are not scheduling
+//! points, and they have no effect on the real clock.
 
 use std::panic::Location;
 
@@ -7,36 +7,41 @@ pub use protocol::clue::Clue;
 use protocol::probe::{Probe, ThreadStep};
 
 use crate::context;
-use crate::os::places;
+use crate::os::source_paths;
 use crate::sim::Sim;
 
-/// Applies `probe` to the current world. A guest's host may call this, too.
+/// Sets the probe of the current simulation. A probe reseeds the run at a given time, or records
+/// the steps of its threads. The `Host` of a guest simulation may also call this function.
 pub fn set_probe(probe: Probe) {
-    context::sim().inspect(|sim| sim.set_probe(probe));
+    context::current_sim().inspect(|sim| sim.set_probe(probe));
 }
 
-/// Returns the world's probe, with its times on the clock of the running thread's machine.
+/// Returns the probe of the current simulation, with its times converted to the clock of the
+/// running thread's server.
 pub fn local_probe() -> Option<Probe> {
-    context::sim()?.local_probe()
+    context::current_sim()?.local_probe()
 }
 
-/// Whether the world has passed a [branch](Probe::Branch). A generator that was seeded from the
-/// world before that must be seeded again.
+/// Returns whether the simulation has passed a [branch](Probe::Branch), which reseeds its random
+/// numbers. Any generator that was seeded from the simulation before the branch must be seeded
+/// again.
 pub fn has_branched() -> bool {
-    context::sim().is_some_and(Sim::has_branched)
+    context::current_sim().is_some_and(Sim::has_branched)
 }
 
-/// Keeps `clue` for the case that the run fails. Only the first clue of a world counts.
+/// Stores `clue`, a hint that may explain a later failure of the run. Only the first clue of a
+/// simulation is kept.
 pub fn add_clue(clue: Clue) {
-    context::sim().inspect(|sim| sim.add_clue(clue));
+    context::current_sim().inspect(|sim| sim.add_clue(clue));
 }
 
-/// Whether `place` is in the submission's sources.
-pub fn is_submissions(place: &Location<'_>) -> bool {
-    places::is_submissions(place.file())
+/// Returns whether `location` is in the submission's source code.
+pub fn is_submissions(location: &Location<'_>) -> bool {
+    source_paths::is_submission_code(location.file())
 }
 
-/// Takes what a guest has to pass on to its host: watched steps, and a new clue.
+/// Takes the diagnostics that a guest simulation has not yet sent to its host. These are the thread
+/// steps that the probe recorded, and the clue if there is a new one.
 pub fn take_news() -> (Vec<ThreadStep>, Option<Clue>) {
-    context::sim().map(Sim::take_news).unwrap_or_default()
+    context::current_sim().map(Sim::take_diagnostics).unwrap_or_default()
 }

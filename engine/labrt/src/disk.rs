@@ -1,13 +1,14 @@
-//! A disk that is slow at a chosen moment: a thread that writes a file is held up in the middle.
+//! Simulates a slow disk by stalling a thread in the middle of a file write.
 //!
-//! A write is usually over in an instant, so nobody sees what a crash or a stall in the middle of
-//! it leaves behind. Here a test chooses the instant. It sees each call of the C library's `write`
-//! for a regular file, which is what the standard library's files use; on Linux only.
+//! A write normally finishes almost instantly, so a crash or stall rarely leaves a partly written
+//! file. This module lets a test choose where a write stalls. It intercepts every call to the C
+//! library's `write` on a regular file, which is the function that `std::fs` uses. This works only
+//! on Linux.
 //!
 //! ```
 //! use labrt::disk::{self, Disk, Held};
 //!
-//! /// Stops half-way through each write.
+//! /// Stalls halfway through each write.
 //! struct Halting;
 //!
 //! impl Disk for Halting {
@@ -24,29 +25,29 @@
 
 use std::sync::OnceLock;
 
-/// Decides which writes are held up. It must not write to files itself.
+/// Decides which file writes are stalled. An implementation must not write to files itself.
 pub trait Disk: Send + Sync {
-    /// A thread is about to write so many bytes to the file with this inode number; none when it is
-    /// not held up.
+    /// Called before a thread writes `bytes` bytes to the file with the inode number `inode`.
+    /// Returns how to stall the write, or `None` to let it proceed normally.
     fn holds_up(&self, inode: u64, bytes: usize) -> Option<Held>;
 }
 
-/// How a write is held up.
+/// Describes where a file write stalls, and when it continues.
 pub struct Held {
-    /// How many bytes are written before.
+    /// Number of bytes that are written before the write stalls.
     pub after: usize,
-    /// Returns when the rest may be written.
+    /// Callback that blocks until the remaining bytes may be written.
     pub wait: Box<dyn FnOnce()>,
 }
 
 static DISK: OnceLock<Box<dyn Disk>> = OnceLock::new();
 
-/// Lets `disk` decide for this process from now on. Only the first call counts.
+/// Installs `disk` to control the file writes of this process. Only the first call has an effect.
 pub fn set(disk: impl Disk + 'static) {
     let _ = DISK.set(Box::new(disk));
 }
 
-/// Returns the disk that decides, if one is set.
-pub(crate) fn get() -> Option<&'static dyn Disk> {
+/// Returns the `Disk` that was installed with `set`, if any.
+pub(crate) fn installed_disk() -> Option<&'static dyn Disk> {
     DISK.get().map(AsRef::as_ref)
 }

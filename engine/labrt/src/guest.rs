@@ -1,59 +1,67 @@
-//! A *guest*: a simulated world that is one of several, each in a process of its own, under one
-//! clock.
+//! Runs a *guest*, which is a simulation that shares one clock with simulations in other processes.
 //!
-//! The *host* of a guest holds the clock. The guest runs by itself as long as one of its threads
-//! can, and each step costs what it costs in any simulated world. When all of them wait, or its
-//! time is up, it pauses and asks its host, which lets the others run, and then says what time it
-//! is and whether something has come. So virtual time stands still for all but the one that runs.
+//! The *host* of a guest controls the clock. The guest runs independently as long as one of its
+//! threads is runnable, and each step takes the same simulated time as in any other simulation. The
+//! guest pauses when all its threads are waiting or its time slice is over. The host then lets the
+//! other guests run. When the host resumes the guest, it passes the current time and whether input
+//! has arrived. Simulated time therefore advances only for the guest that is running.
 //!
-//! Guests must not learn from each other how long they compute, so a guest has one OS thread and no
-//! clock but its own. Whoever started its process [watches](Watch) it from outside.
+//! A guest must not be able to measure how long other guests compute. It therefore has a single OS
+//! thread and no clock except the simulated one. The process that started the guest
+//! [watches](Watch) it from outside.
 
 use std::io;
 use std::panic::Location;
 
-use crate::context::{self, Current};
+use crate::context::{self, Runtime};
 use crate::os;
 use crate::world::{self, Busy, Config, Outcome};
 
 pub use crate::os::guest::Watch;
 
-/// A guest pauses. Times are virtual nanoseconds on the host's clock.
+/// The status that a guest simulation reports to its host when it pauses. Times are simulated
+/// nanoseconds on the host's clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Pause {
-    /// Now.
+    /// The time at which the guest simulation pauses.
     pub now: u64,
-    /// When one of its threads wants to run; none when all wait for something from outside.
+    /// The next time at which a thread of the guest can run. `None` if all threads are waiting for
+    /// external input.
     pub wakes: Option<u64>,
-    /// How much of the time since the last pause all threads have waited.
+    /// The time since the previous pause during which all threads of the guest were waiting.
     pub waited: u64,
 }
 
-/// A guest may go on. Times are virtual nanoseconds on the host's clock.
+/// A time slice that the host grants to a guest simulation. Times are simulated nanoseconds on the
+/// host's clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Turn {
-    /// Now; an earlier moment than that of the pause is taken for that.
+    /// The start of the time slice. If this is earlier than the time at which the guest paused, the
+    /// guest keeps its current time.
     pub now: u64,
-    /// When it pauses, whether or not its threads wait.
+    /// The end of the time slice. The guest pauses at this time, even if it still has runnable
+    /// threads.
     pub until: u64,
-    /// Whether nobody else wants to run before that. Then a guest whose threads all wait lets time
-    /// pass by itself. Otherwise, and once it has [spoken](speak), it does so for a moment only.
+    /// Whether nothing outside the guest needs to run before `until`.
+    ///
+    /// If `true`, the guest advances its clock without the host while all its threads are waiting.
+    /// If `false`, or after a call to [`speak`], the guest does so only for a short time.
     pub quiet: bool,
-    /// Whether something has come, for the thread that [hears](hear) of it.
+    /// Whether external input has arrived. If so, the thread that waits in [`hear`] is woken.
     pub news: bool,
 }
 
-/// Gives a guest its time.
+/// Grants time slices to a guest simulation.
 ///
 /// ```
 /// use labrt::guest::{Host, Pause, Turn, run};
 /// use labrt::time::Duration;
 /// use labrt::world::{Busy, Config};
 ///
-/// /// Has one guest, so time jumps to the moment at which that wants to run.
-/// struct Alone;
+/// /// A host with a single guest. The clock jumps to the time at which the guest can run.
+/// struct SingleGuest;
 ///
-/// impl Host for Alone {
+/// impl Host for SingleGuest {
 ///     fn pause(&mut self, pause: Pause) -> Turn {
 ///         let now = pause.wakes.expect("a thread that can run or sleeps");
 ///         Turn { now, until: now + 1_000_000, quiet: false, news: false }
@@ -63,75 +71,81 @@ pub struct Turn {
 /// }
 ///
 /// let hour = Duration::from_hours(1);
-/// let outcome = run(Config::sim(1), Alone, move || labrt::thread::sleep(hour));
+/// let outcome = run(Config::sim(1), SingleGuest, move || labrt::thread::sleep(hour));
 /// assert!(outcome.stats.time >= hour);
 /// ```
 pub trait Host: Send {
-    /// Waits until the guest may go on. No thread of the guest runs meanwhile, and nothing here may
-    /// call one of labrt's primitives.
+    /// Blocks until the guest may continue, and returns its next time slice. No thread of the guest
+    /// runs during this call. The implementation must not call any of labrt's primitives.
     fn pause(&mut self, pause: Pause) -> Turn;
 
-    /// Hears of a busy thread of the guest, right before a [pause](Self::pause).
+    /// Receives the report that a thread of the guest is busy-waiting. Called right before
+    /// [`pause`](Self::pause).
     fn busy(&mut self, busy: Busy);
 }
 
-/// Makes ready a process that will host a guest, or be split into such processes: it opens what the
-/// guest needs of the system. Afterwards, it can do without files and clocks.
+/// Prepares a process that will run a guest simulation, or that will be forked into such processes.
+/// This opens the system resources that a guest needs, so that the process needs no access to files
+/// or clocks afterwards.
 pub fn prepare() {
     os::guest::prepare();
 }
 
-/// Takes the machine's clocks away from this thread, and from all threads and processes that it
-/// starts: reading the processor's counter is a crash, and for the time they need a system call,
-/// which can be refused. A new program may crash when it is loaded.
+/// Disables direct access to the system's clocks for this thread, and for all threads and processes
+/// that it starts.
+///
+/// Afterwards, reading the CPU's timestamp counter crashes the process. Reading the time requires a
+/// system call, which a sandbox can deny. A newly executed program may crash while it is loaded.
 ///
 /// # Errors
-/// When the kernel or the processor cannot do that.
+/// Fails if the kernel or the CPU does not support this restriction.
 pub fn forgo_clocks() -> io::Result<()> {
-    os::clocks::take_away()
+    os::clocks::disable_direct_access()
 }
 
-/// As [`world::run`], for a guest of `host`, which is asked before the first step. The config's
-/// clock is the simulated one. The world runs on the calling OS thread, and no wall time is
-/// measured.
+/// Like [`world::run`], but runs the simulation as a guest of `host`. The guest requests a time
+/// slice from `host` before its first step.
+///
+/// `config` must select the simulated clock. The simulation runs on the calling OS thread, and
+/// wall-clock time is not measured.
 ///
 /// # Panics
-/// As [`world::run`].
+/// Panics in the same cases as [`world::run`].
 pub fn run<T: Send + 'static>(
     config: Config,
     host: impl Host + 'static,
     main: impl FnOnce() -> T + Send + 'static,
 ) -> Outcome<T> {
-    world::run_with(config, Some(Box::new(host)), main)
+    world::run_with_host(config, Some(Box::new(host)), main)
 }
 
-/// Waits until something has come from outside. One thread of a guest does so at a time; elsewhere
-/// it returns at once.
+/// Blocks until the host reports that external input has arrived. Only one thread of a guest may
+/// wait here at a time. Outside a simulation, this function returns immediately.
 #[track_caller]
 pub fn hear() {
-    if let Current::Sim(sim) = context::current() {
-        sim.hear(Location::caller());
+    if let Runtime::Sim(sim) = context::runtime() {
+        sim.wait_for_input(Location::caller());
     }
 }
 
-/// Ends the world if the running thread has used up its stack. Call it before a lock is taken that
-/// is also needed to tell others how the world ended.
+/// Ends the simulation if the running thread has used up its stack. Call this function before you
+/// take a lock that is also needed to report how the simulation ended.
 pub fn check_stack() {
     if let Some(sim) = context::sim_in_task() {
         sim.check_stack();
     }
 }
 
-/// The running thread has done something that others, outside, may answer: the guest lets time pass
-/// by itself no longer than the fastest answer takes.
+/// Notes that the running thread has produced output to which other processes may respond. From
+/// then on, the guest does not skip more idle time than the fastest response would take.
 pub fn speak() {
     if let Some(sim) = context::sim_in_task() {
-        sim.speak();
+        sim.expect_response();
     }
 }
 
-/// Ends the guest's turn at the next point of choice of the running thread: others, outside, may
-/// have something to say to what it has just done.
+/// Ends the guest's time slice at the running thread's next scheduling point. This lets other
+/// processes respond to the output that the thread has just produced.
 pub fn end_turn() {
     if let Some(sim) = context::sim_in_task() {
         sim.end_turn();

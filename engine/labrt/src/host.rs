@@ -1,9 +1,12 @@
-//! A world that is the host of [guests](crate::guest), each in a process of its own.
+//! Lets a simulation act as the host of [guests](crate::guest), which are simulations in other
+//! processes that share its clock.
 //!
-//! One of its threads stands for a guest. It [waits](Notify) until there is something for the guest
-//! or the guest wants to run, [stands still](stand_still) while the guest does, and lets the time
-//! [pass] that this took. All times here are on the clock of that thread's
-//! [machine](crate::machine), which so becomes the guest's.
+//! The host has one proxy thread for each guest. The proxy thread [waits](Notify) until the guest
+//! has input or needs to run. It [freezes the host](stand_still) while the guest runs, and then
+//! calls [`pass`] to advance the clock by the time that the guest used.
+//!
+//! All times in this module are on the clock of the proxy thread's [machine](crate::machine). That
+//! machine therefore also acts as the guest's machine.
 //!
 //! ```
 //! use labrt::host::{self, Notify};
@@ -13,15 +16,15 @@
 //! let outcome = world::run(Config::sim(1), || {
 //!     let mail = Notify::new();
 //!     let for_guest = mail.clone();
-//!     let stand_in = labrt::thread::spawn(move || {
+//!     let proxy = labrt::thread::spawn(move || {
 //!         for_guest.wait(None);
 //!         host::go_last();
-//!         // Here a judge sends the mail to the guest's process and reads its answer.
+//!         // At this point, a judge sends the input to the guest and reads the response.
 //!         let took = host::stand_still(|| Duration::from_secs(2));
 //!         host::pass(took, Duration::ZERO);
 //!     });
 //!     mail.notify_one();
-//!     stand_in.join().unwrap();
+//!     proxy.join().unwrap();
 //!     world::elapsed()
 //! });
 //! assert_eq!(outcome.returned().unwrap().as_secs(), 2);
@@ -31,89 +34,100 @@ use std::ops::Range;
 use std::panic::Location;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use crate::context::{self, Current};
+use crate::context::{self, Runtime};
 use crate::os::clocks;
 use crate::sim::task::Waiter;
-use crate::time::{Duration, nanos};
+use crate::time::{Duration, to_nanos};
 
 #[doc(hidden)]
 pub use crate::os::debugger::show_to_debugger;
 
-/// Starts a process for guests by `start`, and leaves this thread [without the machine's
-/// clocks](crate::guest::forgo_clocks), as guests are: the processor changes from one process to
-/// another faster where neither has them.
+/// Calls `start` to spawn a process for guest simulations. Afterwards, this thread [cannot read the
+/// system's clocks](crate::guest::forgo_clocks), just like a guest. The CPU switches faster between
+/// two processes if both have this restriction.
 pub fn start_guests<T>(start: impl FnOnce() -> T) -> T {
-    clocks::give_back();
-    let started = start();
-    // Where it is not possible, nothing is lost but time.
-    let _ = clocks::take_away();
-    started
+    clocks::enable_cpu_counter();
+    let result = start();
+    // Ignore errors, because a failure only makes context switches slower.
+    let _ = clocks::disable_direct_access();
+    result
 }
 
-/// Prepares the heap, and stacks for so many `threads`, in a process that has one thread. Its forks
-/// then need no system calls for them.
+/// Prepares the heap, and allocates stacks for `threads` lab threads. Call this function in a
+/// single-threaded process. Forks of the process then need no system calls to set up this memory.
 pub fn prepare_memory(threads: usize) {
     crate::os::memory::grow_heap_in_steps();
     crate::sim::coroutine::prepare_stacks(threads);
 }
 
-/// Keeps addresses for the stacks of so many further `threads`, after [`prepare_memory`].
+/// Reserves address space for the stacks of `threads` additional lab threads. Call this function
+/// after [`prepare_memory`].
 #[doc(hidden)]
 pub fn reserve_stacks(threads: usize) {
     crate::sim::coroutine::reserve_stacks(threads);
 }
 
-/// Makes the [reserved](reserve_stacks) stacks ready for use, and returns their addresses.
+/// Makes the [reserved](reserve_stacks) stacks accessible, and returns their address range.
 #[doc(hidden)]
 pub fn open_reserved_stacks() -> Range<usize> {
     crate::sim::coroutine::open_reserved_stacks()
 }
 
-/// Prepares the OS thread of a world after [`prepare_memory`], with a heap of about `bytes`, and
-/// at most 3 MiB. The process has one thread again afterwards.
+/// Preallocates the stack and heap for the OS thread that will run a simulation. Call this function
+/// after [`prepare_memory`]. The heap gets about `bytes` bytes, and at most 3 MiB. The process is
+/// single-threaded again when this function returns.
 #[doc(hidden)]
 pub fn prepare_thread(bytes: usize) {
     crate::os::memory::prepare_thread(bytes);
 }
 
-/// Does `work` while nothing else in the world moves and no time passes on its clock. In there the
-/// clock, the locks and the sleep of the standard library are the system's, and nothing of labrt's
-/// may be called. In the real world it is just done.
+/// Runs `work` while the simulation is frozen, so that no other thread runs and no simulated time
+/// passes.
+///
+/// Inside `work`, the standard library's clock, locks and sleep use the operating system. `work`
+/// must not call labrt. On the real clock, this function only calls `work`.
 pub fn stand_still<T>(work: impl FnOnce() -> T) -> T {
-    match context::current() {
-        Current::Sim(sim) => sim.stand_still(work),
-        Current::Real => work(),
+    match context::runtime() {
+        Runtime::Sim(sim) => sim.run_frozen(work),
+        Runtime::Real => work(),
     }
 }
 
-/// Lets the time pass that a guest's turn took. Its threads were busy for `worked` of it, and
-/// waited for the rest. No point of choice; nothing on the real clock.
+/// Advances the clock by `time`, the length of a guest's time slice. `worked` is the part of `time`
+/// during which the guest's threads were running and not waiting.
+///
+/// This is not a scheduling point. It has no effect on the real clock.
 pub fn pass(time: Duration, worked: Duration) {
     if let Some(sim) = context::sim_in_task() {
-        sim.pass(nanos(time), nanos(worked));
+        sim.advance_clock(to_nanos(time), to_nanos(worked));
     }
 }
 
-/// The moment at which another thread of the world wants to run: now, if one can;
-/// none when all wait for each other or for the running one.
+/// Returns the next time at which another thread of the simulation can run. This is the current
+/// time if a thread is already runnable. Returns `None` if all other threads are waiting for each
+/// other or for the calling thread.
 pub fn next_event() -> Option<Duration> {
     let sim = context::sim_in_task()?;
-    let next = sim.next_event();
+    let next = sim.next_event_time();
     (next != u64::MAX).then(|| Duration::from_nanos(next))
 }
 
-/// Lets all others go first that can run at this moment, and those that they wake, and so on. Time
-/// passes only by their steps. Of several who wait so, one goes after the other. Nothing on the
+/// Blocks until no other thread is runnable at the current time. Threads that are woken in the
+/// meantime also run first. The clock advances only by the steps of those threads.
+///
+/// If several threads wait in this function, they continue one at a time. It has no effect on the
 /// real clock.
 #[track_caller]
 pub fn go_last() {
     if let Some(sim) = context::sim_in_task() {
-        sim.go_last(Location::caller());
+        sim.wait_until_idle(Location::caller());
     }
 }
 
-/// Wakes one thread of a simulated world. A notification is no point of choice, and is not lost
-/// when nobody waits yet. Clones share their state.
+/// A notification that wakes one thread of a simulation.
+///
+/// Notifying is not a scheduling point. If no thread is waiting, the notification is stored for the
+/// next wait. Clones share their state.
 ///
 /// ```
 /// use labrt::host::Notify;
@@ -129,48 +143,50 @@ pub fn go_last() {
 /// assert_eq!(outcome.returned().unwrap(), 0);
 /// ```
 #[derive(Clone, Debug, Default)]
-pub struct Notify(Arc<Mutex<State>>);
+pub struct Notify(Arc<Mutex<NotifyState>>);
 
 #[derive(Debug, Default)]
-enum State {
-    /// Not notified since the last wait.
+enum NotifyState {
+    /// No notification has arrived since the last wait.
     #[default]
     Idle,
     Notified,
-    /// Not notified, and this thread waits for it.
-    Awaited(Waiter),
+    /// This thread is waiting for a notification.
+    Waiting(Waiter),
 }
 
 impl Notify {
-    /// One without a notification so far.
+    /// Creates a `Notify` with no stored notification.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Wakes who waits, or who will.
+    /// Wakes the waiting thread. If no thread is waiting, the next call to `wait` returns
+    /// immediately.
     pub fn notify_one(&self) {
-        let before = std::mem::replace(&mut *self.state(), State::Notified);
-        if let (State::Awaited(waiter), Some(sim)) = (before, context::sim_in_task())
+        let previous = std::mem::replace(&mut *self.state(), NotifyState::Notified);
+        if let (NotifyState::Waiting(waiter), Some(sim)) = (previous, context::sim_in_task())
             && sim.wake(waiter, 0)
         {
-            *self.state() = State::Idle;
+            *self.state() = NotifyState::Idle;
         }
     }
 
-    /// Waits for a notification, or until that moment. One thread does so at a time.
+    /// Blocks until a notification arrives or the clock reaches `until`. Only one thread may wait
+    /// at a time.
     #[track_caller]
     pub fn wait(&self, until: Option<Duration>) {
-        let is_notified = matches!(std::mem::take(&mut *self.state()), State::Notified);
+        let is_notified = matches!(std::mem::take(&mut *self.state()), NotifyState::Notified);
         if is_notified {
             return;
         }
         if let Some(sim) = context::sim_in_task() {
-            let awaits = |waiter| *self.state() = State::Awaited(waiter);
-            sim.wait_until(until.map(nanos), awaits, Location::caller());
+            let register = |waiter| *self.state() = NotifyState::Waiting(waiter);
+            sim.wait_until(until.map(to_nanos), register, Location::caller());
         }
     }
 
-    fn state(&self) -> std::sync::MutexGuard<'_, State> {
+    fn state(&self) -> std::sync::MutexGuard<'_, NotifyState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

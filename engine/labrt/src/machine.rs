@@ -1,8 +1,9 @@
-//! The machine of a server: it can be paused or crash, and its clock can drift.
+//! Simulates the machine that a server runs on. A machine can be paused or crash, and its clock can
+//! drift.
 //!
-//! A thread runs on the machine of the [server](crate::thread::Builder::server) that it belongs
-//! to. A thread of no server has the world's clock and is never paused. Only a simulated world has
-//! machines: in the real one nothing here has an effect.
+//! A thread runs on the machine of the [server](crate::thread::Builder::server) that it belongs to.
+//! A thread without a server uses the simulation's global clock and is never paused. Machines exist
+//! only in a simulation, so these functions have no effect on the real clock.
 //!
 //! ```
 //! use labrt::thread::{Builder, sleep};
@@ -18,65 +19,72 @@
 //! assert_eq!(outcome.returned().unwrap(), 100);
 //! ```
 
-use crate::context::{self, Current};
+use crate::context::{self, Runtime};
 use crate::time::{Duration, MAX_DRIFT_PERCENT};
 use crate::world;
 
-/// Stops all threads of `server`, also those that start later, until [`resume`]. They keep their
-/// locks, and their clock goes on. The pause is not counted in how long they have waited. It is no
-/// point of choice.
+/// Suspends all threads of `server` until [`resume`] is called, including threads that are spawned
+/// later.
+///
+/// The threads keep their locks, and the server's clock keeps running. The pause does not count
+/// towards the time that the threads have waited. This is not a scheduling point.
 pub fn pause(server: &str) {
-    if let Current::Sim(sim) = context::current() {
+    if let Runtime::Sim(sim) = context::runtime() {
         sim.pause_machine(server);
     }
 }
 
-/// Lets the threads of `server` go on. It is no point of choice.
+/// Resumes the paused threads of `server`. This is not a scheduling point.
 pub fn resume(server: &str) {
-    if let Current::Sim(sim) = context::current() {
+    if let Runtime::Sim(sim) = context::runtime() {
         sim.resume_machine(server);
     }
 }
 
-/// Marks the threads that `server` has now, and those that they start, as those of a crashed
-/// server. They go on, but no warning names them, and no list of threads has them unless a living
-/// thread waits for one of their locks. It is no point of choice.
+/// Marks the current threads of `server` as crashed, together with any threads that they spawn
+/// later.
+///
+/// The threads keep running, but warnings do not mention them. Thread lists omit them unless a
+/// thread that has not crashed is waiting for one of their locks. This is not a scheduling point.
 pub fn crash(server: &str) {
-    if let Current::Sim(sim) = context::current() {
+    if let Runtime::Sim(sim) = context::runtime() {
         sim.crash_machine(server);
     }
 }
 
-/// From now on the clock of `server` runs `percent` faster than the world's, or slower if that is
-/// negative. The clock does not jump, and sleeps and time-outs that have begun follow it.
+/// Makes the clock of `server` run `percent` percent faster than the global clock, or slower if
+/// `percent` is negative. The clock does not jump. Sleeps and timeouts that are already in progress
+/// follow the new rate.
 ///
 /// # Panics
-/// When `percent` is further from zero than [`MAX_DRIFT_PERCENT`].
+/// Panics if the absolute value of `percent` exceeds [`MAX_DRIFT_PERCENT`].
 #[track_caller]
 pub fn set_drift(server: &str, percent: i32) {
     assert!(
         percent.unsigned_abs() <= MAX_DRIFT_PERCENT,
         "a clock drifts by at most {MAX_DRIFT_PERCENT} %, not by {percent} %"
     );
-    if let Current::Sim(sim) = context::current() {
+    if let Runtime::Sim(sim) = context::runtime() {
         sim.set_drift(server, percent);
     }
 }
 
-/// Like [`world::elapsed`], on the clock of the current thread's machine.
+/// Like [`world::elapsed`], but uses the clock of the current thread's server, which may drift.
 pub fn elapsed() -> Duration {
-    match context::current() {
-        Current::Sim(sim) => Duration::from_nanos(sim.local_now()),
-        Current::Real => world::elapsed(),
+    match context::runtime() {
+        Runtime::Sim(sim) => Duration::from_nanos(sim.local_now()),
+        Runtime::Real => world::elapsed(),
     }
 }
 
-/// Runs `work` off the current thread's machine: on the world's clock, and also during a pause. A
-/// network carries messages this way. If the machine is paused by then, the return waits.
+/// Runs `work` as if the current thread belonged to no server. `work` uses the global clock, and
+/// keeps running while the server is paused. The simulated network delivers messages in this way.
+///
+/// If the server is paused when `work` finishes, this function blocks until the server is resumed.
 pub fn outside<T>(work: impl FnOnce() -> T) -> T {
-    let Current::Sim(sim) = context::current() else { return work() };
-    let before = sim.set_outside(true);
+    let Runtime::Sim(sim) = context::runtime() else { return work() };
+    let was_off_machine = sim.set_off_machine(true);
     let result = work();
-    sim.set_outside(before);
+    sim.set_off_machine(was_off_machine);
     result
 }

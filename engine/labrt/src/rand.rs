@@ -1,4 +1,4 @@
-//! Randomness from the world's seed.
+//! Provides random numbers that are derived from the seed of the run.
 
 use std::cell::RefCell;
 use std::convert::Infallible;
@@ -7,18 +7,18 @@ use std::hash::{BuildHasher, Hasher, RandomState};
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng, TryRng};
 
-use crate::context::{self, Current};
+use crate::context::{self, Runtime};
 use crate::real::RealWorld;
 
-/// The generator of the current world; implements the traits of the crate `rand`.
+/// The random number generator of the current run. It implements the traits of the `rand` crate.
 ///
-/// In a simulated world there is one generator for all threads, so what a thread draws depends on
-/// the schedule, which in turn depends on nothing but the seed. In the real world each OS thread
-/// has its own.
+/// In a simulation, all threads share one generator. The numbers that a thread gets therefore
+/// depend on the schedule, which depends only on the seed. On the real clock, each OS thread has
+/// its own generator.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct WorldRng(());
 
-/// The generator of the current world.
+/// Returns the random number generator of the current run.
 ///
 /// ```
 /// use rand::RngExt;
@@ -31,50 +31,52 @@ pub fn rng() -> WorldRng {
 }
 
 thread_local! {
-    /// The real world's generator of this OS thread, and the world whose seed it comes from.
-    static OWN: RefCell<Option<(*const RealWorld, ChaCha8Rng)>> = const { RefCell::new(None) };
+    /// This OS thread's generator on the real clock, together with the run whose seed it was
+    /// derived from.
+    static THREAD_RNG: RefCell<Option<(*const RealWorld, ChaCha8Rng)>> =
+        const { RefCell::new(None) };
 }
 
 impl TryRng for WorldRng {
     type Error = Infallible;
 
     fn try_next_u32(&mut self) -> Result<u32, Infallible> {
-        Ok(next() as u32)
+        Ok(next_random() as u32)
     }
 
     fn try_next_u64(&mut self) -> Result<u64, Infallible> {
-        Ok(next())
+        Ok(next_random())
     }
 
     fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Infallible> {
         for chunk in bytes.chunks_mut(8) {
-            chunk.copy_from_slice(&next().to_le_bytes()[..chunk.len()]);
+            chunk.copy_from_slice(&next_random().to_le_bytes()[..chunk.len()]);
         }
         Ok(())
     }
 }
 
-fn next() -> u64 {
-    match context::current() {
-        Current::Sim(sim) => sim.random(),
-        Current::Real => next_real(context::real()),
+fn next_random() -> u64 {
+    match context::runtime() {
+        Runtime::Sim(sim) => sim.next_random(),
+        Runtime::Real => next_random_real(context::current_real_world()),
     }
 }
 
-/// A seed for a thread outside any world: another each time.
+/// Returns a new random seed on every call. It is used for threads that do not belong to a run.
 fn fresh_seed() -> u64 {
     RandomState::new().build_hasher().finish()
 }
 
-fn next_real(world: Option<&'static RealWorld>) -> u64 {
-    let identity = world.map_or(std::ptr::null(), std::ptr::from_ref);
-    OWN.with_borrow_mut(|own| {
-        let seeded = own.take().filter(|(of, _)| *of == identity).map(|(_, rng)| rng);
-        let mut rng = seeded.unwrap_or_else(|| {
+fn next_random_real(world: Option<&'static RealWorld>) -> u64 {
+    let world_ptr = world.map_or(std::ptr::null(), std::ptr::from_ref);
+    THREAD_RNG.with_borrow_mut(|cached| {
+        let cached_rng = cached.take().filter(|(owner, _)| *owner == world_ptr).map(|(_, rng)| rng);
+        let mut rng = cached_rng.unwrap_or_else(|| {
             ChaCha8Rng::seed_from_u64(world.map_or_else(fresh_seed, RealWorld::next_seed))
         });
-        let drawn = rng.next_u64();
-        *own = Some((identity, rng));
-        drawn
+        let value = rng.next_u64();
+        *cached = Some((world_ptr, rng));
+        value
     })
 }

@@ -1,17 +1,17 @@
-//! Room for what goes deep.
+//! Runs deeply recursive code on a separate, larger stack.
 
 use corosensei::stack::DefaultStack;
 
-/// Does `work` on a stack of `bytes` bytes of its own. That of a lab thread has little, and a
-/// parser, say, calls itself for each bracket that it reads.
+/// Runs `work` on a new stack of `bytes` bytes. A lab thread's stack is too small for deeply
+/// recursive code, such as a parser that recurses for each bracket.
 ///
 /// # Panics
 ///
-/// When there is no memory for the stack; and with the panic of `work`.
+/// Panics if the stack cannot be allocated, or if `work` panics.
 ///
 /// ```
-/// fn depth(of: u32) -> u32 {
-///     if of == 0 { 0 } else { std::hint::black_box(depth(of - 1)) + 1 }
+/// fn depth(levels: u32) -> u32 {
+///     if levels == 0 { 0 } else { std::hint::black_box(depth(levels - 1)) + 1 }
 /// }
 /// assert_eq!(labrt::with_stack(64 << 20, || depth(100_000)), 100_000);
 /// ```

@@ -1,68 +1,70 @@
-//! Finds out what the OS threads of a process wait for, and since when: for processes that live on
-//! the real clock and use the standard library's threads, locks and channels. On Linux; elsewhere
-//! nothing is known.
+//! Finds out what the OS threads of a process are waiting for, and for how long.
+//!
+//! This module is for processes that run on the real clock and use the standard library's threads,
+//! locks and channels. It works only on Linux, and reports no threads on other systems.
 
 #[cfg(target_os = "linux")]
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 #[cfg(target_os = "linux")]
-use crate::os::threads::{self, Id};
+use crate::os::threads::{self, ThreadId};
 use crate::waits::Thread;
 #[cfg(target_os = "linux")]
 use crate::waits::Wait;
 
-/// Remembers since when each thread of this process rests. That is as exact as the looks at them
-/// are frequent.
+/// Tracks how long each thread of this process has been idle. The precision depends on how often
+/// `look` is called.
 ///
 /// ```
 /// use labrt::survey::Survey;
 ///
 /// let mut survey = Survey::default();
-/// survey.look(); // now and then, while the process works
+/// survey.look(); // Call this periodically while the process runs.
 /// for thread in survey.threads() {
 ///     println!("after {:?}: a thread is at {:?}", survey.now(), thread.at);
 /// }
 /// ```
 #[derive(Debug)]
 pub struct Survey {
-    began: Instant,
+    start_time: Instant,
     #[cfg(target_os = "linux")]
-    rests: BTreeMap<Id, IdleThread>,
+    idle_threads: BTreeMap<ThreadId, IdleThread>,
 }
 
-/// A thread that has not used the processor for a while.
+/// A thread that has not used any CPU time since an earlier sample.
 #[cfg(target_os = "linux")]
 #[derive(Clone, Copy, Debug)]
 struct IdleThread {
-    /// Processor time that it had used by then.
-    used: Duration,
-    since: Duration,
+    /// Total CPU time that the thread had used when it became idle.
+    cpu_time: Duration,
+    idle_since: Duration,
 }
 
 impl Default for Survey {
     fn default() -> Self {
         Self {
-            began: Instant::now(),
+            start_time: Instant::now(),
             #[cfg(target_os = "linux")]
-            rests: BTreeMap::new(),
+            idle_threads: BTreeMap::new(),
         }
     }
 }
 
 impl Survey {
-    /// The time since the survey was made: the clock of the threads' waits.
+    /// Returns the time since the survey was created. The start times of the threads' waits use
+    /// this clock.
     pub fn now(&self) -> Duration {
-        self.began.elapsed()
+        self.start_time.elapsed()
     }
 }
 
 #[cfg(not(target_os = "linux"))]
 impl Survey {
-    /// Does nothing: threads cannot be looked at here.
+    /// Does nothing, because threads can be inspected only on Linux.
     pub fn look(&mut self) {}
 
-    /// Nothing, for that reason.
+    /// Returns an empty list, because threads can be inspected only on Linux.
     pub fn threads(&mut self) -> Vec<Thread> {
         Vec::new()
     }
@@ -70,42 +72,49 @@ impl Survey {
 
 #[cfg(target_os = "linux")]
 impl Survey {
-    /// Looks which threads have worked since the last time. It disturbs none of them.
+    /// Samples the CPU time of the other threads, to find out which of them have run since the
+    /// previous call. No thread is interrupted.
     pub fn look(&mut self) {
         let now = self.now();
-        let rest = |id: Id| {
-            let used = threads::processor_time(id)?;
-            let before = self.rests.get(&id).filter(|rest| rest.used == used);
-            Some((id, before.copied().unwrap_or(IdleThread { used, since: now })))
+        let sample_thread = |id: ThreadId| {
+            let cpu_time = threads::thread_cpu_time(id)?;
+            let unchanged = self.idle_threads.get(&id).filter(|idle| idle.cpu_time == cpu_time);
+            Some((id, unchanged.copied().unwrap_or(IdleThread { cpu_time, idle_since: now })))
         };
-        self.rests = threads::others().into_iter().filter_map(rest).collect();
+        self.idle_threads =
+            threads::other_threads().into_iter().filter_map(sample_thread).collect();
     }
 
-    /// The threads that have code of the submission on their stack, and what each is doing. Each is
-    /// interrupted for a moment. Finding out where it is takes seconds.
+    /// Returns the state of each thread that has code of the submission on its stack.
+    ///
+    /// Each thread is interrupted briefly. Resolving the source locations takes several seconds.
     pub fn threads(&mut self) -> Vec<Thread> {
         self.look();
-        let stacks = self.rests.iter().filter_map(|(id, rest)| Some((rest, threads::stack(*id)?)));
-        // First all are asked, so that they are seen at about the same time.
+        let stacks = self
+            .idle_threads
+            .iter()
+            .filter_map(|(id, idle)| Some((idle, threads::capture_backtrace(*id)?)));
+        // Capture all stacks before resolving any of them, so that they show about the same moment.
         let stacks: Vec<_> = stacks.collect();
-        let thread = |(rest, frames): (&IdleThread, crate::os::Frames)| {
-            let (place, inside) = frames.own_place()?;
-            let wait = inside.iter().find_map(|function| awaited(function)).map(|what| Wait {
-                what: what.to_owned(),
-                lock: None,
-                since: Some(rest.since),
+        let describe_thread = |(idle, frames): (&IdleThread, crate::os::Frames)| {
+            let (location, callees) = frames.submission_call_site()?;
+            let wait = callees.iter().find_map(|function| wait_reason(function)).map(|reason| {
+                Wait { what: reason.to_owned(), lock: None, since: Some(idle.idle_since) }
             });
-            Some(Thread { at: Some(place), wait, ..crate::waits::unknown() })
+            Some(Thread { at: Some(location), wait, ..crate::waits::unknown_thread() })
         };
-        stacks.into_iter().filter_map(thread).collect()
+        stacks.into_iter().filter_map(describe_thread).collect()
     }
 }
 
-/// Returns what a thread in this function waits for, if the function is one that waits: the first
-/// row whose file and function match. The name of an inlined function says nothing of its type.
+/// Returns what a thread in the given function is waiting for, or `None` if the function is not
+/// known to block.
+///
+/// The first table row that matches both the file and the function is used. The file is needed
+/// because the name of an inlined function does not include its type.
 #[cfg(target_os = "linux")]
-fn awaited((file, function): &(String, String)) -> Option<&'static str> {
-    const FUNCTIONS: [(&str, &str, &str); 24] = [
+fn wait_reason((file, function): &(String, String)) -> Option<&'static str> {
+    const BLOCKING_FUNCTIONS: [(&str, &str, &str); 24] = [
         ("api/src/process/remote", "map", "the test's map function"),
         ("api/src/process/remote", "reduce", "the test's reduce function"),
         ("condvar", "wait", "a condition variable"),
@@ -131,9 +140,10 @@ fn awaited((file, function): &(String, String)) -> Option<&'static str> {
         ("io", "read", "something to read"),
         ("io", "write", "the end of a write"),
     ];
-    let is_in =
-        |(part, name, _): &&(&str, &str, &str)| file.contains(part) && function.starts_with(name);
-    FUNCTIONS.iter().find(is_in).map(|(_, _, what)| *what)
+    let is_match = |(path_part, name, _): &&(&str, &str, &str)| {
+        file.contains(path_part) && function.starts_with(name)
+    };
+    BLOCKING_FUNCTIONS.iter().find(is_match).map(|(_, _, reason)| *reason)
 }
 
 #[cfg(all(test, target_os = "linux"))]
@@ -142,14 +152,18 @@ mod tests {
 
     #[test]
     fn a_function_says_what_is_awaited_in_it() {
-        for (file, function, what) in [
+        for (file, function, expected) in [
             ("library/std/src/sync/poison/mutex.rs", "lock", Some("a lock")),
             ("library/std/src/sync/mpsc/mod.rs", "send", Some("a channel to take its message")),
             ("library/std/src/thread/functions.rs", "sleep_ms", Some("the end of a sleep")),
             ("library/std/src/os/unix/net/listener.rs", "accept", Some("somebody to connect")),
             ("library/core/src/ops/function.rs", "call_once", None),
         ] {
-            assert_eq!(awaited(&(file.into(), function.into())), what, "{file}: {function}");
+            assert_eq!(
+                wait_reason(&(file.into(), function.into())),
+                expected,
+                "{file}: {function}"
+            );
         }
     }
 }

@@ -1,30 +1,30 @@
-//! Lab threads.
+//! Spawns and controls lab threads, which are the threads that this runtime manages.
 //!
-//! In a simulated world a lab thread is a coroutine with a stack of 256 KiB, and up to 30 000 may
-//! live at once. All of them share one OS thread, and with it all thread-local variables. In the
-//! real world OS threads are used again, so a thread-local variable may hold what an earlier lab
-//! thread left in it.
+//! In a simulation, a lab thread is a coroutine with a 256 KiB stack, and up to 30 000 can be alive
+//! at once. All lab threads share one OS thread, so they also share all thread-local variables. On
+//! the real clock, OS threads are reused, so a thread-local variable may still contain a value from
+//! an earlier lab thread.
 
 use std::fmt;
 use std::panic::{self, AssertUnwindSafe, Location};
 use std::sync::Arc;
 
-use crate::context::{self, Current};
+use crate::context::{self, Runtime};
 use crate::group::Group;
 use crate::real::pool;
 use crate::sim::task::{TaskRef, ThreadIdentity, WaitFor};
 use crate::sync::Slot;
-use crate::time::{Duration, nanos};
+use crate::time::{Duration, to_nanos};
 use crate::trace;
 
-/// Result of a thread, as [`std::thread::Result`].
+/// The result of joining a thread. This is an alias of [`std::thread::Result`].
 pub type Result<T> = std::thread::Result<T>;
 
-/// A thread that was started; dropping this leaves it to itself.
+/// A handle to a spawned thread. Dropping the handle detaches the thread.
 ///
 /// ```
 /// let ask = |peer: u32| labrt::thread::spawn(move || peer != 3);
-/// // All peers are asked before the first answer is awaited.
+/// // Ask all peers first, and then wait for their answers.
 /// let asked: Vec<_> = (0..5).map(ask).collect();
 /// let votes = asked.into_iter().map(|answer| answer.join().unwrap());
 /// assert_eq!(votes.filter(|granted| *granted).count(), 4);
@@ -36,31 +36,42 @@ pub struct JoinHandle<T> {
 }
 
 impl<T> JoinHandle<T> {
-    /// Waits for the thread to end and returns its value.
+    /// Waits for the thread to finish, and returns its value.
     ///
     /// # Errors
-    /// Outside any world, the payload of a panic that ended the thread. In a world none: such a
-    /// panic ends the world. The type is that of the standard library.
+    /// Returns the panic payload if the thread was spawned outside a run and panicked. Inside a
+    /// run, this method never returns an error, because a panic ends the whole run. The return type
+    /// matches the standard library.
     #[track_caller]
     pub fn join(self) -> Result<T> {
-        let at = Location::caller();
-        if let Current::Sim(sim) = context::current() {
-            sim.point(trace::JOIN, self.task.map_or(0, |task| task.ordinal), 0, at);
+        let location = Location::caller();
+        if let Runtime::Sim(sim) = context::runtime() {
+            sim.scheduling_point(
+                trace::JOIN,
+                self.task.map_or(0, |task| task.ordinal),
+                0,
+                location,
+            );
         }
-        self.result.wait_for(self.task.map_or(WaitFor::Reply, WaitFor::Join), at)
+        self.result.wait_for(self.task.map_or(WaitFor::Reply, WaitFor::Join), location)
     }
 
-    /// Whether the thread has ended. A point of choice.
+    /// Returns whether the thread has finished. In a simulation, this is a scheduling point.
     #[track_caller]
     pub fn is_finished(&self) -> bool {
-        if let Current::Sim(sim) = context::current() {
-            sim.point(trace::JOIN, self.task.map_or(0, |task| task.ordinal), 1, Location::caller());
+        if let Runtime::Sim(sim) = context::runtime() {
+            sim.scheduling_point(
+                trace::JOIN,
+                self.task.map_or(0, |task| task.ordinal),
+                1,
+                Location::caller(),
+            );
         }
         self.result.is_set()
     }
 }
 
-/// Starts a thread. It belongs to the same server as the thread that starts it.
+/// Spawns a thread. The new thread belongs to the same server as the calling thread.
 ///
 /// ```
 /// use labrt::time::Duration;
@@ -84,7 +95,7 @@ pub fn spawn<T: Send + 'static>(body: impl FnOnce() -> T + Send + 'static) -> Jo
     Builder::new().spawn(body)
 }
 
-/// Gives a thread its names before it starts.
+/// Configures the name and the server of a thread before the thread is spawned.
 ///
 /// ```
 /// use labrt::thread::{self, Builder};
@@ -97,63 +108,64 @@ pub fn spawn<T: Send + 'static>(body: impl FnOnce() -> T + Send + 'static) -> Jo
 pub struct Builder(ThreadIdentity);
 
 impl Builder {
-    /// A thread without a name of its own.
+    /// Creates a builder for an unnamed thread.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// The thread's own name: `ticker`.
+    /// Sets the name of the thread, such as `ticker`.
     pub fn name(mut self, name: impl Into<Arc<str>>) -> Self {
         self.0.name = Some(name.into());
         self
     }
 
-    /// The server that the thread, and all threads that it starts, belong to: `server 2`. Without
-    /// it, that of the thread that starts it.
+    /// Sets the server that the thread belongs to, such as `server 2`. Threads that it spawns
+    /// inherit the server. The default is the server of the spawning thread.
     pub fn server(mut self, server: impl Into<Arc<str>>) -> Self {
         self.0.server = Some(server.into());
         self
     }
 
-    /// The group that the thread, and all threads that it starts, belong to. Without it, that of
-    /// the thread that starts it.
+    /// Sets the group that the thread belongs to. Threads that it spawns inherit the group. The
+    /// default is the group of the spawning thread.
     #[doc(hidden)]
     pub fn group(mut self, group: &Group) -> Self {
         self.0.group = Some(group.clone());
         self
     }
 
-    /// Whom the thread works for, by a number that means something to whoever asks for it with
-    /// [`works_for`]. Threads that it starts work for nobody.
+    /// Sets the ID of the caller on whose behalf the thread works. labrt does not interpret the ID,
+    /// and [`works_for`] returns it. Threads that the new thread spawns do not inherit the ID.
     #[doc(hidden)]
-    pub fn works_for(mut self, number: u32) -> Self {
-        self.0.works_for = Some(number);
+    pub fn works_for(mut self, caller_id: u32) -> Self {
+        self.0.caller_id = Some(caller_id);
         self
     }
 
-    /// Starts the thread. A point of choice.
+    /// Spawns the thread. In a simulation, this is a scheduling point.
     ///
-    /// In a simulated world, more than 30 000 live threads are a verdict
-    /// ([`TooManyThreads`](crate::world::VerdictKind::TooManyThreads)); in the real one, threads
-    /// beyond 8 000 wait in a queue.
+    /// A simulation fails with [`TooManyThreads`](crate::world::VerdictKind::TooManyThreads) if
+    /// more than 30 000 threads would be alive. On the real clock, at most 8 000 threads run at
+    /// once, and further threads wait in a queue.
     #[track_caller]
     pub fn spawn<T: Send + 'static>(
         self,
         body: impl FnOnce() -> T + Send + 'static,
     ) -> JoinHandle<T> {
-        let at = Location::caller();
+        let location = Location::caller();
         let result = Slot::new();
-        let place = result.clone();
-        let in_world = context::is_in_world();
+        let result_slot = result.clone();
+        let is_in_world = context::is_lab_thread();
         let job = Box::new(move || {
-            // In a world, a panic is the world's end and nobody's result.
+            // Inside a run, a panic must end the whole run, so it is not caught and stored as the
+            // thread's result.
             let body = AssertUnwindSafe(body);
-            place.set(if in_world { Ok((body.0)()) } else { panic::catch_unwind(body) });
+            result_slot.set(if is_in_world { Ok((body.0)()) } else { panic::catch_unwind(body) });
         });
-        let task = match context::current() {
-            Current::Sim(sim) => Some(sim.spawn(self.0, at, job)),
-            Current::Real => {
-                pool::start(context::real(), self.0, job);
+        let task = match context::runtime() {
+            Runtime::Sim(sim) => Some(sim.spawn(self.0, location, job)),
+            Runtime::Real => {
+                pool::spawn(context::current_real_world(), self.0, job);
                 None
             }
         };
@@ -161,7 +173,8 @@ impl Builder {
     }
 }
 
-/// The current thread's name for people: `server 2/ticker`. No point of choice.
+/// Returns the display name of the current thread, such as `server 2/ticker`. This is not a
+/// scheduling point.
 pub fn label() -> String {
     match context::sim_in_task() {
         Some(sim) => sim.label(),
@@ -169,8 +182,8 @@ pub fn label() -> String {
     }
 }
 
-/// The current thread's number, in order of creation: no two threads of a world that live at the
-/// same time have the same. No point of choice.
+/// Returns the number of the current thread. Threads are numbered in order of creation, so no two
+/// live threads of a run have the same number. This is not a scheduling point.
 pub fn ordinal() -> u32 {
     match context::sim_in_task() {
         Some(sim) => sim.ordinal(),
@@ -178,7 +191,8 @@ pub fn ordinal() -> u32 {
     }
 }
 
-/// Whom the current thread works for, if its [`Builder`] was told. No point of choice.
+/// Returns the ID of the caller on whose behalf the current thread works, if one was set on its
+/// [`Builder`]. This is not a scheduling point.
 ///
 /// ```
 /// use labrt::thread::{Builder, works_for};
@@ -189,32 +203,32 @@ pub fn ordinal() -> u32 {
 #[doc(hidden)]
 pub fn works_for() -> Option<u32> {
     match context::sim_in_task() {
-        Some(sim) => sim.works_for(),
-        None => pool::current_works_for(),
+        Some(sim) => sim.caller_id(),
+        None => pool::current_caller_id(),
     }
 }
 
-/// Writes the current thread's [`label`] to `to`, without allocating and without being a point of
-/// choice: for log lines, which must not change the run that they describe.
+/// Writes the current thread's [`label`] to `writer`. This function does not allocate and is not a
+/// scheduling point, because logging must not change the run.
 ///
 /// # Errors
-/// Those of `to`.
+/// Returns any error from `writer`.
 #[doc(hidden)]
-pub fn write_label(to: &mut dyn fmt::Write) -> fmt::Result {
+pub fn write_label(writer: &mut dyn fmt::Write) -> fmt::Result {
     match context::sim_in_task() {
-        Some(sim) => sim.write_label(to),
-        None => pool::write_current_label(to),
+        Some(sim) => sim.write_label(writer),
+        None => pool::write_current_label(writer),
     }
 }
 
-/// Sleeps for `duration` on the world's clock. Sleeping for no time at all is a
-/// [`yield_now`].
+/// Sleeps for `duration`. In a simulation, the duration is simulated time, and a duration of zero
+/// is the same as [`yield_now`].
 ///
 /// ```
 /// use labrt::time::{Duration, Instant};
 /// use labrt::world::{Config, run};
 ///
-/// // An hour of the simulated clock takes no time at all.
+/// // Sleeping for a simulated hour takes almost no wall-clock time.
 /// let hour = Duration::from_secs(3600);
 /// let slept = run(Config::sim(1), move || {
 ///     let start = Instant::now();
@@ -225,24 +239,25 @@ pub fn write_label(to: &mut dyn fmt::Write) -> fmt::Result {
 /// ```
 #[track_caller]
 pub fn sleep(duration: Duration) {
-    let at = Location::caller();
-    match context::current() {
-        Current::Sim(sim) if duration.is_zero() => sim.yield_now(at),
-        Current::Sim(sim) => sim.sleep(nanos(duration), at),
-        Current::Real => std::thread::sleep(duration),
+    let location = Location::caller();
+    match context::runtime() {
+        Runtime::Sim(sim) if duration.is_zero() => sim.yield_now(location),
+        Runtime::Sim(sim) => sim.sleep(to_nanos(duration), location),
+        Runtime::Real => std::thread::sleep(duration),
     }
 }
 
-/// Lets other threads go first. A point of choice.
+/// Gives other threads a chance to run. In a simulation, this is a scheduling point.
 #[track_caller]
 pub fn yield_now() {
-    match context::current() {
-        Current::Sim(sim) => sim.yield_now(Location::caller()),
-        Current::Real => std::thread::yield_now(),
+    match context::runtime() {
+        Runtime::Sim(sim) => sim.yield_now(Location::caller()),
+        Runtime::Real => std::thread::yield_now(),
     }
 }
 
-/// Runs `body` as a part of `server`: the threads that it starts belong to it.
+/// Runs `body` with the current thread assigned to `server`. Threads that `body` spawns belong to
+/// that server.
 ///
 /// ```
 /// use labrt::thread::{Builder, label, with_server};
@@ -251,15 +266,15 @@ pub fn yield_now() {
 /// assert_eq!(applier.join().unwrap(), "server 1/applier");
 /// ```
 pub fn with_server<T>(server: impl Into<Arc<str>>, body: impl FnOnce() -> T) -> T {
-    let before = set_server(Some(server.into()));
+    let previous = set_server(Some(server.into()));
     let result = panic::catch_unwind(AssertUnwindSafe(body));
-    set_server(before);
+    set_server(previous);
     result.unwrap_or_else(|panic| panic::resume_unwind(panic))
 }
 
 fn set_server(server: Option<Arc<str>>) -> Option<Arc<str>> {
-    match context::current() {
-        Current::Sim(sim) => sim.set_server(server),
-        Current::Real => pool::set_current_server(server),
+    match context::runtime() {
+        Runtime::Sim(sim) => sim.set_server(server),
+        Runtime::Real => pool::set_current_server(server),
     }
 }

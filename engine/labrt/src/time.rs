@@ -1,12 +1,12 @@
-//! Time on the world's clock.
+//! Measures time on the simulated or the real clock.
 //!
-//! In a simulated world a moment is a number of virtual nanoseconds since the world began; each
-//! step of a thread costs one virtual microsecond, and otherwise time passes only while all threads
-//! wait. In the real world it is the wall clock.
+//! In a simulation, time is the number of simulated nanoseconds since the start. Each step of a
+//! thread, from one scheduling point to the next, takes one simulated microsecond. Apart from that,
+//! time advances only while all threads are waiting. On the real clock, time is wall-clock time.
 //!
-//! In a test with clock faults each server has a clock of its own, which runs fast or slow by up to
-//! [`MAX_DRIFT_PERCENT`]. A server may also be paused at any point, for any time; its clock then
-//! goes on.
+//! In a test with clock faults, each server has a separate clock, which runs fast or slow by up to
+//! [`MAX_DRIFT_PERCENT`]. A server may also be paused at any point and for any duration. Its clock
+//! keeps running during the pause.
 
 use std::fmt;
 use std::ops::{Add, AddAssign, Sub, SubAssign};
@@ -14,17 +14,18 @@ use std::panic::Location;
 
 pub use std::time::Duration;
 
-use crate::context::{self, Current};
+use crate::context::{self, Runtime};
 use crate::{real, trace};
 
-/// The most by which a server's clock runs fast or slow, in percent: while 100 ms pass, it shows
-/// between 90 and 110. A clock never jumps and never goes back.
+/// Maximum drift of a server's clock, in percent. While 100 ms pass, the server's clock advances by
+/// 90 to 110 ms. A clock never jumps and never goes backwards.
 ///
-/// Sleeps and time-outs follow the server's clock. So a lease that others honour for 300 ms is safe
-/// for 300 ms × 90 / 110 = 245 ms, counted from when its holder asked for it.
+/// Sleeps and timeouts follow the server's clock. If other servers honour a lease for 300 ms, the
+/// holder can therefore rely on it for 300 ms × 90 / 110 = 245 ms. That time starts when the holder
+/// requests the lease.
 pub const MAX_DRIFT_PERCENT: u32 = 10;
 
-/// A moment on the world's clock, as [`std::time::Instant`].
+/// A point in time on the simulated or real clock, like [`std::time::Instant`].
 ///
 /// ```
 /// use labrt::thread;
@@ -45,75 +46,79 @@ pub const MAX_DRIFT_PERCENT: u32 = 10;
 /// ```
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Instant {
-    /// Since [`BEFORE_START`] before the simulated world, or on the real clock this process, began.
+    /// Time since the origin. The origin is [`ORIGIN_OFFSET`] before the start of the simulation,
+    /// or before the start of the process on the real clock.
     since_origin: Duration,
 }
 
-/// How far back before the start of the clock a moment may lie, so that a program can say "an hour
-/// ago" in its first second: a year.
-const BEFORE_START: Duration = Duration::from_hours(365 * 24);
+/// How far an `Instant` may lie before the start of the clock (one year). This lets a program
+/// compute "an hour ago" during its first second.
+const ORIGIN_OFFSET: Duration = Duration::from_hours(365 * 24);
 
 impl Instant {
-    /// Now. In a simulated world this is a point of choice, so that a loop which waits for a moment
-    /// lets time pass.
+    /// Returns the current time. In a simulation, this is a scheduling point, so that time advances
+    /// in a loop that polls the clock.
     #[track_caller]
     pub fn now() -> Self {
-        let since_start = match context::current() {
-            Current::Sim(sim) => {
-                sim.point(trace::CLOCK, 0, 0, Location::caller());
+        let since_start = match context::runtime() {
+            Runtime::Sim(sim) => {
+                sim.scheduling_point(trace::CLOCK, 0, 0, Location::caller());
                 Duration::from_nanos(sim.local_now())
             }
-            Current::Real => real::process_time(),
+            Runtime::Real => real::process_time(),
         };
-        Self { since_origin: BEFORE_START + since_start }
+        Self { since_origin: ORIGIN_OFFSET + since_start }
     }
 
-    /// A moment that many virtual nanoseconds after the start of the simulated world.
+    /// Returns the instant that is `nanos` nanoseconds after the start of the clock.
     pub(crate) fn from_nanos(nanos: u64) -> Self {
-        Self { since_origin: BEFORE_START + Duration::from_nanos(nanos) }
+        Self { since_origin: ORIGIN_OFFSET + Duration::from_nanos(nanos) }
     }
 
-    /// Time from `earlier` until this moment; zero when `earlier` is later.
+    /// Returns the time from `earlier` to `self`, or zero if `earlier` is later than `self`.
     pub fn duration_since(&self, earlier: Self) -> Duration {
         self.since_origin.saturating_sub(earlier.since_origin)
     }
 
-    /// As [`duration_since`](Self::duration_since).
+    /// Returns the same value as [`duration_since`](Self::duration_since), which also saturates at
+    /// zero.
     pub fn saturating_duration_since(&self, earlier: Self) -> Duration {
         self.duration_since(earlier)
     }
 
-    /// Time from `earlier` until this moment; `None` when `earlier` is later.
+    /// Returns the time from `earlier` to `self`, or `None` if `earlier` is later than `self`.
     pub fn checked_duration_since(&self, earlier: Self) -> Option<Duration> {
         self.since_origin.checked_sub(earlier.since_origin)
     }
 
-    /// Time from this moment until now; zero when the moment is still to come.
+    /// Returns the time that has passed since this instant, or zero if the instant is in the
+    /// future.
     #[track_caller]
     pub fn elapsed(&self) -> Duration {
         Self::now().duration_since(*self)
     }
 
-    /// The moment `duration` later; `None` when that cannot be represented.
+    /// Returns `self + duration`, or `None` if the result cannot be represented.
     pub fn checked_add(&self, duration: Duration) -> Option<Self> {
         Some(Self { since_origin: self.since_origin.checked_add(duration)? })
     }
 
-    /// The moment `duration` earlier; `None` when that is more than a year before the start of the
-    /// clock.
+    /// Returns `self - duration`, or `None` if the result is more than a year before the start of
+    /// the clock.
     pub fn checked_sub(&self, duration: Duration) -> Option<Self> {
         Some(Self { since_origin: self.since_origin.checked_sub(duration)? })
     }
 }
 
-/// Nanoseconds, at most `u64::MAX`: more than 500 years.
-pub(crate) fn nanos(duration: Duration) -> u64 {
+/// Converts `duration` to nanoseconds. The result saturates at `u64::MAX`, which is more than 500
+/// years.
+pub(crate) fn to_nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
 
 impl fmt::Debug for Instant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Instant({:?})", self.since_origin.saturating_sub(BEFORE_START))
+        write!(f, "Instant({:?})", self.since_origin.saturating_sub(ORIGIN_OFFSET))
     }
 }
 
@@ -132,7 +137,7 @@ impl AddAssign<Duration> for Instant {
 }
 
 /// # Panics
-/// When the result would lie more than a year before the start of the clock.
+/// Panics if the result is more than a year before the start of the clock.
 impl Sub<Duration> for Instant {
     type Output = Self;
 

@@ -1,12 +1,12 @@
-//! Problems that the runtime itself finds in a run.
+//! Describes the failures that the runtime detects in a run, such as panics and deadlocks.
 
 use std::fmt;
 
 pub use protocol::trace::VerdictKind;
 
-use crate::os::{Frames, places};
+use crate::os::{Frames, source_paths};
 
-/// A problem that the runtime itself found, in words for the author of the code.
+/// A failure that the runtime detected, with a description for the author of the code.
 ///
 /// ```
 /// use labrt::thread::Builder;
@@ -24,75 +24,96 @@ use crate::os::{Frames, places};
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RuntimeFailure {
-    /// The kind.
+    /// The kind of failure, such as a panic or a deadlock.
     pub kind: VerdictKind,
-    /// One line: which thread, what it did.
+    /// A one-line message that says which thread failed and what it did.
     pub message: String,
-    /// The place in the source it points to, as `file:line:column`.
+    /// The source location of the failure, as `file:line:column`.
     pub location: Option<String>,
-    /// Further lines: the threads that wait, and for what; the calls that led to the place.
+    /// Additional lines of explanation, such as the list of blocked threads or the calls that led
+    /// to the failure.
     pub details: Vec<String>,
-    /// The stack of the thread that it is about, until it is [looked up](Self::looked_up).
+    /// The backtrace of the failing thread. [`looked_up`](Self::looked_up) resolves and removes it.
     frames: Option<Box<Frames>>,
-    /// Whether the calls on that stack are told.
-    tells_calls: bool,
+    /// Whether `looked_up` adds the calls in the backtrace to the failure's description.
+    shows_backtrace: bool,
 }
 
-// Version 0.3 has this name.
+// `Verdict` is the name of this type in version 0.3 of the API.
 #[doc(hidden)]
 pub use RuntimeFailure as Verdict;
 
 impl RuntimeFailure {
     pub(crate) fn new(kind: VerdictKind, message: impl Into<String>) -> Self {
         let message = message.into();
-        Self { kind, message, location: None, details: Vec::new(), frames: None, tells_calls: true }
+        Self {
+            kind,
+            message,
+            location: None,
+            details: Vec::new(),
+            frames: None,
+            shows_backtrace: true,
+        }
     }
 
     #[must_use]
-    pub(crate) fn at(mut self, location: impl fmt::Display) -> Self {
+    pub(crate) fn with_location(mut self, location: impl fmt::Display) -> Self {
         self.location = Some(location.to_string());
         self
     }
 
-    /// Adds the stack of the thread that the verdict is about.
+    /// Attaches the backtrace of the failing thread.
     #[must_use]
-    pub(crate) fn on_stack(mut self, frames: &Frames) -> Self {
+    pub(crate) fn with_backtrace(mut self, frames: &Frames) -> Self {
         self.frames = Some(Box::new(*frames));
         self
     }
 
-    /// Adds that stack only to say whose code was running: the message has all places already.
+    /// Attaches a backtrace that is used only to determine whose code was running. The backtrace is
+    /// not shown, because the message already contains all relevant locations.
     #[must_use]
-    pub(crate) fn found_on(self, frames: &Frames) -> Self {
-        Self { tells_calls: false, ..self.on_stack(frames) }
+    pub(crate) fn with_hidden_backtrace(self, frames: &Frames) -> Self {
+        Self { shows_backtrace: false, ..self.with_backtrace(frames) }
     }
 
-    /// The line of a course's suite that the thread was at, or has called the toolkit from. None
-    /// when the submission's code was running, and after [`looked_up`](Self::looked_up).
+    /// Returns the source location in a course's suite at which the failing thread was running, or
+    /// from which it called the toolkit.
+    ///
+    /// Returns `None` if the submission's code was running, or if [`looked_up`](Self::looked_up)
+    /// was already called.
     #[doc(hidden)]
     pub fn place_in_suite(&self) -> Option<String> {
         let frames = self.frames.as_ref()?;
-        // The submission may have used up the stack before it called a checker.
-        if self.kind == VerdictKind::StackOverflow && frames.has_submission() {
+        // Do not blame the suite for this overflow, because the submission may have used up the
+        // stack before it called a checker.
+        if self.kind == VerdictKind::StackOverflow && frames.has_submission_code() {
             return None;
         }
-        let place = frames.suite_place()?;
-        // A panic knows its line better than the stack of optimized code does.
-        let file = place.split(':').next();
-        self.location.clone().filter(|at| at.split(':').next() == file).or(Some(place))
+        let suite_location = frames.suite_location()?;
+        // Prefer the failure's own location if it is in the same file. A panic reports its line
+        // more precisely than a backtrace of optimized code.
+        let file = suite_location.split(':').next();
+        self.location
+            .clone()
+            .filter(|location| location.split(':').next() == file)
+            .or(Some(suite_location))
     }
 
-    /// Says what the stack shows: the place, unless one outside the toolkit is known, and the calls
-    /// of the submission that led there. It reads the program's debugging information, which can
-    /// take seconds, and more of the stack than a lab thread has.
+    /// Resolves the backtrace, and adds the result to the failure.
+    ///
+    /// The location is taken from the backtrace, unless the failure already has a location outside
+    /// the toolkit. The submission's calls that led to the failure are added to the details.
+    ///
+    /// This method reads the program's debug information. That can take seconds, and it needs more
+    /// stack than a lab thread has.
     #[must_use]
     #[doc(hidden)]
     pub fn looked_up(mut self) -> Self {
-        self.location.take_if(|place| places::is_toolkits(place));
-        let Some(frames) = self.frames.take().filter(|_| self.tells_calls) else { return self };
-        self.location = self.location.or_else(|| frames.user_place());
-        let calls = frames.own_calls();
-        // One alone is the place itself.
+        self.location.take_if(|location| source_paths::is_toolkit_code(location));
+        let Some(frames) = self.frames.take().filter(|_| self.shows_backtrace) else { return self };
+        self.location = self.location.or_else(|| frames.user_location());
+        let calls = frames.submission_calls();
+        // Skip a backtrace with a single call, because it would only repeat the location.
         if calls.len() > 1 {
             self.details.extend(calls);
         }
@@ -106,22 +127,25 @@ impl RuntimeFailure {
     }
 }
 
-/// Describes the unwritten code that a panic with this message reached; none for any other panic.
+/// Returns a description of the unimplemented code if `message` is the panic message of `todo!()`
+/// or `unimplemented!()`. Returns `None` for any other panic.
 ///
 /// ```
 /// use labrt::verdict::unwritten;
 ///
-/// let words = unwritten("not yet implemented: count the votes");
-/// assert_eq!(words.as_deref(), Some("`todo!()` was reached: count the votes"));
+/// let description = unwritten("not yet implemented: count the votes");
+/// assert_eq!(description.as_deref(), Some("`todo!()` was reached: count the votes"));
 /// assert_eq!(unwritten("index out of bounds"), None);
 /// ```
 #[doc(hidden)]
 pub fn unwritten(message: &str) -> Option<String> {
-    // The words are the standard library's.
-    let reached = [("not yet implemented", "`todo!()`"), ("not implemented", "`unimplemented!()`")];
-    reached.into_iter().find_map(|(start, which)| {
-        let rest = message.strip_prefix(start)?;
-        (rest.is_empty() || rest.starts_with(": ")).then(|| format!("{which} was reached{rest}"))
+    // These prefixes are the standard library's panic messages for the two macros.
+    let prefixes =
+        [("not yet implemented", "`todo!()`"), ("not implemented", "`unimplemented!()`")];
+    prefixes.into_iter().find_map(|(prefix, macro_name)| {
+        let rest = message.strip_prefix(prefix)?;
+        (rest.is_empty() || rest.starts_with(": "))
+            .then(|| format!("{macro_name} was reached{rest}"))
     })
 }
 

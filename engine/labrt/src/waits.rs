@@ -1,7 +1,8 @@
-//! The waits of threads at one moment, told by cause: useful when something is awaited in vain.
+//! Describes what threads are waiting for, grouped by cause. This helps to explain why a program
+//! makes no progress.
 //!
-//! A thread that wants a lock is no cause. The cause is the thread that holds it, and what that
-//! thread waits for itself.
+//! A thread that waits for a lock is not listed as a cause. The cause is the thread that holds the
+//! lock, together with whatever that thread is waiting for.
 
 use std::fmt::Write as _;
 use std::panic::Location;
@@ -11,42 +12,47 @@ use protocol::clue::{LOOK_AT, WAITS_WITH_LOCK};
 #[doc(inline)]
 pub use protocol::node::{Held, Thread, Wait};
 
-use crate::context::{self, Current};
+use crate::context::{self, Runtime};
 use crate::sim::task::WaitFor;
 
-/// The most causes that are told; of the others there is the number of threads.
-const MOST_TOLD: usize = 8;
-/// The most threads that a line names.
-const MOST_NAMED: usize = 3;
+/// Maximum number of causes that are described. For the remaining causes, only the number of
+/// threads is shown.
+const MAX_CAUSES: usize = 8;
+/// Maximum number of thread names in one line of the description.
+const MAX_NAMES_PER_LINE: usize = 3;
 
-/// No thread should wait so long while it holds a lock that others want.
-const LONG: Duration = Duration::from_secs(1);
+/// A thread is blamed if it waits at least this long while it holds a lock that other threads need.
+const LONG_WAIT: Duration = Duration::from_secs(1);
 
-/// The waits of a thread that has nothing to do.
-const IDLE: [WaitFor; 4] = [WaitFor::Sleep, WaitFor::Condvar, WaitFor::Receive, WaitFor::Select];
+/// The kinds of wait that are typical of an idle thread.
+const IDLE_WAITS: [WaitFor; 4] =
+    [WaitFor::Sleep, WaitFor::Condvar, WaitFor::Receive, WaitFor::Select];
 
-/// A call that a thread waits in, as its author knows it.
+/// A high-level call, such as an RPC. Diagnostics show this call instead of the low-level wait
+/// inside it.
 #[derive(Clone, Copy, Debug)]
 pub struct Call {
-    /// The thing that the caller waits for, whatever happens inside: `the reply to an RPC`.
+    /// A description of what the caller waits for, such as `the reply to an RPC`.
     pub awaits: &'static str,
-    /// Where the call was made; none where that is not known.
+    /// The source location of the call, if it is known.
     pub at: Option<&'static Location<'static>>,
 }
 
 impl Call {
-    /// Does `work`. If the thread has to wait meanwhile, it waits for this call.
+    /// Runs `work`. If the thread blocks during `work`, diagnostics report that it is waiting for
+    /// this call.
     pub fn during<T>(self, work: impl FnOnce() -> T) -> T {
-        let Current::Sim(sim) = context::current() else { return work() };
-        let outer = sim.set_call(Some(self));
-        let done = work();
-        sim.set_call(outer);
-        done
+        let Runtime::Sim(sim) = context::runtime() else { return work() };
+        let outer_call = sim.set_call(Some(self));
+        let result = work();
+        sim.set_call(outer_call);
+        result
     }
 }
 
-/// The threads of the current world and what each is doing, in order of creation; none in the real
-/// world, where that is not known. A guest's [host](crate::guest::Host) may ask, too.
+/// Returns the state of each thread of the current simulation, in order of creation. The result is
+/// empty on the real clock. The [`Host`](crate::guest::Host) of a guest simulation may also call
+/// this function.
 ///
 /// ```
 /// use labrt::thread::{Builder, sleep};
@@ -63,13 +69,19 @@ impl Call {
 /// assert_eq!(lines.returned().unwrap()[0], "client has waited 3.0 s for the reply to an RPC");
 /// ```
 pub fn here() -> Vec<Thread> {
-    context::sim().map(|sim| sim.threads(None)).unwrap_or_default()
+    context::current_sim().map(|sim| sim.threads(None)).unwrap_or_default()
 }
 
-/// Tells what the threads of these worlds wait for at the moment `now`, in one line for each cause.
-/// Threads that hold a lock that others want come first. Then come the others, the longest wait
-/// first: those that may keep others waiting, then those that wait for a lock with an unknown
-/// holder, for something to read or for work, and last those that listen for connections.
+/// Describes what threads are waiting for at the time `now`, with one line for each cause. `worlds`
+/// contains one list of threads for each simulation or process.
+///
+/// The causes are listed in the following order. Within each of the last three categories, the
+/// longest wait comes first.
+///
+/// 1. Threads that hold a lock that other threads are waiting for.
+/// 2. Other threads that may be delaying the rest.
+/// 3. Threads that wait for a lock with an unknown holder, for data to read, or for work.
+/// 4. Threads that listen for connections.
 ///
 /// ```
 /// use labrt::waits::{Held, Thread, Wait, told};
@@ -98,33 +110,39 @@ pub fn told(worlds: &[Vec<Thread>], now: Duration) -> Vec<String> {
     let mut causes = Vec::new();
     for world in worlds {
         for thread in world {
-            match role(thread, world) {
-                Role::Holds(held, wanted) => {
-                    causes.push(Cause { threads: vec![thread], keeps: Some((held, wanted)) });
+            match lock_role(thread, world) {
+                LockRole::Holder(held, waiter_count) => {
+                    causes.push(WaitCause {
+                        threads: vec![thread],
+                        contended_lock: Some((held, waiter_count)),
+                    });
                 }
-                Role::Wants => {}
-                Role::Other => add(&mut causes, thread),
+                LockRole::Waiter => {}
+                LockRole::Other => add_to_causes(&mut causes, thread),
             }
         }
     }
-    let order = |cause: &Cause<'_>| {
-        let wanted = cause.keeps.map_or(0, |(_, wanted)| wanted);
-        (std::cmp::Reverse(wanted), cause.rank(), cause.since().unwrap_or(now))
+    let sort_key = |cause: &WaitCause<'_>| {
+        let waiter_count = cause.contended_lock.map_or(0, |(_, waiter_count)| waiter_count);
+        (std::cmp::Reverse(waiter_count), cause.rank(), cause.earliest_wait_start().unwrap_or(now))
     };
-    causes.sort_by_key(order);
-    let rest = causes.split_off(causes.len().min(MOST_TOLD));
-    let mut lines: Vec<String> = causes.iter().map(|cause| cause.text(now)).collect();
-    match rest.iter().map(|cause| cause.threads.len()).sum() {
+    causes.sort_by_key(sort_key);
+    let omitted = causes.split_off(causes.len().min(MAX_CAUSES));
+    let mut lines: Vec<String> = causes.iter().map(|cause| cause.describe(now)).collect();
+    match omitted.iter().map(|cause| cause.threads.len()).sum() {
         0 => {}
         1 => lines.push("and 1 more thread".into()),
-        more => lines.push(format!("and {more} more threads")),
+        count => lines.push(format!("and {count} more threads")),
     }
     lines
 }
 
-/// Explains why nothing goes on: adds to `message` the thread that keeps others waiting, if there
-/// is one, and tells what [all wait for](told). That thread holds a lock that others want, and has
-/// waited for a second or more for something that is no lock.
+/// Explains why a program makes no progress. Returns the extended `message`, and the lines in which
+/// [`told`] describes all waits.
+///
+/// If one thread is blocking the others, a description of that thread is appended to `message`.
+/// Such a thread holds a lock that other threads need, and has waited at least one second for
+/// something other than a lock.
 ///
 /// ```
 /// use labrt::waits::{Held, Thread, Wait, explained};
@@ -143,135 +161,159 @@ pub fn told(worlds: &[Vec<Thread>], now: Duration) -> Vec<String> {
 /// );
 /// ```
 pub fn explained(message: String, worlds: &[Vec<Thread>], now: Duration) -> (String, Vec<String>) {
-    // The culprit replaces the message's own guess at the code.
+    // Remove the message's own "Look at" hint, because the description of the blocking thread
+    // replaces it.
     let facts = message.split(LOOK_AT).next().unwrap_or_default();
-    let with_culprit = culprit(&message, worlds, now).map(|culprit| format!("{facts}; {culprit}"));
+    let with_culprit =
+        describe_culprit(&message, worlds, now).map(|culprit| format!("{facts}; {culprit}"));
     (with_culprit.unwrap_or(message), told(worlds, now))
 }
 
-/// Describes that thread. It prefers one of the server with whose name `message` begins.
-fn culprit(message: &str, worlds: &[Vec<Thread>], now: Duration) -> Option<String> {
+/// Describes a thread that has waited for a long time while it holds a lock that other threads
+/// need. If `message` starts with the name of a server, threads of that server are preferred.
+fn describe_culprit(message: &str, worlds: &[Vec<Thread>], now: Duration) -> Option<String> {
     let holders = worlds.iter().flat_map(|world| {
-        world.iter().filter_map(|thread| match role(thread, world) {
-            Role::Holds(_, wanted) => Some((thread, thread.wait.as_ref()?, wanted)),
+        world.iter().filter_map(|thread| match lock_role(thread, world) {
+            LockRole::Holder(_, waiter_count) => {
+                Some((thread, thread.wait.as_ref()?, waiter_count))
+            }
             _ => None,
         })
     });
-    let waits_long = |wait: &Wait| {
-        wait.lock.is_none() && wait.since.is_some_and(|since| now.saturating_sub(since) >= LONG)
+    let is_long_wait = |wait: &Wait| {
+        wait.lock.is_none()
+            && wait.since.is_some_and(|since| now.saturating_sub(since) >= LONG_WAIT)
     };
-    let is_elsewhere = |thread: &Thread| thread.name.split('/').next() != message.split(':').next();
-    let (thread, wait, _) =
-        holders.filter(|(_, wait, _)| waits_long(wait)).min_by_key(|(thread, wait, wanted)| {
-            (is_elsewhere(thread), std::cmp::Reverse(*wanted), wait.since)
-        })?;
+    let is_on_other_server =
+        |thread: &Thread| thread.name.split('/').next() != message.split(':').next();
+    let (thread, wait, _) = holders.filter(|(_, wait, _)| is_long_wait(wait)).min_by_key(
+        |(thread, wait, waiter_count)| {
+            (is_on_other_server(thread), std::cmp::Reverse(*waiter_count), wait.since)
+        },
+    )?;
     let name = if thread.name.is_empty() { "a thread" } else { &thread.name };
     Some(format!("{name} {WAITS_WITH_LOCK} {}", wait.what))
 }
 
-/// Relation of a thread to the others.
-enum Role<'a> {
-    /// It holds this lock, and this many threads wait for it.
-    Holds(&'a Held, usize),
-    /// It waits for a lock whose holder is told.
-    Wants,
-    /// Neither.
+/// The role of a thread in the contention for locks.
+enum LockRole<'a> {
+    /// The thread holds this lock, and the given number of threads are waiting for it.
+    Holder(&'a Held, usize),
+    /// The thread waits for a lock whose holder is described separately.
+    Waiter,
+    /// The thread holds no contended lock, and does not wait for a lock with a known holder.
     Other,
 }
 
-fn role<'a>(thread: &'a Thread, world: &[Thread]) -> Role<'a> {
-    let wanted = |lock: u32| world.iter().filter(|other| wants(other, lock)).count();
-    let kept = thread.holds.iter().map(|held| (held, wanted(held.lock)));
-    if let Some((held, wanted)) = kept.max_by_key(|(_, wanted)| *wanted).filter(|kept| kept.1 > 0) {
-        return Role::Holds(held, wanted);
+fn lock_role<'a>(thread: &'a Thread, world: &[Thread]) -> LockRole<'a> {
+    let count_waiters =
+        |lock: u32| world.iter().filter(|other| waits_for_lock(other, lock)).count();
+    let held_locks = thread.holds.iter().map(|held| (held, count_waiters(held.lock)));
+    if let Some((held, waiter_count)) =
+        held_locks.max_by_key(|(_, waiter_count)| *waiter_count).filter(|held_lock| held_lock.1 > 0)
+    {
+        return LockRole::Holder(held, waiter_count);
     }
     let lock = thread.wait.as_ref().and_then(|wait| wait.lock);
-    let holds = |lock| world.iter().any(|other| other.holds.iter().any(|held| held.lock == lock));
-    if lock.is_some_and(holds) { Role::Wants } else { Role::Other }
+    let is_held = |lock| world.iter().any(|other| other.holds.iter().any(|held| held.lock == lock));
+    if lock.is_some_and(is_held) { LockRole::Waiter } else { LockRole::Other }
 }
 
-/// A thread of which nothing is known but that it lives.
-pub(crate) fn unknown() -> Thread {
+/// Returns a placeholder for a live thread whose name and state are unknown.
+pub(crate) fn unknown_thread() -> Thread {
     Thread { name: String::new(), wait: None, at: None, holds: Vec::new() }
 }
 
-fn wants(thread: &Thread, lock: u32) -> bool {
+fn waits_for_lock(thread: &Thread, lock: u32) -> bool {
     thread.wait.as_ref().is_some_and(|wait| wait.lock == Some(lock))
 }
 
-/// Whether two threads wait for the same, in the same place.
-fn is_like(one: &Thread, other: &Thread) -> bool {
-    let what = |thread: &Thread| thread.wait.as_ref().map(|wait| wait.what.clone());
-    one.at == other.at && what(one) == what(other)
+/// Returns whether two threads are waiting for the same thing at the same source location.
+fn has_same_wait(first: &Thread, second: &Thread) -> bool {
+    let wait_reason = |thread: &Thread| thread.wait.as_ref().map(|wait| wait.what.clone());
+    first.at == second.at && wait_reason(first) == wait_reason(second)
 }
 
-/// Threads that wait for the same.
-struct Cause<'a> {
+/// A group of threads that are waiting for the same thing. It is described in one line.
+struct WaitCause<'a> {
     threads: Vec<&'a Thread>,
-    /// The lock that the only one of them holds, and how many threads wait for it.
-    keeps: Option<(&'a Held, usize)>,
+    /// The contended lock that the thread holds, and the number of threads that wait for it. If
+    /// this is set, `threads` contains exactly one thread.
+    contended_lock: Option<(&'a Held, usize)>,
 }
 
-fn add<'a>(causes: &mut Vec<Cause<'a>>, thread: &'a Thread) {
-    let same = |cause: &&mut Cause<'a>| cause.keeps.is_none() && is_like(cause.threads[0], thread);
-    match causes.iter_mut().find(same) {
+fn add_to_causes<'a>(causes: &mut Vec<WaitCause<'a>>, thread: &'a Thread) {
+    let is_same_cause = |cause: &&mut WaitCause<'a>| {
+        cause.contended_lock.is_none() && has_same_wait(cause.threads[0], thread)
+    };
+    match causes.iter_mut().find(is_same_cause) {
         Some(cause) => cause.threads.push(thread),
-        None => causes.push(Cause { threads: vec![thread], keeps: None }),
+        None => causes.push(WaitCause { threads: vec![thread], contended_lock: None }),
     }
 }
 
-impl Cause<'_> {
-    /// How little it explains.
+impl WaitCause<'_> {
+    /// Returns the sort rank of this cause. A cause with a lower rank is more likely to explain a
+    /// stall.
     fn rank(&self) -> u8 {
         match self.threads[0].wait.as_ref().map(|wait| &*wait.what) {
             Some("somebody to connect") => 2,
             Some("a lock" | "something to read") => 1,
-            // Each server has such threads, which wait for work.
-            Some(what) if self.threads.len() > 1 && IDLE.map(WaitFor::text).contains(&what) => 1,
+            // Rank these threads as unimportant, because every server has idle threads that wait
+            // for work.
+            Some(reason)
+                if self.threads.len() > 1
+                    && IDLE_WAITS.map(WaitFor::description).contains(&reason) =>
+            {
+                1
+            }
             _ => 0,
         }
     }
 
-    /// When the first of them began to wait.
-    fn since(&self) -> Option<Duration> {
+    /// Returns the earliest time at which one of the threads started to wait.
+    fn earliest_wait_start(&self) -> Option<Duration> {
         self.threads.iter().filter_map(|thread| thread.wait.as_ref()?.since).min()
     }
 
-    fn text(&self, now: Duration) -> String {
-        let is_one = self.threads.len() == 1;
-        let mut text = self.names();
+    fn describe(&self, now: Duration) -> String {
+        let is_single = self.threads.len() == 1;
+        let mut text = self.format_names();
         match &self.threads[0].wait {
             Some(wait) => {
-                text += if is_one { " has waited" } else { " have waited" };
-                if let Some(since) = self.since() {
-                    let most = if is_one { "" } else { "up to " };
-                    let _ = write!(text, " {most}{}", lasted(now.saturating_sub(since)));
+                text += if is_single { " has waited" } else { " have waited" };
+                if let Some(since) = self.earliest_wait_start() {
+                    let prefix = if is_single { "" } else { "up to " };
+                    let _ = write!(text, " {prefix}{}", format_duration(now.saturating_sub(since)));
                 }
                 let _ = write!(text, " for {}", wait.what);
             }
-            None if self.threads[0].at.is_none() => text += if is_one { " lives" } else { " live" },
-            None => text += if is_one { " is ready to run" } else { " are ready to run" },
+            None if self.threads[0].at.is_none() => {
+                text += if is_single { " lives" } else { " live" }
+            }
+            None => text += if is_single { " is ready to run" } else { " are ready to run" },
         }
-        if let Some(at) = &self.threads[0].at {
-            let _ = write!(text, " at {at}");
+        if let Some(location) = &self.threads[0].at {
+            let _ = write!(text, " at {location}");
         }
-        if let Some((held, wanted)) = self.keeps {
-            let who = if wanted == 1 {
+        if let Some((held, waiter_count)) = self.contended_lock {
+            let waiters_text = if waiter_count == 1 {
                 "1 thread waits".into()
             } else {
-                format!("{wanted} threads wait")
+                format!("{waiter_count} threads wait")
             };
             let _ = write!(
                 text,
-                ", and holds the lock that it took at {}; {who} for that lock",
+                ", and holds the lock that it took at {}; {waiters_text} for that lock",
                 held.at
             );
         }
         text
     }
 
-    /// `server 0/applier, server 1/applier and 3 more`; their number where they have no names.
-    fn names(&self) -> String {
+    /// Formats the names of the threads, such as `server 0/applier, server 1/applier and 3 more`.
+    /// Unnamed threads are shown as a count.
+    fn format_names(&self) -> String {
         let mut names: Vec<(&str, usize)> = Vec::new();
         for thread in &self.threads {
             match names.iter_mut().find(|(name, _)| *name == thread.name) {
@@ -279,25 +321,26 @@ impl Cause<'_> {
                 None => names.push((&thread.name, 1)),
             }
         }
-        let text = |&(name, count): &(&str, usize)| match (name, count) {
+        let format_name = |&(name, count): &(&str, usize)| match (name, count) {
             ("", 1) => "a thread".to_owned(),
             ("", _) => format!("{count} threads"),
             (_, 1) => name.to_owned(),
             (_, _) => format!("{name} ({count} threads)"),
         };
-        let shown = if names.len() > MOST_NAMED { MOST_NAMED - 1 } else { names.len() };
-        let mut parts: Vec<String> = names[..shown].iter().map(text).collect();
-        let more: usize = names[shown..].iter().map(|(_, count)| count).sum();
-        if more > 0 {
-            parts.push(format!("{more} more"));
+        let shown_count =
+            if names.len() > MAX_NAMES_PER_LINE { MAX_NAMES_PER_LINE - 1 } else { names.len() };
+        let mut parts: Vec<String> = names[..shown_count].iter().map(format_name).collect();
+        let omitted_count: usize = names[shown_count..].iter().map(|(_, count)| count).sum();
+        if omitted_count > 0 {
+            parts.push(format!("{omitted_count} more"));
         }
         let last = parts.pop().unwrap_or_default();
         if parts.is_empty() { last } else { format!("{} and {last}", parts.join(", ")) }
     }
 }
 
-/// `57.7 s`, `20 ms`.
-fn lasted(time: Duration) -> String {
+/// Formats a duration for display, such as `57.7 s` or `20 ms`.
+fn format_duration(time: Duration) -> String {
     if time < Duration::from_secs(1) {
         format!("{} ms", time.as_millis())
     } else {
@@ -311,34 +354,39 @@ mod tests {
 
     const NOW: Duration = Duration::from_secs(10);
 
-    fn thread(name: &str, what: &str, line: u32) -> Thread {
+    fn waiting_thread(name: &str, reason: &str, line: u32) -> Thread {
         let since = NOW.checked_sub(Duration::from_secs(line.into()));
         Thread {
             name: name.into(),
-            wait: Some(Wait { what: what.into(), lock: None, since }),
+            wait: Some(Wait { what: reason.into(), lock: None, since }),
             at: Some(format!("src/lib.rs:{line}:1")),
             holds: Vec::new(),
         }
     }
 
-    fn wants(lock: u32, thread: Thread) -> Thread {
+    fn waiting_for_lock(lock: u32, thread: Thread) -> Thread {
         let wait = thread.wait.map(|wait| Wait { lock: Some(lock), ..wait });
         Thread { wait, ..thread }
     }
 
-    fn holds(lock: u32, thread: Thread) -> Thread {
+    fn holding_lock(lock: u32, thread: Thread) -> Thread {
         Thread { holds: vec![Held { lock, at: format!("src/lib.rs:{lock}0:9") }], ..thread }
     }
 
     #[test]
     fn a_lock_is_told_once_with_its_holder() {
-        let one = (2..9).map(|line| wants(1, thread("handler", "a lock", line)));
-        let one = one.chain([holds(1, thread("ticker", "a reply", 1))]).collect();
-        // In another world the same number is another lock.
-        let other =
-            vec![thread("sleeper", "the end of a sleep", 3), wants(1, thread("b", "a lock", 2))];
+        let waiters =
+            (2..9).map(|line| waiting_for_lock(1, waiting_thread("handler", "a lock", line)));
+        let first_world =
+            waiters.chain([holding_lock(1, waiting_thread("ticker", "a reply", 1))]).collect();
+        // Lock IDs are local to a simulation, so ID 1 refers to a different lock in the second
+        // list.
+        let second_world = vec![
+            waiting_thread("sleeper", "the end of a sleep", 3),
+            waiting_for_lock(1, waiting_thread("b", "a lock", 2)),
+        ];
         assert_eq!(
-            told(&[one, other], NOW),
+            told(&[first_world, second_world], NOW),
             [
                 "ticker has waited 1.0 s for a reply at src/lib.rs:1:1, and holds the lock that it \
                  took at src/lib.rs:10:9; 7 threads wait for that lock",
@@ -350,9 +398,9 @@ mod tests {
 
     #[test]
     fn a_chain_of_locks_is_told_link_by_link() {
-        let first = holds(1, thread("a", "a reply", 1));
-        let second = holds(2, wants(1, thread("b", "a lock", 2)));
-        let third = [3, 4].map(|line| wants(2, thread("c", "a lock", line)));
+        let first = holding_lock(1, waiting_thread("a", "a reply", 1));
+        let second = holding_lock(2, waiting_for_lock(1, waiting_thread("b", "a lock", 2)));
+        let third = [3, 4].map(|line| waiting_for_lock(2, waiting_thread("c", "a lock", line)));
         let world = [vec![first, second], third.to_vec()].concat();
         assert_eq!(
             told(&[world], NOW),
@@ -368,27 +416,30 @@ mod tests {
     #[test]
     fn threads_that_wait_for_the_same_are_told_together() {
         let servers = |count: u32| {
-            let one = |server| vec![thread(&format!("server {server}/applier"), "a signal", 5)];
-            told(&(0..count).map(one).collect::<Vec<_>>(), NOW)
+            let server_threads =
+                |server| vec![waiting_thread(&format!("server {server}/applier"), "a signal", 5)];
+            told(&(0..count).map(server_threads).collect::<Vec<_>>(), NOW)
         };
         assert_eq!(
             servers(1),
             ["server 0/applier has waited 5.0 s for a signal at src/lib.rs:5:1"]
         );
-        let both = "server 0/applier and server 1/applier have waited up to 5.0 s for a signal at \
-                    src/lib.rs:5:1";
-        assert_eq!(servers(2), [both]);
-        let all = "server 0/applier, server 1/applier and 3 more have waited up to 5.0 s for a \
-                   signal at src/lib.rs:5:1";
-        assert_eq!(servers(5), [all]);
-        let world = [3, 3, 3].map(|line| thread("handler", "a signal", line)).to_vec();
-        let same = "handler (3 threads) have waited up to 3.0 s for a signal at src/lib.rs:3:1";
-        assert_eq!(told(&[world], NOW), [same]);
+        let two_servers = "server 0/applier and server 1/applier have waited up to 5.0 s for a \
+                    signal at src/lib.rs:5:1";
+        assert_eq!(servers(2), [two_servers]);
+        let five_servers = "server 0/applier, server 1/applier and 3 more have waited up to 5.0 s \
+                   for a signal at src/lib.rs:5:1";
+        assert_eq!(servers(5), [five_servers]);
+        let world = [3, 3, 3].map(|line| waiting_thread("handler", "a signal", line)).to_vec();
+        let same_name =
+            "handler (3 threads) have waited up to 3.0 s for a signal at src/lib.rs:3:1";
+        assert_eq!(told(&[world], NOW), [same_name]);
     }
 
     #[test]
     fn who_has_waited_longest_comes_first_and_the_rest_is_counted() {
-        let world: Vec<Thread> = (1..=10).map(|line| thread("t", "a message", line)).collect();
+        let world: Vec<Thread> =
+            (1..=10).map(|line| waiting_thread("t", "a message", line)).collect();
         let lines = told(&[world], NOW);
         assert_eq!(lines[0], "t has waited 10.0 s for a message at src/lib.rs:10:1");
         assert_eq!((lines.len(), lines[8].as_str()), (9, "and 2 more threads"));
@@ -397,23 +448,23 @@ mod tests {
     #[test]
     fn what_explains_most_comes_first() {
         let world = vec![
-            thread("listener", "somebody to connect", 9),
-            thread("handler", "something to read", 8),
-            thread("main", "a lock", 7),
-            thread("handler", "a channel to take its message", 6),
+            waiting_thread("listener", "somebody to connect", 9),
+            waiting_thread("handler", "something to read", 8),
+            waiting_thread("main", "a lock", 7),
+            waiting_thread("handler", "a channel to take its message", 6),
         ];
         let lines = told(&[world], NOW);
         let order = ["a channel to take", "something to read", "a lock", "somebody to connect"];
         assert_eq!(lines.len(), order.len());
-        for (line, what) in lines.iter().zip(order) {
-            assert!(line.contains(what), "{lines:?}");
+        for (line, reason) in lines.iter().zip(order) {
+            assert!(line.contains(reason), "{lines:?}");
         }
     }
 
     #[test]
     fn what_is_not_known_is_left_out() {
-        assert_eq!(told(&[vec![unknown()]], NOW), ["a thread lives"]);
-        assert_eq!(told(&[vec![unknown(); 2]], NOW), ["2 threads live"]);
+        assert_eq!(told(&[vec![unknown_thread()]], NOW), ["a thread lives"]);
+        assert_eq!(told(&[vec![unknown_thread(); 2]], NOW), ["2 threads live"]);
         assert_eq!(told(&[], NOW), [""; 0]);
     }
 }

@@ -1,4 +1,5 @@
-//! The lines of the grader's protocol that a Raft needs. Times are in milliseconds.
+//! Defines the messages of the grader's JSON-lines protocol that a Raft server needs. Times are in
+//! milliseconds.
 
 use std::collections::BTreeMap;
 
@@ -7,29 +8,29 @@ use serde_json::Value;
 
 use crate::wire::{Reply, Request};
 
-/// A line from the grader.
+/// An event that the grader sends to the server, as one line of JSON.
 #[derive(Deserialize)]
 #[serde(tag = "type", rename_all = "lowercase")]
 pub enum Event {
     Init(Init),
-    /// The only timer, which ticks, has run out.
+    /// The tick timer has expired. The server has no other timer.
     Timer,
-    /// A client asks for agreement on a command.
+    /// A client asks the server to start agreement on a command.
     Start {
         id: u64,
         command: Value,
     },
-    /// The test asks for the term, and whether this server leads it.
+    /// The test asks for the server's current term, and whether the server is the leader.
     State {
         id: u64,
     },
-    /// Another server calls.
+    /// An RPC request from another server.
     Message {
         id: u64,
         #[serde(flatten)]
         request: Request,
     },
-    /// A call of this server is over, with a reply or without.
+    /// An RPC that this server sent has finished. `result` is `None` if no reply arrived.
     Reply {
         result: Option<Reply>,
     },
@@ -40,7 +41,7 @@ pub enum Event {
     },
 }
 
-/// The first event after each start.
+/// The first event that the server receives after each start.
 #[derive(Deserialize)]
 pub struct Init {
     pub me: u64,
@@ -49,7 +50,7 @@ pub struct Init {
     pub saved: BTreeMap<String, Value>,
 }
 
-/// A line to the grader.
+/// An action that the server sends to the grader, as one line of JSON.
 #[derive(Serialize)]
 #[serde(tag = "type", rename_all = "lowercase")]
 pub enum Action {
@@ -63,7 +64,8 @@ pub enum Action {
         #[serde(flatten)]
         request: Request,
     },
-    /// Accepts calls of a method that Figures 2 and 13 do not have.
+    /// Registers an RPC method that is not in Figure 2 or Figure 13 of the Raft paper, so that the
+    /// server can receive it.
     Serve {
         method: &'static str,
     },
@@ -71,7 +73,7 @@ pub enum Action {
         name: &'static str,
         after: f64,
     },
-    /// Stores a value; null removes it.
+    /// Persists `value` under `key`. A null value removes the key.
     Save {
         key: String,
         value: Value,

@@ -1,11 +1,12 @@
-//! The library raft-rs as a server that `grader` can test. All of Raft is the library's.
+//! Wraps the library raft-rs in a server that `grader` can test. The library provides the whole
+//! Raft algorithm.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `lines` | the grader's events and a server's actions |
-//! | `server` | gives the library each event, and carries out what it wants done |
-//! | `wire` | the library's messages as the RPCs of the paper, which the checkers read |
-//! | `storage` | the library's log and state, in the grader's storage |
+//! | `lines` | the JSON lines: events from the grader, and actions of the server |
+//! | `server` | passes each event to the library, and turns the library's output into actions |
+//! | `wire` | converts the library's messages to the paper's RPCs, which the checkers read |
+//! | `storage` | persists the library's log and state in the grader's storage |
 
 mod lines;
 mod server;
@@ -24,7 +25,7 @@ fn main() -> Result<()> {
     let mut server = None;
     for line in io::stdin().lines() {
         let actions = match serde_json::from_str(&line?)? {
-            Event::Init(init) => server.insert(Server::new(init)?).begin()?,
+            Event::Init(init) => server.insert(Server::new(init)?).handle_init()?,
             event => server.as_mut().context("the first event is not `init`")?.handle(event)?,
         };
         for action in actions.iter().chain([&Action::Done]) {

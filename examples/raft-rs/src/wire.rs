@@ -1,8 +1,9 @@
-//! The library's messages as the RPCs of Figures 2 and 13.
+//! Converts between the messages of raft-rs and the RPCs in Figures 2 and 13 of the Raft paper.
 //!
-//! They could travel as opaque bytes, but then the checkers would see only what is applied. So each
-//! request becomes a call with the paper's fields, and its response the reply. Whatever else the
-//! library says travels in extra fields, and reaches the other side unchanged.
+//! The messages could be sent as opaque bytes, but then the checkers would see only the applied
+//! entries. Instead, each request becomes an RPC with the paper's fields, and the library's
+//! response becomes the RPC's reply. Any other data of the library is sent in extra fields, and
+//! reaches the receiver unchanged.
 
 use anyhow::{Result, bail};
 use protobuf::Message as _;
@@ -13,17 +14,18 @@ use serde_json::Value;
 
 use crate::storage::Disk;
 
-/// The library's id of a server. The grader counts from 0, which to the library means nobody.
-pub fn id_of(server: u64) -> u64 {
+/// Converts the grader's server number to a raft-rs node ID. The grader counts servers from 0, but
+/// raft-rs uses the ID 0 for "no node".
+pub fn library_id(server: u64) -> u64 {
     server + 1
 }
 
-/// The grader's number of a server.
-pub fn server_of(id: u64) -> u64 {
+/// Converts a raft-rs node ID to the grader's server number.
+pub fn server_number(id: u64) -> u64 {
     id - 1
 }
 
-/// A log entry. The blank one that a new leader adds has the command `""`.
+/// A log entry. The empty entry that a new leader appends has the command `""`.
 #[derive(Serialize, Deserialize)]
 pub struct Entry {
     term: u64,
@@ -31,20 +33,20 @@ pub struct Entry {
 }
 
 impl Entry {
-    pub fn of(entry: &eraftpb::Entry) -> Result<Self> {
+    pub fn from_library(entry: &eraftpb::Entry) -> Result<Self> {
         let data = entry.get_data();
         let command = if data.is_empty() { "".into() } else { serde_json::from_slice(data)? };
         Ok(Self { term: entry.term, command })
     }
 
-    /// The library's entry at `index`.
-    pub fn at(&self, index: u64) -> eraftpb::Entry {
+    /// Converts this entry to a raft-rs entry with the given `index`.
+    pub fn to_library(&self, index: u64) -> eraftpb::Entry {
         let data = if self.command == "" { String::new() } else { self.command.to_string() };
         eraftpb::Entry { term: self.term, index, data: data.into(), ..Default::default() }
     }
 }
 
-/// The state machine's state after the entry at an index.
+/// A snapshot of the state machine after it has applied the log entry at `index`.
 #[derive(Default, Serialize, Deserialize)]
 pub struct Snapshot {
     #[serde(rename = "last_included_index")]
@@ -55,13 +57,13 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    pub fn of(snapshot: &eraftpb::Snapshot) -> Result<Self> {
+    pub fn from_library(snapshot: &eraftpb::Snapshot) -> Result<Self> {
         let (last, data) = (snapshot.get_metadata(), str::from_utf8(&snapshot.data)?);
         Ok(Self { index: last.index, term: last.term, data: data.to_owned() })
     }
 
-    /// The library's snapshot, which also names the `members` of the cluster.
-    pub fn with(&self, members: &ConfState) -> eraftpb::Snapshot {
+    /// Converts this snapshot to a raft-rs snapshot, which also lists the cluster's `members`.
+    pub fn to_library(&self, members: &ConfState) -> eraftpb::Snapshot {
         let mut snapshot =
             eraftpb::Snapshot { data: self.data.clone().into(), ..Default::default() };
         let last = snapshot.mut_metadata();
@@ -71,23 +73,24 @@ impl Snapshot {
     }
 }
 
-/// The arguments of a call for a vote.
+/// The arguments of a `RequestVote` or `PreVote` RPC.
 #[derive(Serialize, Deserialize)]
-pub struct Ballot {
+pub struct VoteArgs {
     term: u64,
     candidate_id: u64,
     last_log_index: u64,
     last_log_term: u64,
-    /// The library's candidates also tell of their last committed entry.
+    /// Index of the candidate's last committed entry. This field is not in the paper, but raft-rs
+    /// sends it.
     commit: u64,
     commit_term: u64,
 }
 
-impl Ballot {
-    fn of(message: &Message) -> Self {
+impl VoteArgs {
+    fn from_message(message: &Message) -> Self {
         Self {
             term: message.term,
-            candidate_id: server_of(message.from),
+            candidate_id: server_number(message.from),
             last_log_index: message.index,
             last_log_term: message.log_term,
             commit: message.commit,
@@ -106,19 +109,20 @@ impl Ballot {
     }
 }
 
-/// A message of `sender` that has no content yet.
+/// Returns a raft-rs message from the server `sender` in which only the type, the term and the
+/// sender are set.
 fn header(msg_type: MessageType, term: u64, sender: u64) -> Message {
-    Message { msg_type, term, from: id_of(sender), ..Default::default() }
+    Message { msg_type, term, from: library_id(sender), ..Default::default() }
 }
 
-/// A call.
+/// An RPC request between two Raft servers.
 #[derive(Serialize, Deserialize)]
 #[serde(tag = "method", content = "args")]
 pub enum Request {
     #[serde(rename = "Raft.RequestVote")]
-    Vote(Ballot),
+    Vote(VoteArgs),
     #[serde(rename = "Raft.PreVote")]
-    PreVote(Ballot),
+    PreVote(VoteArgs),
     #[serde(rename = "Raft.AppendEntries")]
     Append {
         term: u64,
@@ -127,7 +131,7 @@ pub enum Request {
         prev_log_term: u64,
         entries: Vec<Entry>,
         leader_commit: u64,
-        /// The library's number for `MsgAppend` or `MsgHeartbeat`.
+        /// The raft-rs message type as a number: either `MsgAppend` or `MsgHeartbeat`.
         kind: i32,
     },
     #[serde(rename = "Raft.InstallSnapshot")]
@@ -140,42 +144,43 @@ pub enum Request {
 }
 
 impl Request {
-    /// The call for a `message` of the server that has `log`.
-    pub fn of(message: &Message, log: &RaftLog<Disk>) -> Result<Self> {
-        let (term, sender) = (message.term, server_of(message.from));
+    /// Converts a raft-rs `message` to an RPC request. `log` is the log of the sending server.
+    pub fn from_message(message: &Message, log: &RaftLog<Disk>) -> Result<Self> {
+        let (term, sender) = (message.term, server_number(message.from));
         let append = |prev_log_index, prev_log_term| {
             Ok(Self::Append {
                 term,
                 leader_id: sender,
                 prev_log_index,
                 prev_log_term,
-                entries: message.entries.iter().map(Entry::of).collect::<Result<_>>()?,
+                entries: message.entries.iter().map(Entry::from_library).collect::<Result<_>>()?,
                 leader_commit: message.commit,
                 kind: message.msg_type as i32,
             })
         };
         match message.msg_type {
-            MessageType::MsgRequestVote => Ok(Self::Vote(Ballot::of(message))),
-            MessageType::MsgRequestPreVote => Ok(Self::PreVote(Ballot::of(message))),
+            MessageType::MsgRequestVote => Ok(Self::Vote(VoteArgs::from_message(message))),
+            MessageType::MsgRequestPreVote => Ok(Self::PreVote(VoteArgs::from_message(message))),
             MessageType::MsgAppend => append(message.index, message.log_term),
-            // It names no previous entry, but claims that the follower holds the one at `commit`.
+            // A raft-rs heartbeat specifies no previous entry, but implies that the follower has
+            // the entry at `commit`. Use that entry as the previous entry.
             MessageType::MsgHeartbeat => match log.term(message.commit) {
-                Ok(0) | Err(_) => append(0, 0), // The leader has discarded it.
+                Ok(0) | Err(_) => append(0, 0), // The leader has discarded that entry.
                 Ok(term) => append(message.commit, term),
             },
             MessageType::MsgSnapshot => {
-                let snapshot = Snapshot::of(message.get_snapshot())?;
+                let snapshot = Snapshot::from_library(message.get_snapshot())?;
                 Ok(Self::Install { term, leader_id: sender, snapshot })
             }
             other => bail!("the paper has no call for {other:?}"),
         }
     }
 
-    /// The message that this call stands for, in a cluster of these `members`.
+    /// Converts this RPC request to a raft-rs message, for a cluster with the given `members`.
     pub fn message(&self, members: &ConfState) -> Message {
         match *self {
-            Self::Vote(ref ballot) => ballot.message(MessageType::MsgRequestVote),
-            Self::PreVote(ref ballot) => ballot.message(MessageType::MsgRequestPreVote),
+            Self::Vote(ref args) => args.message(MessageType::MsgRequestVote),
+            Self::PreVote(ref args) => args.message(MessageType::MsgRequestPreVote),
             Self::Append { term, leader_id, leader_commit: commit, kind, .. }
                 if kind == MessageType::MsgHeartbeat as i32 =>
             {
@@ -190,20 +195,21 @@ impl Request {
                 leader_commit: commit,
                 ..
             } => {
-                let entries = entries.iter().zip(index + 1..).map(|(it, at)| it.at(at)).collect();
+                let entries =
+                    entries.iter().zip(index + 1..).map(|(entry, i)| entry.to_library(i)).collect();
                 let message = header(MessageType::MsgAppend, term, leader_id);
                 Message { index, log_term, entries, commit, ..message }
             }
             Self::Install { term, leader_id, ref snapshot } => {
                 let mut message = header(MessageType::MsgSnapshot, term, leader_id);
-                message.set_snapshot(snapshot.with(members));
+                message.set_snapshot(snapshot.to_library(members));
                 message
             }
         }
     }
 }
 
-/// The reply to a call.
+/// The reply to an RPC between two Raft servers.
 #[derive(Serialize, Deserialize)]
 pub struct Reply {
     term: u64,
@@ -211,33 +217,39 @@ pub struct Reply {
     vote_granted: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     success: Option<bool>,
-    /// The library's response in its own encoding. It ignores some requests of old terms.
+    /// The response of raft-rs, as hex-encoded protobuf. It is `None` if the library sent no
+    /// response, which happens for some requests from old terms.
     #[serde(skip_serializing_if = "Option::is_none")]
     response: Option<String>,
 }
 
 impl Reply {
-    /// The reply to `request` of a server in `term`, whose library has made this `response`.
-    pub fn to(request: &Request, term: u64, response: Option<&Message>) -> Result<Self> {
-        let accepted = response.filter(|it| !it.reject);
+    /// Builds the reply to `request`. `term` is the replying server's current term, and `response`
+    /// is the message with which raft-rs responded, if any.
+    pub fn for_request(request: &Request, term: u64, response: Option<&Message>) -> Result<Self> {
+        let accepted = response.filter(|message| !message.reject);
         let (vote_granted, success) = match request {
             Request::Vote(_) | Request::PreVote(_) => (Some(accepted.is_some()), None),
-            Request::Append { term: asked, prev_log_index, entries, .. } => {
-                // A request from below the commit index is not stored, but answered with that
-                // index. The paper's success means that the follower holds all the entries.
-                let last = prev_log_index + entries.len() as u64;
-                let holds = |it: &Message| {
-                    it.msg_type == MessageType::MsgHeartbeatResponse || it.index >= last
+            Request::Append { term: request_term, prev_log_index, entries, .. } => {
+                // The library does not store a request that starts below the commit index, but
+                // responds with that index. In the paper, `success` means that the follower has all
+                // the entries, so check the index in the response.
+                let last_index = prev_log_index + entries.len() as u64;
+                let has_entries = |message: &Message| {
+                    message.msg_type == MessageType::MsgHeartbeatResponse
+                        || message.index >= last_index
                 };
-                (None, Some(term == *asked && accepted.is_some_and(holds)))
+                (None, Some(term == *request_term && accepted.is_some_and(has_entries)))
             }
             Request::Install { .. } => (None, None),
         };
-        let response = response.map(|it| it.write_to_bytes().map(hex::encode)).transpose()?;
+        let response =
+            response.map(|message| message.write_to_bytes().map(hex::encode)).transpose()?;
         Ok(Self { term, vote_granted, success, response })
     }
 
-    /// The library's response, if it has made one.
+    /// Decodes the raft-rs response in this reply. Returns `None` if the reply contains no
+    /// response.
     pub fn message(&self) -> Result<Option<Message>> {
         let Some(response) = &self.response else { return Ok(None) };
         Ok(Some(Message::parse_from_bytes(&hex::decode(response)?)?))

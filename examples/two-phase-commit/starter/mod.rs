@@ -1,4 +1,5 @@
-//! Two-phase commit: all servers commit a transaction or none does, although they crash.
+//! Implements two-phase commit. Either all servers commit a transaction or no server does, even if
+//! servers crash.
 
 use std::sync::Arc;
 
@@ -6,17 +7,20 @@ use labapi::{Env, Object};
 use labrpc::Service;
 use two_phase_commit_api::{Call, Event, TwoPhaseCommit};
 
-/// The coordinator or a participant.
+/// The state of one server, which is either the coordinator or a participant.
 pub struct Server {
-    /// This server's number; `COORDINATOR` coordinates.
+    /// This server's number. The server with the number `COORDINATOR` is the coordinator.
     me: usize,
-    /// Peers, storage, and `events.emit(…)`.
+    /// The server's peers, storage and event sender. Emit an event with `env.events.emit(…)`.
     env: Env<Event>,
 }
 
 impl Server {
-    /// Starts a server. After a crash, `env.storage.load()` has what it had saved: emit those
-    /// events again, and resume the transactions that are in doubt.
+    /// Starts a server.
+    ///
+    /// After a crash, `env.storage.load()` returns the data that the server had saved. Emit the
+    /// saved events again, and resume the transactions that are in doubt (prepared but not
+    /// decided).
     pub fn new(me: usize, env: Env<Event>) -> Arc<Self> {
         Arc::new(Self { me, env })
     }

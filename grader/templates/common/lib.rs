@@ -1,16 +1,17 @@
 //! {{ title }}.
 //!
-//! Replace every `todo!()` with your code. A test that reaches one is reported as "not
-//! implemented", with the place. Start by reading the documentation of the modules.
+//! Replace every `todo!()` with your code. A test that reaches a `todo!()` is reported as "not
+//! implemented", with the source location. Start by reading the documentation of the modules.
 
-// Delete this line when everything is written.
+// Delete this `allow` attribute when you have finished the lab.
 #![allow(dead_code, unused_variables, reason = "unfinished")]
 
 {% for module in modules %}
 pub mod {{ module }};
 {% endfor %}
 
-/// The parts of the labs that this package implements. The grader starts here.
+/// Registers the parts of the labs that this package implements. The grader calls this function to
+/// find your code.
 pub fn submission() -> contracts::Submission {
     contracts::Submission::new("{{ name }}")
 {% for call in calls %}

@@ -1,4 +1,5 @@
-//! The suites of the labs, test by test: `cargo test`, `cargo test part1`, `cargo nextest run`.
+//! Runs the test suites of the labs as individual tests. Use `cargo test`, `cargo test part1` or
+//! `cargo nextest run`.
 
 fn main() -> std::process::ExitCode {
 {% if own_suite %}

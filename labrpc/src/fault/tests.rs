@@ -1,4 +1,5 @@
-//! The rates and ranges of both courses, and the rules that hold for every draw.
+//! Tests the loss rates and delay ranges of both courses, and the rules that every random decision
+//! must follow.
 
 use proptest::prelude::*;
 use rand::SeedableRng;
@@ -9,39 +10,39 @@ use super::*;
 const COURSES: [Knobs; 2] = [Knobs::comp385(), Knobs::cs350()];
 const UNRELIABLE: Conditions =
     Conditions { reachable: true, reliable: false, long_delays: false, long_reordering: false };
-const DRAWS: u32 = 100_000;
+const SAMPLE_COUNT: u32 = 100_000;
 
-/// Fates under `conditions`, always of the same seed.
-fn fates(knobs: &Knobs, conditions: Conditions) -> Vec<Fate> {
+/// Returns the network's decisions for `SAMPLE_COUNT` calls under `conditions`, using a fixed seed.
+fn sample_fates(knobs: &Knobs, conditions: Conditions) -> Vec<Fate> {
     let mut rng = Xoshiro256PlusPlus::seed_from_u64(385);
-    (0..DRAWS).map(|_| Fate::decide(knobs, conditions, &mut rng)).collect()
+    (0..SAMPLE_COUNT).map(|_| Fate::decide(knobs, conditions, &mut rng)).collect()
 }
 
-/// The share of `fates` for which `is` holds.
-fn share(fates: &[Fate], is: impl Fn(&Fate) -> bool) -> f64 {
-    fates.iter().filter(|fate| is(fate)).count() as f64 / fates.len() as f64
+/// Returns the fraction of `fates` for which `predicate` is true.
+fn fraction_matching(fates: &[Fate], predicate: impl Fn(&Fate) -> bool) -> f64 {
+    fates.iter().filter(|fate| predicate(fate)).count() as f64 / fates.len() as f64
 }
 
-/// The mean of `seconds`, which must be there.
+/// Returns the mean of `seconds`. Panics if the iterator is empty.
 fn mean(seconds: impl Iterator<Item = f64>) -> f64 {
-    let all: Vec<f64> = seconds.collect();
-    assert!(!all.is_empty(), "nothing to take the mean of");
-    all.iter().sum::<f64>() / all.len() as f64
+    let values: Vec<f64> = seconds.collect();
+    assert!(!values.is_empty(), "nothing to take the mean of");
+    values.iter().sum::<f64>() / values.len() as f64
 }
 
-fn assert_near(seen: f64, expected: f64, tolerance: f64) {
+fn assert_near(actual: f64, expected: f64, tolerance: f64) {
     assert!(
-        (seen - expected).abs() < tolerance,
-        "expected {expected} within {tolerance}, saw {seen}"
+        (actual - expected).abs() < tolerance,
+        "expected {expected} within {tolerance}, saw {actual}"
     );
 }
 
 #[test]
 fn an_unreliable_network_loses_a_tenth_of_the_requests_and_a_tenth_of_the_replies() {
     for knobs in COURSES {
-        let fates = fates(&knobs, UNRELIABLE);
-        let requests = share(&fates, |f| matches!(f, Fate::RequestLost { .. }));
-        let replies = share(&fates, |f| {
+        let fates = sample_fates(&knobs, UNRELIABLE);
+        let requests = fraction_matching(&fates, |f| matches!(f, Fate::RequestLost { .. }));
+        let replies = fraction_matching(&fates, |f| {
             let lost = ReplyFate::Lost;
             matches!(f, Fate::Delivered { reply, .. } if *reply == lost)
         });
@@ -52,26 +53,26 @@ fn an_unreliable_network_loses_a_tenth_of_the_requests_and_a_tenth_of_the_replie
 
 #[test]
 fn an_unreliable_network_delays_requests_uniformly() {
-    for (knobs, longest) in COURSES.into_iter().zip([0.029, 0.026]) {
-        let delays = fates(&knobs, UNRELIABLE).into_iter().map(|fate| match fate {
+    for (knobs, max_delay) in COURSES.into_iter().zip([0.029, 0.026]) {
+        let delays = sample_fates(&knobs, UNRELIABLE).into_iter().map(|fate| match fate {
             Fate::Unreachable { .. } => panic!("the server is reachable"),
             Fate::RequestLost { fails_after } => fails_after.as_secs_f64(),
             Fate::Delivered { after, .. } => after.as_secs_f64(),
         });
-        assert_near(mean(delays), longest / 2.0, 0.0005);
+        assert_near(mean(delays), max_delay / 2.0, 0.0005);
     }
 }
 
 #[test]
 fn nobody_there_takes_seven_seconds_with_long_delays_and_a_tenth_without() {
     for knobs in COURSES {
-        for (long_delays, longest) in [(true, 7.0), (false, 0.1)] {
-            let nobody = Conditions { reachable: false, long_delays, ..UNRELIABLE };
-            let waits = fates(&knobs, nobody).into_iter().map(|fate| match fate {
+        for (long_delays, max_delay) in [(true, 7.0), (false, 0.1)] {
+            let no_server = Conditions { reachable: false, long_delays, ..UNRELIABLE };
+            let waits = sample_fates(&knobs, no_server).into_iter().map(|fate| match fate {
                 Fate::Unreachable { fails_after } => fails_after.as_secs_f64(),
                 other => panic!("{other:?} though nobody is there"),
             });
-            assert_near(mean(waits), longest / 2.0, longest / 100.0);
+            assert_near(mean(waits), max_delay / 2.0, max_delay / 100.0);
         }
     }
 }
@@ -79,10 +80,11 @@ fn nobody_there_takes_seven_seconds_with_long_delays_and_a_tenth_without() {
 #[test]
 fn long_reordering_makes_two_replies_of_three_late() {
     let reordering = Conditions { reliable: true, long_reordering: true, ..UNRELIABLE };
-    // The mean of a uniform draw below a uniform draw below 2 s is 0.5 s.
+    // The expected mean delay is 0.2 s plus the mean extra delay. The extra delay averages 1 s with
+    // `Spread::Uniform`, and 0.5 s with `Spread::Nested`.
     for (knobs, rate, mean_lateness) in [(COURSES[0], 0.66, 1.2), (COURSES[1], 2.0 / 3.0, 0.7)] {
-        let fates = fates(&knobs, reordering);
-        let late: Vec<f64> = fates
+        let fates = sample_fates(&knobs, reordering);
+        let late_delays: Vec<f64> = fates
             .iter()
             .map(|fate| match fate {
                 Fate::Delivered {
@@ -93,9 +95,9 @@ fn long_reordering_makes_two_replies_of_three_late() {
             })
             .filter(|after| *after > 0.0)
             .collect();
-        assert_near(late.len() as f64 / f64::from(DRAWS), rate, 0.005);
-        assert!(late.iter().all(|after| (0.2..=2.2).contains(after)));
-        assert_near(mean(late.into_iter()), mean_lateness, 0.01);
+        assert_near(late_delays.len() as f64 / f64::from(SAMPLE_COUNT), rate, 0.005);
+        assert!(late_delays.iter().all(|after| (0.2..=2.2).contains(after)));
+        assert_near(mean(late_delays.into_iter()), mean_lateness, 0.01);
     }
 }
 
@@ -104,7 +106,7 @@ fn perfect_conditions_draw_nothing() {
     let perfect = Conditions { reliable: true, ..UNRELIABLE };
     let mut rng = Xoshiro256PlusPlus::seed_from_u64(1);
     let untouched = rng.clone();
-    assert_eq!(Fate::decide(&COURSES[0], perfect, &mut rng), Fate::PROMPT);
+    assert_eq!(Fate::decide(&COURSES[0], perfect, &mut rng), Fate::NO_DELAY);
     assert_eq!(rng, untouched);
 }
 
@@ -141,10 +143,10 @@ proptest! {
                 prop_assert!(!conditions.reliable || after.is_zero());
                 prop_assert!(!conditions.reliable || reply != ReplyFate::Lost);
                 if let ReplyFate::Delivered { after } = reply {
-                    let longest = knobs.late_reply_least + knobs.late_reply_extra;
+                    let max_delay = knobs.late_reply_least + knobs.late_reply_extra;
                     prop_assert!(after.is_zero() || conditions.long_reordering);
-                    let late = knobs.late_reply_least..=longest;
-                    prop_assert!(after.is_zero() || late.contains(&after));
+                    let late_range = knobs.late_reply_least..=max_delay;
+                    prop_assert!(after.is_zero() || late_range.contains(&after));
                 }
             }
         }
@@ -165,16 +167,19 @@ fn latency_is_there_on_a_reliable_network_too_and_both_ways() {
     let [latency_least, latency] = [10, 40].map(Duration::from_millis);
     let knobs = Knobs { latency, latency_least, ..Knobs::comp385() };
     let reliable = Conditions { reliable: true, ..UNRELIABLE };
-    let fates = fates(&knobs, reliable);
-    let ways = |fate: &Fate| match fate {
-        Fate::Delivered { after, reply: ReplyFate::Delivered { after: back } } => {
+    let fates = sample_fates(&knobs, reliable);
+    let delays = |fate: &Fate| match fate {
+        Fate::Delivered { after, reply: ReplyFate::Delivered { after: reply_delay } } => {
             let range = latency_least..=latency;
-            assert!(range.contains(after) && range.contains(back), "{fate:?}");
-            (after.as_secs_f64(), back.as_secs_f64())
+            assert!(range.contains(after) && range.contains(reply_delay), "{fate:?}");
+            (after.as_secs_f64(), reply_delay.as_secs_f64())
         }
         _ => panic!("{fate:?}"),
     };
-    let there = mean(fates.iter().map(|fate| ways(fate).0));
-    let back = mean(fates.iter().map(|fate| ways(fate).1));
-    assert!((there - 0.025).abs() < 1e-3 && (back - 0.025).abs() < 1e-3, "{there} {back}");
+    let request_mean = mean(fates.iter().map(|fate| delays(fate).0));
+    let reply_mean = mean(fates.iter().map(|fate| delays(fate).1));
+    assert!(
+        (request_mean - 0.025).abs() < 1e-3 && (reply_mean - 0.025).abs() < 1e-3,
+        "{request_mean} {reply_mean}"
+    );
 }

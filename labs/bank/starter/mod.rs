@@ -1,33 +1,35 @@
-//! A bank that many threads use at once.
+//! Implements a bank that many threads use concurrently.
 //!
-//! Every operation is *atomic*: other threads see all of it or nothing of it. An operation that is
-//! refused or fails changes nothing.
+//! Every operation is *atomic*: other threads see either all of its effects or none of them. An
+//! operation that is refused or fails changes nothing.
 //!
-//! # Which locks
+//! # Which locks to use
 //!
-//! One lock around everything would be correct, but slow: two transfers between four different
-//! accounts have nothing to do with each other. The usual answer is a read-write lock around the
-//! table of accounts, which is written only when one is added, and a mutex in each account. Then:
+//! One lock around everything would be correct but slow, because two transfers between four
+//! different accounts are independent of each other. The usual design has a read-write lock around
+//! the table of accounts, and a mutex in each account. The table is written only when an account is
+//! added. With this design, follow three rules:
 //!
-//! - **Two locks, one order.** A transfer needs two accounts. If one thread takes the lock of 1 and
-//!   then wants that of 2, and another the other way round, both wait for ever. Everybody must take
-//!   them in the *same* order, whichever way the money goes; and a transfer from an account to
-//!   itself must not take one lock twice.
-//! - **Look and act under one lock.** "Is there enough?" and "take it away" are one step. If you
-//!   let go of the lock in between, the balance may change. The same holds for "does the account
-//!   exist?" and "add it".
-//! - **Nothing half done.** Check everything that can go wrong before you change the first balance.
+//! - **Always take two locks in the same order.** A transfer needs two accounts. Suppose that one
+//!   thread locks account 1 and then waits for account 2, while another thread does the opposite.
+//!   Both threads then wait forever. All threads must lock accounts in the *same* order, whichever
+//!   way the money moves. A transfer from an account to itself must not take the same lock twice.
+//! - **Check and update under one lock.** Checking the balance and subtracting the money must be
+//!   one step. If you release the lock in between, the balance may change. The same applies to
+//!   checking whether an account exists and adding the account.
+//! - **Never leave an operation half done.** Check everything that can fail before you change the
+//!   first balance.
 //!
 //! # What to log
 //!
-//! The test `logging` expects at least one line, written with a macro of the crate `tracing` such
-//! as `warn!`, by every call that
+//! The test `logging` expects at least one log line, written with a `tracing` macro such as
+//! `warn!`, from every call that:
 //!
-//! - returns an error, whichever function it is;
-//! - is refused because the account does not have the money (`withdraw` and `transfer`);
+//! - returns an error (any function);
+//! - is refused because the account does not have enough money (`withdraw` and `transfer`);
 //! - leaves an account below 0 (`transfer` with `allow_overdraw`).
 //!
-//! Log in the thread that was called. Run with `--vlevel 2` to see the lines.
+//! Log from the thread that called your function. Run with `--vlevel 2` to see the lines.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -35,54 +37,61 @@ use std::sync::Arc;
 use contracts::bank::{self, AccountId, Amount, BankError};
 use labrt::sync::{Mutex, RwLock};
 
-/// The bank. (The fields are a suggestion.)
+/// Your implementation of the bank. The fields are only a suggestion.
 pub struct Bank {
-    /// All accounts; written only when one is added.
+    /// All accounts by ID. This table is written only when an account is added.
     accounts: RwLock<BTreeMap<AccountId, Arc<Account>>>,
 }
 
-/// An account.
+/// One account of the bank.
 struct Account {
-    /// The balance; below 0 when the account is overdrawn.
+    /// The account's balance, which is negative if the account is overdrawn.
     balance: Mutex<Amount>,
 }
 
 impl bank::Bank for Bank {
-    /// A bank without accounts.
+    /// Creates a bank without accounts.
     fn new() -> Self {
         todo!("make a bank")
     }
 
     /// Opens an account with a balance of 0.
     ///
-    /// One that exists already is [`BankError::DuplicateAccount`], and keeps its money. Of two
-    /// threads that open the same number at once, exactly one succeeds.
+    /// If the account already exists, return [`BankError::DuplicateAccount`] and leave its balance
+    /// unchanged. If two threads open the same ID at the same time, exactly one of them must
+    /// succeed.
     fn create_account(&self, id: AccountId) -> Result<(), BankError> {
         todo!("open an account")
     }
 
-    /// Adds `amount`; 0 is a valid amount.
+    /// Adds `amount` to the account. An amount of 0 is valid.
     ///
-    /// A negative amount is [`BankError::NegativeAmount`], a balance that would not fit
-    /// [`BankError::Overflow`] (`checked_add` tells), an unknown account
-    /// [`BankError::UnknownAccount`].
+    /// Return [`BankError::NegativeAmount`] if the amount is negative, and
+    /// [`BankError::UnknownAccount`] if the account does not exist. Return [`BankError::Overflow`]
+    /// if the balance would overflow, which you can detect with `checked_add`.
     fn deposit(&self, id: AccountId, amount: Amount) -> Result<(), BankError> {
         todo!("deposit")
     }
 
-    /// Takes `amount` if the balance is at least that, and says whether it was. 0 can always be
-    /// taken from an account that is not overdrawn. Errors are those of `deposit`.
+    /// Withdraws `amount` if the balance is at least `amount`. Returns whether the money was
+    /// withdrawn.
+    ///
+    /// Withdrawing 0 always succeeds if the account is not overdrawn. The errors are the same as
+    /// for `deposit`.
     fn withdraw(&self, id: AccountId, amount: Amount) -> Result<bool, BankError> {
         todo!("withdraw")
     }
 
-    /// Moves `amount` if the sender has it, or if `allow_overdraw`, which may leave it below 0;
-    /// says whether it did.
+    /// Transfers `amount` if the sender has enough money or if `allow_overdraw` is `true`. In the
+    /// second case the sender's balance may become negative. Returns whether the transfer was made.
     ///
-    /// Both accounts change in one step: the sum over all accounts is the same whenever anybody
-    /// looks. From an account to itself nothing changes, but whether it succeeds is decided as for
-    /// any other. Errors are those of `deposit`, for either account. Check the sender's money
-    /// before overflow: a refused transfer is `Ok(false)`, even if the sum would not have fit.
+    /// Both accounts must change in one atomic step, so that other threads always see the same sum
+    /// over all accounts. A transfer from an account to itself changes nothing, but the same rules
+    /// decide whether it succeeds.
+    ///
+    /// The errors are the same as for `deposit`, for either account. Check the sender's balance
+    /// before you check for overflow. A refused transfer returns `Ok(false)`, even if the
+    /// receiver's balance would have overflowed.
     fn transfer(
         &self,
         from: AccountId,
@@ -93,8 +102,9 @@ impl bank::Bank for Bank {
         todo!("transfer")
     }
 
-    /// The course's bonus: adds `amount` and says whether the balance that *this deposit* made is
-    /// at least `threshold`. Deposit and comparison are one step.
+    /// Adds `amount`, and returns whether the balance right after *this deposit* is at least
+    /// `threshold`. The deposit and the comparison must be one atomic step. This method is the
+    /// bonus task of the course.
     fn deposit_and_compare(
         &self,
         id: AccountId,
@@ -104,7 +114,7 @@ impl bank::Bank for Bank {
         todo!("deposit and compare")
     }
 
-    /// The balance.
+    /// Returns the account's balance.
     fn balance(&self, id: AccountId) -> Result<Amount, BankError> {
         todo!("balance")
     }

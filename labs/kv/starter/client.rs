@@ -1,27 +1,28 @@
-//! A client finds the leader, and tries until it has an answer.
+//! The key/value client, which finds the leader and retries each request until it succeeds.
 
 use contracts::kv::{ClientConfig, ClientId, KvClient};
 use labrpc::ClientEnd;
 
 use super::rpc::Action;
 
-/// A client of the service. It makes one call at a time.
+/// A client of the key/value service. It makes one call at a time.
 pub struct Client {
     id: ClientId,
     servers: Vec<ClientEnd>,
-    /// The number of the latest call.
+    /// The sequence number of this client's latest request.
     sequence: u64,
-    /// The server that answered last.
+    /// Index in `servers` of the server that most recently completed a request.
     leader: usize,
 }
 
 impl Client {
-    /// Makes a call, and returns the value of its `Reply::Done`.
+    /// Sends a request until a server replies with `Reply::Done`, and returns the value in that
+    /// reply.
     ///
-    /// Give the `Request` the next sequence number, *once*: every retry is the same request. Ask
-    /// `leader` first, with `self.servers[…].call(EXECUTE, &request)`. After an error or a
-    /// `Reply::Retry`, ask the next server at once. When all have been asked in vain, sleep for
-    /// 100 ms with `labrt::thread::sleep`. Never give up.
+    /// Give the `Request` the next sequence number only *once*, because every retry must be the
+    /// same request. Send it to `leader` first, with `self.servers[…].call(EXECUTE, &request)`.
+    /// After an error or a `Reply::Retry`, try the next server immediately. After all servers have
+    /// failed, sleep for 100 ms with `labrt::thread::sleep`. Never stop retrying.
     fn execute(&mut self, key: &str, action: Action) -> String {
         todo!("send a request until a server has done it")
     }
@@ -29,12 +30,7 @@ impl Client {
 
 impl KvClient for Client {
     fn make(ClientConfig { id, servers }: ClientConfig) -> Self {
-        Self {
-            id,
-            servers,
-            sequence: 0,
-            leader: 0,
-        }
+        Self { id, servers, sequence: 0, leader: 0 }
     }
 
     fn get(&mut self, key: &str) -> String {

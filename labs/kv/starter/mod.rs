@@ -1,26 +1,32 @@
-//! A key/value service on your Raft (§8 of the extended paper). Each call of a client must take
-//! effect exactly once, at one moment between its start and its return: it is *linearizable*.
+//! A key/value service that runs on your Raft (§8 of the extended paper).
 //!
-//! Write it in this order, after `raft/snapshots.rs`:
+//! The service must be *linearizable*. This means that each client call takes effect exactly once,
+//! at a single moment between its start and its return.
 //!
-//! 1. `client`, `store`, and `server` without snapshots. Tests: `kv` up to `kv/crashes`.
-//! 2. Snapshots in `Server::apply_all`. Tests: the rest of `kv`; `kv/bounded-memory` needs them.
+//! Finish `raft/snapshots.rs` first. Then implement the parts in this order:
 //!
-//! | module | what |
+//! 1. Write `client`, `store` and `server`, without snapshots. Tests: `kv` up to `kv/crashes`.
+//! 2. Add snapshots to `Server::apply_all`. Tests: the rest of `kv`. The test `kv/bounded-memory`
+//!    needs snapshots.
+//!
+//! | module | contents |
 //! | --- | --- |
-//! | `rpc` | what a client asks, and a server answers; it is written already |
-//! | `client` | finds the leader, and tries until it has an answer |
-//! | `store` | the replicated state: values, and the table that filters duplicates |
-//! | `server` | puts requests into the log, applies them, and takes snapshots |
+//! | `rpc` | the request and reply types (already written) |
+//! | `client` | the client, which finds the leader and retries until it gets a reply |
+//! | `store` | the replicated state: the values, and the table that detects duplicate requests |
+//! | `server` | the server, which adds requests to the log, applies them and takes snapshots |
 //!
 //! # Common mistakes
 //!
-//! - **A read from the leader's own state.** It may have been deposed without knowing it. Put gets
-//!   into the log, too.
-//! - **A retry that takes effect again.** A lost reply looks like a lost request, so the log can
-//!   hold one request twice. Filter duplicates when you *apply*, on every server.
-//! - **Success because the index was reached.** Another leader's entry may stand there.
-//! - **A snapshot without the duplicate table.** After a restart, old requests count as new.
+//! - **Reading directly from the leader's state.** The leader may have been replaced without
+//!   knowing it. Add `Get` requests to the log, like all other requests.
+//! - **Applying a retried request twice.** A client cannot tell a lost reply from a lost request,
+//!   so the log can contain the same request twice. Every server must filter duplicates when it
+//!   *applies* entries.
+//! - **Reporting success because the request's index was applied.** Another leader may have put a
+//!   different entry at that index.
+//! - **Leaving the duplicate table out of a snapshot.** After a restart, the server would treat old
+//!   requests as new requests.
 
 mod client;
 mod rpc;

@@ -1,4 +1,4 @@
-//! A server puts requests into the log, applies them, and takes snapshots.
+//! The key/value server, which adds requests to Raft's log, applies them, and takes snapshots.
 
 use std::sync::Arc;
 
@@ -11,29 +11,33 @@ use labrt::sync::{Condvar, Mutex};
 use super::rpc::{Reply, Request};
 use super::store::Store;
 
-/// The Raft that the service runs on. If your course provides one, name that here.
+/// The Raft implementation that the service uses. If your course provides a Raft, put its type
+/// here.
 type MyRaft = crate::raft::Server;
 
-/// A server of the service. Many threads call it at once.
+/// A server of the key/value service. Many threads call its methods at the same time.
 pub struct Server {
     raft: Arc<MyRaft>,
     state: Mutex<State>,
-    /// Notify it after each update.
+    /// Wakes the handlers that wait for their request to be applied. Notify it after applying each
+    /// update.
     applied: Condvar,
 }
 
 #[derive(Default)]
 struct State {
     store: Store,
-    /// The last index that `store` includes.
+    /// Index of the last log entry that has been applied to `store`.
     index: LogIndex,
 }
 
 impl KvServer for Server {
     type Raft = MyRaft;
 
-    /// Creates a server with an empty state, and starts a thread that runs `apply_all`. Its Raft
-    /// runs already, and brings back all that was committed before a crash.
+    /// Creates a server with an empty state, and starts a thread that runs `apply_all`.
+    ///
+    /// The Raft in `config` is already running. After a crash, it delivers the committed state
+    /// again.
     fn make(config: ServerConfig<MyRaft>) -> Arc<Self> {
         todo!("make a server and start its thread")
     }
@@ -44,26 +48,28 @@ impl KvServer for Server {
 }
 
 impl Server {
-    /// Handles a client's request, a get like any other.
+    /// Handles a client's request. A `Get` is handled in the same way as any other request.
     ///
-    /// 1. Encode it (`postcard::to_stdvec`), and start `Command::from(&bytes[..])` on Raft; import
-    ///    the trait `contracts::raft::Raft` for that. If it does not lead, answer `Retry`.
-    /// 2. Wait for `applied` until the state has reached the entry's index, but for 500 ms at most
-    ///    (`wait_timeout`): a leader that is cut off never gets there.
-    /// 3. If the store [has applied](Store::has_applied) the request, answer `Done` with the
-    ///    store's answer. Otherwise answer `Retry`.
+    /// 1. Encode the request with `postcard::to_stdvec`, and pass `Command::from(&bytes[..])` to
+    ///    Raft's `start` method. You need to import the trait `contracts::raft::Raft` for this
+    ///    call. If this server is not the leader, return `Retry`.
+    /// 2. Wait on `applied` until the state has reached the new entry's index. Wait for at most 500
+    ///    ms (`wait_timeout`), because a disconnected leader never reaches that index.
+    /// 3. If the store [has applied](Store::has_applied) the request, return `Done` with the result
+    ///    of `Store::answer`. Otherwise, return `Retry`.
     fn execute(&self, request: &Request) -> Reply {
         todo!("put a request into the log, and wait for it")
     }
 
-    /// Applies each update, until the channel is closed.
+    /// Applies each update from Raft to the store, until the channel is closed.
     ///
-    /// A command holds a request: `Command::to_bytes`, then `postcard::from_bytes`. Skip one that
-    /// holds none. A snapshot *replaces* the store. After either, move `index` to the update's, and
-    /// notify `applied`.
+    /// Decode a command into a request with `Command::to_bytes` and then `postcard::from_bytes`.
+    /// Skip any command that does not contain a request. A snapshot *replaces* the whole store.
+    /// After each command or snapshot, set `index` to the update's index, and notify `applied`.
     ///
-    /// When `snapshot_every` entries were applied since the last snapshot, encode the whole store,
-    /// release the lock, and hand it to `Snapshots::snapshot`, with the index that it includes.
+    /// Take a snapshot when `snapshot_every` entries have been applied since the last snapshot.
+    /// Encode the whole store, and release the lock. Then pass the bytes and the last applied index
+    /// to `Snapshots::snapshot`.
     fn apply_all(&self, updates: &Receiver<Update>, snapshot_every: Option<u64>) {
         todo!("apply what Raft commits")
     }

@@ -1,4 +1,4 @@
-//! The replicated state. All of it goes into a snapshot.
+//! The replicated state of the key/value service. A snapshot must contain all of this state.
 
 use std::collections::BTreeMap;
 
@@ -7,29 +7,33 @@ use serde::{Deserialize, Serialize};
 
 use super::rpc::Request;
 
-/// The state that each server has after the same entries.
+/// The replicated state. It is identical on all servers that have applied the same log entries.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct Store {
     values: BTreeMap<String, String>,
-    /// The duplicate table: the sequence number of each client's latest request that has taken
-    /// effect. One number for each client keeps it small.
+    /// The duplicate table, which maps each client to the sequence number of its latest applied
+    /// request. The table stays small because it stores only one number per client.
     latest: BTreeMap<ClientId, u64>,
 }
 
 impl Store {
-    /// Whether `request` has taken effect. A client makes one call at a time, so the requests
-    /// *before* its latest have, too; the network may deliver those again.
+    /// Returns `true` if `request` has already been applied.
+    ///
+    /// A client makes one call at a time, so all requests *before* its latest applied request have
+    /// also been applied. The network may deliver those older requests again.
     pub(super) fn has_applied(&self, request: &Request) -> bool {
         todo!("look a request up in the duplicate table")
     }
 
-    /// Applies a committed request, unless it has taken effect before. The table notes gets, too.
+    /// Applies a committed request, unless it has already been applied. `Get` requests are also
+    /// recorded in the duplicate table.
     pub(super) fn apply(&mut self, request: Request) {
         todo!("apply a request once")
     }
 
-    /// The answer to `request` in this state: for a get the value, or the empty text where the key
-    /// has none; for the others the empty text.
+    /// Returns the result of `request` in the current state. For a `Get`, the result is the key's
+    /// value, or an empty string if the key has no value. For other requests, the result is an
+    /// empty string.
     pub(super) fn answer(&self, request: &Request) -> String {
         todo!("answer a request")
     }

@@ -1,16 +1,18 @@
-//! The application `credit`: counts, for each agency, the credit scores above 400 in 2023.
+//! Implements the application `credit`, which counts the credit scores above 400 in 2023 for each
+//! agency.
 
 use contracts::mapreduce::{Application, Error, Values};
 
-/// Counts, for each agency, the rows with a score above 400 in the year 2023.
+/// An application that counts, for each agency, the rows with a score above 400 in the year 2023.
 ///
-/// An input is a table in CSV whose first line is `User ID,Agency,Year,Credit Score`. Line ends may
-/// be LF or CRLF, and a name of an agency may have spaces in it, or be quoted (the crate `csv`
-/// handles all that). For a malformed row, return an error that names the file and the line.
+/// Each input is a CSV table whose first line is `User ID,Agency,Year,Credit Score`. Lines may end
+/// with LF or CRLF. An agency's name may contain spaces, and may be quoted. The crate `csv` handles
+/// all these cases. For a malformed row, return an error that includes the file name and the line
+/// number.
 pub struct Credit;
 
 impl Application for Credit {
-    /// Emits an agency for each row that counts.
+    /// Emits the agency of each row that has the year 2023 and a score above 400.
     fn map(
         &self,
         file: &str,
@@ -20,7 +22,7 @@ impl Application for Credit {
         todo!("emit the agency of each row that counts")
     }
 
-    /// The number of rows of this agency.
+    /// Returns the number of matching rows for the agency `key`.
     fn reduce(&self, key: &str, values: &mut dyn Values) -> Result<String, Error> {
         todo!("count the rows of an agency")
     }

@@ -1,29 +1,31 @@
-//! MapReduce: one coordinator process hands out tasks, worker processes run them. Section numbers
-//! (§) are those of the paper, "MapReduce: Simplified Data Processing on Large Clusters".
+//! Implements MapReduce. One coordinator process assigns tasks, and worker processes run them.
+//! Section numbers (§) refer to the paper "MapReduce: Simplified Data Processing on Large
+//! Clusters".
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `coordinator` | hands out tasks, and hands them out again when a worker is too slow |
-//! | `worker` | asks for tasks and runs them |
-//! | `rpc` | what the two say to each other, over a Unix-domain socket |
-//! | `credit` | an application of your own |
+//! | `coordinator` | assigns tasks, and reassigns a task if its worker is too slow |
+//! | `worker` | requests tasks and runs them |
+//! | `rpc` | the messages between coordinator and workers, sent over a Unix-domain socket |
+//! | `credit` | a MapReduce application that you write |
 //!
-//! This lab runs in real processes on the real clock, so it may use the standard library for
+//! This lab runs in real processes on the real clock, so you may use the standard library for
 //! everything.
 //!
 //! # Common mistakes
 //!
-//! - **A task that is finished twice.** A worker that you gave up on may only have been slow. Its
-//!   result still arrives, and must do no harm: the first result counts.
-//! - **Files that are half written.** A worker may die at any moment. Write to a temporary file in
-//!   the same folder and rename it when it is whole (§3.3); `tempfile::NamedTempFile::new_in` and
-//!   its `persist` do that.
-//! - **A reduce that begins too early.** It needs the output of *every* map, so none begins before
-//!   the last map has ended.
-//! - **Waiting.** A worker that has nothing to do now must neither spin nor exit: a running map
-//!   may have to be done again. It sleeps and asks again, or waits for the answer to its call.
-//! - **The end.** When the job is done the coordinator ends, and a worker that can no longer reach
-//!   it takes that as the end: no error.
+//! - **A task that finishes twice.** A worker that timed out may only have been slow. Its result
+//!   still arrives, and must do no harm. Use the first result of each task.
+//! - **Partly written files.** A worker may crash at any moment. Write to a temporary file in the
+//!   same folder, and rename the file when it is complete (§3.3). You can use
+//!   `tempfile::NamedTempFile::new_in` and its `persist` method.
+//! - **A reduce task that starts too early.** A reduce task needs the output of *every* map task,
+//!   so it must not start before all map tasks have finished.
+//! - **Idle workers.** A worker that has no task must neither spin nor exit, because a running map
+//!   task may have to be run again. The worker should sleep and ask again, or block until the
+//!   coordinator answers its request.
+//! - **The end of the job.** The coordinator exits when the job is done. A worker that cannot reach
+//!   the coordinator should assume that the job is done, and return without an error.
 
 #![allow(
     clippy::disallowed_methods,

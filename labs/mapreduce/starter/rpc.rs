@@ -1,53 +1,54 @@
-//! The messages between coordinator and workers, over a Unix-domain socket
+//! Defines the messages that the coordinator and the workers exchange over a Unix-domain socket
 //! (`std::os::unix::net::{UnixListener, UnixStream}`).
 //!
-//! The receiver must know where a message ends: send its length first, for instance, or one line of
-//! text for each message. `postcard::to_stdvec` turns these types into bytes, and `from_bytes`
-//! reads them.
+//! The receiver must be able to find the end of each message. For example, send the message's
+//! length first, or send each message as one line of text. `postcard::to_stdvec` serializes these
+//! types to bytes, and `postcard::from_bytes` deserializes them.
 
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-/// A message of a worker. (A suggestion.)
+/// A message from a worker to the coordinator. This type is only a suggestion.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Request {
-    /// It has nothing to do.
+    /// The worker is idle and requests a task.
     Task,
-    /// It has finished the task.
+    /// The worker has finished the task.
     Done(Task),
-    /// It cannot do the task, for this reason, and nobody else will.
+    /// The task failed for the given reason, and would also fail on any other worker.
     Failed(Task, String),
 }
 
-/// The coordinator's answer to a worker that has nothing to do. (A suggestion.)
+/// The coordinator's response to a worker that requests a task. This type is only a suggestion.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Answer {
-    /// Run this.
+    /// The worker should run this task.
     Run(Task),
-    /// There is nothing to do just now; ask again.
+    /// No task is available at the moment. The worker should ask again later.
     Wait,
-    /// The job is done.
+    /// The job is done, so the worker should exit.
     Leave,
 }
 
-/// A task. (A suggestion.)
+/// A map task or a reduce task. This type is only a suggestion.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Task {
-    /// Map the input file of this number.
+    /// A task that runs the map function on one input file.
     Map {
-        /// The number, from 0.
+        /// The number of the map task, counted from 0.
         number: usize,
-        /// The file.
+        /// Path of the input file.
         file: PathBuf,
-        /// How many reduce tasks there are.
+        /// Number of reduce tasks in the job.
         reduces: u32,
     },
-    /// Reduce what all maps have made for the reduce task of this number.
+    /// A task that reduces the intermediate data that all map tasks produced for this task's
+    /// number.
     Reduce {
-        /// The number, from 0.
+        /// The number of the reduce task, counted from 0.
         number: u32,
-        /// How many map tasks there were.
+        /// Number of map tasks in the job.
         maps: usize,
     },
 }

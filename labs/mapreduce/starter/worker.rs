@@ -1,24 +1,26 @@
-//! A worker: the process that runs tasks (§3.1).
+//! Implements the worker, the process that runs tasks (§3.1).
 
 use std::sync::Arc;
 
 use contracts::mapreduce::{Application, Error, Workplace};
 
-/// Asks the coordinator at `workplace.socket` for a task, runs it, says that it is done, and asks
-/// again, until the job is done or the coordinator cannot be reached (any more).
+/// Repeatedly requests a task from the coordinator at `workplace.socket`, runs the task, and
+/// reports that it has finished. Returns when the job is done or the coordinator is unreachable.
 ///
-/// *Map task X*: reads the input file as text and hands it to `application.map`, with the file's
-/// whole path as it stands in `job.files`. Each pair goes to the intermediate file `mr-X-Y` in
-/// `workplace.folder`, where Y is [`bucket`](contracts::mapreduce::bucket)`(key, reduces)`; you
-/// choose the format.
+/// *Map task X*: Read the input file as text and pass it to `application.map`, together with the
+/// file's full path exactly as it appears in `job.files`. Write each emitted pair to the
+/// intermediate file `mr-X-Y` in `workplace.folder`, where Y is
+/// [`bucket`](contracts::mapreduce::bucket)`(key, reduces)`. You choose the file format.
 ///
-/// *Reduce task Y*: reads `mr-X-Y` of every X, sorts by key, and calls `application.reduce` once
-/// for each key with all its values ([`Listed`](contracts::mapreduce::Listed) makes `Values` of a
-/// list). The output is the file [`output_file`](contracts::mapreduce::output_file)`(Y)`, a line
-/// `key value` for each call, and it appears there as a whole or not at all (§3.3).
+/// *Reduce task Y*: Read `mr-X-Y` for every X, sort the pairs by key, and call `application.reduce`
+/// once for each key with all its values. [`Listed`](contracts::mapreduce::Listed) turns a list
+/// into `Values`. Write the output to the file
+/// [`output_file`](contracts::mapreduce::output_file)`(Y)`, with one line `key value` for each
+/// call. The file must appear atomically, so that it is never partly written (§3.3).
 ///
-/// Return an error that names the file when one cannot be read or written. Tell the coordinator as
-/// well, or it waits for the task and then gives it to the next worker.
+/// If a file cannot be read or written, return an error that includes the file's path. Also report
+/// the failure to the coordinator. Otherwise the coordinator waits for the task, and then gives it
+/// to the next worker.
 pub fn worker(application: Arc<dyn Application>, workplace: Workplace) -> Result<(), Error> {
     todo!("ask for tasks and run them")
 }

@@ -1,43 +1,51 @@
-//! Elections: a candidate asks for votes, and voters answer (§5.2, §5.4.1).
+//! Leader election: requesting, granting and counting votes (§5.2, §5.4.1).
+//!
+//! In this code, a *ballot* is a RequestVote request.
 
 use contracts::raft::{RequestVoteArgs, RequestVoteReply, ServerId};
 
 use super::State;
 
 impl State {
-    /// The election timer has run out: becomes a candidate and returns the ballot for all others
-    /// (§5.2).
+    /// Makes this server a candidate after its election timer has expired. Returns the RequestVote
+    /// request to send to all other servers (§5.2).
     ///
-    /// Restart the timer here, too: if this election comes to nothing, the next one needs another
-    /// deadline. In a cluster of one server, the one vote is a majority already.
+    /// Also restart the election timer here. If this election has no winner, the next election
+    /// needs a new deadline. In a cluster of one server, the candidate's own vote is already a
+    /// majority.
     pub(super) fn start_election(&mut self) -> RequestVoteArgs {
         todo!("start an election")
     }
 
-    /// Answers a candidate that asks for this server's vote (Figure 2, "RequestVote RPC").
+    /// Handles a candidate's request for this server's vote (Figure 2, "RequestVote RPC").
     ///
-    /// 1. A later term is entered first ([`observe_term`](State::observe_term)).
-    /// 2. A candidate of an earlier term gets no vote (§5.1).
-    /// 3. There is one vote a term, first come, first served: a vote that was given can only be
-    ///    *repeated*, for the same candidate, whose first answer may have been lost (§5.2).
-    /// 4. A candidate whose log is behind this one's gets no vote (§5.4.1). The log with the later
-    ///    *last term* is ahead; with equal last terms, the longer one. This alone keeps committed
+    /// 1. If the request has a later term, enter that term first
+    ///    ([`observe_term`](State::observe_term)).
+    /// 2. Refuse the vote if the candidate's term is earlier than the current term (§5.1).
+    /// 3. Vote for at most one candidate per term, first come, first served. You may *repeat* the
+    ///    vote for the same candidate, because the first reply may have been lost (§5.2).
+    /// 4. Refuse the vote if the candidate's log is less up-to-date than this server's log
+    ///    (§5.4.1). The log with the later *last term* is more up-to-date. If the last terms are
+    ///    equal, the longer log is more up-to-date. Only this rule prevents the loss of committed
     ///    entries.
     ///
-    /// A vote is saved before it is given, and restarts the election timer. A refusal restarts
-    /// nothing: otherwise a server that cannot win keeps those who could from trying.
+    /// When you grant a vote, save it before replying, and restart the election timer. Do not
+    /// restart the timer when you refuse. Otherwise, a server that cannot win could prevent the
+    /// other servers from starting an election.
     pub(super) fn request_vote(&mut self, args: RequestVoteArgs) -> RequestVoteReply {
         todo!("answer RequestVote")
     }
 
-    /// Counts the answer of server `from` to the ballot `args` (§5.2).
+    /// Handles `reply`, which server `from` sent in response to the RequestVote request `args`
+    /// (§5.2).
     ///
-    /// The answer may be old: by now this server may have entered another term, or won, or lost. A
-    /// vote counts only in the term for which it was asked, only while this is still a candidate,
-    /// and only once for each voter. With a majority of the *whole* cluster it becomes the leader.
+    /// The reply may be stale, because this server may have changed its term, or won or lost the
+    /// election. Count a vote only if the request is from the current term and this server is still
+    /// a candidate. Count each voter only once. With votes from a majority of the *whole* cluster,
+    /// the candidate becomes the leader.
     ///
-    /// Do not add the blank entry of §8 then. It is correct Raft, but the courses' tests expect the
-    /// first command at index 1.
+    /// A new leader must not append the blank (no-op) entry of §8. That entry is correct in Raft,
+    /// but the courses' tests expect the first command at index 1.
     pub(super) fn handle_vote_reply(
         &mut self,
         from: ServerId,
@@ -48,18 +56,19 @@ impl State {
     }
 }
 
-/// Your own tests of single handlers. `cargo test --lib` runs them, and no grade includes them.
+/// Your own unit tests for individual handlers. Run them with `cargo test --lib`. They do not
+/// affect your grade.
 #[cfg(test)]
 mod tests {
     use contracts::raft::{self, Follower, RaftInternals, RequestVoteArgs, Role};
 
     use super::super::Server;
 
-    /// Server 0 of three, as a follower in term 1 with an empty log.
+    /// Builds server 0 of a three-server cluster, as a follower in term 1 with an empty log.
     fn follower() -> Server {
         let peer = |id| Follower {
             id,
-            // Only a leader uses these two.
+            // Only a leader uses `next_index` and `match_index`.
             next_index: 1,
             match_index: 0,
         };

@@ -1,36 +1,41 @@
-//! State that survives a crash: the term, the vote and the log (Figure 2, "Persistent state").
+//! Saves and restores the state that survives a crash: the term, the vote and the log (Figure 2,
+//! "Persistent state").
 
 use contracts::raft::{Entry, Persister, ServerId, Term};
 use serde::{Deserialize, Serialize};
 
 use super::State;
 
-/// The state that is saved.
+/// The part of the server's state that is saved to stable storage.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct Saved {
-    /// See [`State::current_term`].
+    /// The saved value of [`State::current_term`].
     pub(super) current_term: Term,
-    /// See [`State::voted_for`].
+    /// The saved value of [`State::voted_for`].
     pub(super) voted_for: Option<ServerId>,
-    /// See [`State::log`].
+    /// The saved value of [`State::log`].
     pub(super) log: Vec<Entry>,
 }
 
 impl State {
     /// Saves the term, the vote and the log together.
     ///
-    /// Call it wherever one of the three changes, while the lock is still held, and in any case
-    /// before anybody outside can know of the change: before an answer is returned, before a ballot
-    /// or an entry is sent. `postcard::to_stdvec` makes bytes of anything that is `Serialize`;
-    /// `self.persister.save` takes them.
+    /// Call this method whenever one of these three values changes, while you still hold the lock.
+    /// The save must happen before another server can learn of the change, so before you return a
+    /// reply or send a vote request or an entry.
+    ///
+    /// `postcard::to_stdvec` converts any `Serialize` value to bytes, and `self.persister.save`
+    /// stores the bytes.
     pub(super) fn persist(&self) {
-        // Write this in part 3. Until then nothing is saved.
+        // Write this function in part 3. Until then, the server saves nothing.
     }
 }
 
-/// The state last saved in `persister`. If nothing was saved, it is the default, with which a new
-/// server begins. `persister.load` gives the bytes, and `postcard::from_bytes` reads them.
+/// Returns the state that was last saved in `persister`. If nothing was saved, returns the default
+/// state of a new server.
+///
+/// `persister.load` returns the saved bytes, and `postcard::from_bytes` decodes them.
 pub(super) fn restore(persister: &Persister) -> Saved {
-    // Write this in part 3. Until then every start is a first start.
+    // Write this function in part 3. Until then, the server always starts with an empty state.
     Saved::default()
 }

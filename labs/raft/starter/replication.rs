@@ -1,64 +1,78 @@
-//! Replication: a leader sends its log, followers take it, and both learn what is committed (§5.3,
-//! §5.4.2).
+//! Log replication: the leader sends entries, the followers store them, and all servers learn which
+//! entries are committed (§5.3, §5.4.2).
 
 use contracts::raft::{AppendEntriesArgs, AppendEntriesReply, ServerId};
 
 use super::State;
 
 impl State {
-    /// Whether the leader should send entries to `peer` now: the log has entries from the peer's
-    /// next index on, and the peer is in `answered`.
+    /// Returns `true` if the leader should send entries to `peer` now. This requires that the log
+    /// has an entry at the peer's next index, and that the peer is in `answered`.
     ///
-    /// Without the second condition, entries that are still on their way are sent again and again,
-    /// and a server that is away is sent all that it misses with every heartbeat.
+    /// Without the second condition, the leader would keep resending entries that are still in
+    /// flight. It would also send all missing entries to an unreachable server with every
+    /// heartbeat.
     pub(super) fn has_entries_for(&self, peer: ServerId) -> bool {
         todo!("say whether a follower should get entries")
     }
 
-    /// The leader's next message to `peer`. If it [has entries](State::has_entries_for) for it,
-    /// these are all from its next index on, and `peer` leaves `answered`. Without entries the
-    /// message is a heartbeat; nothing else about that is special (§5.2, §5.3).
+    /// Builds the leader's next AppendEntries request for `peer` (§5.2, §5.3).
     ///
-    /// `prev_log_index` and `prev_log_term` are those of the entry right before the next index: the
-    /// follower takes the entries only if its own log agrees there.
+    /// If [`has_entries_for`](State::has_entries_for) returns `true`, include all entries from the
+    /// peer's next index onwards, and remove `peer` from `answered`. Otherwise, include no entries.
+    /// The request is then a heartbeat, and its other fields are filled in as usual.
+    ///
+    /// `prev_log_index` and `prev_log_term` describe the entry directly before the peer's next
+    /// index. The follower accepts the request only if its own log contains that entry.
     pub(super) fn message_for(&mut self, peer: ServerId) -> AppendEntriesArgs {
         todo!("make the AppendEntries for one follower")
     }
 
-    /// Answers a leader's AppendEntries, a heartbeat included (Figure 2, "AppendEntries RPC").
+    /// Handles a leader's AppendEntries request, which may be a heartbeat (Figure 2, "AppendEntries
+    /// RPC").
     ///
-    /// 1. A later term is entered first. A leader of an earlier term is refused, and *nothing*
-    ///    changes: not even the timer (§5.1).
-    /// 2. Whoever sends in the current term is its leader. A candidate gives up (§5.2), and the
-    ///    election timer is restarted.
-    /// 3. Without an entry of `prev_log_term` at `prev_log_index` it is refused, and the log stays
-    ///    as it is (§5.3). `next_index` of the reply then says where the leader should go on: one
-    ///    past the end when this log is too short, else the *first* index of the conflicting term,
-    ///    which skips that whole term at once (§5.3, at its end).
-    /// 4. If an entry of this log conflicts with one that came (same index, different term), delete
-    ///    it and all that follow it. If none conflicts, delete *nothing*: the message may be an old
-    ///    one, and what follows may have been acknowledged since.
-    /// 5. What is missing is appended, and saved before the answer.
-    /// 6. The commit index rises to the leader's, but never past the last entry that *this message*
-    ///    vouches for, which is `prev_log_index` plus the number of its entries. It never goes
-    ///    back.
-    /// 7. It succeeds. `next_index` of the reply is one past that same entry: `prev_log_index` plus
-    ///    the number of entries plus 1, even if this log is longer.
+    /// 1. If the request has a later term, enter that term first. If it has an earlier term, refuse
+    ///    it and change *nothing*, not even the election timer (§5.1).
+    /// 2. The sender of a request in the current term is the leader. A candidate becomes a follower
+    ///    (§5.2). Restart the election timer.
+    /// 3. If the log has no entry with the term `prev_log_term` at `prev_log_index`, refuse the
+    ///    request and leave the log unchanged (§5.3). The reply's `next_index` tells the leader
+    ///    where to retry. If this log is too short, use the index after its last entry. Otherwise,
+    ///    use the *first* index of the conflicting term, so that the leader skips that whole term
+    ///    (end of §5.3).
+    /// 4. If an existing entry conflicts with an entry in the request (same index, different term),
+    ///    delete the existing entry and all later entries. If there is no conflict, delete
+    ///    *nothing*. The request may be old, and this server may already have acknowledged the
+    ///    later entries.
+    /// 5. Append the entries that are missing from the log, and save them before replying.
+    /// 6. Raise the commit index to the leader's commit index, but not beyond the last entry that
+    ///    *this request* confirms. That entry's index is `prev_log_index` plus the number of
+    ///    entries in the request. Never decrease the commit index.
+    /// 7. Reply with success. Set the reply's `next_index` to `prev_log_index` plus the number of
+    ///    entries in the request plus 1, even if this log is longer.
     pub(super) fn append_entries(&mut self, args: AppendEntriesArgs) -> AppendEntriesReply {
         todo!("answer AppendEntries")
     }
 
-    /// Uses the answer of server `from` to `args` (Figure 2, "Leaders").
+    /// Handles `reply`, which server `from` sent in response to the AppendEntries request `args`
+    /// (Figure 2, "Leaders").
     ///
-    /// A later term is entered first ([`observe_term`](State::observe_term)). The answer may be
-    /// old: it counts only in the term in which `args` was sent, and only if this server still
-    /// leads it. If it counts, `from` has `answered`, whatever the answer is: a heartbeat that is
-    /// answered shows that a server is there again, and that lost entries can be sent once more.
+    /// If the reply has a later term, enter that term first
+    /// ([`observe_term`](State::observe_term)). The reply may be stale, so use it only if this
+    /// server is still the leader of the term in which it sent `args`.
     ///
-    /// On success the follower has what was *sent*: compute its match index from `args`. The log
-    /// may have grown since, and a late answer must not take the match index back. The next index
-    /// is then one past the match index. On a refusal, go on from the answer's `next_index`, but
-    /// keep the next index *above* the match index. Then, from part 2 on, see what is committed now
+    /// If you use the reply, add `from` to `answered`, whether the request succeeded or not. Even a
+    /// reply to a heartbeat shows that the follower is reachable again, so lost entries can be
+    /// resent.
+    ///
+    /// On success, compute the follower's match index from `args`, because the leader's log may
+    /// have grown since the request was *sent*. A late reply must not decrease the match index.
+    /// Then set the next index to the match index plus 1.
+    ///
+    /// On a refusal, continue from the reply's `next_index`, but keep the next index *greater* than
+    /// the match index.
+    ///
+    /// Finally, from part 2 onwards, check for newly committed entries
     /// ([`update_commit_index`](State::update_commit_index)).
     pub(super) fn handle_append_reply(
         &mut self,
@@ -69,11 +83,11 @@ impl State {
         todo!("use the answer to an AppendEntries")
     }
 
-    /// As a leader, advances the commit index (the last rule for leaders in Figure 2, §5.4.2).
+    /// Advances the leader's commit index (Figure 2, last rule for leaders; §5.4.2).
     ///
-    /// An index is committed when a majority has it *and* its entry is of the current term. An
-    /// entry of an earlier term may be on a majority and still be overwritten (Figure 8). The
-    /// leader counts for itself.
+    /// An entry is committed if a majority of the servers stores it *and* it is from the current
+    /// term. The leader counts as one of these servers. An entry from an earlier term can still be
+    /// overwritten, even if a majority stores it (Figure 8).
     pub(super) fn update_commit_index(&mut self) {
         todo!("advance the commit index")
     }

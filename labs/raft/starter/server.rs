@@ -1,4 +1,4 @@
-//! A server: its threads, and what clients and peers call.
+//! The Raft server, with its threads and the methods that clients and peers call.
 
 use std::sync::Arc;
 
@@ -11,61 +11,65 @@ use labrt::sync::{Condvar, Mutex};
 
 use super::State;
 
-/// A Raft server. The same one is called from many threads at once.
+/// A Raft server. Many threads call its methods at the same time.
 pub struct Server {
-    /// Everything that changes.
+    /// All mutable state of the server.
     pub(super) state: Mutex<State>,
-    /// The threads that replicate and apply wait here for something to do. Notify it (`notify_all`)
-    /// after an answer or a message that may have brought them something, after a new entry, and
-    /// when the server is killed. A `State` cannot do that.
+    /// Wakes the threads that replicate and apply entries. Call `notify_all` after a request or
+    /// reply that may give these threads work, after appending a new entry, and when the server is
+    /// killed. The methods of `State` have no access to this condition variable.
     pub(super) changed: Condvar,
-    /// A way to each server of the cluster, by its number; the one at `me` is not needed.
+    /// The connection to each server, indexed by server ID. The element at index `me` is unused.
     pub(super) peers: Vec<ClientEnd>,
 }
 
 impl Raft for Server {
-    /// Creates a server and starts its threads. It returns at once.
+    /// Creates a server, starts its threads, and returns without waiting.
     ///
-    /// 1. Restore what the persister holds (`persist::restore`); on a first start that is nothing.
-    ///    A server always starts as a follower, with its election timer running (§5.2).
-    /// 2. Start its threads, each with an `Arc` of the server. A simple design has one that runs
-    ///    `run_elections`, one for each peer that runs `replicate_to`, and from part 2 on one that
-    ///    runs `apply_committed`. `labrt::thread::Builder::new().name("…")` gives a thread the name
-    ///    under which it appears in logs and verdicts.
+    /// 1. Restore the saved state with `persist::restore`. On the first start, nothing is saved
+    ///    yet. A server always starts as a follower, with its election timer running (§5.2).
+    /// 2. Start the threads, and give each thread an `Arc` of the server. A simple design has one
+    ///    thread for `run_elections`, one thread per peer for `replicate_to`, and from part 2
+    ///    onwards one thread for `apply_committed`. Name each thread with
+    ///    `labrt::thread::Builder::new().name("…")`. The name appears in logs and test results.
     fn make(config: Config) -> Arc<Self> {
         todo!("make a server and start its threads")
     }
 
-    /// A client asks for agreement on `command` (§5.3, §8).
+    /// Starts agreement on a client's `command` (§5.3, §8).
     ///
-    /// A leader appends it to its log, saves, and answers with the index that it will have and the
-    /// current term. All others, and a killed server, answer `None`. In a cluster of one server the
-    /// entry is committed already ([`State::update_commit_index`]).
+    /// A leader appends the command to its log, saves the log, and returns the new entry's index
+    /// and the current term. A server that is not the leader, or that has been killed, returns
+    /// `None`. In a cluster of one server, the entry is committed immediately
+    /// ([`State::update_commit_index`]).
     ///
-    /// It must return at once: no call to a peer, no waiting for one. The threads that wait
-    /// for `changed` do the rest. The command may never be committed, and that is all right.
+    /// This method must return immediately, so it must not call a peer or wait for a peer. The
+    /// threads that wait on `changed` replicate and apply the entry. There is no guarantee that the
+    /// command will ever be committed.
     fn start(&self, command: Command) -> Option<Started> {
         todo!("append a client's command, if this is the leader")
     }
 
-    /// The current term, and whether this server believes that it leads it.
+    /// Returns the current term, and whether this server believes that it is the leader.
     fn state(&self) -> (Term, bool) {
         todo!("say the term and whether this is its leader")
     }
 
-    /// The server is no longer needed: its threads end soon, and it no longer answers.
+    /// Shuts the server down. The server must stop responding to requests, and its threads must
+    /// exit soon afterwards.
     ///
-    /// It returns at once. Every loop of every thread must notice, also one that waits on a
-    /// condition variable, so notify it. The receiver of applied entries learns of the end when the
-    /// last sender is dropped.
+    /// This method returns without waiting. Every loop in every thread must notice the shutdown, so
+    /// also notify any thread that waits on a condition variable. The state machine learns of the
+    /// shutdown when the last sender of the `apply` channel is dropped.
     fn kill(&self) {
         todo!("tell all threads to end")
     }
 
-    /// Methods that peers can call. Each call runs on a thread of its own.
+    /// Returns the RPC handlers that peers can call. Each call runs on a separate thread.
     ///
-    /// (This one is written: it shows how a handler takes the lock and leaves the work to `State`.
-    /// A leader's message may commit entries, so it notifies the thread that applies them.)
+    /// This method is already written. It shows how a handler acquires the lock and delegates the
+    /// work to `State`. An AppendEntries request may commit entries, so its handler notifies the
+    /// thread that applies entries.
     fn services(self: Arc<Self>) -> Vec<Service> {
         let voter = Arc::clone(&self);
         let vote = move |args| voter.state.lock().request_vote(args);
@@ -79,58 +83,62 @@ impl Raft for Server {
     }
 }
 
-/// The bodies of its threads. None of them holds the lock while it waits or calls.
+/// The functions that the server's threads run. They must not hold the lock while they wait or call
+/// a peer.
 impl Server {
-    /// Holds an election each time the election timer runs out (§5.2).
+    /// Starts an election each time the election timer expires (§5.2).
     ///
-    /// It sleeps until the deadline. If that has moved meanwhile, it sleeps again. A leader holds
-    /// no elections: it looks again after a [`HEARTBEAT`](super::timing).
+    /// Sleep until the election deadline. If the deadline has moved in the meantime, sleep again. A
+    /// leader starts no elections, so it only checks its role again after each
+    /// [`HEARTBEAT`](super::timing) interval.
     ///
-    /// When the timer has run out it takes a ballot from [`State::start_election`] and sends it to
-    /// all others at the same time ([`send_ballot`](Server::send_ballot), each in a thread of its
-    /// own): one that is down must not hold up the rest.
+    /// When the timer has expired, get a RequestVote request from [`State::start_election`], and
+    /// send it to all other servers in parallel. Run each [`send_ballot`](Server::send_ballot) call
+    /// on a separate thread, so that an unreachable server does not delay the other requests.
     pub(super) fn run_elections(self: &Arc<Self>) {
         todo!("wait for the election timer and hold elections")
     }
 
-    /// Asks one server for its vote, and counts it.
+    /// Sends the RequestVote request `ballot` to `peer`, and handles the reply.
     ///
-    /// `self.peers[peer].call(REQUEST_VOTE, &ballot)` waits for the answer, which may take seconds
-    /// or never come. What comes goes to [`State::handle_vote_reply`].
+    /// `self.peers[peer].call(REQUEST_VOTE, &ballot)` waits for the reply, which may take seconds
+    /// or may never arrive. Pass the reply to [`State::handle_vote_reply`].
     ///
-    /// An error means that the ballot or its answer was lost. As long as this server is still a
-    /// candidate in the term of the ballot, it sends it again after
-    /// [`BALLOT_AGAIN`](super::timing): one lost message should not cost an election (§5.1).
+    /// An error means that the request or the reply was lost. While this server is still a
+    /// candidate in the request's term, resend the request after [`BALLOT_AGAIN`](super::timing). A
+    /// single lost message should not make an election fail (§5.1).
     pub(super) fn send_ballot(&self, peer: ServerId, ballot: RequestVoteArgs) {
         todo!("send a ballot and count the vote")
     }
 
-    /// Keeps one follower up to date for as long as this server leads (§5.3).
+    /// Sends entries and heartbeats to the follower `peer` whenever this server is the leader
+    /// (§5.3).
     ///
-    /// It waits for `changed`, but no longer than until the next message is due. One is due
+    /// Wait on `changed`, but only until the next message is due. A message is due in these cases:
     ///
-    /// - when this server has sent nothing to the peer in the current term, so that nobody else
-    ///   starts an election;
-    /// - when it [has entries](State::has_entries_for) for the peer;
-    /// - when [`HEARTBEAT`](super::timing) has passed since the latest message.
+    /// - This server has not yet sent anything to the peer in the current term. The first message
+    ///   keeps the peer from starting an election.
+    /// - This server [has entries](State::has_entries_for) for the peer.
+    /// - The [`HEARTBEAT`](super::timing) interval has passed since the last message.
     ///
-    /// News of a commit is no reason: it travels with the next message. Some tests count messages.
+    /// Do not send an extra message when the commit index advances, because some tests count
+    /// messages. The next regular message carries the new commit index.
     ///
-    /// It sends what [`State::message_for`] says. Each call goes out in a thread of its own: a
-    /// heartbeat must not wait for the answer to the one before, which may take seconds. The answer
-    /// goes to [`State::handle_append_reply`].
+    /// Build each request with [`State::message_for`], and send it on a separate thread. A
+    /// heartbeat must not wait for the previous reply, which may take seconds. Pass the reply to
+    /// [`State::handle_append_reply`].
     ///
-    /// These threads must not pile up when a server never answers: keep their handles, drop those
-    /// that are finished (`is_finished`), and send nothing while 100 are left.
+    /// The sending threads must not accumulate if the peer never replies. Keep their handles, drop
+    /// the handles of finished threads (`is_finished`), and send nothing while 100 handles remain.
     pub(super) fn replicate_to(self: &Arc<Self>, peer: ServerId) {
         todo!("send heartbeats and entries to one follower")
     }
 
-    /// Hands committed entries to the state machine, each once and in the order of the log (§5.3).
+    /// Sends each committed entry to the state machine once, in log order (§5.3).
     ///
-    /// It waits for `changed` while there is nothing to apply. Sending on `apply` may block until
-    /// the reader is ready, so it copies a few committed entries, releases the lock, and sends them
-    /// then. It is the only thread that sends: two would mix up the order.
+    /// Wait on `changed` while there is nothing to apply. A send on `apply` may block until the
+    /// receiver is ready. Therefore, copy a few committed entries, release the lock, and then send
+    /// them. Only this thread may send on `apply`, because two threads could reorder the entries.
     pub(super) fn apply_committed(&self, apply: Sender<ApplyMsg>) {
         todo!("apply committed entries in order")
     }

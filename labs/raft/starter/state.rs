@@ -1,100 +1,106 @@
-//! Everything that the server's lock protects (Figure 2, "State"), and the rule for all servers.
+//! The state that the server's lock protects (Figure 2, "State"), and the methods that change the
+//! server's term and role.
 
 use std::collections::BTreeSet;
 
 use contracts::raft::{Entry, Follower, LogIndex, Persister, Role, ServerId, Term};
 use labrt::time::Instant;
 
-/// The state of a server.
+/// The state of a Raft server.
 ///
-/// Log indices count from 1. Index 0 is a sentinel before the first entry, and its term is 0: with
-/// it, "the entry before the first one" needs no special case.
+/// Log indices start at 1. Index 0 is a sentinel before the first entry, and its term is 0. With
+/// this sentinel, "the entry before the first entry" needs no special case.
 pub(crate) struct State {
-    /// This server's number.
+    /// This server's ID.
     pub(super) me: ServerId,
-    /// Follower, candidate or leader (Figure 4).
+    /// This server's current role: follower, candidate or leader (Figure 4).
     pub(super) role: Role,
 
-    // Persistent: a change to any of these three is saved before anybody can learn of it.
-    /// The latest term that this server has seen; it never goes back (§5.1).
+    // The next three fields are persistent. Save each change before another server can learn of it.
+    /// The latest term that this server has seen. The term never decreases (§5.1).
     pub(super) current_term: Term,
-    /// The candidate that got this server's vote in the current term; none if there is none yet.
+    /// The candidate that this server voted for in the current term, or `None` if it has not voted.
     pub(super) voted_for: Option<ServerId>,
-    /// The entries; the one at position `i` of the list has log index `i + 1`.
+    /// The log entries. `log[i]` is the entry with log index `i + 1`.
     pub(super) log: Vec<Entry>,
 
-    // Volatile, on all servers.
-    /// The highest index that is known to be committed.
+    // The next two fields are the volatile state on all servers. They are not saved.
+    /// Index of the highest log entry that is known to be committed.
     pub(super) commit_index: LogIndex,
-    /// The highest index that was handed to the state machine; never above the commit index.
+    /// Index of the highest entry that has been sent to the state machine. Never greater than
+    /// `commit_index`.
     pub(super) last_applied: LogIndex,
 
-    /// A leader's knowledge of each *other* server: the next index to send to it, and the highest
-    /// index that is known to be replicated on it. There is one item for each, whatever the role,
-    /// so that the cluster has one server more than this list is long; the indices mean something
-    /// on a leader only.
+    /// The next index and the match index of each *other* server. The next index is the next entry
+    /// to send, and the match index is the highest entry known to be replicated.
+    ///
+    /// The list is complete in every role, so the cluster size is `followers.len() + 1`. The
+    /// indices are only meaningful on a leader.
     pub(super) followers: Vec<Follower>,
-    /// On a leader: who has answered since it was last sent entries. Only these servers are sent
-    /// more; see [`State::has_entries_for`].
+    /// The followers that have replied since the leader last sent them entries. The leader sends
+    /// more entries only to these followers. See [`State::has_entries_for`].
     pub(super) answered: BTreeSet<ServerId>,
-    /// The servers that have voted for this candidate in the current term, itself included.
+    /// The servers that have voted for this candidate in the current term, including the candidate
+    /// itself.
     pub(super) votes: BTreeSet<ServerId>,
-    /// When the election timer runs out.
+    /// The time at which the election timer expires.
     pub(super) election_deadline: Instant,
-    /// Whether the server was told to end.
+    /// Whether `kill` has been called on this server.
     pub(super) killed: bool,
-    /// The stable storage.
+    /// The stable storage for the term, the vote and the log.
     pub(super) persister: Persister,
 }
 
 impl State {
-    /// The number of servers.
+    /// Returns the number of servers in the cluster, including this server.
     pub(super) fn cluster_size(&self) -> usize {
         self.followers.len() + 1
     }
 
-    /// The index of the last entry; 0 when the log is empty.
+    /// Returns the index of the last log entry, or 0 if the log is empty.
     pub(super) fn last_log_index(&self) -> LogIndex {
         self.log.len() as LogIndex
     }
 
-    /// The term of the entry at `index`: 0 for the sentinel, none beyond the end of the log.
+    /// Returns the term of the entry at `index`. Returns `Some(0)` for index 0, and `None` if
+    /// `index` is past the end of the log.
     pub(super) fn term_at(&self, index: LogIndex) -> Option<Term> {
         todo!("look up the term of an entry")
     }
 
-    /// The rule for all servers (§5.1, Figure 2): whoever sees a later term enters it and becomes
-    /// a follower.
+    /// Enters `term` as a follower if `term` is later than the current term (§5.1; Figure 2, rules
+    /// for all servers).
     ///
-    /// Call it first on *every* request and *every* reply. In a new term this server has
-    /// voted for nobody yet; in the same term it must not forget for whom it did.
+    /// Call this method first for *every* request and *every* reply. Clear the vote when you enter
+    /// a new term. Keep the vote if the term does not change.
     ///
-    /// A *leader* that steps down restarts its election timer, which ran out while it led. For a
-    /// follower or a candidate a later term alone is no reason to do so.
+    /// A *leader* that steps down must restart its election timer, because the timer expired while
+    /// the server was the leader. A follower or a candidate must not restart its timer only because
+    /// it sees a later term.
     pub(super) fn observe_term(&mut self, term: Term) {
         todo!("enter a later term as a follower")
     }
 
-    /// The election timer has run out: enters a new term, votes for itself (§5.2).
+    /// Makes this server a candidate after its election timer has expired. The candidate enters a
+    /// new term and votes for itself (§5.2).
     pub(super) fn become_candidate(&mut self) {
         todo!("become a candidate of a new term")
     }
 
-    /// A majority has voted for this candidate (§5.2).
+    /// Makes this candidate the leader, after a majority has voted for it (§5.2).
     ///
-    /// For each follower the next index is one past the end of this log, and nothing is known to be
-    /// replicated on it yet: that is all that a new leader may assume (Figure 2). Every follower
-    /// counts as `answered`, since it was sent nothing yet.
+    /// Set each follower's next index to the index after the last log entry. Assume that no entry
+    /// is replicated on any follower yet (Figure 2). Add every follower to `answered`, because this
+    /// leader has not sent any entries yet.
     pub(super) fn become_leader(&mut self) {
         todo!("become the leader")
     }
 
-    /// Sets the election timer anew, to a time drawn at random from `timing::ELECTION_TIMEOUT`
-    /// (§5.2).
+    /// Restarts the election timer with a random timeout from `timing::ELECTION_TIMEOUT` (§5.2).
     ///
-    /// Drawn afresh each time: servers that draw once split their votes again and again. Randomness
-    /// comes from `labrt::rand::rng()`, with `rand::RngExt::random_range`, so that a seed repeats
-    /// it.
+    /// Choose a new timeout on every restart. If servers choose their timeout only once, their
+    /// votes can split again and again. Use `labrt::rand::rng()` with `rand::RngExt::random_range`,
+    /// so that the same seed reproduces the same timeouts.
     pub(super) fn restart_election_timer(&mut self) {
         todo!("draw a new deadline for the election timer")
     }

@@ -1,19 +1,21 @@
-//! The solution that uses channels and no lock: no mutex, no read-write lock, no condition
-//! variable. A test checks that.
+//! Implements the aggregator that uses channels and no lock. Do not use a mutex, a read-write lock
+//! or a condition variable here. A test checks this rule.
 
 use contracts::weather::{GetWeatherData, WeatherReport};
 use labrt::channel::{Receiver, Sender};
 use labrt::time::Duration;
 
-/// Reports the average temperature of the stations `0..k` every `average_period`, until `quit`.
+/// Reports the average temperature of the stations `0..k` every `average_period`, until a message
+/// arrives on `quit`.
 ///
-/// `get_weather_data(id, batch)` asks a station and waits for its answer, for ever if need be.
-/// `labrt::channel::after` is a channel on which a message comes after a while, and
-/// `labrt::select!` waits for the first of several channels; when several are ready it takes any of
-/// them, so think about what happens when the last answer and the end of the batch come together.
+/// `get_weather_data(id, batch)` queries a station and blocks until the station answers, possibly
+/// forever. `labrt::channel::after` returns a channel that receives a message after a delay.
+/// `labrt::select!` waits until one of several channels is ready. If several channels are ready, it
+/// may choose any of them. Think about what happens if the last answer arrives at the same time as
+/// the end of the batch.
 ///
-/// Use a new channel for each batch, and late answers do no harm: when the receiver is gone, a send
-/// fails instead of waiting, and the thread can end.
+/// If you use a new channel for each batch, late answers do no harm. After the receiver is dropped,
+/// a send fails instead of blocking, and the sending thread can exit.
 pub fn aggregator(
     k: usize,
     average_period: Duration,

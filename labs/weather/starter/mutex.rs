@@ -1,17 +1,19 @@
-//! The solution that uses a lock: `labrt::sync::Mutex`. A test checks that it takes one.
+//! Implements the aggregator that uses a lock (`labrt::sync::Mutex`). A test checks that this
+//! aggregator takes a lock.
 
 use contracts::weather::{GetWeatherData, WeatherReport};
 use labrt::channel::{Receiver, Sender};
 use labrt::time::Duration;
 
-/// Reports the average temperature of the stations `0..k` every `average_period`, until `quit`.
+/// Reports the average temperature of the stations `0..k` every `average_period`, until a message
+/// arrives on `quit`.
 ///
-/// The lock protects the sum and the number of the answers *of the batch that is open*. A thread
-/// that brings an answer looks, under the lock, whether its batch is still the open one, and drops
-/// the answer if it is not. Never hold the lock while you ask a station, wait, or send.
+/// The lock protects the sum and the count of the answers *of the current batch*. A thread that has
+/// received an answer takes the lock and checks whether its batch is still the current batch. If
+/// not, the thread drops the answer. Never hold the lock while you query a station, wait, or send.
 ///
-/// Reports still go through `out`, and the end still comes through `quit`: `quit.recv_timeout`
-/// waits for either the end or a deadline, and so does `labrt::select!`.
+/// This solution also sends its reports to `out`, and receives the quit signal from `quit`. To wait
+/// for either the quit signal or a deadline, use `quit.recv_timeout` or `labrt::select!`.
 pub fn aggregator(
     k: usize,
     average_period: Duration,

@@ -1,13 +1,14 @@
-//! Channels, in the shape of `crossbeam-channel`.
+//! Channels with an API that mirrors `crossbeam-channel`.
 //!
-//! A channel belongs to the world in which it was made. Any number of threads may send and receive;
-//! each message is received once. Sending and receiving are points of choice.
+//! A channel belongs to the run in which it was created. Any number of threads may send and
+//! receive, and each message is received only once. In a simulation, sending and receiving are
+//! scheduling points.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`queue`](self) | the channel of a simulated world |
-//! | [`timer`](self) | [`after`] and [`tick`] |
-//! | [`select`](crate::select) | waiting for one of several channels |
+//! | [`queue`](self) | implements channels in a simulation |
+//! | [`timer`](self) | provides [`after`] and [`tick`] |
+//! | [`select`](crate::select) | waits for one of several channels |
 
 mod queue;
 mod receiver;
@@ -21,7 +22,7 @@ pub use crossbeam_channel::{
     RecvError, RecvTimeoutError, SendError, SendTimeoutError, TryRecvError, TrySendError,
 };
 
-use crate::context::{self, Current};
+use crate::context::{self, Runtime};
 pub use crate::select;
 pub use receiver::{IntoIter, Iter, Receiver, TryIter};
 pub use sender::Sender;
@@ -29,23 +30,23 @@ pub use timer::{after, never, tick};
 
 use queue::Queue;
 
-/// A channel without a bound: sending never waits.
+/// Creates a channel with unlimited capacity. Sending to it never blocks.
 ///
 /// ```
 /// let (sender, receiver) = labrt::channel::unbounded();
 /// labrt::thread::spawn(move || (1..=3).for_each(|index| sender.send(index).unwrap()));
-/// // It ends when there is no sender any more.
+/// // The iterator ends when all senders have been dropped.
 /// assert_eq!(receiver.iter().sum::<i32>(), 6);
 /// ```
 pub fn unbounded<T>() -> (Sender<T>, Receiver<T>) {
-    match context::current() {
-        Current::Sim(sim) => of_queue(Queue::new(sim, None)),
-        Current::Real => of_real(crossbeam_channel::unbounded()),
+    match context::runtime() {
+        Runtime::Sim(sim) => sim_channel(Queue::new(sim, None)),
+        Runtime::Real => real_channel(crossbeam_channel::unbounded()),
     }
 }
 
-/// A channel that holds up to `capacity` messages; sending waits while it is full. With a capacity
-/// of 0 a message passes only while a receiver waits for it.
+/// Creates a channel that buffers up to `capacity` messages. Sending blocks while the channel is
+/// full. If the capacity is 0, a message is transferred only when a receiver is ready to take it.
 ///
 /// ```
 /// let (sender, receiver) = labrt::channel::bounded(1);
@@ -54,19 +55,19 @@ pub fn unbounded<T>() -> (Sender<T>, Receiver<T>) {
 /// assert_eq!(receiver.recv(), Ok("first"));
 /// ```
 pub fn bounded<T>(capacity: usize) -> (Sender<T>, Receiver<T>) {
-    match context::current() {
-        Current::Sim(sim) => of_queue(Queue::new(sim, Some(capacity))),
-        Current::Real => of_real(crossbeam_channel::bounded(capacity)),
+    match context::runtime() {
+        Runtime::Sim(sim) => sim_channel(Queue::new(sim, Some(capacity))),
+        Runtime::Real => real_channel(crossbeam_channel::bounded(capacity)),
     }
 }
 
-fn of_queue<T>(queue: Queue<T>) -> (Sender<T>, Receiver<T>) {
+fn sim_channel<T>(queue: Queue<T>) -> (Sender<T>, Receiver<T>) {
     let queue = Arc::new(queue);
-    (Sender::of_queue(Arc::clone(&queue)), Receiver::of_queue(queue))
+    (Sender::from_queue(Arc::clone(&queue)), Receiver::from_queue(queue))
 }
 
-fn of_real<T>(
+fn real_channel<T>(
     (sender, receiver): (crossbeam_channel::Sender<T>, crossbeam_channel::Receiver<T>),
 ) -> (Sender<T>, Receiver<T>) {
-    (Sender::of_real(sender), Receiver::of_real(receiver))
+    (Sender::from_real(sender), Receiver::from_real(receiver))
 }

@@ -1,25 +1,28 @@
-//! The channel of a simulated world.
+//! Implements channels in a simulation.
 //!
-//! A thread that waits leaves an entry in the channel: a sender an *offer* with its message, a
-//! receiver a request. Whoever comes from the other side ends that wait and completes it on the
-//! spot: takes the message out of the offer, or hands one to the receiver. Ending a wait succeeds
-//! once at most, so a thread that waits at several channels is served by one of them.
+//! A blocked thread registers an entry in the channel. A sender registers an *offer* that contains
+//! its message, and a receiver registers a *request*. A thread on the other side wakes the blocked
+//! thread and completes its operation immediately. It either takes the message from the offer, or
+//! delivers a message to the receiver.
+//!
+//! Each wait can be woken only once. If a thread waits on several channels, only one of them
+//! therefore completes an operation.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::{TryRecvError, TrySendError};
-use crate::context::{self, Current};
-use crate::foreign;
+use crate::context::{self, Runtime};
+use crate::foreign_thread;
 use crate::sim::Sim;
 use crate::sim::task::Waiter;
 
 pub(super) struct Queue<T> {
-    /// Number of the world that the channel belongs to.
-    world: u64,
-    /// The channel's number in that world.
+    /// ID of the simulation that the channel belongs to.
+    sim_id: u64,
+    /// ID of the channel within its simulation.
     pub(super) id: u32,
-    /// The most messages it holds; `None` for any number.
+    /// Maximum number of buffered messages, or `None` if the channel is unbounded.
     pub(super) capacity: Option<usize>,
     state: Mutex<State<T>>,
 }
@@ -27,36 +30,39 @@ pub(super) struct Queue<T> {
 struct State<T> {
     messages: VecDeque<T>,
     offers: VecDeque<Offer<T>>,
-    requests: VecDeque<Entry>,
-    /// Messages for receivers whose wait was ended, until they run.
-    handed: Vec<(Entry, T)>,
+    requests: VecDeque<WaitEntry>,
+    /// Messages that were delivered to woken receivers. Each message stays here until its receiver
+    /// runs.
+    delivered: Vec<(WaitEntry, T)>,
     senders: usize,
     receivers: usize,
 }
 
-/// A wait at the channel, and what to tell the thread when it is ended.
+/// A thread that is blocked on the channel. The thread receives `token` when it is woken, which
+/// tells `select` which case completed.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct Entry {
+pub(super) struct WaitEntry {
     pub(super) waiter: Waiter,
     pub(super) token: u32,
 }
 
 struct Offer<T> {
-    entry: Entry,
+    entry: WaitEntry,
     message: T,
 }
 
-/// Outcome of an offer, known when its thread runs again.
-pub(super) enum Offered<T> {
-    /// Somebody took the message.
+/// The result of a blocked send, which the sender learns when it runs again.
+pub(super) enum OfferResult<T> {
+    /// A receiver took the message.
     Taken,
-    /// Nobody took it; here it is.
-    Back(T),
+    /// No receiver took the message, so it is returned to the sender.
+    Returned(T),
 }
 
 impl<T> State<T> {
-    /// Takes the message of the first offer whose wait can be ended. Offers whose thread was woken
-    /// by something else stay: that thread takes them back when it runs.
+    /// Wakes the first sender that is still blocked, and takes its message. Skips offers whose
+    /// sender was already woken for another reason, because that sender withdraws its offer when it
+    /// runs.
     fn take_offer(&mut self, sim: &Sim) -> Option<T> {
         let index =
             self.offers.iter().position(|offer| sim.wake(offer.entry.waiter, offer.entry.token))?;
@@ -65,24 +71,25 @@ impl<T> State<T> {
 }
 
 impl<T> Queue<T> {
-    /// A channel with one sender and one receiver.
+    /// Creates a channel with one sender and one receiver.
     pub(super) fn new(sim: &Sim, capacity: Option<usize>) -> Self {
         let state = State {
             messages: VecDeque::new(),
             offers: VecDeque::new(),
             requests: VecDeque::new(),
-            handed: Vec::new(),
+            delivered: Vec::new(),
             senders: 1,
             receivers: 1,
         };
-        Self { world: sim.id(), id: sim.new_object(), capacity, state: Mutex::new(state) }
+        Self { sim_id: sim.id(), id: sim.next_object_id(), capacity, state: Mutex::new(state) }
     }
 
-    /// The world that the channel belongs to, which must be the current one.
+    /// Returns the simulation that the channel belongs to. Panics if that is not the current
+    /// simulation.
     pub(super) fn sim(&self) -> &'static Sim {
-        match context::current() {
-            Current::Sim(sim) if sim.id() == self.world => sim,
-            _ => foreign::misused("a channel"),
+        match context::runtime() {
+            Runtime::Sim(sim) if sim.id() == self.sim_id => sim,
+            _ => foreign_thread::panic_on_outside_use("a channel"),
         }
     }
 
@@ -97,7 +104,7 @@ impl<T> Queue<T> {
         }
         while let Some(request) = state.requests.pop_front() {
             if sim.wake(request.waiter, request.token) {
-                state.handed.push((request, message));
+                state.delivered.push((request, message));
                 return Ok(());
             }
         }
@@ -123,32 +130,32 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Leaves `message` for a receiver to take while the thread waits.
-    pub(super) fn offer(&self, entry: Entry, message: T) {
+    /// Registers a blocked sender, so that a receiver can take `message`.
+    pub(super) fn add_offer(&self, entry: WaitEntry, message: T) {
         self.state().offers.push_back(Offer { entry, message });
     }
 
-    /// Takes back the offer of a thread that runs again, and returns its outcome.
-    pub(super) fn take_back(&self, entry: Entry) -> Offered<T> {
+    /// Withdraws the offer of a sender that was woken. Returns the message if no receiver took it.
+    pub(super) fn withdraw_offer(&self, entry: WaitEntry) -> OfferResult<T> {
         let mut state = self.state();
         let index = state.offers.iter().position(|offer| offer.entry == entry);
         match index.and_then(|index| state.offers.remove(index)) {
-            Some(offer) => Offered::Back(offer.message),
-            None => Offered::Taken,
+            Some(offer) => OfferResult::Returned(offer.message),
+            None => OfferResult::Taken,
         }
     }
 
-    /// Asks for a message while the thread waits.
-    pub(super) fn request(&self, entry: Entry) {
+    /// Registers a blocked receiver, so that a sender can deliver a message to it.
+    pub(super) fn add_request(&self, entry: WaitEntry) {
         self.state().requests.push_back(entry);
     }
 
-    /// Takes the message that was handed to a thread that runs again, or withdraws its request when
-    /// there is none.
-    pub(super) fn take_handed(&self, entry: Entry) -> Option<T> {
+    /// Takes the message that was delivered to a woken receiver. If there is no message, withdraws
+    /// the receiver's request and returns `None`.
+    pub(super) fn take_delivered(&self, entry: WaitEntry) -> Option<T> {
         let mut state = self.state();
-        if let Some(index) = state.handed.iter().position(|(to, _)| *to == entry) {
-            return Some(state.handed.swap_remove(index).1);
+        if let Some(index) = state.delivered.iter().position(|(recipient, _)| *recipient == entry) {
+            return Some(state.delivered.swap_remove(index).1);
         }
         state.requests.retain(|request| *request != entry);
         None
@@ -166,7 +173,8 @@ impl<T> Queue<T> {
         self.state().receivers += 1;
     }
 
-    /// The last sender's end wakes all receivers, who find the channel disconnected.
+    /// Unregisters a sender. If it was the last sender, wakes all blocked receivers so that they
+    /// see that the channel is disconnected.
     pub(super) fn remove_sender(&self) {
         let mut state = self.state();
         state.senders -= 1;
@@ -178,7 +186,8 @@ impl<T> Queue<T> {
         self.wake_all(requests);
     }
 
-    /// The last receiver's end wakes all senders, and what was not received is dropped.
+    /// Unregisters a receiver. If it was the last receiver, wakes all blocked senders and drops the
+    /// buffered messages.
     pub(super) fn remove_receiver(&self) {
         let mut state = self.state();
         state.receivers -= 1;
@@ -186,15 +195,18 @@ impl<T> Queue<T> {
             return;
         }
         let unreceived = std::mem::take(&mut state.messages);
-        let offers: Vec<Entry> = state.offers.iter().map(|offer| offer.entry).collect();
+        let offers: Vec<WaitEntry> = state.offers.iter().map(|offer| offer.entry).collect();
         drop(state);
         self.wake_all(offers);
         drop(unreceived);
     }
 
-    fn wake_all(&self, entries: impl IntoIterator<Item = Entry>) {
-        // Ends that are dropped when their world is over wake nobody.
-        let Some(sim) = context::sim_in_task().filter(|sim| sim.id() == self.world) else { return };
+    fn wake_all(&self, entries: impl IntoIterator<Item = WaitEntry>) {
+        // A sender or receiver may be dropped after its simulation has ended. There is no thread to
+        // wake in that case.
+        let Some(sim) = context::sim_in_task().filter(|sim| sim.id() == self.sim_id) else {
+            return;
+        };
         for entry in entries {
             sim.wake(entry.waiter, entry.token);
         }

@@ -1,23 +1,23 @@
-//! The receiving side.
+//! Implements the receiving side of a channel.
 
 use std::fmt;
 use std::panic::Location;
 use std::sync::Arc;
 
-use super::queue::{Entry, Queue};
+use super::queue::{Queue, WaitEntry};
 use super::timer::{RealTimer, Timer};
 use super::{RecvError, RecvTimeoutError, TryRecvError};
-use crate::context::{self, Current};
+use crate::context::{self, Runtime};
 use crate::sim::Sim;
 use crate::sim::task::WaitFor;
-use crate::time::{Duration, nanos};
+use crate::time::{Duration, to_nanos};
 use crate::trace;
 
-/// The receiving side of a channel. When the last clone is dropped, what was not received is
+/// The receiving side of a channel. When the last clone is dropped, the buffered messages are
 /// dropped, and senders get an error.
 ///
 /// ```
-/// // An applier ends when the Raft that feeds it is gone.
+/// // The applier thread exits when Raft drops its sender.
 /// let (raft, committed) = labrt::channel::unbounded();
 /// let applier = labrt::thread::spawn(move || committed.into_iter().sum::<i32>());
 /// for deposit in [50, -20] {
@@ -35,7 +35,7 @@ pub(super) enum Source<T> {
     Real(crossbeam_channel::Receiver<T>),
     Timer(Arc<Timer<T>>),
     RealTimer(RealTimer<T>),
-    /// Nothing ever comes.
+    /// A channel that never delivers a message.
     Never,
 }
 
@@ -44,11 +44,11 @@ impl<T> Receiver<T> {
         Self { source }
     }
 
-    pub(super) fn of_queue(queue: Arc<Queue<T>>) -> Self {
+    pub(super) fn from_queue(queue: Arc<Queue<T>>) -> Self {
         Self::new(Source::Queue(queue))
     }
 
-    pub(super) fn of_real(receiver: crossbeam_channel::Receiver<T>) -> Self {
+    pub(super) fn from_real(receiver: crossbeam_channel::Receiver<T>) -> Self {
         Self::new(Source::Real(receiver))
     }
 
@@ -56,10 +56,10 @@ impl<T> Receiver<T> {
         &self.source
     }
 
-    /// Waits for a message.
+    /// Blocks until a message arrives, and returns it.
     ///
     /// # Errors
-    /// When the channel is empty and all senders are gone.
+    /// Fails if the channel is empty and all senders have been dropped.
     #[track_caller]
     pub fn recv(&self) -> Result<T, RecvError> {
         match &self.source {
@@ -69,10 +69,10 @@ impl<T> Receiver<T> {
         }
     }
 
-    /// Waits for a message for `timeout` at most.
+    /// Blocks until a message arrives, but for no longer than `timeout`.
     ///
     /// # Errors
-    /// When the time is up, or the channel is empty and all senders are gone.
+    /// Fails if the timeout expires, or if the channel is empty and all senders have been dropped.
     ///
     /// ```
     /// use labrt::channel::{RecvTimeoutError, unbounded};
@@ -93,21 +93,22 @@ impl<T> Receiver<T> {
         }
     }
 
-    /// Takes a message if one is there.
+    /// Receives a message if one is available, without blocking.
     ///
     /// # Errors
-    /// When the channel is empty; another when all senders are gone, too.
+    /// Returns `Empty` if no message is available. Returns `Disconnected` instead if all senders
+    /// have also been dropped.
     #[track_caller]
     pub fn try_recv(&self) -> Result<T, TryRecvError> {
         match &self.source {
             Source::Real(receiver) => receiver.try_recv(),
             Source::RealTimer(timer) => timer.try_recv(),
-            _ => match context::current() {
-                Current::Sim(sim) => {
-                    sim.point(trace::RECEIVE, self.id(), 0, Location::caller());
+            _ => match context::runtime() {
+                Runtime::Sim(sim) => {
+                    sim.scheduling_point(trace::RECEIVE, self.id(), 0, Location::caller());
                     self.poll(sim)
                 }
-                Current::Real => Err(TryRecvError::Empty),
+                Runtime::Real => Err(TryRecvError::Empty),
             },
         }
     }
@@ -119,7 +120,7 @@ impl<T> Receiver<T> {
         }
     }
 
-    /// Takes a message if one is there. No point of choice.
+    /// Receives a message if one is available. Unlike `try_recv`, this is not a scheduling point.
     pub(super) fn poll(&self, sim: &Sim) -> Result<T, TryRecvError> {
         match &self.source {
             Source::Queue(queue) => queue.try_receive(queue.sim()),
@@ -128,10 +129,11 @@ impl<T> Receiver<T> {
         }
     }
 
-    /// When a message will be there without anybody sending one, in virtual nanoseconds.
-    pub(super) fn due(&self) -> Option<u64> {
+    /// Returns the time of a timer channel's next message, in simulated nanoseconds. Returns `None`
+    /// for other channels, and for a timer that will not fire again.
+    pub(super) fn due_time(&self) -> Option<u64> {
         match &self.source {
-            Source::Timer(timer) => timer.due(),
+            Source::Timer(timer) => timer.due_time(),
             _ => None,
         }
     }
@@ -139,11 +141,11 @@ impl<T> Receiver<T> {
     fn receive(
         &self,
         timeout: Option<Duration>,
-        at: &'static Location<'static>,
+        location: &'static Location<'static>,
     ) -> Result<T, RecvTimeoutError> {
-        let Current::Sim(sim) = context::current() else { return wait_in_vain(timeout) };
-        let deadline = timeout.map(|timeout| sim.local_now().saturating_add(nanos(timeout)));
-        sim.point(trace::RECEIVE, self.id(), 0, at);
+        let Runtime::Sim(sim) = context::runtime() else { return recv_from_never(timeout) };
+        let deadline = timeout.map(|timeout| sim.local_now().saturating_add(to_nanos(timeout)));
+        sim.scheduling_point(trace::RECEIVE, self.id(), 0, location);
         loop {
             match self.poll(sim) {
                 Ok(message) => return Ok(message),
@@ -153,32 +155,39 @@ impl<T> Receiver<T> {
             if deadline.is_some_and(|deadline| deadline <= sim.local_now()) {
                 return Err(RecvTimeoutError::Timeout);
             }
-            let until = [deadline, self.due()].into_iter().flatten().min();
-            if let Some(message) = self.wait(sim, until, at) {
+            let wake_time = [deadline, self.due_time()].into_iter().flatten().min();
+            if let Some(message) = self.wait_for_message(sim, wake_time, location) {
                 return Ok(message);
             }
         }
     }
 
-    /// Waits to be handed a message; `None` when it is time to look again.
-    fn wait(&self, sim: &Sim, until: Option<u64>, at: &'static Location<'static>) -> Option<T> {
-        let waiter = sim.waiter();
+    /// Blocks until a sender delivers a message. Returns `None` if the thread was woken for another
+    /// reason, in which case the caller must poll the channel again.
+    fn wait_for_message(
+        &self,
+        sim: &Sim,
+        wake_time: Option<u64>,
+        location: &'static Location<'static>,
+    ) -> Option<T> {
+        let waiter = sim.next_waiter();
         let Source::Queue(queue) = &self.source else {
-            sim.block(WaitFor::Receive, 0, until, at);
+            sim.block(WaitFor::Receive, 0, wake_time, location);
             return None;
         };
-        let entry = Entry { waiter, token: 0 };
-        queue.request(entry);
-        sim.block(WaitFor::Receive, queue.id, until, at);
-        queue.take_handed(entry)
+        let entry = WaitEntry { waiter, token: 0 };
+        queue.add_request(entry);
+        sim.block(WaitFor::Receive, queue.id, wake_time, location);
+        queue.take_delivered(entry)
     }
 
-    /// The messages, until all senders are gone.
+    /// Returns a blocking iterator over the messages. It ends when the channel is empty and all
+    /// senders have been dropped.
     pub fn iter(&self) -> Iter<'_, T> {
         Iter(self)
     }
 
-    /// The messages that are there.
+    /// Returns an iterator over the messages that are available without blocking.
     ///
     /// ```
     /// // A leader takes all new commands, to send them in one RPC.
@@ -191,7 +200,7 @@ impl<T> Receiver<T> {
         TryIter(self)
     }
 
-    /// How many messages are in the channel.
+    /// Returns the number of messages in the channel.
     pub fn len(&self) -> usize {
         match &self.source {
             Source::Queue(queue) => queue.len(),
@@ -202,14 +211,15 @@ impl<T> Receiver<T> {
         }
     }
 
-    /// Whether no message is in the channel.
+    /// Returns `true` if the channel contains no messages.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 }
 
-/// Waits on the real clock for what never comes.
-fn wait_in_vain<T>(timeout: Option<Duration>) -> Result<T, RecvTimeoutError> {
+/// Waits on the real clock for a message that never arrives. Without a timeout, this function
+/// blocks forever.
+fn recv_from_never<T>(timeout: Option<Duration>) -> Result<T, RecvTimeoutError> {
     match timeout {
         Some(timeout) => crossbeam_channel::never().recv_timeout(timeout),
         None => crossbeam_channel::never().recv().map_err(|_| RecvTimeoutError::Disconnected),
@@ -245,7 +255,8 @@ impl<T> fmt::Debug for Receiver<T> {
     }
 }
 
-/// The messages of a channel until all its senders are gone.
+/// A blocking iterator over the messages of a channel. It ends when the channel is empty and all
+/// senders have been dropped.
 #[derive(Debug)]
 pub struct Iter<'a, T>(&'a Receiver<T>);
 
@@ -258,7 +269,7 @@ impl<T> Iterator for Iter<'_, T> {
     }
 }
 
-/// The messages that are in a channel.
+/// A non-blocking iterator over the messages that are currently in a channel.
 #[derive(Debug)]
 pub struct TryIter<'a, T>(&'a Receiver<T>);
 
@@ -271,7 +282,7 @@ impl<T> Iterator for TryIter<'_, T> {
     }
 }
 
-/// As [`Iter`], owning the receiver.
+/// A blocking iterator like [`Iter`] that owns the receiver.
 #[derive(Debug)]
 pub struct IntoIter<T>(Receiver<T>);
 

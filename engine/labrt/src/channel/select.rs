@@ -1,36 +1,40 @@
-//! Waiting for one of several channels; the macro [`select!`](crate::select) is the front end.
+//! Waits for one of several channel operations. The [`select!`](crate::select) macro is built on
+//! this module.
 
 use std::fmt;
 use std::panic::Location;
 
 use crossbeam_channel::{self as real, Select, SelectedOperation};
 
-use super::queue::{Entry, Offered};
+use super::queue::{OfferResult, WaitEntry};
 use super::receiver::Source;
 use super::{Receiver, RecvError, SendError, Sender, TryRecvError, TrySendError};
-use crate::context::{self, Current};
+use crate::context::{self, Runtime};
 use crate::sim::Sim;
-use crate::sim::task::{WaitFor, Woken};
-use crate::time::{Duration, nanos};
+use crate::sim::task::{WaitFor, WakeReason};
+use crate::time::{Duration, to_nanos};
 use crate::trace;
 
-/// One of the operations among which is chosen.
+/// A send or receive operation that `select` can choose.
 trait Operation<'a> {
-    /// Does the operation if that is possible at once.
+    /// Performs the operation if that is possible without blocking. Returns `true` if the operation
+    /// completed.
     fn poll(&mut self, sim: &Sim) -> bool;
-    /// Leaves an entry in the channel.
-    fn enqueue(&mut self, entry: Entry);
-    /// Takes the entry back; `true` when the operation was done meanwhile.
-    fn withdraw(&mut self, entry: Entry) -> bool;
-    /// When the operation becomes possible by itself, in virtual nanoseconds.
-    fn due(&self) -> Option<u64>;
+    /// Registers the current thread as waiting on the channel.
+    fn enqueue(&mut self, entry: WaitEntry);
+    /// Removes the registration that `enqueue` added. Returns `true` if the operation completed
+    /// while the thread was waiting.
+    fn withdraw(&mut self, entry: WaitEntry) -> bool;
+    /// Returns the time at which a timer makes the operation ready, in simulated nanoseconds.
+    /// Returns `None` if there is no such timer.
+    fn due_time(&self) -> Option<u64>;
     /// Registers the operation with crossbeam.
     fn register(&self, select: &mut Select<'a>);
-    /// Does the operation that crossbeam has chosen.
+    /// Performs the operation after crossbeam has selected it.
     fn complete(&mut self, operation: SelectedOperation<'a>);
 }
 
-/// A [`RecvCase`] or a [`SendCase`], among which [`select`] chooses.
+/// A [`RecvCase`] or a [`SendCase`] that can be passed to [`select`].
 pub struct Case<'c, 'a>(&'c mut dyn Operation<'a>);
 
 impl fmt::Debug for Case<'_, '_> {
@@ -39,7 +43,7 @@ impl fmt::Debug for Case<'_, '_> {
     }
 }
 
-/// Receiving from a channel, as one of several operations.
+/// A receive operation that `select` can choose.
 #[derive(Debug)]
 pub struct RecvCase<'a, T> {
     receiver: &'a Receiver<T>,
@@ -47,12 +51,12 @@ pub struct RecvCase<'a, T> {
 }
 
 impl<'a, T> RecvCase<'a, T> {
-    /// Receiving from `receiver`.
+    /// Creates an operation that receives from `receiver`.
     pub fn new(receiver: &'a Receiver<T>) -> Self {
         Self { receiver, result: None }
     }
 
-    /// This operation, to be chosen.
+    /// Borrows this operation as a `Case` that can be passed to `select`.
     pub fn case(&mut self) -> Case<'_, 'a> {
         Case(self)
     }
@@ -60,10 +64,10 @@ impl<'a, T> RecvCase<'a, T> {
     /// Returns the received message.
     ///
     /// # Errors
-    /// When the channel is empty and all senders are gone.
+    /// Fails if the channel is empty and all senders have been dropped.
     ///
     /// # Panics
-    /// When another operation was chosen.
+    /// Panics if `select` did not choose this operation.
     pub fn finish(self) -> Result<T, RecvError> {
         self.result.expect("this operation was chosen")
     }
@@ -79,31 +83,32 @@ impl<'a, T> Operation<'a> for RecvCase<'a, T> {
         self.result.is_some()
     }
 
-    fn enqueue(&mut self, entry: Entry) {
+    fn enqueue(&mut self, entry: WaitEntry) {
         if let Source::Queue(queue) = self.receiver.source() {
-            queue.request(entry);
+            queue.add_request(entry);
         }
     }
 
-    fn withdraw(&mut self, entry: Entry) -> bool {
+    fn withdraw(&mut self, entry: WaitEntry) -> bool {
         if let Source::Queue(queue) = self.receiver.source()
-            && let Some(message) = queue.take_handed(entry)
+            && let Some(message) = queue.take_delivered(entry)
         {
             self.result = Some(Ok(message));
         }
         self.result.is_some()
     }
 
-    fn due(&self) -> Option<u64> {
-        self.receiver.due()
+    fn due_time(&self) -> Option<u64> {
+        self.receiver.due_time()
     }
 
     fn register(&self, select: &mut Select<'a>) {
         match self.receiver.source() {
             Source::Real(receiver) => select.recv(receiver),
             Source::RealTimer(timer) => select.recv(&timer.receiver),
-            // A channel of a simulated world, in the real one: nothing comes from it.
-            Source::Queue(_) | Source::Timer(_) | Source::Never => select.recv(nothing()),
+            // A channel that was created in a simulation never delivers a message on the real
+            // clock.
+            Source::Queue(_) | Source::Timer(_) | Source::Never => select.recv(never_receiver()),
         };
     }
 
@@ -111,23 +116,23 @@ impl<'a, T> Operation<'a> for RecvCase<'a, T> {
         self.result = Some(match self.receiver.source() {
             Source::Real(receiver) => operation.recv(receiver),
             Source::RealTimer(timer) => {
-                operation.recv(&timer.receiver).map(|moment| timer.convert(moment))
+                operation.recv(&timer.receiver).map(|instant| timer.message_for(instant))
             }
             Source::Queue(_) | Source::Timer(_) | Source::Never => {
-                operation.recv(nothing()).map(|never| match never {})
+                operation.recv(never_receiver()).map(|never| match never {})
             }
         });
     }
 }
 
-/// A channel on which nothing comes.
-fn nothing() -> &'static real::Receiver<std::convert::Infallible> {
-    static NOTHING: std::sync::OnceLock<real::Receiver<std::convert::Infallible>> =
+/// Returns a crossbeam receiver that never delivers a message.
+fn never_receiver() -> &'static real::Receiver<std::convert::Infallible> {
+    static NEVER_RECEIVER: std::sync::OnceLock<real::Receiver<std::convert::Infallible>> =
         std::sync::OnceLock::new();
-    NOTHING.get_or_init(real::never)
+    NEVER_RECEIVER.get_or_init(real::never)
 }
 
-/// Sending to a channel, as one of several operations.
+/// A send operation that `select` can choose.
 #[derive(Debug)]
 pub struct SendCase<'a, T> {
     sender: &'a Sender<T>,
@@ -136,23 +141,24 @@ pub struct SendCase<'a, T> {
 }
 
 impl<'a, T> SendCase<'a, T> {
-    /// Sending `message` to `sender`. The message is dropped when another operation is chosen.
+    /// Creates an operation that sends `message` with `sender`. The message is dropped if `select`
+    /// chooses another operation.
     pub fn new(sender: &'a Sender<T>, message: T) -> Self {
         Self { sender, message: Some(message), result: None }
     }
 
-    /// This operation, to be chosen.
+    /// Borrows this operation as a `Case` that can be passed to `select`.
     pub fn case(&mut self) -> Case<'_, 'a> {
         Case(self)
     }
 
-    /// Whether it was sent.
+    /// Returns the result of the send operation.
     ///
     /// # Errors
-    /// When all receivers are gone; the error holds the message.
+    /// Fails if all receivers have been dropped. The error contains the message.
     ///
     /// # Panics
-    /// When another operation was chosen.
+    /// Panics if `select` did not choose this operation.
     pub fn finish(self) -> Result<(), SendError<T>> {
         self.result.expect("this operation was chosen")
     }
@@ -175,42 +181,43 @@ impl<'a, T> Operation<'a> for SendCase<'a, T> {
         self.result.is_some()
     }
 
-    fn enqueue(&mut self, entry: Entry) {
+    fn enqueue(&mut self, entry: WaitEntry) {
         if let Some(queue) = self.sender.queue() {
-            queue.offer(entry, self.take_message());
+            queue.add_offer(entry, self.take_message());
         }
     }
 
-    fn withdraw(&mut self, entry: Entry) -> bool {
+    fn withdraw(&mut self, entry: WaitEntry) -> bool {
         let Some(queue) = self.sender.queue() else { return false };
-        match queue.take_back(entry) {
-            Offered::Taken => self.result = Some(Ok(())),
-            Offered::Back(message) => self.message = Some(message),
+        match queue.withdraw_offer(entry) {
+            OfferResult::Taken => self.result = Some(Ok(())),
+            OfferResult::Returned(message) => self.message = Some(message),
         }
         self.result.is_some()
     }
 
-    fn due(&self) -> Option<u64> {
+    fn due_time(&self) -> Option<u64> {
         None
     }
 
     fn register(&self, select: &mut Select<'a>) {
-        match self.sender.real() {
+        match self.sender.real_sender() {
             Some(sender) => select.send(sender),
-            None => select.recv(nothing()),
+            None => select.recv(never_receiver()),
         };
     }
 
     fn complete(&mut self, operation: SelectedOperation<'a>) {
-        let sender = self.sender.real().expect("crossbeam has chosen a channel of its own");
+        let sender = self.sender.real_sender().expect("crossbeam has chosen a channel of its own");
         let message = self.take_message();
         self.result = Some(operation.send(sender, message));
     }
 }
 
-/// Waits until one of `cases` is possible, does it, and returns its position; `None` when `timeout`
-/// has passed before (at once, with a timeout of zero). Among several that are possible the choice
-/// is random.
+/// Blocks until one of the operations in `cases` is ready, performs it, and returns its index. If
+/// several operations are ready, one of them is chosen at random.
+///
+/// Returns `None` if `timeout` expires first. With a timeout of zero, this function does not block.
 ///
 /// ```
 /// use labrt::channel::select::{RecvCase, select};
@@ -226,9 +233,9 @@ impl<'a, T> Operation<'a> for SendCase<'a, T> {
 /// ```
 #[track_caller]
 pub fn select(cases: &mut [Case<'_, '_>], timeout: Option<Duration>) -> Option<usize> {
-    match context::current() {
-        Current::Sim(sim) => select_sim(sim, cases, timeout, Location::caller()),
-        Current::Real => select_real(cases, timeout),
+    match context::runtime() {
+        Runtime::Sim(sim) => select_sim(sim, cases, timeout, Location::caller()),
+        Runtime::Real => select_real(cases, timeout),
     }
 }
 
@@ -236,13 +243,13 @@ fn select_sim(
     sim: &Sim,
     cases: &mut [Case<'_, '_>],
     timeout: Option<Duration>,
-    at: &'static Location<'static>,
+    location: &'static Location<'static>,
 ) -> Option<usize> {
-    let deadline = timeout.map(|timeout| sim.local_now().saturating_add(nanos(timeout)));
-    sim.point(trace::SELECT, 0, cases.len() as u64, at);
+    let deadline = timeout.map(|timeout| sim.local_now().saturating_add(to_nanos(timeout)));
+    sim.scheduling_point(trace::SELECT, 0, cases.len() as u64, location);
     loop {
         let count = cases.len();
-        let first = sim.choose(count);
+        let first = sim.random_index(count);
         for index in (first..count).chain(0..first) {
             if cases[index].0.poll(sim) {
                 return Some(index);
@@ -251,34 +258,39 @@ fn select_sim(
         if deadline.is_some_and(|deadline| deadline <= sim.local_now()) {
             return None;
         }
-        if let Some(index) = wait(sim, cases, deadline, at) {
+        if let Some(index) = wait_for_any(sim, cases, deadline, location) {
             return Some(index);
         }
     }
 }
 
-/// Waits at all channels; `None` when it is time to look again.
-fn wait(
+/// Blocks on the channels of all `cases`, and returns the index of the case that completed. Returns
+/// `None` if no case completed, in which case the caller must poll the channels again.
+fn wait_for_any(
     sim: &Sim,
     cases: &mut [Case<'_, '_>],
     deadline: Option<u64>,
-    at: &'static Location<'static>,
+    location: &'static Location<'static>,
 ) -> Option<usize> {
-    let waiter = sim.waiter();
-    let mut until = deadline;
+    let waiter = sim.next_waiter();
+    let mut wake_time = deadline;
     for (token, case) in (0..).zip(cases.iter_mut()) {
-        case.0.enqueue(Entry { waiter, token });
-        until = [until, case.0.due()].into_iter().flatten().min();
+        case.0.enqueue(WaitEntry { waiter, token });
+        wake_time = [wake_time, case.0.due_time()].into_iter().flatten().min();
     }
-    let woken = sim.block(WaitFor::Select, 0, until, at);
-    let mut done = None;
+    let wake_reason = sim.block(WaitFor::Select, 0, wake_time, location);
+    let mut completed_index = None;
     for (token, case) in (0..).zip(cases.iter_mut()) {
-        if case.0.withdraw(Entry { waiter, token }) {
-            assert_eq!(woken, Woken::By(token), "one wait is ended by one channel");
-            done = Some(token as usize);
+        if case.0.withdraw(WaitEntry { waiter, token }) {
+            assert_eq!(
+                wake_reason,
+                WakeReason::Notified(token),
+                "one wait is ended by one channel"
+            );
+            completed_index = Some(token as usize);
         }
     }
-    done
+    completed_index
 }
 
 fn select_real(cases: &mut [Case<'_, '_>], timeout: Option<Duration>) -> Option<usize> {
@@ -296,7 +308,7 @@ fn select_real(cases: &mut [Case<'_, '_>], timeout: Option<Duration>) -> Option<
     Some(index)
 }
 
-/// Waits for one of several channel operations, in the manner of Go's `select`.
+/// Waits for one of several channel operations, like Go's `select` statement.
 ///
 /// ```
 /// use labrt::channel::{after, select, unbounded};
@@ -312,9 +324,13 @@ fn select_real(cases: &mut [Case<'_, '_>], timeout: Option<Duration>) -> Option<
 /// assert_eq!(got, 7);
 /// ```
 ///
-/// The arms are `recv(receiver) -> result => …`, `send(sender, message) -> result => …` and, at the
-/// end, either `default => …` (nothing is possible at once) or `default(timeout) => …` (nothing was
-/// possible in that time). A message to send is evaluated at the start, as in Go.
+/// Each arm is either `recv(receiver) -> result => …` or `send(sender, message) -> result => …`.
+/// The last arm may also be one of the following:
+///
+/// - `default => …` runs if no operation is ready immediately.
+/// - `default(timeout) => …` runs if no operation becomes ready within the timeout.
+///
+/// As in Go, the messages to send are evaluated before an operation is chosen.
 ///
 /// ```
 /// let (applier, committed) = labrt::channel::bounded(1);
@@ -329,8 +345,9 @@ fn select_real(cases: &mut [Case<'_, '_>], timeout: Option<Duration>) -> Option<
 /// ```
 #[macro_export]
 macro_rules! select {
-    // All arms are read: make the cases, choose, and run the body of the one chosen.
-    // The end of a channel is borrowed by a `let` of its own, so that it may be a temporary value.
+    // This rule applies after all arms are parsed. It creates the cases, calls `select`, and runs
+    // the body of the chosen arm. Each sender or receiver is borrowed in a separate `let`, so that
+    // it can be a temporary value.
     (@arms [$($case:ident $end:ident $channel:expr, $make:expr, $pattern:pat, $body:expr;)*]
         $timeout:expr, $default:expr;) => {{
         $(let $end = &$channel;
@@ -371,7 +388,7 @@ macro_rules! select {
     (@arms [$($arms:tt)*] default($timeout:expr) => $body:expr $(,)?) => {
         $crate::select!(@arms [$($arms)*] ::core::option::Option::Some($timeout), $body;)
     };
-    // The identifier `case` is another one in each expansion.
+    // Macro hygiene makes `case` a distinct identifier in each expansion.
     (@body [$($arms:tt)*]
         ($end:ident $channel:expr, $make:expr, $pattern:pat) $body:block, $($rest:tt)*) => {
         $crate::select!(@arms [$($arms)* case $end $channel, $make, $pattern, $body;] $($rest)*)

@@ -1,17 +1,17 @@
-//! The sending side.
+//! Implements the sending side of a channel.
 
 use std::fmt;
 use std::panic::Location;
 use std::sync::Arc;
 
-use super::queue::{Entry, Offered, Queue};
+use super::queue::{OfferResult, Queue, WaitEntry};
 use super::{SendError, SendTimeoutError, TrySendError};
-use crate::sim::task::{WaitFor, Woken};
-use crate::time::{Duration, nanos};
+use crate::sim::task::{WaitFor, WakeReason};
+use crate::time::{Duration, to_nanos};
 use crate::trace;
 
-/// The sending side of a channel. When the last clone is dropped, receivers get what is left in the
-/// channel and then an error.
+/// The sending side of a channel. After the last clone is dropped, receivers get the remaining
+/// messages and then an error.
 ///
 /// ```
 /// use labrt::channel::{SendError, TrySendError, bounded};
@@ -32,11 +32,11 @@ enum Target<T> {
 }
 
 impl<T> Sender<T> {
-    pub(super) fn of_queue(queue: Arc<Queue<T>>) -> Self {
+    pub(super) fn from_queue(queue: Arc<Queue<T>>) -> Self {
         Self { target: Target::Queue(queue) }
     }
 
-    pub(super) fn of_real(sender: crossbeam_channel::Sender<T>) -> Self {
+    pub(super) fn from_real(sender: crossbeam_channel::Sender<T>) -> Self {
         Self { target: Target::Real(sender) }
     }
 
@@ -47,21 +47,21 @@ impl<T> Sender<T> {
         }
     }
 
-    pub(super) fn real(&self) -> Option<&crossbeam_channel::Sender<T>> {
+    pub(super) fn real_sender(&self) -> Option<&crossbeam_channel::Sender<T>> {
         match &self.target {
             Target::Queue(_) => None,
             Target::Real(sender) => Some(sender),
         }
     }
 
-    /// Sends `message`, waiting while the channel is full.
+    /// Sends `message`. Blocks while the channel is full.
     ///
     /// # Errors
-    /// When all receivers are gone; the error holds the message.
+    /// Fails if all receivers have been dropped. The error contains the message.
     #[track_caller]
     pub fn send(&self, message: T) -> Result<(), SendError<T>> {
         match &self.target {
-            Target::Queue(queue) => match send(queue, message, None, Location::caller()) {
+            Target::Queue(queue) => match send_sim(queue, message, None, Location::caller()) {
                 Ok(()) => Ok(()),
                 Err(error) => Err(SendError(error.into_inner())),
             },
@@ -69,38 +69,40 @@ impl<T> Sender<T> {
         }
     }
 
-    /// As [`send`](Self::send), waiting for `timeout` at most.
+    /// Like [`send`](Self::send), but blocks for no longer than `timeout`.
     ///
     /// # Errors
-    /// When the time is up, or all receivers are gone; the error holds the message.
+    /// Fails if the timeout expires or all receivers have been dropped. The error contains the
+    /// message.
     #[track_caller]
     pub fn send_timeout(&self, message: T, timeout: Duration) -> Result<(), SendTimeoutError<T>> {
         match &self.target {
             Target::Queue(queue) => {
-                let deadline = queue.sim().local_now().saturating_add(nanos(timeout));
-                send(queue, message, Some(deadline), Location::caller())
+                let deadline = queue.sim().local_now().saturating_add(to_nanos(timeout));
+                send_sim(queue, message, Some(deadline), Location::caller())
             }
             Target::Real(sender) => sender.send_timeout(message, timeout),
         }
     }
 
-    /// Sends `message` if the channel takes it at once.
+    /// Sends `message` if that is possible without blocking.
     ///
     /// # Errors
-    /// When it is full, or all receivers are gone; the error holds the message.
+    /// Fails if the channel is full or all receivers have been dropped. The error contains the
+    /// message.
     #[track_caller]
     pub fn try_send(&self, message: T) -> Result<(), TrySendError<T>> {
         match &self.target {
             Target::Queue(queue) => {
                 let sim = queue.sim();
-                sim.point(trace::SEND, queue.id, 0, Location::caller());
+                sim.scheduling_point(trace::SEND, queue.id, 0, Location::caller());
                 queue.try_send(sim, message)
             }
             Target::Real(sender) => sender.try_send(message),
         }
     }
 
-    /// How many messages are in the channel.
+    /// Returns the number of messages in the channel.
     pub fn len(&self) -> usize {
         match &self.target {
             Target::Queue(queue) => queue.len(),
@@ -108,12 +110,12 @@ impl<T> Sender<T> {
         }
     }
 
-    /// Whether no message is in the channel.
+    /// Returns `true` if the channel contains no messages.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// How many messages the channel holds at most; `None` for any number.
+    /// Returns the capacity of the channel, or `None` if the channel is unbounded.
     pub fn capacity(&self) -> Option<usize> {
         match &self.target {
             Target::Queue(queue) => queue.capacity,
@@ -122,31 +124,31 @@ impl<T> Sender<T> {
     }
 }
 
-fn send<T>(
+fn send_sim<T>(
     queue: &Queue<T>,
     mut message: T,
     deadline: Option<u64>,
-    at: &'static Location<'static>,
+    location: &'static Location<'static>,
 ) -> Result<(), SendTimeoutError<T>> {
     let sim = queue.sim();
-    sim.point(trace::SEND, queue.id, 0, at);
+    sim.scheduling_point(trace::SEND, queue.id, 0, location);
     loop {
         match queue.try_send(sim, message) {
             Ok(()) => return Ok(()),
-            Err(TrySendError::Disconnected(back)) => {
-                return Err(SendTimeoutError::Disconnected(back));
+            Err(TrySendError::Disconnected(unsent)) => {
+                return Err(SendTimeoutError::Disconnected(unsent));
             }
-            Err(TrySendError::Full(back)) => message = back,
+            Err(TrySendError::Full(unsent)) => message = unsent,
         }
-        let entry = Entry { waiter: sim.waiter(), token: 0 };
-        queue.offer(entry, message);
-        let woken = sim.block(WaitFor::Send, queue.id, deadline, at);
-        match queue.take_back(entry) {
-            Offered::Taken => return Ok(()),
-            Offered::Back(back) if woken == Woken::TimedOut => {
-                return Err(SendTimeoutError::Timeout(back));
+        let entry = WaitEntry { waiter: sim.next_waiter(), token: 0 };
+        queue.add_offer(entry, message);
+        let wake_reason = sim.block(WaitFor::Send, queue.id, deadline, location);
+        match queue.withdraw_offer(entry) {
+            OfferResult::Taken => return Ok(()),
+            OfferResult::Returned(unsent) if wake_reason == WakeReason::TimedOut => {
+                return Err(SendTimeoutError::Timeout(unsent));
             }
-            Offered::Back(back) => message = back,
+            OfferResult::Returned(unsent) => message = unsent,
         }
     }
 }

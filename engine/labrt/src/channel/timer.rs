@@ -1,19 +1,21 @@
-//! Channels that deliver a message at a certain time.
+//! Provides timer channels, which deliver a message at a given time.
 //!
-//! In a simulated world no timer runs for them: whoever waits for such a channel waits until its
-//! moment. A channel that nobody waits for keeps no world alive.
+//! In a simulation, these channels do not register a timer with the scheduler. Instead, a receiving
+//! thread blocks until the next message is due. A timer channel without a waiting receiver
+//! therefore does not keep the simulation running.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use super::receiver::{Receiver, Source};
 use super::{RecvError, RecvTimeoutError, TryRecvError};
-use crate::context::{self, Current};
+use crate::context::{self, Runtime};
 use crate::real;
 use crate::sim::Sim;
-use crate::time::{Duration, Instant, nanos};
+use crate::time::{Duration, Instant, to_nanos};
 
-/// A channel on which the moment of delivery arrives once, after `duration`.
+/// Creates a channel that delivers one message after `duration`. The message is the time of
+/// delivery.
 ///
 /// ```
 /// use labrt::channel::{after, unbounded};
@@ -28,17 +30,17 @@ use crate::time::{Duration, Instant, nanos};
 /// assert!(!won);
 /// ```
 pub fn after(duration: Duration) -> Receiver<Instant> {
-    match context::current() {
-        Current::Sim(sim) => simulated(sim.local_now().saturating_add(nanos(duration)), None),
-        Current::Real => real_timer(crossbeam_channel::after(duration)),
+    match context::runtime() {
+        Runtime::Sim(sim) => sim_timer(sim.local_now().saturating_add(to_nanos(duration)), None),
+        Runtime::Real => real_timer(crossbeam_channel::after(duration)),
     }
 }
 
-/// A channel on which the moment of delivery arrives each `period`, beginning one period from now.
-/// When nobody receives for longer, the moments missed are left out.
+/// Creates a channel that delivers a message once every `period`, starting one period from now.
+/// Each message is the time of delivery. Ticks that the receiver misses are skipped.
 ///
 /// # Panics
-/// When the period is zero.
+/// Panics if `period` is zero.
 ///
 /// ```
 /// let heartbeats = labrt::channel::tick(labrt::time::Duration::from_millis(5));
@@ -46,15 +48,15 @@ pub fn after(duration: Duration) -> Receiver<Instant> {
 /// ```
 pub fn tick(period: Duration) -> Receiver<Instant> {
     assert!(!period.is_zero(), "a tick needs a period");
-    match context::current() {
-        Current::Sim(sim) => {
-            simulated(sim.local_now().saturating_add(nanos(period)), Some(nanos(period)))
+    match context::runtime() {
+        Runtime::Sim(sim) => {
+            sim_timer(sim.local_now().saturating_add(to_nanos(period)), Some(to_nanos(period)))
         }
-        Current::Real => real_timer(crossbeam_channel::tick(period)),
+        Runtime::Real => real_timer(crossbeam_channel::tick(period)),
     }
 }
 
-/// A channel on which nothing ever arrives.
+/// Creates a channel that never delivers a message.
 ///
 /// ```
 /// use labrt::channel::{after, never, tick};
@@ -75,75 +77,79 @@ pub fn tick(period: Duration) -> Receiver<Instant> {
 /// assert_eq!([acts(true), acts(false)], ["heartbeat", "election"]);
 /// ```
 pub fn never<T>() -> Receiver<T> {
-    match context::current() {
-        Current::Sim(_) => Receiver::new(Source::Never),
-        Current::Real => Receiver::of_real(crossbeam_channel::never()),
+    match context::runtime() {
+        Runtime::Sim(_) => Receiver::new(Source::Never),
+        Runtime::Real => Receiver::from_real(crossbeam_channel::never()),
     }
 }
 
-fn simulated(due: u64, period: Option<u64>) -> Receiver<Instant> {
-    let timer = Timer { due: Mutex::new(Some(due)), period, message: |moment| moment };
+fn sim_timer(due_ns: u64, period: Option<u64>) -> Receiver<Instant> {
+    let timer = Timer { due_time: Mutex::new(Some(due_ns)), period, to_message: |instant| instant };
     Receiver::new(Source::Timer(Arc::new(timer)))
 }
 
 fn real_timer(receiver: crossbeam_channel::Receiver<std::time::Instant>) -> Receiver<Instant> {
-    Receiver::new(Source::RealTimer(RealTimer { receiver, message: |moment| moment }))
+    Receiver::new(Source::RealTimer(RealTimer { receiver, to_message: |instant| instant }))
 }
 
-/// A timer channel of a simulated world.
+/// The state of a timer channel in a simulation.
 pub(super) struct Timer<T> {
-    /// When the next message is there, in virtual nanoseconds.
-    due: Mutex<Option<u64>>,
+    /// The time of the next message, in simulated nanoseconds. `None` after a one-shot timer has
+    /// fired.
+    due_time: Mutex<Option<u64>>,
     period: Option<u64>,
-    /// Makes the message; it lets a `Receiver<T>` hold a timer although only moments arrive.
-    message: fn(Instant) -> T,
+    /// Converts the time of delivery to the message type. This lets a generic `Receiver<T>` contain
+    /// a timer, although timers only deliver `Instant`s.
+    to_message: fn(Instant) -> T,
 }
 
 impl<T> Timer<T> {
-    pub(super) fn due(&self) -> Option<u64> {
-        *self.due.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn due_time(&self) -> Option<u64> {
+        *self.due_time.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(super) fn is_due(&self) -> bool {
-        context::sim().is_some_and(|sim| self.due().is_some_and(|due| due <= sim.local_now()))
+        context::current_sim()
+            .is_some_and(|sim| self.due_time().is_some_and(|due| due <= sim.local_now()))
     }
 
-    /// Takes the message when its time has come.
+    /// Takes the next message if it is due. A periodic timer is then set to its next tick in the
+    /// future.
     pub(super) fn poll(&self, sim: &Sim) -> Option<T> {
-        let mut due = self.due.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut due = self.due_time.lock().unwrap_or_else(PoisonError::into_inner);
         let now = sim.local_now();
-        let moment = due.filter(|moment| *moment <= now)?;
+        let instant = due.filter(|instant| *instant <= now)?;
         *due = self.period.map(|period| {
-            let missed = (now - moment) / period;
-            moment + (missed + 1) * period
+            let missed_ticks = (now - instant) / period;
+            instant + (missed_ticks + 1) * period
         });
-        Some((self.message)(Instant::from_nanos(moment)))
+        Some((self.to_message)(Instant::from_nanos(instant)))
     }
 }
 
-/// A timer channel of the real world.
+/// The state of a timer channel on the real clock.
 pub(super) struct RealTimer<T> {
     pub(super) receiver: crossbeam_channel::Receiver<std::time::Instant>,
-    message: fn(Instant) -> T,
+    to_message: fn(Instant) -> T,
 }
 
 impl<T> RealTimer<T> {
-    pub(super) fn convert(&self, moment: std::time::Instant) -> T {
-        let ago = moment.elapsed();
-        let since_start = real::process_time().saturating_sub(ago);
-        (self.message)(Instant::from_nanos(nanos(since_start)))
+    pub(super) fn message_for(&self, instant: std::time::Instant) -> T {
+        let age = instant.elapsed();
+        let since_start = real::process_time().saturating_sub(age);
+        (self.to_message)(Instant::from_nanos(to_nanos(since_start)))
     }
 
     pub(super) fn recv(&self) -> Result<T, RecvError> {
-        self.receiver.recv().map(|moment| self.convert(moment))
+        self.receiver.recv().map(|instant| self.message_for(instant))
     }
 
     pub(super) fn recv_timeout(&self, timeout: Duration) -> Result<T, RecvTimeoutError> {
-        self.receiver.recv_timeout(timeout).map(|moment| self.convert(moment))
+        self.receiver.recv_timeout(timeout).map(|instant| self.message_for(instant))
     }
 
     pub(super) fn try_recv(&self) -> Result<T, TryRecvError> {
-        self.receiver.try_recv().map(|moment| self.convert(moment))
+        self.receiver.try_recv().map(|instant| self.message_for(instant))
     }
 
     pub(super) fn len(&self) -> usize {
@@ -153,12 +159,12 @@ impl<T> RealTimer<T> {
 
 impl<T> Clone for RealTimer<T> {
     fn clone(&self) -> Self {
-        Self { receiver: self.receiver.clone(), message: self.message }
+        Self { receiver: self.receiver.clone(), to_message: self.to_message }
     }
 }
 
 impl<T> fmt::Debug for Timer<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Timer").field("due", &self.due()).finish_non_exhaustive()
+        f.debug_struct("Timer").field("due", &self.due_time()).finish_non_exhaustive()
     }
 }

@@ -1,4 +1,4 @@
-//! Where a call came from, by walking the stack.
+//! Captures backtraces, and resolves them to source locations.
 
 use std::ffi::{c_int, c_void};
 use std::panic::Location;
@@ -6,22 +6,24 @@ use std::path::Path;
 
 use protocol::course::SUITES;
 
-use super::places::{is_judges, is_toolkits, shown};
-use super::symbols::{crate_of, look_up};
+use super::source_paths::{display_path, is_judge_code, is_toolkit_code};
+use super::symbols::{crate_root_file, look_up};
 
-/// The addresses of the calls on a stack, the innermost first.
+/// An unresolved backtrace. It contains the return addresses on a stack, innermost first.
 ///
-/// Taking them is quick, needs little stack and allocates nothing, so a lab thread or a signal
-/// handler can do it. Looking them up reads debug information and belongs elsewhere.
+/// Capturing a backtrace is fast, needs little stack and does not allocate, so a lab thread or a
+/// signal handler can do it. Resolving the addresses reads debug information, and should be done
+/// outside lab threads and signal handlers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(C)]
 pub(crate) struct Frames {
-    addresses: [usize; Self::MOST],
+    addresses: [usize; Self::MAX_FRAMES],
     count: usize,
 }
 
-// The unwinder that std links. The crate `backtrace` wraps the same two functions, but compiles
-// readers for five formats of executables, and a second copy of what `symbols` does.
+// These functions come from the unwinder that std links. The `backtrace` crate wraps the same two
+// functions. It is not used because it compiles readers for five executable formats and duplicates
+// the `symbols` module.
 unsafe extern "C" {
     fn _Unwind_Backtrace(
         each: unsafe extern "C" fn(*mut c_void, &mut Frames) -> c_int,
@@ -30,182 +32,205 @@ unsafe extern "C" {
     fn _Unwind_GetIP(frame: *mut c_void) -> usize;
 }
 
-/// Adds the unwinder's `frame` to `frames`. Any result but 0 ends the walk.
-unsafe extern "C" fn take(frame: *mut c_void, frames: &mut Frames) -> c_int {
-    // SAFETY: the unwinder passes the frame that it is at.
+/// Appends the address of the unwinder's `frame` to `frames`. Returns a non-zero value to stop the
+/// unwinder when `frames` is full.
+unsafe extern "C" fn push_frame(frame: *mut c_void, frames: &mut Frames) -> c_int {
+    // SAFETY: the unwinder passes a valid pointer to its current frame.
     frames.addresses[frames.count] = unsafe { _Unwind_GetIP(frame) };
     frames.count += 1;
-    c_int::from(frames.count == Frames::MOST)
+    c_int::from(frames.count == Frames::MAX_FRAMES)
 }
 
-/// A call outside the runtime and the standard library.
-struct Call {
-    /// `file:line:column`.
-    place: String,
-    /// The function that it was made in, by its bare name.
+/// A resolved call in code outside the runtime and the standard library.
+struct ResolvedCall {
+    /// The source location of the call, as `file:line:column`.
+    location: String,
+    /// The unqualified name of the function that contains the call.
     function: Option<String>,
-    /// Whether it was the judge who made it, and not the submission.
-    is_judges: bool,
+    /// Whether the call is in the judge's code rather than in the submission.
+    is_judge_code: bool,
 }
 
 impl Frames {
-    const MOST: usize = 40;
-    /// Most calls that a stack is shortened to.
-    const MOST_TOLD: usize = 6;
+    const MAX_FRAMES: usize = 40;
+    /// Maximum number of calls that are shown in a backtrace.
+    const MAX_SHOWN_CALLS: usize = 6;
 
-    /// The calls that led here.
+    /// Captures the backtrace of the current thread.
     pub(crate) fn capture() -> Self {
         Self::capture_interrupted(None)
     }
 
-    /// The same in a signal handler that has interrupted the instruction at this address.
+    /// Captures a backtrace inside a signal handler. `interrupted` is the address of the
+    /// instruction that the signal interrupted.
     ///
-    /// The addresses on a stack are those to return to, so a look-up goes one byte back, into the
-    /// call. Where a signal came there was no call: one byte back may be another line.
+    /// A backtrace consists of return addresses, so the lookup subtracts one byte to get into the
+    /// call instruction. The interrupted address is not a return address, and the previous byte may
+    /// belong to another source line. This function therefore adds one byte to that address.
     pub(crate) fn capture_interrupted(interrupted: Option<usize>) -> Self {
-        let mut frames = Self { addresses: [0; Self::MOST], count: 0 };
-        // SAFETY: only `take` uses the reference, and only during this call.
-        unsafe { _Unwind_Backtrace(take, &mut frames) };
+        let mut frames = Self { addresses: [0; Self::MAX_FRAMES], count: 0 };
+        // SAFETY: only `push_frame` uses the reference, and only during this call.
+        unsafe { _Unwind_Backtrace(push_frame, &mut frames) };
         for address in &mut frames.addresses[..frames.count] {
             *address += usize::from(interrupted == Some(*address));
         }
         frames
     }
 
-    /// The innermost place outside the toolkit and the standard library, as `file:line:column`.
-    pub(crate) fn user_place(&self) -> Option<String> {
-        self.others().flat_map(calls).map(|call| call.place).find(|place| !is_toolkits(place))
+    /// Returns the innermost source location outside the toolkit and the standard library, as
+    /// `file:line:column`.
+    pub(crate) fn user_location(&self) -> Option<String> {
+        self.user_addresses()
+            .flat_map(resolve_calls)
+            .map(|call| call.location)
+            .find(|location| !is_toolkit_code(location))
     }
 
-    /// The submission's own calls at the inner end of the stack, the innermost first. A function
-    /// that calls itself is told once.
+    /// Formats the innermost run of consecutive calls in the submission's code, innermost first.
+    /// Repeated recursive calls are listed once.
     ///
-    /// The calls further out are not looked up: that takes longer than most runs.
-    pub(crate) fn own_calls(&self) -> Vec<String> {
-        let told = |Call { place, function, .. }| match function {
-            Some(function) => format!("in {function}, {place}"),
-            None => format!("at {place}"),
+    /// The outer calls are not resolved, because that would take longer than most runs.
+    pub(crate) fn submission_calls(&self) -> Vec<String> {
+        let format_call = |ResolvedCall { location, function, .. }| match function {
+            Some(function) => format!("in {function}, {location}"),
+            None => format!("at {location}"),
         };
-        let own = self.others().flat_map(calls);
-        let own = own.skip_while(|call| call.is_judges).take_while(|call| !call.is_judges);
-        let mut calls: Vec<String> = own.map(told).collect();
+        let user_calls = self.user_addresses().flat_map(resolve_calls);
+        let submission_calls =
+            user_calls.skip_while(|call| call.is_judge_code).take_while(|call| !call.is_judge_code);
+        let mut calls: Vec<String> = submission_calls.map(format_call).collect();
         calls.dedup();
-        calls.truncate(Self::MOST_TOLD);
+        calls.truncate(Self::MAX_SHOWN_CALLS);
         calls
     }
 
-    /// Where the submission's code made the innermost call, and the functions that were called from
-    /// there on, each behind the file that it is written in, the outermost first. None when none of
-    /// the submission's code is on the stack.
-    pub(crate) fn own_place(&self) -> Option<(String, Vec<(String, String)>)> {
-        let (mut inside, mut found) = (Vec::new(), None);
+    /// Returns the source location of the innermost call in the submission's code, and the
+    /// functions that are running inside that call. The functions are `(file, name)` pairs,
+    /// outermost first.
+    ///
+    /// Returns `None` if the backtrace contains no code of the submission.
+    pub(crate) fn submission_call_site(&self) -> Option<(String, Vec<(String, String)>)> {
+        let (mut callees, mut call_site) = (Vec::new(), None);
         for address in &self.addresses[..self.count] {
             look_up(*address, |symbol| {
-                let Some(file) = symbol.file.filter(|_| found.is_none()) else { return };
-                let place = place(file, symbol.line, symbol.column.max(1));
-                found = place.filter(|_| !is_judges(file));
-                let function = symbol.readable_name().and_then(|name| bare(&name));
-                inside.push((shown(file).display().to_string(), function.unwrap_or_default()));
+                let Some(file) = symbol.file.filter(|_| call_site.is_none()) else { return };
+                let location = format_user_location(file, symbol.line, symbol.column.max(1));
+                call_site = location.filter(|_| !is_judge_code(file));
+                let function = symbol.readable_name().and_then(|name| unqualified_name(&name));
+                callees
+                    .push((display_path(file).display().to_string(), function.unwrap_or_default()));
             });
-            if let Some(place) = found {
-                inside.pop();
-                inside.reverse();
-                return Some((place, inside));
+            if let Some(location) = call_site {
+                callees.pop();
+                callees.reverse();
+                return Some((location, callees));
             }
         }
         None
     }
 
-    /// The innermost place in a course's suite, unless the submission's code was called from there.
-    pub(crate) fn suite_place(&self) -> Option<String> {
-        for address in self.others() {
-            let Some(of_crate) = crate_of(address) else { continue };
-            if !is_judges(&of_crate) {
+    /// Returns the innermost source location in a course's suite. Returns `None` if there is no
+    /// such location, or if the submission's code appears further inside the backtrace.
+    pub(crate) fn suite_location(&self) -> Option<String> {
+        for address in self.user_addresses() {
+            let Some(crate_root) = crate_root_file(address) else { continue };
+            if !is_judge_code(&crate_root) {
                 return None;
             }
-            // The toolkit's generic code is compiled into the suite's crate, so the line decides.
-            let mut found = None;
+            // Check the file of the source line as well as the crate, because the toolkit's generic
+            // code is compiled into the suite's crate.
+            let mut location = None;
             look_up(address, |symbol| {
-                let file = symbol.file.filter(|it| it.starts_with(SUITES) && symbol.line > 0);
-                let here = file.and_then(|file| place(file, symbol.line, symbol.column.max(1)));
-                found = found.take().or(here);
+                let file = symbol.file.filter(|file| file.starts_with(SUITES) && symbol.line > 0);
+                let candidate = file
+                    .and_then(|file| format_user_location(file, symbol.line, symbol.column.max(1)));
+                location = location.take().or(candidate);
             });
-            if found.is_some() {
-                return found;
+            if location.is_some() {
+                return location;
             }
         }
         None
     }
 
-    /// Whether any of the calls was made by the submission's code.
-    pub(crate) fn has_submission(&self) -> bool {
-        self.others().filter_map(crate_of).any(|of_crate| !is_judges(&of_crate))
+    /// Returns whether the backtrace contains any code of the submission.
+    pub(crate) fn has_submission_code(&self) -> bool {
+        self.user_addresses()
+            .filter_map(crate_root_file)
+            .any(|crate_root| !is_judge_code(&crate_root))
     }
 
-    /// The addresses outside the runtime and the standard library, the innermost first.
-    fn others(&self) -> impl Iterator<Item = usize> {
+    /// Returns the addresses that are outside the runtime and the standard library, innermost
+    /// first.
+    fn user_addresses(&self) -> impl Iterator<Item = usize> {
         let addresses = self.addresses[..self.count].iter().copied();
-        addresses.filter(|address| crate_of(*address).is_none_or(|file| is_users(&file)))
+        addresses.filter(|address| crate_root_file(*address).is_none_or(|file| is_user_code(&file)))
     }
 }
 
-/// The calls at an address, but for those of the runtime and the standard library. There are
-/// several where functions were inlined.
-fn calls(address: usize) -> Vec<Call> {
+/// Resolves the calls at `address`, except for calls in the runtime and the standard library. One
+/// address yields several calls if functions were inlined.
+fn resolve_calls(address: usize) -> Vec<ResolvedCall> {
     let mut calls = Vec::new();
     look_up(address, |symbol| {
         if let (Some(file), 1..) = (symbol.file, symbol.line)
-            && let Some(place) = place(file, symbol.line, symbol.column.max(1))
+            && let Some(location) = format_user_location(file, symbol.line, symbol.column.max(1))
         {
-            let function = symbol.readable_name().and_then(|name| bare(&name));
-            calls.push(Call { place, function, is_judges: is_judges(file) });
+            let function = symbol.readable_name().and_then(|name| unqualified_name(&name));
+            calls.push(ResolvedCall { location, function, is_judge_code: is_judge_code(file) });
         }
     });
     calls
 }
 
-/// A place as it is shown, where it is outside the runtime and the standard library.
-fn place(file: &Path, line: u32, column: u32) -> Option<String> {
-    is_users(file).then(|| format!("{}:{line}:{column}", shown(file).display()))
+/// Formats a source location as `file:line:column`. Returns `None` if the file belongs to the
+/// runtime, the standard library or a dependency.
+fn format_user_location(file: &Path, line: u32, column: u32) -> Option<String> {
+    is_user_code(file).then(|| format!("{}:{line}:{column}", display_path(file).display()))
 }
 
-/// The same for the place that a panic names.
-pub(crate) fn place_of(panic: &Location<'_>) -> Option<String> {
-    place(Path::new(panic.file()), panic.line(), panic.column())
+/// Formats the source location of a panic as `file:line:column`. Returns `None` if the file belongs
+/// to the runtime, the standard library or a dependency.
+pub(crate) fn format_panic_location(panic: &Location<'_>) -> Option<String> {
+    format_user_location(Path::new(panic.file()), panic.line(), panic.column())
 }
 
-/// `deposit` of `<mine::Account as api::Ledger>::deposit::{closure#0}`.
-fn bare(function: &str) -> Option<String> {
+/// Returns the unqualified name of a function. For example, `<mine::Account as
+/// api::Ledger>::deposit::{closure#0}` becomes `deposit`.
+fn unqualified_name(function: &str) -> Option<String> {
     let mut depth = 0_usize;
-    let is_outside = |c: &char| {
-        let was = depth;
+    let is_outside_brackets = |c: &char| {
+        let previous_depth = depth;
         match c {
             '<' => depth += 1,
             '>' => depth = depth.saturating_sub(1),
             _ => {}
         }
-        was == 0 && *c != '<'
+        previous_depth == 0 && *c != '<'
     };
-    let outside: String = function.chars().filter(is_outside).collect();
+    let plain_path: String = function.chars().filter(is_outside_brackets).collect();
     let is_name = |part: &&str| !part.is_empty() && !part.starts_with('{') && !is_hash(part);
-    outside.rsplit("::").find(is_name).map(str::to_owned)
+    plain_path.rsplit("::").find(is_name).map(str::to_owned)
 }
 
-/// Whether it is what the compiler adds to a name: `h0123456789abcdef`.
+/// Returns whether `part` is a hash that the compiler appends to symbol names, such as
+/// `h0123456789abcdef`.
 fn is_hash(part: &str) -> bool {
     part.len() == 17 && part.starts_with('h') && part[1..].chars().all(|c| c.is_ascii_hexdigit())
 }
 
-/// Whether a source file belongs neither to the toolchain, nor to a library from a registry, nor to
-/// this crate or the one that writes its trace.
-fn is_users(file: &Path) -> bool {
-    let shown = super::places::shown(file);
-    let of_labrt = ["labrt/src", "protocol/src"].iter().any(|it| super::places::is_in(shown, it));
-    let of_toolchain = file.starts_with("/rustc") || file.starts_with("library");
+/// Returns whether `file` is user code. That excludes the Rust toolchain, C libraries, crates from
+/// a registry, this crate and the `protocol` crate.
+fn is_user_code(file: &Path) -> bool {
+    let short_path = super::source_paths::display_path(file);
+    let is_runtime = ["labrt/src", "protocol/src"]
+        .iter()
+        .any(|folder| super::source_paths::is_in_engine_folder(short_path, folder));
+    let is_toolchain = file.starts_with("/rustc") || file.starts_with("library");
     let text = file.to_string_lossy();
-    let of_registry = text.contains("/registry/src/") || text.contains("/rustlib/src/");
-    let of_c = file.extension().is_none_or(|extension| extension != "rs");
-    !(of_labrt || of_toolchain || of_registry || of_c)
+    let is_registry = text.contains("/registry/src/") || text.contains("/rustlib/src/");
+    let is_not_rust = file.extension().is_none_or(|extension| extension != "rs");
+    !(is_runtime || is_toolchain || is_registry || is_not_rust)
 }
 
 #[cfg(test)]
@@ -220,20 +245,22 @@ mod tests {
             ("mine::sum::<alloc::vec::Vec<u8>>", "sum"),
             ("deposit", "deposit"),
         ] {
-            assert_eq!(bare(function).as_deref(), Some(name), "{function}");
+            assert_eq!(unqualified_name(function).as_deref(), Some(name), "{function}");
         }
-        assert_eq!(bare(""), None);
+        assert_eq!(unqualified_name(""), None);
     }
 
     #[test]
     fn the_runtime_and_the_toolchain_are_nobodys_place() {
-        let own = concat!(env!("CARGO_MANIFEST_DIR"), "/src/sim/mod.rs");
-        for file in [own, "/rustc/0123/library/core/src/option.rs", "library/std/src/lib.rs"] {
-            assert!(!is_users(Path::new(file)), "{file}");
+        let runtime_file = concat!(env!("CARGO_MANIFEST_DIR"), "/src/sim/mod.rs");
+        for file in
+            [runtime_file, "/rustc/0123/library/core/src/option.rs", "library/std/src/lib.rs"]
+        {
+            assert!(!is_user_code(Path::new(file)), "{file}");
         }
-        assert!(!is_users(Path::new("/home/me/.cargo/registry/src/index/rand/src/lib.rs")));
-        assert!(!is_users(Path::new("/build/glibc/nptl/pthread_create.c")));
-        assert!(is_users(Path::new("/home/me/lab/src/server.rs")));
-        assert!(is_users(Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/verdicts.rs"))));
+        assert!(!is_user_code(Path::new("/home/me/.cargo/registry/src/index/rand/src/lib.rs")));
+        assert!(!is_user_code(Path::new("/build/glibc/nptl/pthread_create.c")));
+        assert!(is_user_code(Path::new("/home/me/lab/src/server.rs")));
+        assert!(is_user_code(Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/verdicts.rs"))));
     }
 }

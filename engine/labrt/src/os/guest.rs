@@ -1,9 +1,13 @@
-//! The process of a guest. It has one OS thread and no clock, and is watched from outside.
+//! Detects a stuck guest simulation from another process. The guest's process has a single OS
+//! thread and no real clock.
 //!
-//! A second thread would be a clock: it can count while the first one waits for its turn. So nobody
-//! in the process can watch for endless loops. It shows its steps in memory that it shares with a
-//! [`Watch`] in another process, which measures its processor time. When the guest is stuck, a
-//! signal makes it say where. Before that it gets none, since a signal also tells the time.
+//! A second thread could act as a clock, by counting while the first thread waits for its time
+//! slice. The guest's process therefore cannot have a watchdog thread. Instead, the guest publishes
+//! its step count in memory that it shares with a [`Watch`] in another process. The `Watch`
+//! measures the guest's CPU time.
+//!
+//! If the guest is stuck, a signal makes it report its source location. The guest receives no
+//! signal before that, because signals would also reveal the real time.
 
 use std::cell::Cell;
 use std::ffi::{c_int, c_void};
@@ -12,27 +16,32 @@ use std::sync::Once;
 use std::sync::atomic::{AtomicPtr, Ordering};
 use std::time::{Duration, Instant};
 
-use super::{Frames, overflow, processor, signals, supervisor, symbols};
+use super::{Frames, cpu_time, overflow, signals, supervisor, symbols};
 use crate::context;
 use crate::sim::Progress;
 use crate::verdict::VerdictKind;
 
-/// Interrupts a guest that works and takes no step.
-const LOOPS: c_int = libc::SIGVTALRM;
-/// Interrupts a guest that sleeps although it has a turn.
-const SLEEPS: c_int = libc::SIGALRM;
+/// The signal that interrupts a guest that uses CPU time without reaching a scheduling point.
+const ENDLESS_LOOP_SIGNAL: c_int = libc::SIGVTALRM;
+/// The signal that interrupts a guest that is blocked in the operating system during its time
+/// slice.
+const BLOCKED_SIGNAL: c_int = libc::SIGALRM;
 
-/// So many looks in a row that find the process asleep: 2 s.
-const ASLEEP_LOOKS: u32 = 40;
-/// A guest that does not say where it is after so many signals has no wish to.
-const MOST_SIGNALS: u32 = 60;
-/// So many of them may find it in the C library.
-const IN_LIBRARY: u32 = 20;
+/// Number of consecutive checks without CPU usage after which the guest is considered blocked. This
+/// corresponds to 2 s.
+const MAX_IDLE_CHECKS: u32 = 40;
+/// Maximum number of signals that are sent to a stuck guest. If the guest has not responded by
+/// then, it is killed.
+const MAX_SIGNALS: u32 = 60;
+/// Maximum number of signals that the guest ignores because they interrupted it inside the C
+/// library.
+const MAX_IGNORED_SIGNALS: u32 = 20;
 
-/// Where this process is to show the progress of its next guest, if somebody watches.
-static SHOWN: AtomicPtr<Progress> = AtomicPtr::new(ptr::null_mut());
+/// The shared memory in which the next guest simulation of this process publishes its progress.
+/// Null if no process watches the guest.
+static SHARED_PROGRESS: AtomicPtr<Progress> = AtomicPtr::new(ptr::null_mut());
 
-/// Watches the process of a guest during a turn that lasts long.
+/// A watchdog that detects when the process of a guest simulation is stuck during a time slice.
 ///
 /// ```no_run
 /// # fn fork_guest() -> i32 { 0 }
@@ -44,92 +53,114 @@ static SHOWN: AtomicPtr<Progress> = AtomicPtr::new(ptr::null_mut());
 /// ```
 #[derive(Debug)]
 pub struct Watch {
-    /// Null when there was no memory for it: then nobody is found to be stuck.
-    shown: *mut Progress,
-    process: i32,
-    /// The last look, and the steps that were taken by then.
-    last: Option<Instant>,
+    /// The guest's progress, in shared memory. Null if the memory could not be mapped, in which
+    /// case a stuck guest is not detected.
+    progress: *mut Progress,
+    pid: i32,
+    /// The time of the previous check.
+    last_check: Option<Instant>,
+    /// The guest's step count at the previous check.
     steps: u64,
-    /// Processor time at the first look that found these steps, and at the last one.
-    since: Duration,
-    seen: Duration,
-    /// Looks in a row that have found it asleep.
-    asleep: u32,
-    signals: u32,
+    /// The guest's CPU time at the first check that saw the current step count.
+    cpu_at_last_step: Duration,
+    /// The guest's CPU time at the previous check.
+    cpu_at_last_check: Duration,
+    /// Number of consecutive checks in which the guest had used no CPU time.
+    idle_checks: u32,
+    signals_sent: u32,
 }
 
 impl Watch {
-    /// Wall time between two looks.
+    /// The wall-clock interval between two calls to `look`.
     pub const LOOK_EVERY: Duration = Duration::from_millis(50);
 
-    /// Makes ready to watch a process that this one is about to split off, which must have one
-    /// thread.
+    /// Creates a watchdog for a process that the caller is about to fork. The process must be
+    /// single-threaded.
     pub fn new() -> Self {
-        let (access, kind) = (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_SHARED);
-        // SAFETY: the kernel chooses a free place.
-        let place =
-            unsafe { libc::mmap(ptr::null_mut(), PAGE, access, kind | libc::MAP_ANONYMOUS, -1, 0) };
-        let shown = if place == libc::MAP_FAILED { ptr::null_mut() } else { place.cast() };
-        SHOWN.store(shown, Ordering::Relaxed);
-        let (since, seen) = (Duration::ZERO, Duration::ZERO);
-        Self { shown, process: 0, last: None, steps: 0, since, seen, asleep: 0, signals: 0 }
+        let (protection, flags) = (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_SHARED);
+        // SAFETY: the kernel chooses an unused address, so no existing mapping is affected.
+        let mapping = unsafe {
+            libc::mmap(ptr::null_mut(), PAGE_BYTES, protection, flags | libc::MAP_ANONYMOUS, -1, 0)
+        };
+        let progress = if mapping == libc::MAP_FAILED { ptr::null_mut() } else { mapping.cast() };
+        SHARED_PROGRESS.store(progress, Ordering::Relaxed);
+        let (cpu_at_last_step, cpu_at_last_check) = (Duration::ZERO, Duration::ZERO);
+        Self {
+            progress,
+            pid: 0,
+            last_check: None,
+            steps: 0,
+            cpu_at_last_step,
+            cpu_at_last_check,
+            idle_checks: 0,
+            signals_sent: 0,
+        }
     }
 
-    /// The process has this id. It must be a child that has not been waited for.
-    pub fn begins(&mut self, process: i32) {
-        self.process = process;
-        SHOWN.store(ptr::null_mut(), Ordering::Relaxed);
+    /// Starts watching the forked process with the ID `pid`. The process must be a child that has
+    /// not been waited for yet.
+    pub fn begins(&mut self, pid: i32) {
+        self.pid = pid;
+        SHARED_PROGRESS.store(ptr::null_mut(), Ordering::Relaxed);
         #[cfg(target_os = "linux")]
-        // SAFETY: it is our mapping. Those who are split off later have nothing in common with this
-        // one.
+        // SAFETY: this `Watch` owns the mapping. `MADV_DONTFORK` ensures that processes that are
+        // forked later share no memory with this guest.
         unsafe {
-            libc::madvise(self.shown.cast(), PAGE, libc::MADV_DONTFORK)
+            libc::madvise(self.progress.cast(), PAGE_BYTES, libc::MADV_DONTFORK)
         };
     }
 
-    /// Looks whether it gets on, and interrupts it if it does not; whether it did so. To be called
-    /// again and again while the guest has a turn.
+    /// Checks whether the guest is making progress, and sends it a signal if it is stuck. Returns
+    /// `true` if a signal was sent. Call this method repeatedly during the guest's time slice.
     pub fn look(&mut self) -> bool {
-        // SAFETY: the mapping lives as long as this, and zeroes are a valid value.
-        let Some(shown) = (unsafe { self.shown.as_ref() }) else { return false };
-        let Some(used) = processor::of_process(self.process) else { return false };
-        let is_new = self.last.replace(Instant::now()).is_none_or(|at| at.elapsed() > NEW_TURN);
-        if is_new || shown.steps() != self.steps || shown.stands_still() {
-            (self.steps, self.since, self.seen, self.asleep) = (shown.steps(), used, used, 0);
+        // SAFETY: the mapping lives as long as `self`, and zeroed memory is a valid `Progress`.
+        let Some(progress) = (unsafe { self.progress.as_ref() }) else { return false };
+        let Some(cpu_used) = cpu_time::for_process(self.pid) else { return false };
+        let is_new_turn = self
+            .last_check
+            .replace(Instant::now())
+            .is_none_or(|time| time.elapsed() > MAX_CHECK_GAP);
+        if is_new_turn || progress.steps() != self.steps || progress.is_suspended() {
+            (self.steps, self.cpu_at_last_step, self.cpu_at_last_check, self.idle_checks) =
+                (progress.steps(), cpu_used, cpu_used, 0);
             return false;
         }
-        self.asleep = if used == self.seen { self.asleep + 1 } else { 0 };
-        self.seen = used;
-        // One that has become another program shows no step, but may take some.
-        let timeout = supervisor::LOOP_AFTER * if self.steps == 0 { 4 } else { 1 };
-        if used.saturating_sub(self.since) >= timeout {
-            self.interrupt(LOOPS);
+        self.idle_checks =
+            if cpu_used == self.cpu_at_last_check { self.idle_checks + 1 } else { 0 };
+        self.cpu_at_last_check = cpu_used;
+        // Allow more time if no step was reported yet. A process that has executed another program
+        // does not report its steps, but may still be making progress.
+        let timeout = supervisor::ENDLESS_LOOP_TIMEOUT * if self.steps == 0 { 4 } else { 1 };
+        if cpu_used.saturating_sub(self.cpu_at_last_step) >= timeout {
+            self.interrupt(ENDLESS_LOOP_SIGNAL);
             return true;
         }
-        if self.asleep < ASLEEP_LOOKS {
+        if self.idle_checks < MAX_IDLE_CHECKS {
             return false;
         }
-        // On a busy machine it may wait for nothing but its turn.
-        processor::take_a_turn();
-        let is_asleep = processor::of_process(self.process) == Some(used);
+        // On an overloaded machine, the guest may only be waiting for a CPU. Give it time to be
+        // scheduled, and then check again.
+        cpu_time::spin_for_time_slice();
+        let is_asleep = cpu_time::for_process(self.pid) == Some(cpu_used);
         if is_asleep {
-            self.interrupt(SLEEPS);
+            self.interrupt(BLOCKED_SIGNAL);
         }
         is_asleep
     }
 
     fn interrupt(&mut self, signal: c_int) {
-        self.signals += 1;
-        let signal = if self.signals > MOST_SIGNALS { libc::SIGKILL } else { signal };
-        // SAFETY: it is a child of ours, so no other process has its id.
-        unsafe { libc::kill(self.process, signal) };
+        self.signals_sent += 1;
+        let signal = if self.signals_sent > MAX_SIGNALS { libc::SIGKILL } else { signal };
+        // SAFETY: the process is our child and has not been waited for, so no other process has its
+        // ID.
+        unsafe { libc::kill(self.pid, signal) };
     }
 }
 
-/// Time between two looks after which they belong to different turns.
-const NEW_TURN: Duration = Duration::from_millis(500);
+/// If two checks are further apart than this, they belong to different time slices of the guest.
+const MAX_CHECK_GAP: Duration = Duration::from_millis(500);
 
-const PAGE: usize = 4096;
+const PAGE_BYTES: usize = 4096;
 
 impl Default for Watch {
     fn default() -> Self {
@@ -139,64 +170,73 @@ impl Default for Watch {
 
 impl Drop for Watch {
     fn drop(&mut self) {
-        if !self.shown.is_null() {
-            // SAFETY: nobody else in this process knows the place.
-            unsafe { libc::munmap(self.shown.cast(), PAGE) };
+        if !self.progress.is_null() {
+            // SAFETY: no other code in this process has a pointer to the mapping.
+            unsafe { libc::munmap(self.progress.cast(), PAGE_BYTES) };
         }
     }
 }
 
-/// Where the next guest of this process shows its progress.
-pub(crate) fn progress() -> Option<&'static Progress> {
-    // SAFETY: the mapping stays until this process ends, and zeroes are a valid value.
-    unsafe { SHOWN.swap(ptr::null_mut(), Ordering::Relaxed).as_ref() }
+/// Takes the shared memory in which the next guest simulation of this process publishes its
+/// progress. Returns `None` if no process watches the guest.
+pub(crate) fn take_shared_progress() -> Option<&'static Progress> {
+    // SAFETY: the mapping exists until this process exits, and zeroed memory is a valid `Progress`.
+    unsafe { SHARED_PROGRESS.swap(ptr::null_mut(), Ordering::Relaxed).as_ref() }
 }
 
-/// Makes ready what needs files or a clock.
+/// Performs the initialization that needs access to files or to a real clock.
 pub(crate) fn prepare() {
     symbols::open();
     #[cfg(target_os = "linux")]
-    super::interpose::learn_parker();
+    super::interpose::detect_parker_address();
 }
 
-/// Runs a world on the calling OS thread, which ends only with its process: destructors of
-/// thread-local values of the program must not run after the end of its world.
-pub(crate) fn run<T>(progress: &Progress, world: impl FnOnce() -> T) -> T {
+/// Runs a guest simulation on the calling OS thread. That thread must not exit before the process
+/// does, because the program's thread-local destructors must not run after the simulation has
+/// ended.
+pub(crate) fn run<T>(progress: &Progress, simulate: impl FnOnce() -> T) -> T {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
-        // A lab thread may have little stack left.
-        for signal in [LOOPS, SLEEPS] {
-            signals::handle(signal, answer, libc::SA_ONSTACK | libc::SA_RESTART);
+        // Run the handlers on the alternate signal stack, because a lab thread may have little
+        // stack left.
+        for signal in [ENDLESS_LOOP_SIGNAL, BLOCKED_SIGNAL] {
+            signals::set_handler(signal, handle_signal, libc::SA_ONSTACK | libc::SA_RESTART);
         }
     });
     overflow::install();
     #[cfg(target_os = "linux")]
-    super::interpose::learn_parker();
-    let remains = world();
-    // What is left to do, such as looking up a line, may take long.
-    progress.stand_still();
-    remains
+    super::interpose::detect_parker_address();
+    let results = simulate();
+    // Suspend the watchdog, because the remaining work, such as resolving a source location, can
+    // take a long time.
+    progress.mark_suspended();
+    results
 }
 
-/// Runs on the thread that was interrupted, and ends its world.
-extern "C" fn answer(signal: c_int, _info: *mut libc::siginfo_t, thread: *mut c_void) {
+/// Handles the watchdog's signal. Runs on the interrupted thread, and ends the simulation with a
+/// failure.
+extern "C" fn handle_signal(signal: c_int, _info: *mut libc::siginfo_t, ucontext: *mut c_void) {
     thread_local! {
-        static IN_LIBRARY_SO_FAR: Cell<u32> = const { Cell::new(0) };
+        /// Number of signals that were ignored because they interrupted the C library.
+        static IGNORED_SIGNALS: Cell<u32> = const { Cell::new(0) };
     }
-    // Between two steps the runtime is at work.
+    // Ignore the signal if it interrupted the runtime's own code instead of a lab thread.
     let Some(sim) = context::sim_in_task() else { return };
-    // SAFETY: with SA_SIGINFO the kernel passes the state of the thread that it interrupted.
-    let interrupted = unsafe { signals::program_counter(thread) };
-    // What follows needs memory, and in the C library the thread may be taking some itself. The
-    // next signal will find it elsewhere.
-    let is_in_library = interrupted.is_some_and(|address| !symbols::contains(address));
-    if signal == LOOPS && is_in_library && IN_LIBRARY_SO_FAR.get() < IN_LIBRARY {
-        return IN_LIBRARY_SO_FAR.set(IN_LIBRARY_SO_FAR.get() + 1);
+    // SAFETY: with SA_SIGINFO, the kernel passes the context of the interrupted thread.
+    let interrupted = unsafe { signals::program_counter(ucontext) };
+    // Reporting the failure allocates memory, and a thread in the C library may be inside the
+    // allocator. In that case, wait for a later signal to interrupt the thread somewhere else.
+    let is_in_library = interrupted.is_some_and(|address| !symbols::is_in_executable(address));
+    if signal == ENDLESS_LOOP_SIGNAL && is_in_library && IGNORED_SIGNALS.get() < MAX_IGNORED_SIGNALS
+    {
+        return IGNORED_SIGNALS.set(IGNORED_SIGNALS.get() + 1);
     }
     let frames = Frames::capture_interrupted(interrupted);
-    // It leaves the stack of this handler for good.
+    // Both calls switch away from the signal handler's stack and never return.
     match signal {
-        SLEEPS => sim.verdict(VerdictKind::BlockedOutside, supervisor::BLOCKED_OUTSIDE, &frames),
-        _ => sim.verdict(VerdictKind::EndlessLoop, &supervisor::loops(), &frames),
+        BLOCKED_SIGNAL => {
+            sim.fail(VerdictKind::BlockedOutside, supervisor::BLOCKED_MESSAGE, &frames)
+        }
+        _ => sim.fail(VerdictKind::EndlessLoop, &supervisor::endless_loop_message(), &frames),
     }
 }

@@ -1,10 +1,15 @@
-//! Answers the system calls of lab threads from the world.
+//! Redirects the C library calls of lab threads to the simulation.
 //!
-//! The functions below take the place of the C library's in every program that links this crate.
-//! For a lab thread of a simulated world they answer from the world: std's `sleep` costs no wall
-//! time, its `Instant` reads the virtual clock, its locks park the lab thread, its `HashMap` gets
-//! its keys from the seed. For all other threads they pass through to the original, which is found
-//! once by `dlsym(RTLD_NEXT)`; new threads are [listed](threads) on the way.
+//! The functions in this module replace the C library's functions in every program that links this
+//! crate. For a lab thread in a simulation, they have these effects on the standard library:
+//!
+//! - `sleep` takes no wall-clock time.
+//! - `Instant` reads the simulated clock.
+//! - Locks block only the lab thread.
+//! - `HashMap` gets its hash keys from the seed.
+//!
+//! For all other threads, the functions call the original function, which is looked up once with
+//! `dlsym(RTLD_NEXT)`. New OS threads are also [registered](threads).
 
 use std::cell::Cell;
 use std::ffi::{CStr, c_char, c_int, c_long, c_uint, c_void};
@@ -24,102 +29,104 @@ use crate::sim::Sim;
 use crate::thread;
 use crate::trace;
 use crate::verdict::{RuntimeFailure, VerdictKind};
-use crate::world::Ending;
+use crate::world::EndReason;
 
-/// Virtual time begins at this second of the epoch, for programs that ask for the date:
-/// 1 January 2024, 00:00 UTC.
-const EPOCH_S: i64 = 1_704_067_200;
+/// The Unix timestamp at which the simulated calendar time starts (1 January 2024, 00:00 UTC).
+const START_UNIX_SECONDS: i64 = 1_704_067_200;
 
-/// An original of the C library, looked up when it is first needed.
-struct Original {
+/// An original function of the C library. Its address is looked up on first use.
+struct LibcFunction {
     name: &'static CStr,
     address: AtomicPtr<c_void>,
 }
 
-impl Original {
+impl LibcFunction {
     const fn new(name: &'static CStr) -> Self {
         Self { name, address: AtomicPtr::new(ptr::null_mut()) }
     }
 
     fn address(&self) -> *mut c_void {
-        let known = self.address.load(Ordering::Relaxed);
-        if !known.is_null() {
-            return known;
+        let cached = self.address.load(Ordering::Relaxed);
+        if !cached.is_null() {
+            return cached;
         }
-        // SAFETY: the name ends with a zero byte.
-        let found = unsafe { libc::dlsym(libc::RTLD_NEXT, self.name.as_ptr().cast::<c_char>()) };
-        if found.is_null() {
+        // SAFETY: the name is null-terminated.
+        let address = unsafe { libc::dlsym(libc::RTLD_NEXT, self.name.as_ptr().cast::<c_char>()) };
+        if address.is_null() {
             os::write_stderr("labrt: a function of the C library is missing\n");
             os::exit_now(96);
         }
-        self.address.store(found, Ordering::Relaxed);
-        found
+        self.address.store(address, Ordering::Relaxed);
+        address
     }
 }
 
-/// Calls the original under this name with this signature.
+/// Calls the C library's original function with the given name, signature and arguments.
 macro_rules! original {
     ($name:literal: fn($($type:ty),*) -> $result:ty; $($argument:expr),*) => {{
-        static ORIGINAL: Original = Original::new($name);
+        static ORIGINAL: LibcFunction = LibcFunction::new($name);
         let address = ORIGINAL.address();
-        // SAFETY: the address is that of the C library's function of this name, whose documented
-        // signature this is.
+        // SAFETY: the address belongs to the C library's function of this name, and the macro's
+        // caller specifies the documented signature of that function.
         let function: unsafe extern "C" fn($($type),*) -> $result = unsafe { transmute(address) };
-        // SAFETY: the arguments are passed on as they came.
+        // SAFETY: the caller's arguments are forwarded unchanged.
         unsafe { function($($argument),*) }
     }};
 }
 
 fn set_errno(value: c_int) {
-    // SAFETY: the C library's own cell of this thread.
+    // SAFETY: `__errno_location` returns a valid pointer to this thread's `errno`.
     unsafe { *libc::__errno_location() = value };
 }
 
-/// A place for calls of the standard library, which do not say where they come from.
-fn here() -> &'static Location<'static> {
+/// Returns a placeholder source location for calls from the standard library, whose real call site
+/// is unknown.
+fn placeholder_location() -> &'static Location<'static> {
     Location::caller()
 }
 
-/// Fills `buffer` from the world's seed on a world's OS thread.
+/// Fills `buffer` with bytes derived from the seed if this OS thread runs a simulation. Otherwise,
+/// calls the original `getrandom`.
 ///
 /// # Safety
-/// As for `getrandom(2)`.
+/// The requirements of `getrandom(2)` apply.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn getrandom(buffer: *mut c_void, length: usize, flags: c_uint) -> isize {
-    if let Some(sim) = context::sim() {
+    if let Some(sim) = context::current_sim() {
         let bytes = if length == 0 {
             &mut []
         } else {
-            // SAFETY: the caller promises `length` writable bytes.
+            // SAFETY: the caller guarantees that `buffer` has `length` writable bytes.
             unsafe { slice::from_raw_parts_mut(buffer.cast::<u8>(), length) }
         };
-        if sim.system_random(bytes).is_some() {
+        if sim.fill_system_random(bytes).is_some() {
             return length.cast_signed();
         }
     }
     original!(c"getrandom": fn(*mut c_void, usize, c_uint) -> isize; buffer, length, flags)
 }
 
-/// Reads the virtual clock in a lab thread; clocks of processor time are the system's.
+/// Reads the simulated clock if the caller is a lab thread in a simulation. CPU-time clocks are not
+/// simulated.
 ///
 /// # Safety
-/// As for `clock_gettime(2)`.
+/// The requirements of `clock_gettime(2)` apply.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn clock_gettime(clock: libc::clockid_t, time: *mut libc::timespec) -> c_int {
-    let base_s = match clock {
+    let base_seconds = match clock {
         libc::CLOCK_MONOTONIC
         | libc::CLOCK_MONOTONIC_RAW
         | libc::CLOCK_MONOTONIC_COARSE
         | libc::CLOCK_BOOTTIME => Some(0),
-        libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE => Some(EPOCH_S),
+        libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE => Some(START_UNIX_SECONDS),
         _ => None,
     };
-    if let (Some(base_s), Some(sim)) = (base_s, context::sim_in_task()) {
-        sim.point(trace::CLOCK, 0, 0, here());
+    if let (Some(base_seconds), Some(sim)) = (base_seconds, context::sim_in_task()) {
+        sim.scheduling_point(trace::CLOCK, 0, 0, placeholder_location());
         let now = Duration::from_nanos(sim.local_now());
-        // SAFETY: the caller passes a place for the time.
+        // SAFETY: the caller guarantees that `time` points to a writable `timespec`.
         unsafe {
-            (*time).tv_sec = base_s + now.as_secs().cast_signed();
+            (*time).tv_sec = base_seconds + now.as_secs().cast_signed();
             (*time).tv_nsec = c_long::from(now.subsec_nanos());
         }
         return 0;
@@ -127,92 +134,100 @@ unsafe extern "C" fn clock_gettime(clock: libc::clockid_t, time: *mut libc::time
     original!(c"clock_gettime": fn(libc::clockid_t, *mut libc::timespec) -> c_int; clock, time)
 }
 
-/// A time, in nanoseconds; none when it is not a valid one.
+/// Converts a `timespec` to nanoseconds. Returns `None` if `time` is null or invalid.
 ///
 /// # Safety
-/// `time` is null or points to a time.
-unsafe fn nanoseconds(time: *const libc::timespec) -> Option<u64> {
-    // SAFETY: see above.
+/// `time` must be null or point to a `timespec`.
+unsafe fn timespec_to_nanos(time: *const libc::timespec) -> Option<u64> {
+    // SAFETY: the caller guarantees that `time` is null or points to a `timespec`.
     let time = unsafe { time.as_ref() }?;
     let seconds = u64::try_from(time.tv_sec).ok()?;
     let nanoseconds = u64::try_from(time.tv_nsec).ok().filter(|ns| *ns < 1_000_000_000)?;
     seconds.checked_mul(1_000_000_000)?.checked_add(nanoseconds)
 }
 
-/// Sleeps on the virtual clock in a lab thread.
+/// Sleeps on the simulated clock if the caller is a lab thread in a simulation.
 ///
 /// # Safety
-/// As for `nanosleep(2)`.
+/// The requirements of `nanosleep(2)` apply.
 #[unsafe(no_mangle)]
-unsafe extern "C" fn nanosleep(time: *const libc::timespec, left: *mut libc::timespec) -> c_int {
-    // SAFETY: as for the caller.
-    if let (Some(sim), Some(ns)) = (context::sim_in_task(), unsafe { nanoseconds(time) }) {
-        sim.sleep_for_std(ns, here());
+unsafe extern "C" fn nanosleep(
+    time: *const libc::timespec,
+    remaining: *mut libc::timespec,
+) -> c_int {
+    // SAFETY: the caller of `nanosleep` guarantees that `time` points to a `timespec`.
+    if let (Some(sim), Some(ns)) = (context::sim_in_task(), unsafe { timespec_to_nanos(time) }) {
+        sim.sleep_for_std(ns, placeholder_location());
         return 0;
     }
-    original!(c"nanosleep": fn(*const libc::timespec, *mut libc::timespec) -> c_int; time, left)
+    original!(
+        c"nanosleep": fn(*const libc::timespec, *mut libc::timespec) -> c_int; time, remaining
+    )
 }
 
-/// Sleeps on the virtual clock in a lab thread.
+/// Sleeps on the simulated clock if the caller is a lab thread in a simulation.
 ///
 /// # Safety
-/// As for `clock_nanosleep(2)`.
+/// The requirements of `clock_nanosleep(2)` apply.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn clock_nanosleep(
     clock: libc::clockid_t,
     flags: c_int,
     time: *const libc::timespec,
-    left: *mut libc::timespec,
+    remaining: *mut libc::timespec,
 ) -> c_int {
-    // SAFETY: as for the caller.
-    if let (Some(sim), Some(ns)) = (context::sim_in_task(), unsafe { nanoseconds(time) }) {
-        let ns = if flags & libc::TIMER_ABSTIME == 0 { ns } else { until(sim, clock, ns) };
-        sim.sleep_for_std(ns, here());
+    // SAFETY: the caller of `clock_nanosleep` guarantees that `time` points to a `timespec`.
+    if let (Some(sim), Some(ns)) = (context::sim_in_task(), unsafe { timespec_to_nanos(time) }) {
+        let ns = if flags & libc::TIMER_ABSTIME == 0 { ns } else { nanos_until(sim, clock, ns) };
+        sim.sleep_for_std(ns, placeholder_location());
         return 0;
     }
     original!(
         c"clock_nanosleep":
             fn(libc::clockid_t, c_int, *const libc::timespec, *mut libc::timespec) -> c_int;
-        clock, flags, time, left
+        clock, flags, time, remaining
     )
 }
 
-/// Virtual nanoseconds from now until `ns` on `clock`.
-fn until(sim: &Sim, clock: libc::clockid_t, ns: u64) -> u64 {
-    let base = if clock == libc::CLOCK_REALTIME { EPOCH_S as u64 * 1_000_000_000 } else { 0 };
+/// Returns the number of simulated nanoseconds from now until `clock` reaches the absolute time
+/// `ns`.
+fn nanos_until(sim: &Sim, clock: libc::clockid_t, ns: u64) -> u64 {
+    let base =
+        if clock == libc::CLOCK_REALTIME { START_UNIX_SECONDS as u64 * 1_000_000_000 } else { 0 };
     ns.saturating_sub(base).saturating_sub(sim.local_now())
 }
 
-/// Offers the other lab threads to go first.
+/// Yields to the other lab threads if the caller is a lab thread in a simulation.
 #[unsafe(no_mangle)]
 extern "C" fn sched_yield() -> c_int {
     if let Some(sim) = context::sim_in_task() {
-        sim.yield_now(here());
+        sim.yield_now(placeholder_location());
         return 0;
     }
     original!(c"sched_yield": fn() -> c_int;)
 }
 
-/// What a new OS thread is to do.
-struct Start {
+/// The start routine of a new OS thread, and its argument.
+struct ThreadStart {
     function: extern "C-unwind" fn(*mut c_void) -> *mut c_void,
     argument: *mut c_void,
 }
 
-/// Begins an OS thread, which is listed as long as it runs. `pthread_exit` may take this call off
-/// the stack, so it has nothing to drop.
-extern "C-unwind" fn begin(start: *mut c_void) -> *mut c_void {
-    // SAFETY: `pthread_create` made it for this call alone.
-    let Start { function, argument } = *unsafe { Box::from_raw(start.cast::<Start>()) };
-    threads::list_own();
+/// Registers a new OS thread in the thread list, and then runs its start routine. This function
+/// owns no values with destructors during that call, because `pthread_exit` may remove its stack
+/// frame.
+extern "C-unwind" fn thread_main(start: *mut c_void) -> *mut c_void {
+    // SAFETY: `pthread_create` allocated the box and passed it only to this call.
+    let ThreadStart { function, argument } = *unsafe { Box::from_raw(start.cast::<ThreadStart>()) };
+    threads::register_current_thread();
     function(argument)
 }
 
-/// Lists each new OS thread. One that a lab thread starts is a verdict: the world could not see
-/// what it does.
+/// Creates an OS thread and adds it to the thread list. If a lab thread in a simulation calls this
+/// function, the run fails, because the simulation could not observe the new thread.
 ///
 /// # Safety
-/// As for `pthread_create(3)`.
+/// The requirements of `pthread_create(3)` apply.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn pthread_create(
     thread: *mut libc::pthread_t,
@@ -223,102 +238,105 @@ unsafe extern "C" fn pthread_create(
     if let Some(sim) = context::sim_in_task() {
         let text = "started an OS thread, which the simulated clock cannot see; \
                     start threads with labrt::thread::spawn";
-        sim.verdict(VerdictKind::ForeignThread, text, &Frames::capture());
+        sim.fail(VerdictKind::ForeignThread, text, &Frames::capture());
     }
-    let start = Box::into_raw(Box::new(Start { function, argument }));
+    let start = Box::into_raw(Box::new(ThreadStart { function, argument }));
     let error = original!(
         c"pthread_create":
             fn(*mut libc::pthread_t, *const libc::pthread_attr_t,
                extern "C-unwind" fn(*mut c_void) -> *mut c_void, *mut c_void) -> c_int;
-        thread, attributes, begin, start.cast::<c_void>()
+        thread, attributes, thread_main, start.cast::<c_void>()
     );
     if error != 0 {
-        // SAFETY: there is no thread that could have taken it.
+        // SAFETY: no thread was created, so this function still owns the box.
         drop(unsafe { Box::from_raw(start) });
     }
     error
 }
 
-/// An abort in a lab thread is a verdict: that on the panic which could not unwind, if it is for
-/// one.
+/// Turns an abort in a lab thread into a failure of the run. If a panic that could not unwind
+/// caused the abort, the failure describes that panic.
 ///
-/// On the real clock any other abort takes place: it may come from std's handler of a stack
-/// overflow, in which nothing else can be done.
+/// On the real clock, any other abort really aborts the process. The abort may come from std's
+/// stack overflow handler, in which nothing else can be done.
 #[unsafe(no_mangle)]
 extern "C" fn abort() -> ! {
     panics::end_instead_of_abort();
     if let Some(sim) = context::sim_in_task() {
         let text = "ended the process by a call of `abort`";
-        sim.verdict(VerdictKind::Abort, text, &Frames::capture());
+        sim.fail(VerdictKind::Abort, text, &Frames::capture());
     }
     original!(c"abort": fn() -> !;)
 }
 
-/// An exit in a lab thread is a verdict, whatever the status: the test is not over.
+/// Turns an `exit` in a lab thread into a failure of the run. This applies to every exit code,
+/// because the test has not finished.
 #[unsafe(no_mangle)]
 extern "C" fn exit(status: c_int) -> ! {
     let text = format!("called `exit` with status {status} before the test was over");
     if let Some(sim) = context::sim_in_task() {
-        sim.verdict(VerdictKind::Exit, &text, &Frames::capture());
+        sim.fail(VerdictKind::Exit, &text, &Frames::capture());
     }
-    if let Some(world) = context::real() {
+    if let Some(world) = context::current_real_world() {
         let verdict = RuntimeFailure::new(VerdictKind::Exit, format!("{} {text}", thread::label()));
-        world.end(Ending::Verdict(verdict.on_stack(&Frames::capture())));
+        world.end(EndReason::Verdict(verdict.with_backtrace(&Frames::capture())));
     }
     original!(c"exit": fn(c_int) -> !; status)
 }
 
-/// Writes to a file, which the process's [disk](crate::disk) may hold up in the middle. A write to
-/// standard output or error is also [reported](printing).
+/// Writes to a file descriptor. The installed [disk](crate::disk) may stall the write partway
+/// through. Writes to stdout and stderr are also [reported](printing) to the listener.
 ///
 /// # Safety
-/// As for `write(2)`.
+/// The requirements of `write(2)` apply.
 #[unsafe(no_mangle)]
-unsafe extern "C" fn write(file: c_int, bytes: *const c_void, count: usize) -> isize {
-    let write = |from: usize, to: usize| {
-        // SAFETY: the caller promises `count` bytes, and this is among them or right behind them.
+unsafe extern "C" fn write(fd: c_int, bytes: *const c_void, count: usize) -> isize {
+    let write_range = |from: usize, to: usize| {
+        // SAFETY: the caller guarantees `count` readable bytes, and `from` is at most `count`.
         let (bytes, count) = (unsafe { bytes.byte_add(from) }, to - from);
-        original!(c"write": fn(c_int, *const c_void, usize) -> isize; file, bytes, count)
+        original!(c"write": fn(c_int, *const c_void, usize) -> isize; fd, bytes, count)
     };
-    let held = disk::get().and_then(|disk| disk.holds_up(inode(file)?, count));
-    let Some(Held { after, wait }) = held else {
-        let written = write(0, count);
-        if matches!(file, libc::STDOUT_FILENO | libc::STDERR_FILENO) && written > 0 {
-            // SAFETY: the system has just read so many bytes there.
-            printing::report(unsafe {
+    let stall =
+        disk::installed_disk().and_then(|disk| disk.holds_up(regular_file_inode(fd)?, count));
+    let Some(Held { after, wait }) = stall else {
+        let written = write_range(0, count);
+        if matches!(fd, libc::STDOUT_FILENO | libc::STDERR_FILENO) && written > 0 {
+            // SAFETY: the kernel has just read `written` bytes from this address.
+            printing::notify_listener(unsafe {
                 slice::from_raw_parts(bytes.cast(), written.cast_unsigned())
             });
         }
         return written;
     };
-    let first = if after == 0 { 0 } else { write(0, after.min(count)) };
-    let Ok(written) = usize::try_from(first) else { return first };
+    let first_result = if after == 0 { 0 } else { write_range(0, after.min(count)) };
+    let Ok(written) = usize::try_from(first_result) else { return first_result };
     wait();
-    let rest = write(written, count);
-    if rest < 0 && written > 0 { first } else { first + rest }
+    let second_result = write_range(written, count);
+    if second_result < 0 && written > 0 { first_result } else { first_result + second_result }
 }
 
-/// The inode number of a regular file that is open.
-fn inode(file: c_int) -> Option<u64> {
-    let mut about = MaybeUninit::<libc::stat>::zeroed();
-    // SAFETY: the place is as large as what is written there, and all zeroes are valid.
-    let about = unsafe {
-        if libc::fstat(file, about.as_mut_ptr()) != 0 {
+/// Returns the inode number of the open file `fd`, or `None` if it is not a regular file.
+fn regular_file_inode(fd: c_int) -> Option<u64> {
+    let mut stat = MaybeUninit::<libc::stat>::zeroed();
+    // SAFETY: the buffer is large enough for a `libc::stat`, and zeroed memory is a valid value of
+    // that type.
+    let stat = unsafe {
+        if libc::fstat(fd, stat.as_mut_ptr()) != 0 {
             return None;
         }
-        about.assume_init()
+        stat.assume_init()
     };
-    (about.st_mode & libc::S_IFMT == libc::S_IFREG).then_some(about.st_ino)
+    (stat.st_mode & libc::S_IFMT == libc::S_IFREG).then_some(stat.st_ino)
 }
 
-/// The C library's generic system call, through which std waits on futexes.
+/// Replaces the C library's generic `syscall` function, which std uses to wait on futexes.
 ///
-/// The original takes a variable number of arguments. On the platforms that this crate supports,
-/// integers beyond the named ones travel in the same registers either way, so a function of seven
-/// integers can stand in for it; the C library's own is written like that.
+/// The original function is variadic. On the supported platforms, variadic integer arguments are
+/// passed in the same way as named arguments. A function with seven integer parameters can
+/// therefore replace it. The C library's implementation works in the same way.
 ///
 /// # Safety
-/// As for `syscall(2)`.
+/// The requirements of `syscall(2)` apply.
 #[unsafe(no_mangle)]
 #[allow(clippy::many_single_char_names, reason = "arguments of a generic call have no names")]
 unsafe extern "C" fn syscall(
@@ -331,37 +349,38 @@ unsafe extern "C" fn syscall(
     f: c_long,
 ) -> c_long {
     if number == libc::SYS_futex {
-        note_parker(a as usize);
+        record_parker_address(a as usize);
         if let Some(sim) = context::sim_in_task() {
             let word = ptr::with_exposed_provenance::<AtomicU32>(a as usize);
             let time = ptr::with_exposed_provenance::<libc::timespec>(d as usize);
-            // SAFETY: the arguments of a futex call are those of the caller.
-            return match unsafe { futex(sim, word, b as c_int, c as u32, time) } {
-                Futex::Woken(lab_threads) if (lab_threads as u32) < c as u32 => {
-                    // OS threads outside the world may wait as well, for the standard output say.
-                    let left = c - lab_threads;
-                    // SAFETY: waking reads nothing but the address.
-                    lab_threads + unsafe { pass_on(number, a, b, left, d, e, f) }
+            // SAFETY: the caller guarantees that the arguments are valid for a futex call.
+            return match unsafe { simulate_futex(sim, word, b as c_int, c as u32, time) } {
+                FutexResult::Woken(lab_threads) if (lab_threads as u32) < c as u32 => {
+                    // Also wake OS threads outside the simulation, because they may be waiting on
+                    // the same futex, such as the lock of stdout.
+                    let remaining = c - lab_threads;
+                    // SAFETY: a futex wake uses only the address, and does not access other memory.
+                    lab_threads + unsafe { original_syscall(number, a, b, remaining, d, e, f) }
                 }
-                Futex::Woken(count) => count,
-                Futex::Waited => 0,
-                Futex::Refused(error) => {
+                FutexResult::Woken(count) => count,
+                FutexResult::Waited => 0,
+                FutexResult::Failed(error) => {
                     set_errno(error);
                     -1
                 }
             };
         }
     }
-    // SAFETY: as for the caller.
-    unsafe { pass_on(number, a, b, c, d, e, f) }
+    // SAFETY: the caller's arguments are forwarded unchanged.
+    unsafe { original_syscall(number, a, b, c, d, e, f) }
 }
 
-/// The C library's own `syscall`.
+/// Calls the C library's original `syscall` function.
 ///
 /// # Safety
-/// As for `syscall(2)`.
+/// The requirements of `syscall(2)` apply.
 #[allow(clippy::many_single_char_names, reason = "arguments of a generic call have no names")]
-unsafe fn pass_on(
+unsafe fn original_syscall(
     number: c_long,
     a: c_long,
     b: c_long,
@@ -376,75 +395,77 @@ unsafe fn pass_on(
     )
 }
 
-/// Outcome of a futex call of a lab thread.
-enum Futex {
-    /// This many lab threads were woken.
+/// The result of a futex call by a lab thread.
+enum FutexResult {
+    /// The call woke the given number of lab threads.
     Woken(c_long),
     /// The thread waited and was woken.
     Waited,
-    /// The call failed with this error.
-    Refused(c_int),
+    /// The call failed with the given `errno` value.
+    Failed(c_int),
 }
 
-/// Serves a futex call of a lab thread.
+/// Simulates a futex call by a lab thread.
 ///
-/// The standard library's locks wait with `FUTEX_WAIT_BITSET` and a deadline. Any other wait, and
-/// that of `std::thread::park`, is at a word which all lab threads share.
+/// Only waits with `FUTEX_WAIT_BITSET`, which the standard library's locks use, are supported. Any
+/// other wait ends the simulation with a failure. `std::thread::park` also fails, because it waits
+/// on a futex that all lab threads share.
 ///
 /// # Safety
-/// `word` is the address of a futex, and `time` null or a time.
-unsafe fn futex(
+/// `word` must be the address of a futex. `time` must be null or point to a `timespec`.
+unsafe fn simulate_futex(
     sim: &Sim,
     word: *const AtomicU32,
     operation: c_int,
     value: u32,
     time: *const libc::timespec,
-) -> Futex {
+) -> FutexResult {
     match operation & !(libc::FUTEX_PRIVATE_FLAG | libc::FUTEX_CLOCK_REALTIME) {
         libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET => {
-            Futex::Woken(sim.futex_wake(word.addr(), value as usize) as u32 as c_long)
+            FutexResult::Woken(sim.futex_wake(word.addr(), value as usize) as u32 as c_long)
         }
-        libc::FUTEX_WAIT_BITSET if word.addr() != PARKER.get() => {
-            // SAFETY: see above.
+        libc::FUTEX_WAIT_BITSET if word.addr() != PARKER_ADDRESS.get() => {
+            // SAFETY: the caller guarantees that `word` is the address of a futex.
             if unsafe { (*word).load(Ordering::SeqCst) } != value {
-                return Futex::Refused(libc::EAGAIN);
+                return FutexResult::Failed(libc::EAGAIN);
             }
-            // SAFETY: see above.
-            let deadline = unsafe { nanoseconds(time) };
+            // SAFETY: the caller guarantees that `time` is null or points to a `timespec`.
+            let deadline = unsafe { timespec_to_nanos(time) };
             if sim.futex_wait(word.addr(), value, deadline) {
-                Futex::Waited
+                FutexResult::Waited
             } else {
-                Futex::Refused(libc::ETIMEDOUT)
+                FutexResult::Failed(libc::ETIMEDOUT)
             }
         }
         _ => {
             let text = "waits in a way that labrt cannot see: std::sync::mpsc, crossbeam-channel \
                         and std::thread::park stop the whole simulated world; use labrt::channel";
-            sim.verdict(VerdictKind::BlockedOutside, text, &Frames::capture())
+            sim.fail(VerdictKind::BlockedOutside, text, &Frames::capture())
         }
     }
 }
 
 thread_local! {
-    /// The futex on which `std::thread::park` waits on this OS thread. All lab threads share it, so
-    /// nothing that parks can work in a lab thread.
-    static PARKER: Cell<usize> = const { Cell::new(0) };
-    static LEARNING: Cell<bool> = const { Cell::new(false) };
+    /// The address of the futex that `std::thread::park` uses on this OS thread. All lab threads
+    /// share this futex, so parking cannot work in a lab thread.
+    static PARKER_ADDRESS: Cell<usize> = const { Cell::new(0) };
+    /// Whether `detect_parker_address` is running, so that the next futex address is recorded.
+    static IS_DETECTING_PARKER: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Learns the address of this OS thread's parker, by parking once and watching the call. A process
-/// that is split off afterwards knows it, too.
-pub(super) fn learn_parker() {
-    if PARKER.get() != 0 {
+/// Finds the address of the futex that `std::thread::park` uses on this OS thread. It parks briefly
+/// and records the address in the futex call. Processes that are forked later inherit the result.
+pub(super) fn detect_parker_address() {
+    if PARKER_ADDRESS.get() != 0 {
         return;
     }
-    LEARNING.set(true);
+    IS_DETECTING_PARKER.set(true);
     std::thread::park_timeout(Duration::from_nanos(1));
-    LEARNING.set(false);
+    IS_DETECTING_PARKER.set(false);
 }
 
-fn note_parker(word: usize) {
-    if LEARNING.get() {
-        PARKER.set(word);
+fn record_parker_address(word: usize) {
+    if IS_DETECTING_PARKER.get() {
+        PARKER_ADDRESS.set(word);
     }
 }

@@ -1,4 +1,4 @@
-//! Stacks and heap, prepared once by a process whose forks each run a world.
+//! Prepares stacks and the heap once, in a process whose forks each run a simulation.
 
 use std::io;
 use std::ops::Range;
@@ -6,82 +6,93 @@ use std::sync::OnceLock;
 
 use corosensei::stack::{DefaultStack, Stack, StackPointer};
 
-/// The stack of a lab thread. Its lowest page is a guard.
+/// The stack of a lab thread. Its lowest page is a guard page.
 pub(crate) enum ThreadStack {
-    /// A mapping of its own.
-    Own(DefaultStack),
-    /// A part of an area that stays until the process ends.
-    Prepared(Range<StackPointer>),
+    /// A stack that has a separate memory mapping.
+    Mapped(DefaultStack),
+    /// A part of a preallocated memory area, which stays mapped until the process exits.
+    Preallocated(Range<StackPointer>),
 }
 
-// SAFETY: both kinds are whole pages that nothing else uses, above a guard page.
+// SAFETY: in both variants, the stack consists of whole pages that nothing else uses, and has a
+// guard page below it.
 unsafe impl Stack for ThreadStack {
     fn base(&self) -> StackPointer {
         match self {
-            Self::Own(stack) => stack.base(),
-            Self::Prepared(range) => range.end,
+            Self::Mapped(stack) => stack.base(),
+            Self::Preallocated(range) => range.end,
         }
     }
 
     fn limit(&self) -> StackPointer {
         match self {
-            Self::Own(stack) => stack.limit(),
-            Self::Prepared(range) => range.start,
+            Self::Mapped(stack) => stack.limit(),
+            Self::Preallocated(range) => range.start,
         }
     }
 }
 
 impl ThreadStack {
-    /// Addresses of its guard page.
-    pub(crate) fn guard(&self) -> Range<usize> {
+    /// Returns the address range of the stack's guard page.
+    pub(crate) fn guard_page(&self) -> Range<usize> {
         self.limit().get()..self.limit().get() + page_bytes()
     }
 
-    /// Maps one stack of `bytes`.
+    /// Maps a single stack of `bytes` bytes.
     pub(crate) fn new(bytes: usize) -> io::Result<Self> {
-        DefaultStack::new(bytes).map(Self::Own)
+        DefaultStack::new(bytes).map(Self::Mapped)
     }
 
-    /// Maps up to `count` stacks of `bytes` in one area, which is a part of `reserve` if that has
-    /// room.
-    pub(crate) fn area(
+    /// Allocates up to `count` stacks of `bytes` bytes each in one contiguous area. The area is
+    /// taken from `reserve` if that has enough space, and is newly mapped otherwise.
+    pub(crate) fn allocate_many(
         count: usize,
         bytes: usize,
-        reserve: &mut Reserve,
+        reserve: &mut StackReserve,
     ) -> impl Iterator<Item = Self> + use<> {
-        let size = with_guard(bytes);
+        let size = size_with_guard(bytes);
         let reserved = reserve.take(count * size);
-        let is_open = reserved.is_some() && reserve.is_open;
-        let area = reserved.or_else(|| map(count * size));
-        let area = area.filter(|area| is_open || open(area));
-        let stack = move |bottom: usize| {
-            let start = StackPointer::new(bottom).filter(|_| is_open || guard(bottom))?;
-            Some(Self::Prepared(start..start.checked_add(size)?))
+        let is_accessible = reserved.is_some() && reserve.is_accessible;
+        let area = reserved.or_else(|| reserve_addresses(count * size));
+        let area = area.filter(|area| is_accessible || allow_access(area));
+        let stack_at = move |bottom: usize| {
+            let start = StackPointer::new(bottom)
+                .filter(|_| is_accessible || install_guard_page(bottom))?;
+            Some(Self::Preallocated(start..start.checked_add(size)?))
         };
-        area.unwrap_or_default().step_by(size).map_while(stack)
+        area.unwrap_or_default().step_by(size).map_while(stack_at)
     }
 }
 
-/// Addresses that are kept for stacks. A thread's stack lies at the same place whether they are
-/// [opened](Self::open) in advance or not, and some hash maps take their seed from that place.
-pub(crate) struct Reserve {
+/// Address space that is reserved for stacks.
+///
+/// A thread's stack gets the same address whether or not the space was [made
+/// accessible](Self::make_accessible) in advance. This matters because some hash maps derive their
+/// seed from a stack address.
+pub(crate) struct StackReserve {
     free: Range<usize>,
-    is_open: bool,
+    is_accessible: bool,
 }
 
-impl Reserve {
-    pub(crate) const NONE: Self = Self { free: 0..0, is_open: false };
+impl StackReserve {
+    pub(crate) const EMPTY: Self = Self { free: 0..0, is_accessible: false };
 
-    /// Keeps addresses for `count` stacks of `bytes`, or for none if the system refuses.
+    /// Reserves address space for `count` stacks of `bytes` bytes each. The reserve is empty if the
+    /// mapping fails.
     pub(crate) fn new(count: usize, bytes: usize) -> Self {
-        Self { free: map(count * with_guard(bytes)).unwrap_or_default(), is_open: false }
+        Self {
+            free: reserve_addresses(count * size_with_guard(bytes)).unwrap_or_default(),
+            is_accessible: false,
+        }
     }
 
-    /// Makes all its stacks of `bytes` ready for use, and returns their addresses.
-    pub(crate) fn open(&mut self, bytes: usize) -> Range<usize> {
-        let all = self.free.clone();
-        self.is_open = open(&all) && all.clone().step_by(with_guard(bytes)).all(guard);
-        all
+    /// Makes all remaining stacks accessible, and returns their address range. `bytes` is the size
+    /// of one stack.
+    pub(crate) fn make_accessible(&mut self, bytes: usize) -> Range<usize> {
+        let range = self.free.clone();
+        self.is_accessible = allow_access(&range)
+            && range.clone().step_by(size_with_guard(bytes)).all(install_guard_page);
+        range
     }
 
     fn take(&mut self, bytes: usize) -> Option<Range<usize>> {
@@ -91,74 +102,82 @@ impl Reserve {
     }
 }
 
-/// The size of a stack of `bytes` and its guard page.
-fn with_guard(bytes: usize) -> usize {
+/// Returns the total size of a stack of `bytes` bytes and its guard page, rounded up to whole
+/// pages.
+fn size_with_guard(bytes: usize) -> usize {
     let page = page_bytes();
     page + bytes.next_multiple_of(page)
 }
 
-/// Takes free addresses, which cannot be used until they are [opened](open).
-fn map(bytes: usize) -> Option<Range<usize>> {
-    let kind = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS;
-    // SAFETY: the kernel chooses a free place.
-    let area = unsafe { libc::mmap(std::ptr::null_mut(), bytes, libc::PROT_NONE, kind, -1, 0) };
+/// Reserves `bytes` bytes of address space. The memory is inaccessible until [`allow_access`] is
+/// called.
+fn reserve_addresses(bytes: usize) -> Option<Range<usize>> {
+    let flags = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS;
+    // SAFETY: the kernel chooses an unused address, so no existing mapping is affected.
+    let area = unsafe { libc::mmap(std::ptr::null_mut(), bytes, libc::PROT_NONE, flags, -1, 0) };
     let start = area.expose_provenance();
     (area != libc::MAP_FAILED).then(|| start..start + bytes)
 }
 
-/// Lets addresses from [`map`] be read and written.
-fn open(area: &Range<usize>) -> bool {
+/// Makes an area from [`reserve_addresses`] readable and writable. Returns `true` on success.
+fn allow_access(area: &Range<usize>) -> bool {
     let start = std::ptr::with_exposed_provenance_mut(area.start);
-    // SAFETY: nobody uses the area yet.
+    // SAFETY: the area is not in use yet.
     unsafe { libc::mprotect(start, area.len(), libc::PROT_READ | libc::PROT_WRITE) == 0 }
 }
 
-/// Makes a guard of the page at `address`, which is in an area from [`map`].
-fn guard(address: usize) -> bool {
+/// Turns the page at `address` into a guard page, and returns `true` on success. The page must be
+/// in an area from [`reserve_addresses`].
+fn install_guard_page(address: usize) -> bool {
     let (bottom, page) = (std::ptr::with_exposed_provenance_mut(address), page_bytes());
-    // SAFETY: nobody uses the page yet.
+    // SAFETY: the page is not in use yet.
     unsafe {
         libc::madvise(bottom, page, MADV_GUARD_INSTALL) == 0
-            && *GUARDS_WORK.get_or_init(|| is_unreadable(bottom.cast()))
+            && *MADV_GUARD_WORKS.get_or_init(|| is_unreadable(bottom.cast()))
             || libc::mprotect(bottom, page, libc::PROT_NONE) == 0
     }
 }
 
-/// The size of a page: 4 KiB on x86-64, and 4, 16 or 64 KiB on ARM64.
+/// Returns the page size in bytes. It is 4 KiB on x86-64, and 4, 16 or 64 KiB on ARM64.
 fn page_bytes() -> usize {
-    // SAFETY: it takes and returns numbers.
+    // SAFETY: `sysconf` takes and returns only integers.
     unsafe { libc::sysconf(libc::_SC_PAGESIZE) as usize }
 }
 
-/// Makes guard pages without splitting a mapping, which keeps a fork cheap. Linux 6.13 has it.
+/// The `madvise` option that installs guard pages without splitting a mapping, which keeps `fork`
+/// cheap. It is available since Linux 6.13.
 const MADV_GUARD_INSTALL: libc::c_int = 102;
 
-static GUARDS_WORK: OnceLock<bool> = OnceLock::new();
+static MADV_GUARD_WORKS: OnceLock<bool> = OnceLock::new();
 
-/// Whether the kernel refuses to read at `address`. Emulators accept advice that they ignore.
+/// Returns whether the kernel fails to read from `address`. This check is needed because emulators
+/// accept `madvise` options that they then ignore.
 fn is_unreadable(address: *const libc::c_char) -> bool {
-    // SAFETY: only the kernel reads there, and it checks the address.
+    // SAFETY: only the kernel reads from the address, and it validates the address first.
     let failed = unsafe { libc::access(address, libc::F_OK) } != 0;
     failed && io::Error::last_os_error().raw_os_error() == Some(libc::EFAULT)
 }
 
-/// Starts and ends a thread, whose stack and heap the C library keeps for the next one. That heap
-/// has room for `bytes`, which must be fewer than the threshold for mappings below.
+/// Spawns and joins a thread, so that the C library caches its stack and heap for the next thread.
+/// The heap is grown to `bytes` bytes. `bytes` must be below the `M_MMAP_THRESHOLD` that
+/// `grow_heap_in_steps` sets.
 pub(crate) fn prepare_thread(bytes: usize) {
     let grow = move || drop(std::hint::black_box(Vec::<u8>::with_capacity(bytes)));
     let _ = std::thread::Builder::new().spawn(grow).map(std::thread::JoinHandle::join);
 }
 
-/// Lets the heap grow in large steps. A thread's heap would take one `mprotect` for each page.
+/// Configures the allocator to grow the heap in large steps. Otherwise, a thread's heap would need
+/// one `mprotect` call for each page.
 pub(crate) fn grow_heap_in_steps() {
-    // The first setting stops glibc from adapting the other two, whose defaults are 128 KiB.
+    // Setting `M_TOP_PAD` stops glibc from adjusting the two thresholds automatically. They must be
+    // set too, because their defaults are only 128 KiB.
     #[cfg(target_env = "gnu")]
     for (setting, bytes) in [
         (libc::M_TOP_PAD, 1 << 20),
         (libc::M_MMAP_THRESHOLD, 4 << 20),
         (libc::M_TRIM_THRESHOLD, 8 << 20),
     ] {
-        // SAFETY: it takes and returns numbers.
+        // SAFETY: `mallopt` takes and returns only integers.
         unsafe { libc::mallopt(setting, bytes) };
     }
 }

@@ -1,24 +1,25 @@
-//! Everything that is special about the operating system.
+//! Contains all code that is specific to the operating system.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`supervisor`] | watches a world from another OS thread: endless loops, waits outside labrt |
-//! | [`guest`] | the same for a guest, from another process |
-//! | `clocks` | takes the machine's clocks away from a process |
-//! | `processor` | processor time of threads and processes |
-//! | `memory` | stacks and heap, prepared once for many forks |
-//! | [`overflow`] | says so when a lab thread's stack overflows |
-//! | [`frames`] | where a call came from |
-//! | [`symbols`] | what the program's own debugging information says of an address |
-//! | `debugger` | shows a debugger which lab thread runs |
-//! | `places` | how a source file is shown |
-//! | `signals` | handlers of signals |
-//! | `threads` | lists the OS threads of this process, and interrupts them to see where they are |
-//! | [`interpose`] | answers the system calls of lab threads from the world (Linux) |
+//! | [`supervisor`] | detects endless loops and blocking outside labrt, from a second OS thread |
+//! | [`guest`] | detects the same problems in a guest simulation, from another process |
+//! | `clocks` | disables direct access to the system's clocks |
+//! | `cpu_time` | measures the CPU time of threads and processes |
+//! | `memory` | prepares stacks and the heap once, for use by many forks |
+//! | [`overflow`] | reports a stack overflow in a lab thread |
+//! | [`frames`] | captures and resolves backtraces |
+//! | [`symbols`] | resolves addresses with the program's debug information |
+//! | `debugger` | exposes the running lab thread to a debugger |
+//! | `source_paths` | shortens and classifies the paths of source files |
+//! | `signals` | installs signal handlers |
+//! | `threads` | lists the OS threads of this process, and captures their backtraces |
+//! | [`interpose`] | redirects the C library calls of lab threads to the simulation (Linux) |
 
 #![allow(unsafe_code, reason = "system calls, signal handlers and interposed symbols")]
 
 pub(crate) mod clocks;
+mod cpu_time;
 pub(crate) mod debugger;
 mod frames;
 pub(crate) mod guest;
@@ -26,9 +27,8 @@ pub(crate) mod guest;
 mod interpose;
 pub(crate) mod memory;
 pub(crate) mod overflow;
-pub(crate) mod places;
-mod processor;
 mod signals;
+pub(crate) mod source_paths;
 pub(crate) mod supervisor;
 pub mod symbols;
 #[cfg(target_os = "linux")]
@@ -37,43 +37,44 @@ pub(crate) mod threads;
 use std::ptr;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-pub(crate) use frames::{Frames, place_of};
+pub(crate) use frames::{Frames, format_panic_location};
 
-/// Ends the process at once: no destructor and no exit handler runs, nothing is flushed. It is what
-/// is left to do after a verdict, when threads of the world are still suspended.
+/// Exits the process immediately, without running destructors or exit handlers and without flushing
+/// buffers. Use it after the verdict of a run, when lab threads may still be suspended.
 pub fn exit_now(status: i32) -> ! {
     // SAFETY: `_exit` may be called at any time and does not return.
     unsafe { libc::_exit(status) }
 }
 
-/// Ends the process by this signal, whatever handler there is for it.
+/// Terminates the process with `signal`, bypassing any handler that is installed for the signal.
 pub fn exit_by(signal: i32) -> ! {
-    // SAFETY: the set is made before it is used, and all calls take numbers or what is live.
+    // SAFETY: the signal set is initialized before it is used. All other arguments are integers or
+    // null pointers that the calls accept.
     unsafe {
-        let mut set = std::mem::zeroed();
-        libc::sigemptyset(&raw mut set);
-        libc::sigaddset(&raw mut set, signal);
+        let mut signal_set = std::mem::zeroed();
+        libc::sigemptyset(&raw mut signal_set);
+        libc::sigaddset(&raw mut signal_set, signal);
         libc::signal(signal, libc::SIG_DFL);
-        libc::pthread_sigmask(libc::SIG_UNBLOCK, &raw const set, ptr::null_mut());
+        libc::pthread_sigmask(libc::SIG_UNBLOCK, &raw const signal_set, ptr::null_mut());
         libc::raise(signal);
     }
-    // It was one that ends nobody.
+    // This line is reached only if the signal does not terminate a process by default.
     exit_now(libc::EXIT_FAILURE)
 }
 
-/// Writes to standard error, in one call where the system takes it whole. It avoids `write`, so the
-/// text does not count as something that the submission has [printed](crate::printing).
+/// Writes `text` to stderr with a single system call. It uses `writev` instead of `write`, so that
+/// the text is not reported as [printed](crate::printing) by the submission.
 pub(crate) fn write_stderr(text: &str) {
     let bytes = libc::iovec { iov_base: text.as_ptr().cast_mut().cast(), iov_len: text.len() };
-    // SAFETY: the pointer and the length are those of a live slice. A failure is ignored: there is
-    // nowhere left to report it.
+    // SAFETY: the pointer and the length describe a valid slice. Errors are ignored, because they
+    // cannot be reported anywhere else.
     unsafe { libc::writev(libc::STDERR_FILENO, &raw const bytes, 1) };
 }
 
-/// The value of a futex that a suspended lab thread waits at.
-pub(crate) fn futex_word(address: usize) -> u32 {
+/// Reads the value of the futex at `address`. A suspended lab thread must be waiting on that futex.
+pub(crate) fn read_futex(address: usize) -> u32 {
     let word = ptr::with_exposed_provenance::<AtomicU32>(address);
-    // SAFETY: the address was given to a futex wait which has not returned, so its caller still
-    // borrows the word. All access to it is atomic.
+    // SAFETY: the address was passed to a futex wait that has not returned, so the waiting thread
+    // still borrows the futex. All accesses to the futex are atomic.
     unsafe { (*word).load(Ordering::SeqCst) }
 }

@@ -1,15 +1,16 @@
-//! Handlers of signals that reach our own threads.
+//! Installs signal handlers, and reads the context of an interrupted thread.
 
 use std::ffi::{c_int, c_void};
 
-/// A signal handler. It gets the signal, what is known of it, and the thread's registers.
+/// A signal handler. Its arguments are the signal number, the signal information, and the context
+/// (registers) of the interrupted thread.
 pub(super) type Handler = extern "C" fn(c_int, *mut libc::siginfo_t, *mut c_void);
 
-/// Installs `handler` for `signal`, with these `flags` besides `SA_SIGINFO`. It runs on the thread
-/// that gets the signal. Returns the previous action.
-pub(super) fn handle(signal: c_int, handler: Handler, flags: c_int) -> libc::sigaction {
-    // SAFETY: `sigaction` is plain data for which all zeroes are valid, and the handler has the
-    // signature that SA_SIGINFO asks for.
+/// Installs `handler` for `signal`, and returns the previous action. `flags` are used in addition
+/// to `SA_SIGINFO`. The handler runs on the thread that receives the signal.
+pub(super) fn set_handler(signal: c_int, handler: Handler, flags: c_int) -> libc::sigaction {
+    // SAFETY: zeroed memory is a valid `sigaction`, and the handler has the signature that
+    // SA_SIGINFO requires.
     unsafe {
         let mut action: libc::sigaction = std::mem::zeroed();
         action.sa_sigaction = handler as *const () as usize;
@@ -21,14 +22,16 @@ pub(super) fn handle(signal: c_int, handler: Handler, flags: c_int) -> libc::sig
     }
 }
 
-/// The address of the instruction that a signal interrupted, where we know how to find it.
+/// Returns the address of the instruction that a signal interrupted. On unsupported platforms, this
+/// function returns `None`.
 ///
 /// # Safety
-/// `context` is what the kernel passes to a handler with `SA_SIGINFO`.
+/// `context` must be the context that the kernel passes to a handler with `SA_SIGINFO`.
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 #[allow(clippy::unnecessary_wraps, reason = "elsewhere there is none")]
 pub(super) unsafe fn program_counter(context: *mut c_void) -> Option<usize> {
-    // SAFETY: see above.
+    // SAFETY: the caller guarantees that `context` is the `ucontext_t` that the kernel passed to
+    // the signal handler.
     let state = unsafe { &(*context.cast::<libc::ucontext_t>()).uc_mcontext };
     #[cfg(target_arch = "x86_64")]
     let counter = state.gregs[libc::REG_RIP as usize] as usize;

@@ -1,9 +1,11 @@
-//! Watches a simulated world from another OS thread.
+//! Runs a watchdog that detects a stuck simulation from another OS thread.
 //!
-//! A world that takes no step although its OS thread uses the processor is in an endless loop; one
-//! that takes none although its OS thread sleeps waits for something outside labrt. Either way the
-//! thread is interrupted by a signal and says where it is. Time is measured as the processor time
-//! of that OS thread, so that a busy machine is not mistaken for a stuck program.
+//! If the simulation's OS thread uses CPU time without reaching a scheduling point, it is in an
+//! endless loop. If it sleeps without reaching one, it is blocked on something outside labrt. In
+//! both cases, a signal interrupts the thread and makes it report its source location.
+//!
+//! The watchdog measures the CPU time of that thread, so that an overloaded machine is not mistaken
+//! for a stuck program.
 
 use std::ffi::{c_int, c_void};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,24 +13,27 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::sync::{Mutex, Once, PoisonError};
 use std::time::Duration;
 
-use super::{Frames, overflow, processor, signals};
+use super::{Frames, cpu_time, overflow, signals};
 use crate::sim::Progress;
 use crate::verdict::{RuntimeFailure, VerdictKind};
-use crate::{context, foreign};
+use crate::{context, foreign_thread};
 
-/// How often the world is looked at, in wall time.
-const LOOK_EVERY: Duration = Duration::from_millis(20);
-/// Processor time without a step that makes an endless loop.
-pub(super) const LOOP_AFTER: Duration = Duration::from_secs(3);
-/// Looks in a row that find the thread asleep without a step in between: 2 s.
-const ASLEEP_LOOKS: u32 = 100;
-/// How long an interrupted thread may take to say where it is.
-const ANSWER_WITHIN: Duration = Duration::from_secs(3);
-/// The signal that interrupts a world; Rust programs use it for nothing else.
-const SIGNAL: c_int = libc::SIGPROF;
+/// The wall-clock interval between two checks of the simulation's progress.
+const CHECK_INTERVAL: Duration = Duration::from_millis(20);
+/// A thread that uses this much CPU time without reaching a scheduling point is considered to be in
+/// an endless loop.
+pub(super) const ENDLESS_LOOP_TIMEOUT: Duration = Duration::from_secs(3);
+/// Number of consecutive checks without CPU usage or progress after which the thread is considered
+/// blocked. This corresponds to 2 s.
+const MAX_IDLE_CHECKS: u32 = 100;
+/// Maximum time to wait for an interrupted thread to report its source location.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
+/// The signal that interrupts the simulation's thread. Rust programs do not use this signal for
+/// anything else.
+const INTERRUPT_SIGNAL: c_int = libc::SIGPROF;
 
-/// A world on its own OS thread.
-pub(crate) struct World<T> {
+/// A handle to the OS thread that runs a simulation.
+pub(crate) struct SimThread<T> {
     result: Receiver<T>,
     thread: ThreadId,
 }
@@ -36,56 +41,59 @@ pub(crate) struct World<T> {
 #[derive(Clone, Copy)]
 struct ThreadId(libc::pthread_t);
 
-/// Where an interrupted thread was.
+/// The name, source location and backtrace of an interrupted lab thread.
 #[derive(Debug, Default)]
-struct Place {
+struct InterruptedThread {
     label: Option<String>,
     caller: Option<String>,
     frames: Option<Frames>,
 }
 
-/// The answer of an interrupted thread: the calls on its stack, then its label and the place of its
-/// last call into labrt.
-static FRAMES: Mutex<Option<Frames>> = Mutex::new(None);
-static KNOWN: Mutex<Option<(String, String)>> = Mutex::new(None);
-static ANSWERED: AtomicBool = AtomicBool::new(false);
+/// The backtrace that the signal handler captured on the interrupted thread.
+static CAPTURED_FRAMES: Mutex<Option<Frames>> = Mutex::new(None);
+/// The label of the interrupted thread, and the source location of its last call into labrt.
+static CAPTURED_LAST_CALL: Mutex<Option<(String, String)>> = Mutex::new(None);
+static HANDLER_FINISHED: AtomicBool = AtomicBool::new(false);
 
-/// Starts `body` on a fresh OS thread. The thread stays when it has returned: destructors of
-/// thread-local values of the program must not run after the end of its world.
+/// Runs `body` on a new OS thread. The thread is parked forever after `body` returns, because the
+/// program's thread-local destructors must not run after the simulation has ended.
 ///
 /// # Panics
-/// When the system refuses a thread.
-pub(crate) fn start<T: Send + 'static>(body: impl FnOnce() -> T + Send + 'static) -> World<T> {
+/// Panics if the OS thread cannot be created.
+pub(crate) fn spawn_sim_thread<T: Send + 'static>(
+    body: impl FnOnce() -> T + Send + 'static,
+) -> SimThread<T> {
     install_handler();
-    let (send_id, receive_id) = channel();
-    let (send, result) = channel();
+    let (id_sender, id_receiver) = channel();
+    let (result_sender, result) = channel();
     std::thread::Builder::new()
         .name("world".into())
         .spawn(move || {
             overflow::install();
             #[cfg(target_os = "linux")]
-            super::interpose::learn_parker();
-            let _ = send_id.send(this_thread());
-            let _ = send.send(body());
+            super::interpose::detect_parker_address();
+            let _ = id_sender.send(current_thread_id());
+            let _ = result_sender.send(body());
             loop {
                 std::thread::park();
             }
         })
         .expect("an OS thread for the world");
-    let thread = receive_id.recv().expect("the world's thread has started");
-    World { result, thread }
+    let thread = id_receiver.recv().expect("the world's thread has started");
+    SimThread { result, thread }
 }
 
-impl<T> World<T> {
-    /// Waits for the world to end; a verdict when it is stuck.
+impl<T> SimThread<T> {
+    /// Waits for the simulation to end, and returns its result. Returns a failure if the simulation
+    /// is stuck, or if an OS thread outside the simulation called labrt.
     pub(crate) fn watch(self, progress: &Progress) -> Result<T, RuntimeFailure> {
         let mut steps = progress.steps();
-        let mut processor = processor_time(self.thread).unwrap_or_default();
-        let mut worked = processor;
-        let mut asleep = 0;
+        let mut cpu_at_last_step = thread_cpu_time(self.thread).unwrap_or_default();
+        let mut cpu_at_last_check = cpu_at_last_step;
+        let mut idle_checks = 0;
         let is_debugged = protocol::debugging::is_on();
         loop {
-            match self.result.recv_timeout(LOOK_EVERY) {
+            match self.result.recv_timeout(CHECK_INTERVAL) {
                 Ok(result) => return Ok(result),
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => {
@@ -93,134 +101,154 @@ impl<T> World<T> {
                     return Err(RuntimeFailure::new(VerdictKind::Panic, message));
                 }
             }
-            if let Some(frames) = foreign::seen() {
-                // Such a world owns its process, so no other is interrupted after it.
-                ONLY_STOPS.store(true, Ordering::Release);
+            if let Some(frames) = foreign_thread::first_call() {
+                // The flag is never reset. This simulation owns the whole process, so no other
+                // simulation will be interrupted later.
+                SKIP_BACKTRACE.store(true, Ordering::Release);
                 interrupt(self.thread);
-                return Err(foreign_call(frames));
+                return Err(foreign_call_failure(frames));
             }
-            let Some(now) = processor_time(self.thread) else { continue };
-            if progress.steps() != steps || progress.stands_still() || is_debugged {
+            let Some(cpu_used) = thread_cpu_time(self.thread) else { continue };
+            if progress.steps() != steps || progress.is_suspended() || is_debugged {
                 steps = progress.steps();
-                processor = now;
-                asleep = 0;
+                cpu_at_last_step = cpu_used;
+                idle_checks = 0;
                 continue;
             }
-            if now.saturating_sub(processor) >= LOOP_AFTER {
-                return Err(interrupt(self.thread).verdict(VerdictKind::EndlessLoop, &loops()));
+            if cpu_used.saturating_sub(cpu_at_last_step) >= ENDLESS_LOOP_TIMEOUT {
+                return Err(interrupt(self.thread)
+                    .into_failure(VerdictKind::EndlessLoop, &endless_loop_message()));
             }
-            asleep = if now == worked { asleep + 1 } else { 0 };
-            worked = now;
-            if asleep >= ASLEEP_LOOKS {
-                // On a busy machine it may wait for nothing but its turn. Our looks take so little
-                // that we always get ours.
-                processor::take_a_turn();
-                if processor_time(self.thread) == Some(worked) && progress.steps() == steps {
-                    let place = interrupt(self.thread);
-                    return Err(place.verdict(VerdictKind::BlockedOutside, BLOCKED_OUTSIDE));
+            idle_checks = if cpu_used == cpu_at_last_check { idle_checks + 1 } else { 0 };
+            cpu_at_last_check = cpu_used;
+            if idle_checks >= MAX_IDLE_CHECKS {
+                // On an overloaded machine, the thread may only be waiting for a CPU, while these
+                // cheap checks are always scheduled. Give the thread time to be scheduled, and then
+                // check again.
+                cpu_time::spin_for_time_slice();
+                if thread_cpu_time(self.thread) == Some(cpu_at_last_check)
+                    && progress.steps() == steps
+                {
+                    let interrupted = interrupt(self.thread);
+                    return Err(
+                        interrupted.into_failure(VerdictKind::BlockedOutside, BLOCKED_MESSAGE)
+                    );
                 }
-                asleep = 0;
+                idle_checks = 0;
             }
         }
     }
 }
 
-fn foreign_call(frames: &Frames) -> RuntimeFailure {
+fn foreign_call_failure(frames: &Frames) -> RuntimeFailure {
     let message = "labrt was called from an OS thread that the simulated world does not know; \
                    start threads with labrt::thread::spawn";
-    RuntimeFailure::new(VerdictKind::ForeignThread, message).on_stack(frames)
+    RuntimeFailure::new(VerdictKind::ForeignThread, message).with_backtrace(frames)
 }
 
-/// What a thread in an endless loop does.
-pub(super) fn loops() -> String {
-    format!("has used the processor for {} s without calling into labrt", LOOP_AFTER.as_secs())
+/// Returns the message for a thread in an endless loop. The caller puts the thread's name in front
+/// of it.
+pub(super) fn endless_loop_message() -> String {
+    format!(
+        "has used the processor for {} s without calling into labrt",
+        ENDLESS_LOOP_TIMEOUT.as_secs()
+    )
 }
 
-/// What a thread does that sleeps in the system.
-pub(super) const BLOCKED_OUTSIDE: &str = "waits for something that the simulated clock cannot see; \
+/// The message for a thread that is blocked in the operating system. It follows the thread's name.
+pub(super) const BLOCKED_MESSAGE: &str = "waits for something that the simulated clock cannot see; \
                                           use labrt's own threads, locks, channels and sleep";
 
-impl Place {
-    /// The verdict on the thread that was there, and did this.
-    fn verdict(self, kind: VerdictKind, what: &str) -> RuntimeFailure {
+impl InterruptedThread {
+    /// Creates the failure for this thread. The failure's message is the thread's label followed by
+    /// `message`.
+    fn into_failure(self, kind: VerdictKind, message: &str) -> RuntimeFailure {
         let label = self.label.as_deref().unwrap_or("a thread");
-        let verdict = RuntimeFailure::new(kind, format!("{label} {what}"));
+        let verdict = RuntimeFailure::new(kind, format!("{label} {message}"));
         let verdict = match self.caller {
-            Some(caller) => verdict.at(caller),
+            Some(caller) => verdict.with_location(caller),
             None => verdict,
         };
         match self.frames {
-            Some(frames) => verdict.on_stack(&frames),
+            Some(frames) => verdict.with_backtrace(&frames),
             None => verdict,
         }
     }
 }
 
-fn this_thread() -> ThreadId {
-    // SAFETY: the call only names the calling thread.
+fn current_thread_id() -> ThreadId {
+    // SAFETY: `pthread_self` only returns the ID of the calling thread.
     ThreadId(unsafe { libc::pthread_self() })
 }
 
-/// Processor time that the thread has used; none where the system does not say.
+/// Returns the CPU time that the thread has used, or `None` if the system does not provide the
+/// value.
 #[cfg(target_os = "linux")]
-fn processor_time(thread: ThreadId) -> Option<Duration> {
+fn thread_cpu_time(thread: ThreadId) -> Option<Duration> {
     let mut clock = 0;
-    // SAFETY: the world's thread never ends, so its id stays valid; the place is live.
+    // SAFETY: the simulation's thread never exits, so its ID stays valid. `clock` is a valid,
+    // writable variable.
     unsafe { libc::pthread_getcpuclockid(thread.0, &raw mut clock) };
-    processor::on(clock)
+    cpu_time::read_clock(clock)
 }
 
 #[cfg(not(target_os = "linux"))]
-fn processor_time(_thread: ThreadId) -> Option<Duration> {
+fn thread_cpu_time(_thread: ThreadId) -> Option<Duration> {
     None
 }
 
 fn install_handler() {
     static ONCE: Once = Once::new();
-    // A lab thread may have little stack left.
+    // Run the handler on the alternate signal stack, because a lab thread may have little stack
+    // left.
     ONCE.call_once(|| {
-        let _ = signals::handle(SIGNAL, answer, libc::SA_ONSTACK);
+        let _ = signals::set_handler(INTERRUPT_SIGNAL, handle_signal, libc::SA_ONSTACK);
     });
 }
 
-/// Interrupts the world's thread for good and asks where it is. When it does not answer in time,
-/// because it was interrupted in the allocator, say, some of it stays unknown.
-fn interrupt(thread: ThreadId) -> Place {
-    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    let _one = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
-    ANSWERED.store(false, Ordering::Release);
-    // SAFETY: the world's thread never ends, so its id is valid, and the handler is installed.
-    unsafe { libc::pthread_kill(thread.0, SIGNAL) };
-    let asked = std::time::Instant::now();
-    while !ANSWERED.load(Ordering::Acquire) && asked.elapsed() < ANSWER_WITHIN {
+/// Stops the simulation's thread permanently, and returns its name and source location.
+///
+/// Some fields are `None` if the thread does not respond in time, for example because it was
+/// interrupted inside the allocator.
+fn interrupt(thread: ThreadId) -> InterruptedThread {
+    static INTERRUPT_LOCK: Mutex<()> = Mutex::new(());
+    let _guard = INTERRUPT_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+    HANDLER_FINISHED.store(false, Ordering::Release);
+    // SAFETY: the simulation's thread never exits, so its ID is valid. The signal handler is
+    // installed.
+    unsafe { libc::pthread_kill(thread.0, INTERRUPT_SIGNAL) };
+    let signal_time = std::time::Instant::now();
+    while !HANDLER_FINISHED.load(Ordering::Acquire) && signal_time.elapsed() < RESPONSE_TIMEOUT {
         std::thread::sleep(Duration::from_millis(1));
     }
-    let frames = FRAMES.lock().unwrap_or_else(PoisonError::into_inner).take();
-    let known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner).take();
-    let (label, last_call) = known.unzip();
-    let caller = frames.and_then(|frames| frames.user_place()).or(last_call);
-    Place { label, caller, frames }
+    let frames = CAPTURED_FRAMES.lock().unwrap_or_else(PoisonError::into_inner).take();
+    let label_and_call = CAPTURED_LAST_CALL.lock().unwrap_or_else(PoisonError::into_inner).take();
+    let (label, last_call) = label_and_call.unzip();
+    let caller = frames.and_then(|frames| frames.user_location()).or(last_call);
+    InterruptedThread { label, caller, frames }
 }
 
-/// Whether the thread is not asked where it is. A world that still makes steps may be between two
-/// stacks, where a walk of its frames crashes.
-static ONLY_STOPS: AtomicBool = AtomicBool::new(false);
+/// Whether the signal handler only stops the thread, without capturing a backtrace. A simulation
+/// that is still running may be switching stacks, and a backtrace would crash at that moment.
+static SKIP_BACKTRACE: AtomicBool = AtomicBool::new(false);
 
-/// Runs on the interrupted thread, which never goes on: its world has its verdict.
+/// Handles the watchdog's signal on the interrupted thread. It never returns, because the
+/// simulation has already failed.
 ///
-/// First comes what needs no allocator, since the thread may have been interrupted there; if the
-/// rest hangs, [`interrupt`] does not wait for it for long.
-extern "C" fn answer(_signal: c_int, _info: *mut libc::siginfo_t, thread: *mut c_void) {
-    if !ONLY_STOPS.load(Ordering::Acquire) {
-        // SAFETY: with SA_SIGINFO the kernel passes the state of the thread that it interrupted.
-        let interrupted = unsafe { signals::program_counter(thread) };
-        *FRAMES.lock().unwrap_or_else(PoisonError::into_inner) =
+/// The backtrace is captured first, because that does not allocate and the thread may have been
+/// interrupted inside the allocator. If the rest of the handler hangs, [`interrupt`] times out.
+extern "C" fn handle_signal(_signal: c_int, _info: *mut libc::siginfo_t, ucontext: *mut c_void) {
+    if !SKIP_BACKTRACE.load(Ordering::Acquire) {
+        // SAFETY: with SA_SIGINFO, the kernel passes the context of the interrupted thread.
+        let interrupted = unsafe { signals::program_counter(ucontext) };
+        *CAPTURED_FRAMES.lock().unwrap_or_else(PoisonError::into_inner) =
             Some(Frames::capture_interrupted(interrupted));
-        let known = context::sim().and_then(crate::sim::Sim::try_describe);
-        let known = known.map(|(label, at)| (label, at.to_string()));
-        *KNOWN.lock().unwrap_or_else(PoisonError::into_inner) = known;
+        let label_and_call =
+            context::current_sim().and_then(crate::sim::Sim::try_label_and_location);
+        let label_and_call = label_and_call.map(|(label, location)| (label, location.to_string()));
+        *CAPTURED_LAST_CALL.lock().unwrap_or_else(PoisonError::into_inner) = label_and_call;
     }
-    ANSWERED.store(true, Ordering::Release);
+    HANDLER_FINISHED.store(true, Ordering::Release);
     loop {
         // SAFETY: `pause` only waits for a signal.
         unsafe { libc::pause() };

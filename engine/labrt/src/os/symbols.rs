@@ -1,7 +1,8 @@
-//! What the program's own debugging information says of an address in it.
+//! Resolves addresses to functions and source lines, using the running program's debug information.
 //!
-//! A guest has no access to files, so its process [opens](open) the program before it gives that
-//! up. Reading it is slow and needs much stack: see [`with_stack`](crate::with_stack).
+//! A guest simulation has no file access, so its process must [open](open) the executable before it
+//! gives up that access. Reading the debug information is slow and needs a large stack (see
+//! [`with_stack`](crate::with_stack)).
 //!
 //! ```
 //! use labrt::symbols;
@@ -9,67 +10,69 @@
 //! fn elect() {}
 //!
 //! symbols::open();
-//! // A return address is behind its call, so the byte before it is looked up.
+//! // Add 1, because `look_up` expects a return address and resolves the byte before it.
 //! symbols::look_up(elect as fn() as usize + 1, |symbol| println!("{:?}", symbol.readable_name()));
 //! ```
 
 use std::path::{Path, PathBuf};
 
-/// A function that an address lies in.
+/// The function and the source location that an address resolves to.
 #[derive(Clone, Copy, Debug)]
 pub struct Symbol<'a> {
-    /// The source file, as the compiler was given it.
+    /// The path of the source file, as it was passed to the compiler.
     pub file: Option<&'a Path>,
-    /// Line of the file, from 1; 0 when it is not known.
+    /// The line number, starting at 1. It is 0 if the line is unknown.
     pub line: u32,
-    /// Column of the line, from 1; 0 when it is not known.
+    /// The column number, starting at 1. It is 0 if the column is unknown.
     pub column: u32,
-    /// The name as the linker knows it, mangled.
+    /// The mangled name of the function.
     pub name: Option<&'a str>,
 }
 
 impl Symbol<'_> {
-    /// Returns the name as it stands in the source.
+    /// Returns the demangled name of the function.
     pub fn readable_name(&self) -> Option<String> {
         Some(rustc_demangle::demangle(self.name?).to_string())
     }
 }
 
-/// Opens the program's file for good, if that has not been done.
+/// Maps the running program's executable into memory for the rest of the process. Repeated calls
+/// have no effect.
 pub fn open() {
     #[cfg(target_os = "linux")]
     program::open();
 }
 
-/// Calls `each` with the functions that the call before this return address is in, the innermost
-/// first: more than one where functions were inlined, none where nothing is known.
-pub fn look_up(address: usize, mut each: impl FnMut(Symbol<'_>)) {
+/// Resolves the return address `address`, and calls `callback` for each function that contains the
+/// call, innermost first. There are several functions if some were inlined, and none if the address
+/// is unknown.
+pub fn look_up(address: usize, mut callback: impl FnMut(Symbol<'_>)) {
     #[cfg(target_os = "linux")]
-    program::look_up(address, &mut each);
+    program::look_up(address, &mut callback);
 }
 
-/// The first source file of the crate whose code this return address is in: `src/lib.rs`, below the
-/// folder that it was compiled in. None where that is not known.
+/// Returns the root source file, such as `…/src/lib.rs`, of the crate that contains the return
+/// address `address`. Returns `None` if the crate is unknown.
 ///
-/// It is known at once. To [look up](look_up) the first address in a crate takes as long as the
-/// crate is large, and the standard library is.
-pub(super) fn crate_of(address: usize) -> Option<PathBuf> {
+/// This function is fast. In contrast, the first [lookup](look_up) of an address in a crate takes
+/// time proportional to the size of the crate, and the standard library is large.
+pub(super) fn crate_root_file(address: usize) -> Option<PathBuf> {
     #[cfg(target_os = "linux")]
-    return program::crate_of(address);
+    return program::crate_root_file(address);
     #[cfg(not(target_os = "linux"))]
     return None;
 }
 
-/// Whether the address is in the program itself, and not in a library, where that is known. It may
-/// be asked in a signal handler.
-pub(crate) fn contains(address: usize) -> bool {
+/// Returns whether `address` is in the program's executable rather than in a shared library. The
+/// result is exact only on Linux. This function may be called from a signal handler.
+pub(crate) fn is_in_executable(address: usize) -> bool {
     #[cfg(target_os = "linux")]
-    return program::contains(address);
+    return program::is_in_executable(address);
     #[cfg(not(target_os = "linux"))]
     return address != 0;
 }
 
-/// The file of the running program.
+/// Reads the debug information in the running program's executable.
 #[cfg(target_os = "linux")]
 mod program {
     use std::ffi::c_void;
@@ -87,36 +90,39 @@ mod program {
 
     use super::{Path, Symbol};
 
-    /// The file, as bytes.
-    static FILE: OnceLock<Option<&'static [u8]>> = OnceLock::new();
-    /// What it says, once somebody has asked.
-    static PROGRAM: Mutex<Option<Program>> = Mutex::new(None);
+    /// The contents of the executable, mapped into memory.
+    static EXECUTABLE: OnceLock<Option<&'static [u8]>> = OnceLock::new();
+    /// The parsed debug information. It is loaded on the first lookup.
+    static DEBUG_INFO: Mutex<Option<DebugInfo>> = Mutex::new(None);
 
     type Bytes = EndianSlice<'static, NativeEndian>;
 
-    struct Program {
-        /// Where the code of each crate is, and the crate's first file.
+    struct DebugInfo {
+        /// The address ranges of each crate's code, together with the crate's root source file.
         crates: Vec<(gimli::Range, PathBuf)>,
         lines: Context<Bytes>,
-        /// Functions that were not inlined; the lines have no names for all of them.
+        /// The symbol table, which lists the functions that were not inlined. It provides the names
+        /// that are missing in `lines`.
         functions: SymbolMap<SymbolMapName<'static>>,
     }
 
     pub(super) fn open() -> Option<&'static [u8]> {
-        *FILE.get_or_init(|| {
+        *EXECUTABLE.get_or_init(|| {
             let file = File::open("/proc/self/exe").ok()?;
             let length = usize::try_from(file.metadata().ok()?.len()).ok()?;
-            let (access, kind) = (libc::PROT_READ, libc::MAP_PRIVATE);
-            // SAFETY: the kernel chooses a free place.
-            let place =
-                unsafe { libc::mmap(ptr::null_mut(), length, access, kind, file.as_raw_fd(), 0) };
-            // SAFETY: the file of a running program is not written to, and the memory stays.
-            (place != libc::MAP_FAILED)
-                .then(|| unsafe { std::slice::from_raw_parts(place.cast(), length) })
+            let (protection, flags) = (libc::PROT_READ, libc::MAP_PRIVATE);
+            // SAFETY: the kernel chooses an unused address, so no existing mapping is affected.
+            let mapping = unsafe {
+                libc::mmap(ptr::null_mut(), length, protection, flags, file.as_raw_fd(), 0)
+            };
+            // SAFETY: the executable of a running program is not modified, and the mapping is never
+            // removed.
+            (mapping != libc::MAP_FAILED)
+                .then(|| unsafe { std::slice::from_raw_parts(mapping.cast(), length) })
         })
     }
 
-    impl Program {
+    impl DebugInfo {
         fn read() -> Option<Self> {
             let file = ElfFile64::<object::NativeEndian>::parse(open()?).ok()?;
             let section = |id: addr2line::gimli::SectionId| -> Result<_, object::Error> {
@@ -125,114 +131,134 @@ mod program {
                 Ok(EndianSlice::new(bytes, NativeEndian))
             };
             let dwarf = Dwarf::load(section).ok()?;
-            let crates = crates(&dwarf);
+            let crates = read_crate_ranges(&dwarf);
             let lines = Context::from_dwarf(dwarf).ok()?;
             Some(Self { crates, lines, functions: file.symbol_map() })
         }
 
-        fn crate_of(&self, address: u64) -> Option<&PathBuf> {
-            let is_there =
+        fn crate_root_file(&self, address: u64) -> Option<&PathBuf> {
+            let contains_address =
                 |(range, _): &&(gimli::Range, _)| (range.begin..range.end).contains(&address);
-            self.crates.iter().find(is_there).map(|(_, file)| file)
+            self.crates.iter().find(contains_address).map(|(_, file)| file)
         }
 
-        fn look_up(&self, address: u64, each: &mut impl FnMut(Symbol<'_>)) -> Option<()> {
-            let own_name = self.functions.containing(address).map(SymbolMapName::name);
+        fn look_up(&self, address: u64, callback: &mut impl FnMut(Symbol<'_>)) -> Option<()> {
+            let symbol_name = self.functions.containing(address).map(SymbolMapName::name);
             let mut frames = self.lines.find_frames(address).skip_all_loads().ok()?;
             while let Some(frame) = frames.next().ok()? {
                 let name = frame.function.as_ref().and_then(|function| function.raw_name().ok());
-                let of_none = frame.location.as_ref().is_none_or(|place| place.line.is_none());
-                let place = if of_none { self.line_before(address) } else { frame.location };
-                let place = place.as_ref();
-                each(Symbol {
-                    file: place.and_then(|place| place.file).map(Path::new),
-                    line: place.and_then(|place| place.line).unwrap_or_default(),
-                    column: place.and_then(|place| place.column).unwrap_or_default(),
-                    name: name.as_deref().or(own_name),
+                let has_no_line =
+                    frame.location.as_ref().is_none_or(|location| location.line.is_none());
+                let location = if has_no_line { self.line_before(address) } else { frame.location };
+                let location = location.as_ref();
+                callback(Symbol {
+                    file: location.and_then(|location| location.file).map(Path::new),
+                    line: location.and_then(|location| location.line).unwrap_or_default(),
+                    column: location.and_then(|location| location.column).unwrap_or_default(),
+                    name: name.as_deref().or(symbol_name),
                 });
             }
             Some(())
         }
 
-        /// The line of the closest instruction before this one that belongs to any: the compiler
-        /// moves some to where they belong to none.
+        /// Returns the location of the nearest instruction before `address` that has a source line.
+        /// This is needed because the compiler moves some instructions and leaves them without a
+        /// line.
         fn line_before(&self, address: u64) -> Option<Location<'_>> {
-            /// Bytes that are looked at.
-            const NEAR: u64 = 64;
-            let lines = (1..NEAR).map(|back| self.lines.find_location(address - back).ok()?);
-            lines.flatten().find(|place| place.line.is_some())
+            /// Limit on how many bytes are searched backwards.
+            const MAX_DISTANCE: u64 = 64;
+            let lines = (1..MAX_DISTANCE)
+                .map(|distance| self.lines.find_location(address - distance).ok()?);
+            lines.flatten().find(|location| location.line.is_some())
         }
     }
 
-    /// Each crate is compiled in several parts, and each part has its places and a name like
-    /// `src/lib.rs/@/mine.0123456789abcdef-cgu.0`. What cannot be read is left out.
-    fn crates(dwarf: &Dwarf<Bytes>) -> Vec<(gimli::Range, PathBuf)> {
-        let text = |bytes: Bytes| String::from_utf8_lossy(bytes.slice()).into_owned();
-        let (mut found, mut parts) = (Vec::new(), dwarf.units());
-        while let Ok(Some(part)) = parts.next() {
-            let Ok(part) = dwarf.unit(part) else { continue };
-            let Some(name) = part.name.map(text) else { continue };
-            let folder = part.comp_dir.map(text).unwrap_or_default();
+    /// Returns the address ranges of all crates, together with each crate's root source file.
+    ///
+    /// A crate is compiled in several codegen units. Each unit has its own address ranges, and a
+    /// name like `src/lib.rs/@/mine.0123456789abcdef-cgu.0`. Units that cannot be read are skipped.
+    fn read_crate_ranges(dwarf: &Dwarf<Bytes>) -> Vec<(gimli::Range, PathBuf)> {
+        let to_string = |bytes: Bytes| String::from_utf8_lossy(bytes.slice()).into_owned();
+        let (mut crate_ranges, mut units) = (Vec::new(), dwarf.units());
+        while let Ok(Some(header)) = units.next() {
+            let Ok(unit) = dwarf.unit(header) else { continue };
+            let Some(name) = unit.name.map(to_string) else { continue };
+            let folder = unit.comp_dir.map(to_string).unwrap_or_default();
             let file = Path::new(&folder).join(name.split("/@/").next().unwrap_or_default());
-            let Ok(mut ranges) = dwarf.unit_ranges(&part) else { continue };
+            let Ok(mut ranges) = dwarf.unit_ranges(&unit) else { continue };
             while let Ok(Some(range)) = ranges.next() {
-                found.push((range, file.clone()));
+                crate_ranges.push((range, file.clone()));
             }
         }
-        found
+        crate_ranges
     }
 
-    pub(super) fn look_up(address: usize, each: &mut impl FnMut(Symbol<'_>)) {
-        with_program(address, |program, address| program.look_up(address, each));
+    pub(super) fn look_up(address: usize, callback: &mut impl FnMut(Symbol<'_>)) {
+        with_debug_info(address, |debug_info, address| debug_info.look_up(address, callback));
     }
 
-    pub(super) fn crate_of(address: usize) -> Option<PathBuf> {
-        with_program(address, |program, address| program.crate_of(address).cloned())
+    pub(super) fn crate_root_file(address: usize) -> Option<PathBuf> {
+        with_debug_info(address, |debug_info, address| debug_info.crate_root_file(address).cloned())
     }
 
-    /// Asks the program about the call before this return address, if it is in it.
-    fn with_program<T>(address: usize, ask: impl FnOnce(&Program, u64) -> Option<T>) -> Option<T> {
-        let (start, in_memory) = place();
-        if !in_memory.contains(&address) {
+    /// Calls `query` with the debug information, and with the address of the call that precedes the
+    /// return address `address`. Returns `None` if the address is outside the executable.
+    fn with_debug_info<T>(
+        address: usize,
+        query: impl FnOnce(&DebugInfo, u64) -> Option<T>,
+    ) -> Option<T> {
+        let (start, loaded_range) = executable_layout();
+        if !loaded_range.contains(&address) {
             return None;
         }
-        let mut program = PROGRAM.lock().unwrap_or_else(PoisonError::into_inner);
-        if program.is_none() {
-            *program = Program::read();
+        let mut debug_info = DEBUG_INFO.lock().unwrap_or_else(PoisonError::into_inner);
+        if debug_info.is_none() {
+            *debug_info = DebugInfo::read();
         }
-        ask(program.as_ref()?, (address - start - 1) as u64)
+        query(debug_info.as_ref()?, (address - start - 1) as u64)
     }
 
-    pub(super) fn contains(address: usize) -> bool {
-        place().1.contains(&address)
+    pub(super) fn is_in_executable(address: usize) -> bool {
+        executable_layout().1.contains(&address)
     }
 
-    /// Where in memory the program's address 0 is, and where all of it is.
-    fn place() -> (usize, Range<usize>) {
-        unsafe extern "C" fn first(
-            about: *mut libc::dl_phdr_info,
+    /// Returns the base address of the executable, and the address range that it occupies in
+    /// memory.
+    fn executable_layout() -> (usize, Range<usize>) {
+        unsafe extern "C" fn read_first_object(
+            info: *mut libc::dl_phdr_info,
             _size: usize,
-            to: *mut c_void,
+            result: *mut c_void,
         ) -> i32 {
-            // SAFETY: the linker passes the description of a program, and what we gave it.
-            let (about, to) = unsafe { (&*about, &mut *to.cast::<(usize, Range<usize>)>()) };
-            // SAFETY: that is where the headers are, and how many.
+            // SAFETY: the dynamic linker passes a valid `dl_phdr_info`, and the pointer that we
+            // gave to `dl_iterate_phdr`.
+            let (program_info, layout) =
+                unsafe { (&*info, &mut *result.cast::<(usize, Range<usize>)>()) };
+            // SAFETY: `dlpi_phdr` points to an array of `dlpi_phnum` program headers.
             let headers = unsafe {
-                std::slice::from_raw_parts(about.dlpi_phdr, usize::from(about.dlpi_phnum))
+                std::slice::from_raw_parts(
+                    program_info.dlpi_phdr,
+                    usize::from(program_info.dlpi_phnum),
+                )
             };
-            let start = about.dlpi_addr as usize;
+            let start = program_info.dlpi_addr as usize;
             let end = |header: &libc::Elf64_Phdr| (header.p_vaddr + header.p_memsz) as usize;
-            let loaded = headers.iter().filter(|header| header.p_type == libc::PT_LOAD);
-            // A program at fixed addresses has its address 0 at 0, where nothing of it is.
-            let first = loaded.clone().map(|header| header.p_vaddr as usize).min().unwrap_or(0);
-            *to = (start, start + first..start + loaded.map(end).max().unwrap_or_default());
-            // The first is the program itself.
+            let segments = headers.iter().filter(|header| header.p_type == libc::PT_LOAD);
+            // Start the range at the first segment. An executable with fixed addresses has the base
+            // address 0, but nothing is loaded there.
+            let lowest_address =
+                segments.clone().map(|header| header.p_vaddr as usize).min().unwrap_or(0);
+            *layout = (
+                start,
+                start + lowest_address..start + segments.map(end).max().unwrap_or_default(),
+            );
+            // Return 1 to stop the iteration, because the first object is the executable itself.
             1
         }
-        let mut found = (0, 0..0);
-        // SAFETY: the function gets a place for what it finds.
-        unsafe { libc::dl_iterate_phdr(Some(first), (&raw mut found).cast()) };
-        found
+        let mut layout = (0, 0..0);
+        // SAFETY: the pointer refers to a live variable of the type that the callback writes.
+        unsafe { libc::dl_iterate_phdr(Some(read_first_object), (&raw mut layout).cast()) };
+        layout
     }
 }
 
@@ -247,12 +273,12 @@ mod tests {
 
     #[test]
     fn a_function_is_found_by_its_address() {
-        let mut found = Vec::new();
+        let mut symbols = Vec::new();
         let address = looked_for as fn() -> u32 as usize + 1;
         look_up(address, |symbol| {
-            found.push((symbol.readable_name(), symbol.file.map(Path::to_owned), symbol.line));
+            symbols.push((symbol.readable_name(), symbol.file.map(Path::to_owned), symbol.line));
         });
-        let (name, file, line) = found.pop().expect("a function");
+        let (name, file, line) = symbols.pop().expect("a function");
         assert!(name.unwrap().contains("tests::looked_for"));
         assert!(file.unwrap().ends_with("os/symbols.rs"));
         assert!(looked_for().abs_diff(line) < 3, "{line}");
@@ -260,15 +286,17 @@ mod tests {
 
     #[test]
     fn a_crate_is_known_by_its_first_file() {
-        let own = crate_of(looked_for as fn() -> u32 as usize + 1).expect("this crate");
-        assert!(own.ends_with("labrt/src/lib.rs"), "{own:?}");
-        let of_std = crate_of(std::env::current_dir as fn() -> _ as usize + 1).expect("std");
-        assert!(of_std.ends_with("library/std/src/lib.rs"), "{of_std:?}");
+        let labrt_root =
+            crate_root_file(looked_for as fn() -> u32 as usize + 1).expect("this crate");
+        assert!(labrt_root.ends_with("labrt/src/lib.rs"), "{labrt_root:?}");
+        let std_root =
+            crate_root_file(std::env::current_dir as fn() -> _ as usize + 1).expect("std");
+        assert!(std_root.ends_with("library/std/src/lib.rs"), "{std_root:?}");
     }
 
     #[test]
     fn nothing_is_known_of_an_address_elsewhere() {
-        assert_eq!(crate_of(1), None);
+        assert_eq!(crate_root_file(1), None);
         look_up(1, |symbol| panic!("{symbol:?}"));
     }
 }

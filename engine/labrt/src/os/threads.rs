@@ -1,107 +1,110 @@
-//! Lists the OS threads of this process, and interrupts them, one after another, to see where they
-//! are.
+//! Lists the OS threads of this process, and captures their backtraces by interrupting one thread
+//! at a time.
 //!
-//! Each goes on afterwards. A system call that it was in may end early, as after any signal, which
-//! the standard library's own waits do not mind.
+//! An interrupted thread continues afterwards. As with any signal, a system call in progress may
+//! return early. The standard library's blocking functions handle that case.
 
 use std::ffi::{c_int, c_void};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, Once, PoisonError};
 use std::time::{Duration, Instant};
 
-use super::{Frames, processor, signals};
+use super::{Frames, cpu_time, signals};
 
-/// The number of a thread, as the system counts them.
-pub(crate) type Id = libc::pid_t;
+/// The kernel's ID of a thread.
+pub(crate) type ThreadId = libc::pid_t;
 
-/// The signal that interrupts; Rust programs use it for nothing else, and a simulated world has
-/// another one for itself.
-const SIGNAL: c_int = libc::SIGVTALRM;
-/// How long a thread may take to answer.
-const ANSWER_WITHIN: Duration = Duration::from_millis(500);
+/// The signal that requests a backtrace. Rust programs do not use this signal for anything else,
+/// and the simulation's supervisor uses a different signal.
+const BACKTRACE_SIGNAL: c_int = libc::SIGVTALRM;
+/// Maximum time to wait for an interrupted thread to provide its backtrace.
+const RESPONSE_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// The answer of the thread that was interrupted last.
-static ANSWER: Mutex<Option<Frames>> = Mutex::new(None);
-static ANSWERED: AtomicBool = AtomicBool::new(false);
+/// The backtrace of the most recently interrupted thread.
+static CAPTURED_FRAMES: Mutex<Option<Frames>> = Mutex::new(None);
+static HANDLER_FINISHED: AtomicBool = AtomicBool::new(false);
 
-/// The threads that this process has started and that have not ended. The system has such a list
-/// too, in `/proc/self/task`, but a process that a confined one has started cannot read it.
-static STARTED: Mutex<Vec<Id>> = Mutex::new(Vec::new());
+/// The IDs of the live threads that this process has spawned. `/proc/self/task` has the same
+/// information, but a process that was started by a sandboxed process cannot read it.
+static LIVE_THREADS: Mutex<Vec<ThreadId>> = Mutex::new(Vec::new());
 
-/// A thread on the list.
-struct Listed(Id);
+/// A thread's entry in `LIVE_THREADS`. Dropping this value removes the entry.
+struct Registration(ThreadId);
 
 thread_local! {
-    static LISTED: Listed = {
-        let me = own();
-        STARTED.lock().unwrap_or_else(PoisonError::into_inner).push(me);
-        Listed(me)
+    static REGISTRATION: Registration = {
+        let id = current_thread_id();
+        LIVE_THREADS.lock().unwrap_or_else(PoisonError::into_inner).push(id);
+        Registration(id)
     };
 }
 
-/// Lists the calling thread until it ends, however it does.
-pub(super) fn list_own() {
-    LISTED.with(|_| ());
+/// Adds the calling thread to `LIVE_THREADS`. The entry is removed when the thread exits,
+/// regardless of how it exits.
+pub(super) fn register_current_thread() {
+    REGISTRATION.with(|_| ());
 }
 
-impl Drop for Listed {
+impl Drop for Registration {
     fn drop(&mut self) {
-        STARTED.lock().unwrap_or_else(PoisonError::into_inner).retain(|id| *id != self.0);
+        LIVE_THREADS.lock().unwrap_or_else(PoisonError::into_inner).retain(|id| *id != self.0);
     }
 }
 
-/// The calling thread.
-fn own() -> Id {
-    // SAFETY: it only names the calling thread.
+/// Returns the ID of the calling thread.
+fn current_thread_id() -> ThreadId {
+    // SAFETY: `gettid` only returns the ID of the calling thread.
     unsafe { libc::gettid() }
 }
 
-/// All threads of this process but the calling one.
-pub(crate) fn others() -> Vec<Id> {
-    // SAFETY: it only names this process, as the system names its first thread.
-    let first = unsafe { libc::getpid() };
-    let mut threads = STARTED.lock().unwrap_or_else(PoisonError::into_inner).clone();
-    threads.push(first);
-    threads.retain(|id| *id != own());
+/// Returns the IDs of all threads of this process, except for the calling thread.
+pub(crate) fn other_threads() -> Vec<ThreadId> {
+    // SAFETY: `getpid` only returns the process ID, which is also the ID of the main thread.
+    let main_thread = unsafe { libc::getpid() };
+    let mut threads = LIVE_THREADS.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    threads.push(main_thread);
+    threads.retain(|id| *id != current_thread_id());
     threads
 }
 
-/// The processor time that a thread has used; none when it has ended.
-pub(crate) fn processor_time(thread: Id) -> Option<Duration> {
-    processor::of_thread(thread)
+/// Returns the CPU time that a thread has used, or `None` if the thread has exited.
+pub(crate) fn thread_cpu_time(thread: ThreadId) -> Option<Duration> {
+    cpu_time::for_thread(thread)
 }
 
-/// The calls that a thread is in; none when it does not answer.
-pub(crate) fn stack(thread: Id) -> Option<Frames> {
-    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    let _one = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+/// Interrupts a thread and returns its backtrace. Returns `None` if the thread does not respond in
+/// time.
+pub(crate) fn capture_backtrace(thread: ThreadId) -> Option<Frames> {
+    static INTERRUPT_LOCK: Mutex<()> = Mutex::new(());
+    let _guard = INTERRUPT_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
     install_handler();
-    ANSWERED.store(false, Ordering::Release);
-    // SAFETY: both calls take and return numbers; the handler is installed.
-    unsafe { libc::syscall(libc::SYS_tgkill, libc::getpid(), thread, SIGNAL) };
-    let asked = Instant::now();
-    while !ANSWERED.load(Ordering::Acquire) {
-        if asked.elapsed() > ANSWER_WITHIN {
+    HANDLER_FINISHED.store(false, Ordering::Release);
+    // SAFETY: both calls take and return only integers. The signal handler is installed.
+    unsafe { libc::syscall(libc::SYS_tgkill, libc::getpid(), thread, BACKTRACE_SIGNAL) };
+    let signal_time = Instant::now();
+    while !HANDLER_FINISHED.load(Ordering::Acquire) {
+        if signal_time.elapsed() > RESPONSE_TIMEOUT {
             return None;
         }
         std::thread::sleep(Duration::from_micros(100));
     }
-    ANSWER.lock().unwrap_or_else(PoisonError::into_inner).take()
+    CAPTURED_FRAMES.lock().unwrap_or_else(PoisonError::into_inner).take()
 }
 
 fn install_handler() {
     static ONCE: Once = Once::new();
-    // It runs on the thread's own stack: the other one is small.
+    // Run the handler on the thread's normal stack, because the alternate signal stack is small.
     ONCE.call_once(|| {
-        let _ = signals::handle(SIGNAL, answer, libc::SA_RESTART);
+        let _ = signals::set_handler(BACKTRACE_SIGNAL, handle_signal, libc::SA_RESTART);
     });
 }
 
-/// Runs on the interrupted thread. Nobody else holds the lock for longer than a moment.
-extern "C" fn answer(_signal: c_int, _info: *mut libc::siginfo_t, _thread: *mut c_void) {
+/// Captures the backtrace of the interrupted thread. Other threads hold the lock of
+/// `CAPTURED_FRAMES` only briefly.
+extern "C" fn handle_signal(_signal: c_int, _info: *mut libc::siginfo_t, _thread: *mut c_void) {
     let frames = Frames::capture();
-    if let Ok(mut answer) = ANSWER.try_lock() {
-        *answer = Some(frames);
+    if let Ok(mut captured) = CAPTURED_FRAMES.try_lock() {
+        *captured = Some(frames);
     }
-    ANSWERED.store(true, Ordering::Release);
+    HANDLER_FINISHED.store(true, Ordering::Release);
 }

@@ -1,8 +1,8 @@
-//! The real world: OS threads, the wall clock, the locks of the standard library.
+//! Runs a program on the real clock, with OS threads and the standard library's locks.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`pool`] | OS threads, kept and used again |
+//! | [`pool`] | a pool of reusable OS threads |
 
 pub(crate) mod pool;
 
@@ -13,27 +13,27 @@ use std::time::{Duration, Instant};
 use crate::panics;
 use crate::sim::task::ThreadIdentity;
 use crate::verdict::{RuntimeFailure, VerdictKind};
-use crate::world::{Config, Ending, Stats};
+use crate::world::{Config, EndReason, Stats};
 
-/// A real world.
+/// The shared state of a run on the real clock.
 pub(crate) struct RealWorld {
-    started: Instant,
+    start_time: Instant,
     seed: u64,
-    limit: Option<Duration>,
-    threads: AtomicU64,
+    time_limit: Option<Duration>,
+    seed_counter: AtomicU64,
     state: Mutex<State>,
     ended: Condvar,
 }
 
 #[derive(Default)]
 struct State {
-    ending: Option<Ending>,
+    ending: Option<EndReason>,
     notes: Vec<String>,
 }
 
 impl RealWorld {
-    /// Ends the world; the calling thread never goes on.
-    pub(crate) fn end(&self, ending: Ending) -> ! {
+    /// Ends the run, and parks the calling thread forever.
+    pub(crate) fn end(&self, ending: EndReason) -> ! {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.ending.get_or_insert(ending);
         drop(state);
@@ -43,37 +43,39 @@ impl RealWorld {
         }
     }
 
-    /// Adds a note to what the run leaves behind.
-    pub(crate) fn note(&self, note: String) {
+    /// Adds a note to the statistics of the run, unless the same note exists already.
+    pub(crate) fn add_note(&self, note: String) {
         let notes = &mut self.state.lock().unwrap_or_else(PoisonError::into_inner).notes;
         if !notes.contains(&note) {
             notes.push(note);
         }
     }
 
-    /// Wall time since the world began.
+    /// Returns the wall-clock time since the run started.
     pub(crate) fn elapsed(&self) -> Duration {
-        self.started.elapsed()
+        self.start_time.elapsed()
     }
 
-    /// A seed for a thread's generator: another for each call.
+    /// Returns a seed for a thread's random number generator. Each call returns a different seed.
     pub(crate) fn next_seed(&self) -> u64 {
-        self.seed ^ self.threads.fetch_add(1, Ordering::Relaxed).wrapping_mul(0x9e37_79b9_7f4a_7c15)
+        self.seed
+            ^ self.seed_counter.fetch_add(1, Ordering::Relaxed).wrapping_mul(0x9e37_79b9_7f4a_7c15)
     }
 
-    /// Waits until the world has ended or its limit has passed.
-    fn wait(&self) -> (Ending, Vec<String>) {
+    /// Blocks until the run has ended or has exceeded its time limit. Returns the reason for the
+    /// end, and the notes.
+    fn wait_for_end(&self) -> (EndReason, Vec<String>) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         while state.ending.is_none() {
-            let left = self.limit.map(|limit| limit.saturating_sub(self.elapsed()));
-            state = match left {
+            let remaining = self.time_limit.map(|limit| limit.saturating_sub(self.elapsed()));
+            state = match remaining {
                 Some(Duration::ZERO) => {
-                    state.ending = Some(Ending::Verdict(out_of_time(self.limit)));
+                    state.ending = Some(EndReason::Verdict(time_limit_failure(self.time_limit)));
                     state
                 }
-                Some(left) => {
-                    let waited = self.ended.wait_timeout(state, left);
-                    waited.unwrap_or_else(PoisonError::into_inner).0
+                Some(remaining) => {
+                    let wait_result = self.ended.wait_timeout(state, remaining);
+                    wait_result.unwrap_or_else(PoisonError::into_inner).0
                 }
                 None => self.ended.wait(state).unwrap_or_else(PoisonError::into_inner),
             };
@@ -83,7 +85,7 @@ impl RealWorld {
     }
 }
 
-fn out_of_time(limit: Option<Duration>) -> RuntimeFailure {
+fn time_limit_failure(limit: Option<Duration>) -> RuntimeFailure {
     let limit = limit.unwrap_or_default().as_secs_f64();
     RuntimeFailure::new(
         VerdictKind::TimeLimit,
@@ -91,32 +93,33 @@ fn out_of_time(limit: Option<Duration>) -> RuntimeFailure {
     )
 }
 
-/// Runs `main` and every thread it starts until the world ends.
-pub(crate) fn run(config: &Config, main: Box<dyn FnOnce() + Send>) -> (Ending, Stats) {
+/// Runs `main` on the real clock, and blocks until the run ends.
+pub(crate) fn run(config: &Config, main: Box<dyn FnOnce() + Send>) -> (EndReason, Stats) {
     let world: &'static RealWorld = Box::leak(Box::new(RealWorld {
-        started: Instant::now(),
+        start_time: Instant::now(),
         seed: config.seed,
-        limit: config.time_limit,
-        threads: AtomicU64::new(1),
+        time_limit: config.time_limit,
+        seed_counter: AtomicU64::new(1),
         state: Mutex::default(),
         ended: Condvar::new(),
     }));
     let main_thread = ThreadIdentity { name: Some("main".into()), ..ThreadIdentity::default() };
-    pool::start(Some(world), main_thread, main);
-    let (ending, notes) = world.wait();
+    pool::spawn(Some(world), main_thread, main);
+    let (ending, notes) = world.wait_for_end();
     let stats = Stats { time: world.elapsed(), notes, ..Stats::default() };
     (ending, stats)
 }
 
-/// Runs a lab thread's body; a panic that leaves it ends the world.
+/// Runs the body of a lab thread. An uncaught panic ends the run that the thread belongs to, if
+/// any.
 fn run_body(world: Option<&'static RealWorld>, label: &str, body: impl FnOnce()) {
-    let Err(panic) = panics::catch(body) else { return };
+    let Err(panic) = panics::catch_panic(body) else { return };
     if let Some(world) = world {
-        world.end(Ending::Verdict(panic.into_verdict(label)));
+        world.end(EndReason::Verdict(panic.into_verdict(label)));
     }
 }
 
-/// Wall time since this was first asked for.
+/// Returns the wall-clock time since the first call to this function.
 pub(crate) fn process_time() -> Duration {
     static START: OnceLock<Instant> = OnceLock::new();
     START.get_or_init(Instant::now).elapsed()

@@ -1,10 +1,12 @@
-//! OS threads, kept and used again: a new one takes some 80 µs, one that is kept a few.
+//! A pool of reusable OS threads. Creating a thread takes about 80 µs, while reusing one takes a
+//! few µs.
 //!
-//! The thread that finished last is used first, since its caches are warm. An idle one spins for a
-//! while before it sleeps, so that the next job (the handler of the next RPC, most often) reaches
-//! it without a trip through the kernel. How long it spins is learnt: each time that nothing came
-//! the budget is halved, each time that something came it is restored. Nobody spins on a machine
-//! with one processor.
+//! The most recently idle thread is used first, because its CPU caches are warm. An idle thread
+//! spins for a while before it sleeps, so that it can receive the next job (usually an RPC handler)
+//! without a system call.
+//!
+//! The spin time is adaptive. It is halved whenever no job arrives, and reset whenever a job
+//! arrives. Threads do not spin on a machine with a single CPU.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -19,27 +21,28 @@ use super::{RealWorld, run_body};
 use crate::context;
 use crate::sim::task::{Label, ThreadIdentity};
 
-/// A body to run, in a world or in none.
+/// A closure that a pool thread runs.
 type Job = Box<dyn FnOnce() + Send>;
 
-/// The most OS threads at once; further jobs wait in a queue.
+/// Maximum number of OS threads in the pool. Further jobs wait in a queue.
 const MAX_THREADS: usize = 8_000;
-/// The longest that an idle thread spins, in nanoseconds.
-const SPIN_NS: u64 = 150_000;
-/// Below this it is not worth spinning at all.
+/// Maximum time that an idle thread spins, in nanoseconds.
+const MAX_SPIN_NS: u64 = 150_000;
+/// Minimum useful spin time, in nanoseconds. If the adaptive spin time is shorter, an idle thread
+/// does not spin at all.
 const MIN_SPIN_NS: u64 = 2_000;
-/// Stack of a lab thread's OS thread, in bytes; the same as in a simulated world would be small for
-/// code that calls the system.
+/// Stack size of a pool thread, in bytes. It is larger than in a simulation, because code that
+/// calls the operating system needs more stack.
 const STACK_BYTES: usize = 512 * 1024;
 
-/// The name and number of the lab thread that an OS thread runs, and what it belongs to.
+/// The identity and the creation number of the lab thread that an OS thread is running.
 #[derive(Default)]
-struct Names {
+struct ThreadInfo {
     identity: ThreadIdentity,
     ordinal: u32,
 }
 
-impl Names {
+impl ThreadInfo {
     fn label(&self) -> Label<'_> {
         let ThreadIdentity { name, server, .. } = &self.identity;
         Label { server: server.as_deref(), name: name.as_deref(), ordinal: self.ordinal }
@@ -47,14 +50,15 @@ impl Names {
 }
 
 thread_local! {
-    static NAMES: RefCell<Names> = RefCell::default();
-    /// Whether the last thread that this one started was spinning when it got its job.
-    static LAST_WAS_HOT: Cell<bool> = const { Cell::new(false) };
+    /// The identity of the lab thread that this OS thread is running.
+    static CURRENT_THREAD: RefCell<ThreadInfo> = RefCell::default();
+    /// Whether the last job that this thread submitted went to a pool thread that was spinning.
+    static LAST_WORKER_WAS_SPINNING: Cell<bool> = const { Cell::new(false) };
 }
 
 struct Pool {
     state: Mutex<State>,
-    /// How long an idle thread spins, in nanoseconds.
+    /// The current time that an idle thread spins before it sleeps, in nanoseconds.
     spin_ns: AtomicU64,
 }
 
@@ -68,14 +72,14 @@ struct State {
 
 static POOL: Pool = Pool {
     state: Mutex::new(State { idle: Vec::new(), threads: 0, queue: VecDeque::new(), created: 0 }),
-    spin_ns: AtomicU64::new(SPIN_NS),
+    spin_ns: AtomicU64::new(MAX_SPIN_NS),
 };
 
-fn state() -> MutexGuard<'static, State> {
+fn lock_state() -> MutexGuard<'static, State> {
     POOL.state.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Where an idle thread gets its next job.
+/// The slot through which an idle pool thread receives its next job.
 #[derive(Default)]
 struct Mailbox {
     status: AtomicU8,
@@ -83,59 +87,59 @@ struct Mailbox {
     owner: OnceLock<Thread>,
 }
 
-/// The owner spins, looking for a job.
+/// Mailbox status: the owning thread is spinning while it waits for a job.
 const SPINNING: u8 = 0;
-/// The owner sleeps and must be woken.
+/// Mailbox status: the owning thread is parked and must be unparked.
 const PARKED: u8 = 1;
-/// There is a job.
-const FULL: u8 = 2;
+/// Mailbox status: a job has been delivered.
+const HAS_JOB: u8 = 2;
 
-/// Runs `body` on a thread of the pool, as a lab thread of `world`. The thread's server and group
-/// are those of the current thread unless `identity` names them.
+/// Runs `body` on a pool thread, as a lab thread of the run `world`. The new thread inherits the
+/// server and the group of the current thread, unless `identity` specifies them.
 ///
 /// # Panics
-/// When the system refuses even a first thread.
-pub(crate) fn start(world: Option<&'static RealWorld>, mut identity: ThreadIdentity, body: Job) {
-    NAMES.with_borrow(|starter| {
-        identity.server = identity.server.take().or_else(|| starter.identity.server.clone());
-        identity.group = identity.group.take().or_else(|| starter.identity.group.clone());
+/// Panics if the pool has no threads and the operating system cannot create one.
+pub(crate) fn spawn(world: Option<&'static RealWorld>, mut identity: ThreadIdentity, body: Job) {
+    CURRENT_THREAD.with_borrow(|parent| {
+        identity.server = identity.server.take().or_else(|| parent.identity.server.clone());
+        identity.group = identity.group.take().or_else(|| parent.identity.group.clone());
     });
     if let Some(group) = &identity.group {
-        group.joined();
+        group.add_thread();
     }
-    let mut pool = state();
+    let mut pool = lock_state();
     pool.created += 1;
-    let names = Names { identity, ordinal: pool.created };
+    let info = ThreadInfo { identity, ordinal: pool.created };
     let job: Job = Box::new(move || {
         context::enter_real(world);
-        let label = names.label().to_string();
-        NAMES.set(names);
+        let label = info.label().to_string();
+        CURRENT_THREAD.set(info);
         run_body(world, &label, body);
-        if let Some(group) = NAMES.take().identity.group {
-            group.left();
+        if let Some(group) = CURRENT_THREAD.take().identity.group {
+            group.remove_thread();
         }
         context::enter_real(None);
     });
-    LAST_WAS_HOT.set(false);
+    LAST_WORKER_WAS_SPINNING.set(false);
     if let Some(mailbox) = pool.idle.pop() {
         drop(pool);
         deliver(&mailbox, job);
         return;
     }
     pool.queue.push_back(job);
-    let room = pool.threads < MAX_THREADS;
-    pool.threads += usize::from(room);
+    let can_grow = pool.threads < MAX_THREADS;
+    pool.threads += usize::from(can_grow);
     drop(pool);
-    if room && create().is_ok() {
+    if can_grow && spawn_worker().is_ok() {
         return;
     }
-    let mut pool = state();
-    pool.threads -= usize::from(room);
+    let mut pool = lock_state();
+    pool.threads -= usize::from(can_grow);
     let threads = pool.threads;
     drop(pool);
     assert!(threads > 0, "the system refuses the first thread");
     if let Some(world) = world {
-        world.note(format!(
+        world.add_note(format!(
             "{threads} threads were alive, which is the limit; new ones had to wait until one of \
              them ended"
         ));
@@ -144,17 +148,17 @@ pub(crate) fn start(world: Option<&'static RealWorld>, mut identity: ThreadIdent
 
 fn deliver(mailbox: &Mailbox, job: Job) {
     *mailbox.job.lock().unwrap_or_else(PoisonError::into_inner) = Some(job);
-    let before = mailbox.status.swap(FULL, Ordering::AcqRel);
-    LAST_WAS_HOT.set(before == SPINNING);
-    if before == PARKED
+    let previous = mailbox.status.swap(HAS_JOB, Ordering::AcqRel);
+    LAST_WORKER_WAS_SPINNING.set(previous == SPINNING);
+    if previous == PARKED
         && let Some(owner) = mailbox.owner.get()
     {
         owner.unpark();
     }
 }
 
-/// Adds a thread, which takes its first job from the queue.
-fn create() -> io::Result<()> {
+/// Adds an OS thread to the pool. The new thread takes its first job from the queue.
+fn spawn_worker() -> io::Result<()> {
     std::thread::Builder::new()
         .name("lab".into())
         .stack_size(STACK_BYTES)
@@ -170,7 +174,7 @@ fn create() -> io::Result<()> {
 
 fn next_job(mailbox: &Arc<Mailbox>) -> Job {
     {
-        let mut pool = state();
+        let mut pool = lock_state();
         if let Some(job) = pool.queue.pop_front() {
             return job;
         }
@@ -184,85 +188,87 @@ fn next_job(mailbox: &Arc<Mailbox>) -> Job {
 
 fn wait_for_job(mailbox: &Mailbox) {
     let budget = POOL.spin_ns.load(Ordering::Relaxed);
-    let is_full = || mailbox.status.load(Ordering::Acquire) == FULL;
+    let has_job = || mailbox.status.load(Ordering::Acquire) == HAS_JOB;
     if budget >= MIN_SPIN_NS && may_spin() {
-        if spin_until(Duration::from_nanos(budget), is_full) {
-            POOL.spin_ns.store(SPIN_NS, Ordering::Relaxed);
+        if spin_until(Duration::from_nanos(budget), has_job) {
+            POOL.spin_ns.store(MAX_SPIN_NS, Ordering::Relaxed);
             return;
         }
         POOL.spin_ns.store(budget / 2, Ordering::Relaxed);
     }
-    let parked =
+    let park_result =
         mailbox.status.compare_exchange(SPINNING, PARKED, Ordering::AcqRel, Ordering::Acquire);
-    if parked.is_ok() {
-        while !is_full() {
+    if park_result.is_ok() {
+        while !has_job() {
             std::thread::park();
         }
-        // Somebody needed a thread after all: spin again next time.
-        POOL.spin_ns.store(SPIN_NS, Ordering::Relaxed);
+        // A job did arrive eventually, so reset the spin time to its maximum.
+        POOL.spin_ns.store(MAX_SPIN_NS, Ordering::Relaxed);
     }
 }
 
-/// Whether there is a processor to spin on while others work.
+/// Returns whether spinning is useful, which is the case if more than one CPU is available.
 pub(crate) fn may_spin() -> bool {
     static PROCESSORS: OnceLock<usize> = OnceLock::new();
     *PROCESSORS.get_or_init(|| std::thread::available_parallelism().map_or(1, usize::from)) > 1
 }
 
-/// Spins until `done` or for `budget`, giving the processor up in between; whether it was done.
-pub(crate) fn spin_until(budget: Duration, done: impl Fn() -> bool) -> bool {
-    const LOOKS: u32 = 32;
+/// Spins until `is_done` returns `true` or `budget` has elapsed, and periodically yields the CPU.
+/// Returns the last result of `is_done`.
+pub(crate) fn spin_until(budget: Duration, is_done: impl Fn() -> bool) -> bool {
+    const POLLS_PER_YIELD: u32 = 32;
     let start = Instant::now();
     loop {
-        for _ in 0..LOOKS {
-            if done() {
+        for _ in 0..POLLS_PER_YIELD {
+            if is_done() {
                 return true;
             }
             std::hint::spin_loop();
         }
         if start.elapsed() >= budget {
-            return done();
+            return is_done();
         }
         std::thread::yield_now();
     }
 }
 
-/// Whether the last thread that this one started took its job while it was spinning: then what it
-/// was asked for is likely near.
-pub(crate) fn last_was_hot() -> bool {
-    LAST_WAS_HOT.get()
+/// Returns whether the last job that this thread submitted went to a spinning pool thread. If so,
+/// the job's result is likely to arrive soon.
+pub(crate) fn last_worker_was_spinning() -> bool {
+    LAST_WORKER_WAS_SPINNING.get()
 }
 
-/// The current thread's name for people.
+/// Returns the display name of the current thread.
 pub(crate) fn current_label() -> String {
-    NAMES.with_borrow(|names| names.label().to_string())
+    CURRENT_THREAD.with_borrow(|info| info.label().to_string())
 }
 
-/// The current thread's number among those that the pool was given; 0 for another.
+/// Returns the creation number of the current lab thread, or 0 if the thread does not belong to the
+/// pool.
 pub(crate) fn current_ordinal() -> u32 {
-    NAMES.with_borrow(|names| names.ordinal)
+    CURRENT_THREAD.with_borrow(|info| info.ordinal)
 }
 
-/// Whom the current thread works for, if somebody was named.
-pub(crate) fn current_works_for() -> Option<u32> {
-    NAMES.with_borrow(|names| names.identity.works_for)
+/// Returns the ID of the caller on whose behalf the current thread works, if one was set.
+pub(crate) fn current_caller_id() -> Option<u32> {
+    CURRENT_THREAD.with_borrow(|info| info.identity.caller_id)
 }
 
-/// Writes the current thread's name for people, without allocating.
-pub(crate) fn write_current_label(to: &mut dyn fmt::Write) -> fmt::Result {
-    NAMES.with_borrow(|names| write!(to, "{}", names.label()))
+/// Writes the display name of the current thread, without allocating.
+pub(crate) fn write_current_label(writer: &mut dyn fmt::Write) -> fmt::Result {
+    CURRENT_THREAD.with_borrow(|info| write!(writer, "{}", info.label()))
 }
 
-/// The current thread takes a lock at `at`.
-pub(crate) fn locks(at: &'static Location<'static>) {
-    NAMES.with_borrow(|names| {
-        if let Some(group) = &names.identity.group {
-            group.locks(at);
+/// Records in the current thread's group that the thread takes a lock at `location`.
+pub(crate) fn record_lock(location: &'static Location<'static>) {
+    CURRENT_THREAD.with_borrow(|info| {
+        if let Some(group) = &info.identity.group {
+            group.record_lock(location);
         }
     });
 }
 
-/// Changes the server that the current thread belongs to; returns the one before.
+/// Sets the server that the current thread belongs to, and returns the previous server.
 pub(crate) fn set_current_server(server: Option<Arc<str>>) -> Option<Arc<str>> {
-    NAMES.with_borrow_mut(|names| std::mem::replace(&mut names.identity.server, server))
+    CURRENT_THREAD.with_borrow_mut(|info| std::mem::replace(&mut info.identity.server, server))
 }

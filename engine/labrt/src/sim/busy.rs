@@ -1,67 +1,89 @@
-//! Threads that look again and again instead of waiting.
+//! Detects threads that busy-wait, which means that they poll in a loop instead of blocking.
 //!
-//! A thread *rests* when it waits until somebody wakes it, or for a while. What holds it up against
-//! its will, a lock or the policy, is no rest, and neither is a sleep that is over at once. The
-//! steps since its last rest say how busy it is: work takes few of them, since a step is a call
-//! into labrt and not an instruction.
+//! Each thread counts its steps since it last *rested*. A thread rests when it blocks until it is
+//! woken, or for a significant time. Waiting for a lock, a delay by the scheduling policy and a
+//! very short sleep do not count as rests.
+//!
+//! A high count indicates busy-waiting. Real computation takes few steps, because a step is a call
+//! into labrt and not a CPU instruction.
 
 use std::panic::Location;
 
-use super::findings::busy_wait;
-use super::state::Core;
-use super::task::{Slot, WaitFor, Woken};
-use crate::os::places;
-use crate::world::{Busy, Ending};
+use super::findings::busy_wait_failure;
+use super::state::SimCore;
+use super::task::{Slot, WaitFor, WakeReason};
+use crate::os::source_paths;
+use crate::world::{Busy, EndReason};
 
-/// Steps without a rest after which a thread is told of.
-pub(super) const MANY_STEPS: u32 = 20_000;
-/// As many steps more are looked at for the place that is told: loops are shorter, so each finds
-/// the same one.
-const LOOKED_AT: u32 = 100;
-/// Steps without a rest after which the world ends.
-pub(super) const TOO_MANY_STEPS: u32 = 1_000_000;
-/// A wait that ends by itself before so many virtual nanoseconds is no rest.
-const SHORTEST_REST_NS: u64 = 100_000;
-/// A mutex of std and a condition variable of std are not told from each other: so much waiting for
-/// one of them makes up for one step.
-const STD_WAIT_A_STEP_NS: u64 = 10_000;
+/// Number of steps without blocking after which a thread is reported as busy-waiting.
+pub(super) const BUSY_WARNING_STEPS: u32 = 20_000;
+/// Number of additional steps that are sampled to choose the reported source location. A polling
+/// loop has fewer steps than this, so the same loop always yields the same location.
+const LOCATION_SAMPLE_STEPS: u32 = 100;
+/// Maximum number of steps that a thread may take without blocking. If a thread exceeds it, the run
+/// fails.
+pub(super) const MAX_BUSY_STEPS: u32 = 1_000_000;
+/// Minimum duration of a sleep or timeout that resets a thread's busy-wait counter, in simulated
+/// nanoseconds.
+const MIN_REST_NS: u64 = 100_000;
+/// Waiting this many nanoseconds on a std lock or condition variable reduces the busy-wait counter
+/// by one step. The counter is not reset, because the runtime cannot distinguish std's locks from
+/// its condition variables.
+const STD_WAIT_NS_PER_STEP: u64 = 10_000;
 
-impl Core {
-    /// The thread has waited since the virtual nanosecond `since`.
+impl SimCore {
+    /// Updates a thread's busy-wait counter after a wait has ended. `wait_start` is the start of
+    /// the wait, in simulated nanoseconds.
     #[inline]
-    pub(super) fn has_waited(&mut self, slot: Slot, wait: WaitFor, woken: Woken, since: u64) {
-        let waited = self.now.saturating_sub(since);
+    pub(super) fn update_busy_steps(
+        &mut self,
+        slot: Slot,
+        wait: WaitFor,
+        wake_reason: WakeReason,
+        wait_start: u64,
+    ) {
+        let waited_ns = self.now.saturating_sub(wait_start);
         let task = self.tasks.get_mut(slot);
         match wait {
             WaitFor::Delay | WaitFor::Lock(_) => {}
             WaitFor::StdLock => {
-                let steps = u32::try_from(waited / STD_WAIT_A_STEP_NS).unwrap_or(u32::MAX);
-                task.steps = task.steps.saturating_sub(steps);
+                let steps = u32::try_from(waited_ns / STD_WAIT_NS_PER_STEP).unwrap_or(u32::MAX);
+                task.busy_steps = task.busy_steps.saturating_sub(steps);
             }
-            _ if woken == Woken::TimedOut && waited < SHORTEST_REST_NS => {}
-            _ => task.steps = 0,
+            _ if wake_reason == WakeReason::TimedOut && waited_ns < MIN_REST_NS => {}
+            _ => task.busy_steps = 0,
         }
     }
 
-    /// The running thread has made [`MANY_STEPS`] or more without a rest, the last of them at `at`.
+    /// Handles a step at `location` by a thread that has taken at least [`BUSY_WARNING_STEPS`]
+    /// steps without blocking. Reports the thread as busy-waiting, and ends the simulation if the
+    /// thread exceeds `MAX_BUSY_STEPS`.
     #[cold]
-    pub(super) fn is_busy(&mut self, at: &'static Location<'static>) {
-        let task = self.tasks.get_mut(self.slot);
-        let place = |at: &Location<'static>| (at.file(), at.line(), at.column());
-        let first = match task.busy_at {
-            Some(first) if task.steps > MANY_STEPS && place(first) <= place(at) => first,
-            _ => at,
-        };
-        task.busy_at = Some(first);
-        if task.steps == MANY_STEPS + LOOKED_AT {
-            let at = places::of_call(first).unwrap_or_else(|| "std::thread::yield_now".to_owned());
-            let thread = task.name.as_deref().unwrap_or_default().to_owned();
-            if !self.busy.iter().any(|known| known.thread == thread) {
-                self.busy.push(Busy { thread, at });
+    pub(super) fn record_busy_step(&mut self, location: &'static Location<'static>) {
+        let task = self.tasks.get_mut(self.current_slot);
+        let sort_key =
+            |location: &Location<'static>| (location.file(), location.line(), location.column());
+        let earliest = match task.busy_location {
+            Some(earliest)
+                if task.busy_steps > BUSY_WARNING_STEPS
+                    && sort_key(earliest) <= sort_key(location) =>
+            {
+                earliest
             }
-        } else if task.steps > TOO_MANY_STEPS {
+            _ => location,
+        };
+        task.busy_location = Some(earliest);
+        if task.busy_steps == BUSY_WARNING_STEPS + LOCATION_SAMPLE_STEPS {
+            let location_text = source_paths::format_call_site(earliest)
+                .unwrap_or_else(|| "std::thread::yield_now".to_owned());
+            let thread = task.name.as_deref().unwrap_or_default().to_owned();
+            if !self.busy_threads.iter().any(|reported| reported.thread == thread) {
+                self.busy_threads.push(Busy { thread, at: location_text });
+            }
+        } else if task.busy_steps > MAX_BUSY_STEPS {
             let label = task.label();
-            self.ending.get_or_insert_with(|| Ending::Verdict(busy_wait(&label, at)));
+            self.ending
+                .get_or_insert_with(|| EndReason::Verdict(busy_wait_failure(&label, location)));
         }
     }
 }

@@ -1,72 +1,85 @@
-//! The first [`Clue`] of a world, and the one that the runtime finds itself: a thread that sleeps
-//! or blocks while others wait for its lock.
+//! Stores the first [`Clue`] of a simulation. A clue is a mistake that may explain a later failure.
+//!
+//! This module also detects one such mistake, which is a thread that sleeps or blocks while other
+//! threads wait for its lock.
 
 use protocol::clue::{Clue, WAITS_WITH_LOCK};
 
 use super::task::{Slot, Status, WaitFor};
-use super::{Core, Sim, deadlock};
-use crate::os::places;
+use super::{Sim, SimCore, deadlock};
+use crate::os::source_paths;
 
-/// Waits under a lock matter once they have cost others about an election timeout.
-const HARMFUL_NS: u64 = 300_000_000;
-/// Short waits matter only if they add up to one part in so many of the run.
-const HARMFUL_PART: u64 = 5;
+/// Blocking with a lock held is reported once it has delayed other threads for this many
+/// nanoseconds. This is about one election timeout.
+const HARMFUL_WAIT_NS: u64 = 300_000_000;
+/// Short waits with a lock held are reported only if their sum is at least the elapsed time divided
+/// by this number.
+const HARMFUL_TIME_DIVISOR: u64 = 5;
 
 #[derive(Default)]
 pub(super) struct Clues {
     pub(super) first: Option<Clue>,
-    /// Whether there has been one. A guest's host takes it away.
-    has_any: bool,
-    /// The sum of the waits under a lock that others wanted.
+    /// Whether a clue was ever recorded. This stays `true` after `first` has been taken and sent to
+    /// the host.
+    has_clue: bool,
+    /// Total time that threads have blocked while holding a lock that other threads were waiting
+    /// for.
     blocked_ns: u64,
 }
 
 impl Clues {
     fn add(&mut self, clue: Clue) {
-        if !std::mem::replace(&mut self.has_any, true) {
+        if !std::mem::replace(&mut self.has_clue, true) {
             self.first = Some(clue);
         }
     }
 }
 
-impl Core {
-    /// Looks at the holder of `lock`, for which one more thread has begun to wait.
-    pub(super) fn check_holder(&mut self, lock: u32) {
+impl SimCore {
+    /// Checks whether the holder of `lock` has been blocked for too long. Called when another
+    /// thread starts to wait for the lock.
+    pub(super) fn check_lock_holder(&mut self, lock: u32) {
         let holder = self.locks.get(lock).holds().first().map(|hold| hold.task);
-        if let Some(holder) = holder.filter(|holder| self.tasks.alive(*holder).is_some()) {
+        if let Some(holder) = holder.filter(|holder| self.tasks.get_if_alive(*holder).is_some()) {
             self.check_wait_under_lock(holder.slot, false);
         }
     }
 
-    /// Looks at the wait of a thread that holds a lock. A wait that `ends` now is added to the sum.
-    pub(super) fn check_wait_under_lock(&mut self, slot: Slot, ends: bool) {
+    /// Records a clue if the thread in `slot` blocks for too long while it holds a contended lock.
+    /// If `is_wait_ending` is true, the duration of the wait is added to the total.
+    pub(super) fn check_wait_under_lock(&mut self, slot: Slot, is_wait_ending: bool) {
         use WaitFor::{Condvar, Join, Receive, Reply, Select, Send, Sleep};
         let task = self.tasks.get(slot);
-        let is_chosen = matches!(
+        let is_voluntary_wait = matches!(
             task.status,
             Status::Blocked(Sleep | Condvar | Send | Receive | Select | Reply | Join(_))
         );
-        if !is_chosen || self.clues.has_any || task.is_crashed {
+        if !is_voluntary_wait || self.clues.has_clue || task.is_crashed {
             return;
         }
-        let wanted = self.locks.iter().find_map(|lock| {
+        let contended = self.locks.iter().find_map(|lock| {
             let hold = lock.holds().iter().find(|hold| hold.task.ordinal == task.ordinal)?;
-            Some((hold.at, lock.waiting(), self.tasks.get(lock.first_waiting()?.slot).since))
+            Some((
+                hold.taken_at,
+                lock.waiter_count(),
+                self.tasks.get(lock.first_waiter()?.slot).wait_start,
+            ))
         });
-        let Some((taken_at, waiting, wanted_since)) = wanted else { return };
-        let blocked_ns = self.now.saturating_sub(task.since.max(wanted_since));
-        self.clues.blocked_ns += if ends { blocked_ns } else { 0 };
-        let is_often = self.clues.blocked_ns >= HARMFUL_NS.max(self.now / HARMFUL_PART);
-        if blocked_ns < HARMFUL_NS && !(ends && is_often) {
+        let Some((taken_at, waiter_count, contended_since)) = contended else { return };
+        let blocked_ns = self.now.saturating_sub(task.wait_start.max(contended_since));
+        self.clues.blocked_ns += if is_wait_ending { blocked_ns } else { 0 };
+        let is_total_harmful =
+            self.clues.blocked_ns >= HARMFUL_WAIT_NS.max(self.now / HARMFUL_TIME_DIVISOR);
+        if blocked_ns < HARMFUL_WAIT_NS && !(is_wait_ending && is_total_harmful) {
             return;
         }
-        let thread = deadlock::thread(task, self);
-        let place = thread.at.filter(|place| places::is_submissions(place));
-        let Some((wait, place)) = thread.wait.zip(place) else { return };
-        let others = if waiting == 1 { "thread waits" } else { "threads wait" };
+        let thread = deadlock::thread_snapshot(task, self);
+        let location = thread.at.filter(|location| source_paths::is_submission_code(location));
+        let Some((wait, location)) = thread.wait.zip(location) else { return };
+        let phrase = if waiter_count == 1 { "thread waits" } else { "threads wait" };
         self.clues.add(Clue::new(
             format!(
-                "{} {WAITS_WITH_LOCK} {} at {place}, and {waiting} {others} for that lock",
+                "{} {WAITS_WITH_LOCK} {} at {location}, and {waiter_count} {phrase} for that lock",
                 thread.name, wait.what
             ),
             format!("the lock that it took at {taken_at}: release it before waiting"),

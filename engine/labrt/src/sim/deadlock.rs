@@ -1,22 +1,26 @@
-//! Deadlocks: a cycle of waits, found the moment it closes, and threads in words.
+//! Detects a deadlock as soon as a cycle of waiting threads forms, and describes the state of
+//! threads.
 //!
-//! "Nothing can run and no timer is set" almost never comes true in a live cluster, where other
-//! servers tick on and the test polls. So on every block the chain is followed from the lock to its
-//! holder, to the lock that one waits for, and so on.
+//! It is not enough to check whether no thread can run and no timer is set. That almost never
+//! happens in a cluster, because other servers keep ticking and the test keeps polling. Whenever a
+//! thread blocks, the runtime therefore follows the chain from the lock to its holder, then to the
+//! lock that the holder waits for, and so on.
 
 use std::time::Duration;
 
-use super::Core;
-use super::locks::{Lock, Table};
+use super::SimCore;
+use super::locks::{Lock, Slab};
 use super::task::{Status, Task, TaskRef, Tasks, WaitFor};
-use crate::os::places;
+use crate::os::source_paths;
 use crate::waits::{Held, Thread, Wait};
 
-/// A wait for a lock that lasts longer than this is worth a note, in virtual nanoseconds.
+/// A thread that waits at least this many simulated nanoseconds for a lock is mentioned in the
+/// notes of the run.
 pub(crate) const LONG_WAIT_NS: u64 = 5_000_000_000;
 
-/// The threads that keep a thread from going on.
-fn blockers(status: Status, locks: &Table<Lock>) -> Vec<TaskRef> {
+/// Returns the threads that a thread with this `status` is waiting for. These are the holders of a
+/// lock, or the thread that is being joined.
+fn blockers(status: Status, locks: &Slab<Lock>) -> Vec<TaskRef> {
     match status {
         Status::Blocked(WaitFor::Lock(lock)) => {
             locks.get(lock).holds().iter().map(|hold| hold.task).collect()
@@ -26,21 +30,25 @@ fn blockers(status: Status, locks: &Table<Lock>) -> Vec<TaskRef> {
     }
 }
 
-/// The cycle of waits that goes through `start`, which has just blocked: the threads in it, each
-/// waiting for the next.
-pub(crate) fn cycle(start: TaskRef, tasks: &Tasks, locks: &Table<Lock>) -> Option<Vec<TaskRef>> {
+/// Searches for a cycle of waiting threads through `start`, which has just blocked. In the returned
+/// list, each thread waits for the next thread.
+pub(crate) fn find_cycle(
+    start: TaskRef,
+    tasks: &Tasks,
+    locks: &Slab<Lock>,
+) -> Option<Vec<TaskRef>> {
     let mut path = vec![start];
-    find(start, &mut path, &mut Vec::new(), tasks, locks).then_some(path)
+    search_path(start, &mut path, &mut Vec::new(), tasks, locks).then_some(path)
 }
 
-fn find(
+fn search_path(
     start: TaskRef,
     path: &mut Vec<TaskRef>,
     visited: &mut Vec<TaskRef>,
     tasks: &Tasks,
-    locks: &Table<Lock>,
+    locks: &Slab<Lock>,
 ) -> bool {
-    let Some(last) = path.last().and_then(|task| tasks.alive(*task)) else {
+    let Some(last) = path.last().and_then(|task| tasks.get_if_alive(*task)) else {
         return false;
     };
     for next in blockers(last.status, locks) {
@@ -52,7 +60,7 @@ fn find(
         }
         visited.push(next);
         path.push(next);
-        if find(start, path, visited, tasks, locks) {
+        if search_path(start, path, visited, tasks, locks) {
             return true;
         }
         path.pop();
@@ -60,83 +68,94 @@ fn find(
     false
 }
 
-/// Describes what a thread waits for: `server 1/ticker waits for lock 4 held by server 1/applier
-/// (taken at apply.rs:3:9) at server.rs:10:5`. The number tells apart locks that are taken in the
-/// same line.
-pub(super) fn describe(task: &Task, core: &Core) -> String {
+/// Describes what a thread is waiting for, such as `server 1/ticker waits for lock 4 held by server
+/// 1/applier (taken at apply.rs:3:9) at server.rs:10:5`. The lock's ID distinguishes locks that are
+/// taken on the same line.
+pub(super) fn describe(task: &Task, core: &SimCore) -> String {
     let label = task.label();
     let Status::Blocked(wait) = task.status else {
-        return format!("{label} is ready to run, last at {}", task.at);
+        return format!("{label} is ready to run, last at {}", task.location);
     };
     let holders = match wait {
-        WaitFor::Lock(lock) => holders(core.locks.get(lock), &core.tasks),
-        WaitFor::Join(other) => {
-            core.tasks.alive(other).map_or(String::new(), |other| format!(" {}", other.label()))
-        }
+        WaitFor::Lock(lock) => describe_holders(core.locks.get(lock), &core.tasks),
+        WaitFor::Join(other) => core
+            .tasks
+            .get_if_alive(other)
+            .map_or(String::new(), |other| format!(" {}", other.label())),
         _ => String::new(),
     };
-    let own = (wait == WaitFor::StdLock).then(|| core.futexes.place(core.tasks.waiter(task)));
-    let at = own.flatten().or_else(|| place(task)).unwrap_or_else(|| task.at.to_string());
+    let futex_location =
+        (wait == WaitFor::StdLock).then(|| core.futexes.wait_location(core.tasks.waiter(task)));
+    let location = futex_location
+        .flatten()
+        .or_else(|| last_call_location(task))
+        .unwrap_or_else(|| task.location.to_string());
     match wait {
         WaitFor::Lock(lock) => {
-            let queue = if core.locks.get(lock).keeps_readers_out() {
+            let writer_hint = if core.locks.get(lock).blocks_new_readers() {
                 "; nobody begins to read while a writer waits"
             } else {
                 ""
             };
-            format!("{label} waits for lock {lock}{holders} at {at}{queue}")
+            format!("{label} waits for lock {lock}{holders} at {location}{writer_hint}")
         }
-        _ => format!("{label} waits for {}{holders} at {at}", wait.text()),
+        _ => format!("{label} waits for {}{holders} at {location}", wait.description()),
     }
 }
 
-/// Returns what a thread is doing, as data.
-pub(super) fn thread(task: &Task, core: &Core) -> Thread {
+/// Returns a snapshot of a thread's state, including its wait and the locks that it holds.
+pub(super) fn thread_snapshot(task: &Task, core: &SimCore) -> Thread {
     let wait = match task.status {
-        // Who waits for its turn is as good as ready.
+        // Report a thread that the scheduling policy has delayed as runnable, because it only waits
+        // to be scheduled.
         Status::Blocked(wait) if wait != WaitFor::Delay => Some(wait),
         _ => None,
     };
     let waiter = core.tasks.waiter(task);
-    let at = match (wait, task.call) {
-        (Some(WaitFor::StdLock), _) => core.futexes.place(waiter),
+    let location = match (wait, task.call) {
+        (Some(WaitFor::StdLock), _) => core.futexes.wait_location(waiter),
         (_, Some(call)) => call.at.map(ToString::to_string),
-        _ => place(task),
+        _ => last_call_location(task),
     };
-    let me = TaskRef { slot: waiter.slot, ordinal: task.ordinal };
+    let task_ref = TaskRef { slot: waiter.slot, ordinal: task.ordinal };
     Thread {
         name: task.label(),
         wait: wait.map(|wait| Wait {
-            what: task.call.map_or(wait.text(), |call| call.awaits).to_owned(),
+            what: task.call.map_or(wait.description(), |call| call.awaits).to_owned(),
             lock: if let WaitFor::Lock(lock) = wait { Some(lock) } else { None },
-            since: Some(Duration::from_nanos(task.since)),
+            since: Some(Duration::from_nanos(task.wait_start)),
         }),
-        at,
-        holds: if task.holds == 0 { Vec::new() } else { held(me, &core.locks) },
+        at: location,
+        holds: if task.held_lock_count == 0 {
+            Vec::new()
+        } else {
+            held_locks(task_ref, &core.locks)
+        },
     }
 }
 
-/// Where a thread called labrt last.
-fn place(task: &Task) -> Option<String> {
-    places::of_call(task.at).or_else(|| task.stack.as_ref()?.user_place())
+/// Returns the source location of a thread's last call into labrt.
+fn last_call_location(task: &Task) -> Option<String> {
+    source_paths::format_call_site(task.location)
+        .or_else(|| task.sleep_backtrace.as_ref()?.user_location())
 }
 
-/// The locks that a thread holds.
-fn held(task: TaskRef, locks: &Table<Lock>) -> Vec<Held> {
-    let held = |(number, lock): (usize, &Lock)| {
+/// Returns the locks that a thread holds.
+fn held_locks(task: TaskRef, locks: &Slab<Lock>) -> Vec<Held> {
+    let to_held_lock = |(lock_id, lock): (usize, &Lock)| {
         let hold = lock.holds().iter().find(|hold| hold.task == task)?;
-        Some(Held { lock: number as u32, at: hold.at.to_string() })
+        Some(Held { lock: lock_id as u32, at: hold.taken_at.to_string() })
     };
-    locks.iter().enumerate().filter_map(held).collect()
+    locks.iter().enumerate().filter_map(to_held_lock).collect()
 }
 
-fn holders(lock: &Lock, tasks: &Tasks) -> String {
+fn describe_holders(lock: &Lock, tasks: &Tasks) -> String {
     let names: Vec<String> = lock
         .holds()
         .iter()
-        .map(|hold| match tasks.alive(hold.task) {
-            Some(holder) => format!("{} (taken at {})", holder.label(), hold.at),
-            None => format!("a thread that has ended (taken at {})", hold.at),
+        .map(|hold| match tasks.get_if_alive(hold.task) {
+            Some(holder) => format!("{} (taken at {})", holder.label(), hold.taken_at),
+            None => format!("a thread that has ended (taken at {})", hold.taken_at),
         })
         .collect();
     if names.is_empty() {

@@ -1,183 +1,211 @@
-//! Problems that the runtime finds, as verdicts and notes.
+//! Turns the problems that the simulation detects into failures and notes.
 
 use std::panic::Location;
 use std::time::Duration;
 
-use super::Core;
-use super::busy::TOO_MANY_STEPS;
+use super::SimCore;
+use super::busy::MAX_BUSY_STEPS;
 use super::deadlock::{self, LONG_WAIT_NS};
-use super::locks::Hold;
+use super::locks::LockHold;
 use super::task::{Slot, Status, Task, WaitFor};
 use crate::group::Group;
-use crate::os::{Frames, places};
+use crate::os::{Frames, source_paths};
 use crate::verdict::{RuntimeFailure, VerdictKind};
 use crate::waits::{Thread, explained, told};
-use crate::world::Ending;
+use crate::world::EndReason;
 
-/// Why somebody who reads may wait to read once more.
-const WRITER_WAITS: &str = "while a thread waits to write, none can begin to read";
+/// Explains why a thread that already holds a read lock can block when it takes the same read lock
+/// again.
+const WRITER_WAITS_HINT: &str = "while a thread waits to write, none can begin to read";
 
-impl Core {
+impl SimCore {
     pub(super) fn describe(&self, task: &Task) -> String {
         deadlock::describe(task, self)
     }
 
-    /// A verdict that tells what all threads wait for, by cause.
-    fn standstill(&self, kind: VerdictKind, message: String) -> RuntimeFailure {
+    /// Creates a failure whose details describe what all threads are waiting for, grouped by cause.
+    fn failure_with_waits(&self, kind: VerdictKind, message: String) -> RuntimeFailure {
         let now = Duration::from_nanos(self.now);
         let (message, details) = explained(message, &[self.threads(None)], now);
         RuntimeFailure::new(kind, message).with_details(details)
     }
 
-    /// The threads and what each is doing, in order of creation; only those of `group`, if given.
-    /// Without a group, those of crashed servers are left out unless they hold up a living one.
+    /// Returns the state of each thread, in order of creation. If `group` is given, only its
+    /// members are included.
+    ///
+    /// Without a group, the threads of crashed servers are omitted, unless one of them holds a lock
+    /// that a thread of a running server is waiting for.
     pub(super) fn threads(&self, group: Option<&Group>) -> Vec<Thread> {
-        let is_held_up = |task: &Task| {
+        let waits_for_crashed = |task: &Task| {
             let Status::Blocked(WaitFor::Lock(lock)) = task.status else { return false };
             let holds = self.locks.get(lock).holds().iter();
             !task.is_crashed
-                && holds.filter_map(|hold| self.tasks.alive(hold.task)).any(|it| it.is_crashed)
+                && holds
+                    .filter_map(|hold| self.tasks.get_if_alive(hold.task))
+                    .any(|holder| holder.is_crashed)
         };
-        let takes_crashed = group.is_some() || self.members(None).any(is_held_up);
-        let tasks = self.members(group).filter(|task| takes_crashed || !task.is_crashed);
-        tasks.map(|task| deadlock::thread(task, self)).collect()
+        let include_crashed = group.is_some() || self.live_tasks(None).any(waits_for_crashed);
+        let tasks = self.live_tasks(group).filter(|task| include_crashed || !task.is_crashed);
+        tasks.map(|task| deadlock::thread_snapshot(task, self)).collect()
     }
 
-    /// The tasks of `group`, or all tasks, in order of creation.
-    pub(super) fn members(&self, group: Option<&Group>) -> impl Iterator<Item = &Task> {
-        self.tasks.by_age().into_iter().filter(move |task| {
-            group.is_none_or(|group| task.group.as_ref().is_some_and(|own| own.is(group)))
+    /// Returns the live tasks in order of creation. If `group` is given, only its members are
+    /// included.
+    pub(super) fn live_tasks(&self, group: Option<&Group>) -> impl Iterator<Item = &Task> {
+        self.tasks.in_creation_order().into_iter().filter(move |task| {
+            group.is_none_or(|group| {
+                task.group.as_ref().is_some_and(|task_group| task_group.is_same_group(group))
+            })
         })
     }
 
-    pub(super) fn out_of_time(&self) -> RuntimeFailure {
-        let limit = self.limit as f64 / 1e9;
+    pub(super) fn time_limit_failure(&self) -> RuntimeFailure {
+        let limit = self.time_limit as f64 / 1e9;
         let message = format!("the test had not ended after {limit} virtual seconds");
-        self.standstill(VerdictKind::TimeLimit, message)
+        self.failure_with_waits(VerdictKind::TimeLimit, message)
     }
 
-    pub(super) fn nothing_can_run(&self) -> RuntimeFailure {
-        let who = match self.tasks.live() {
+    pub(super) fn all_blocked_failure(&self) -> RuntimeFailure {
+        let subject = match self.tasks.live_count() {
             1 => String::from("the only thread waits"),
             _ => String::from("all threads wait"),
         };
-        let message = format!("{who}, and nothing is left that could wake one");
-        self.standstill(VerdictKind::Deadlock, message)
+        let message = format!("{subject}, and nothing is left that could wake one");
+        self.failure_with_waits(VerdictKind::Deadlock, message)
     }
 
-    /// A verdict when the running thread, which has just blocked, closes a cycle of waits, or waits
-    /// for a lock whose holder has ended.
-    pub(super) fn deadlocked(&self) -> Option<RuntimeFailure> {
-        let me = self.running();
-        let task = self.tasks.get(me.slot);
-        let deadlock =
-            |message: String| RuntimeFailure::new(VerdictKind::Deadlock, message).at(task.at);
+    /// Checks whether the running thread, which has just blocked, is deadlocked. Returns a failure
+    /// if the thread is part of a cycle of waits, or if it waits for a lock whose holder has
+    /// exited.
+    pub(super) fn detect_deadlock(&self) -> Option<RuntimeFailure> {
+        let current = self.running_task();
+        let task = self.tasks.get(current.slot);
+        let deadlock = |message: String| {
+            RuntimeFailure::new(VerdictKind::Deadlock, message).with_location(task.location)
+        };
         if let Status::Blocked(WaitFor::Lock(lock)) = task.status {
             let lock = self.locks.get(lock);
             let holds = lock.holds();
-            if let Some(own) = holds.iter().find(|hold| hold.task == me) {
+            if let Some(own_hold) = holds.iter().find(|hold| hold.task == current) {
                 let message = format!(
                     "{} waits for a lock that it already holds, taken at {}",
                     task.label(),
-                    own.at
+                    own_hold.taken_at
                 );
-                let why = lock.is_shared().then(|| WRITER_WAITS.to_owned());
-                let verdict = deadlock(message).with_details(why.into_iter().collect());
-                // Where both places are in a helper that takes the lock, its callers are the news.
-                return Some(verdict.on_stack(&Frames::capture()));
+                let hint = lock.is_shared().then(|| WRITER_WAITS_HINT.to_owned());
+                let verdict = deadlock(message).with_details(hint.into_iter().collect());
+                // Show the backtrace. If both locations are in a helper function that takes the
+                // lock, only the callers reveal the mistake.
+                return Some(verdict.with_backtrace(&Frames::capture()));
             }
-            if let Some(lost) = holds.iter().find(|hold| self.tasks.alive(hold.task).is_none()) {
-                return Some(abandoned(task, lost).found_on(&Frames::capture()));
+            if let Some(leaked_hold) =
+                holds.iter().find(|hold| self.tasks.get_if_alive(hold.task).is_none())
+            {
+                return Some(
+                    abandoned_lock_failure(task, leaked_hold)
+                        .with_hidden_backtrace(&Frames::capture()),
+                );
             }
         }
-        let cycle = deadlock::cycle(me, &self.tasks, &self.locks)?;
-        let alive: Vec<_> = cycle.iter().filter_map(|task| self.tasks.alive(*task)).collect();
-        let names: Vec<String> = alive.iter().map(|task| task.label()).collect();
-        let details = alive.iter().map(|task| self.describe(task)).collect();
+        let cycle = deadlock::find_cycle(current, &self.tasks, &self.locks)?;
+        let cycle_tasks: Vec<_> =
+            cycle.iter().filter_map(|task| self.tasks.get_if_alive(*task)).collect();
+        let names: Vec<String> = cycle_tasks.iter().map(|task| task.label()).collect();
+        let details = cycle_tasks.iter().map(|task| self.describe(task)).collect();
         let message = match &names[..] {
-            [alone] => format!("{alone} waits for itself to end"),
+            [name] => format!("{name} waits for itself to end"),
             _ => format!("{} wait for each other", names.join(" and ")),
         };
-        Some(deadlock(message).with_details(details).found_on(&Frames::capture()))
+        Some(deadlock(message).with_details(details).with_hidden_backtrace(&Frames::capture()))
     }
 
-    /// The running thread ends: a verdict when others wait for a lock that it has not let go of.
-    pub(super) fn look_for_abandoned_locks(&mut self) {
-        let me = self.running();
-        if self.tasks.get(me.slot).holds == 0 {
+    /// Called when the running thread exits. Ends the simulation with a failure if the thread still
+    /// holds a lock that other threads are waiting for.
+    pub(super) fn check_abandoned_locks(&mut self) {
+        let current = self.running_task();
+        if self.tasks.get(current.slot).held_lock_count == 0 {
             return;
         }
         let verdict = self.locks.iter().find_map(|lock| {
-            let hold = lock.holds().iter().find(|hold| hold.task == me)?;
-            Some(abandoned(self.tasks.get(lock.first_waiting()?.slot), hold))
+            let hold = lock.holds().iter().find(|hold| hold.task == current)?;
+            Some(abandoned_lock_failure(self.tasks.get(lock.first_waiter()?.slot), hold))
         });
         if let Some(verdict) = verdict {
-            self.ending.get_or_insert(Ending::Verdict(verdict));
+            self.ending.get_or_insert(EndReason::Verdict(verdict));
         }
     }
 
-    /// Notes that a thread, which is about to be woken, has waited very long for a lock.
+    /// Adds a note if the thread in `slot`, which is about to be woken, has waited very long for a
+    /// lock.
     pub(super) fn note_long_wait(&mut self, slot: Slot) {
         let task = self.tasks.get(slot);
-        let waited = self.now - task.since;
-        if waited >= LONG_WAIT_NS && !task.is_crashed {
-            let holder = self.tasks.get(self.slot).label();
-            self.note(format!(
+        let waited_ns = self.now - task.wait_start;
+        if waited_ns >= LONG_WAIT_NS && !task.is_crashed {
+            let holder = self.tasks.get(self.current_slot).label();
+            self.add_note(format!(
                 "{} waited {:.1} s for a lock at {}, which {holder} was the last to hold",
                 task.label(),
-                waited as f64 / 1e9,
-                task.at
+                waited_ns as f64 / 1e9,
+                task.location
             ));
         }
     }
 
-    /// Notes who holds locks that others have wanted for very long, when the world ends or when
-    /// `server` crashes.
-    pub(super) fn note_threads_that_wait_long(&mut self, server: Option<&str>) {
-        self.discount_pauses();
-        let wanted: Vec<u32> = self
+    /// Adds notes that describe the holders of locks for which other threads have waited very long.
+    /// Called when the simulation ends, or when `server` crashes.
+    pub(super) fn note_long_lock_waits(&mut self, server: Option<&str>) {
+        self.exclude_pauses_from_waits();
+        let contended_locks: Vec<u32> = self
             .tasks
-            .by_age()
+            .in_creation_order()
             .into_iter()
-            .filter(|task| !task.is_crashed && server.is_none_or(|server| task.is_of(server)))
-            .filter(|task| self.now - task.since >= LONG_WAIT_NS)
+            .filter(|task| !task.is_crashed && server.is_none_or(|server| task.belongs_to(server)))
+            .filter(|task| self.now - task.wait_start >= LONG_WAIT_NS)
             .filter_map(|task| match task.status {
                 Status::Blocked(WaitFor::Lock(lock)) => Some(lock),
                 _ => None,
             })
             .collect();
-        if wanted.is_empty() {
+        if contended_locks.is_empty() {
             return;
         }
         let mut threads = self.threads(None);
         threads.retain_mut(|thread| {
-            thread.holds.retain(|held| wanted.contains(&held.lock));
+            thread.holds.retain(|held| contended_locks.contains(&held.lock));
             let lock = thread.wait.as_ref().and_then(|wait| wait.lock);
-            !thread.holds.is_empty() || lock.is_some_and(|lock| wanted.contains(&lock))
+            !thread.holds.is_empty() || lock.is_some_and(|lock| contended_locks.contains(&lock))
         });
         for line in told(&[threads], Duration::from_nanos(self.now)) {
-            self.note(line);
+            self.add_note(line);
         }
     }
 }
 
-/// The verdict on a thread that waits for a lock whose holder has ended.
-fn abandoned(waiting: &Task, hold: &Hold) -> RuntimeFailure {
+/// Returns the failure for a thread that waits for a lock whose holder has exited.
+fn abandoned_lock_failure(blocked_task: &Task, hold: &LockHold) -> RuntimeFailure {
     let message = format!(
         "{} waits for a lock whose holder ended without releasing it, taken at {}",
-        waiting.label(),
-        hold.at
+        blocked_task.label(),
+        hold.taken_at
     );
-    RuntimeFailure::new(VerdictKind::Deadlock, message).at(waiting.at)
+    RuntimeFailure::new(VerdictKind::Deadlock, message).with_location(blocked_task.location)
 }
 
-/// The verdict on the running thread, which never waits.
+/// Returns the failure for a running thread that has taken too many steps without blocking.
 #[cold]
-pub(super) fn busy_wait(label: &str, at: &'static Location<'static>) -> RuntimeFailure {
+pub(super) fn busy_wait_failure(
+    label: &str,
+    location: &'static Location<'static>,
+) -> RuntimeFailure {
     let message = format!(
-        "{label} has run {TOO_MANY_STEPS} steps without ever waiting; \
+        "{label} has run {MAX_BUSY_STEPS} steps without ever waiting; \
          let it sleep, or wait on a condition variable or a channel"
     );
-    let verdict = RuntimeFailure::new(VerdictKind::BusyWait, message).on_stack(&Frames::capture());
-    if places::of_call(at).is_some() { verdict.at(at) } else { verdict }
+    let verdict =
+        RuntimeFailure::new(VerdictKind::BusyWait, message).with_backtrace(&Frames::capture());
+    if source_paths::format_call_site(location).is_some() {
+        verdict.with_location(location)
+    } else {
+        verdict
+    }
 }

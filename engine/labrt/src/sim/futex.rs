@@ -1,53 +1,58 @@
-//! Waits of the standard library's own locks, as the kernel would serve them.
+//! Simulates the futexes that the standard library's locks use.
 //!
-//! A `std::sync::Mutex`, `Condvar`, `RwLock` or `OnceLock` waits on a futex: a word of memory, by
-//! address. Here such a wait parks the lab thread instead of the OS thread, so that std's locks
-//! work inside a simulated world. Only equality of addresses is looked at, never their order.
+//! `std::sync::Mutex`, `Condvar`, `RwLock` and `OnceLock` block on a futex, which is a word of
+//! memory that is identified by its address. This module blocks the lab thread instead of the OS
+//! thread, so that std's locks work inside a simulation. Addresses are only compared for equality,
+//! never by order.
 
 use std::time::Duration;
 
 use super::Sim;
-use super::task::{WaitFor, Waiter, Woken};
+use super::task::{WaitFor, Waiter, WakeReason};
 use crate::os::{self, Frames};
 
-/// Threads that wait, by address, in order of arrival.
+/// The threads that are waiting on futexes, in order of arrival.
 #[derive(Default)]
 pub(crate) struct Futexes {
-    waiting: Vec<Wait>,
+    waits: Vec<FutexWait>,
 }
 
-struct Wait {
+struct FutexWait {
     address: usize,
-    /// The word's value when the wait began.
+    /// The value of the futex when the wait started.
     value: u32,
     waiter: Waiter,
-    /// Where the wait was called from.
+    /// The backtrace of the waiting thread.
     frames: Frames,
 }
 
 impl Futexes {
-    /// Where this wait was called from, as `file:line:column`.
-    pub(super) fn place(&self, waiter: Waiter) -> Option<String> {
-        self.waiting.iter().find(|wait| wait.waiter == waiter)?.frames.user_place()
+    /// Returns the source location at which `waiter` started to wait on a futex, as
+    /// `file:line:column`.
+    pub(super) fn wait_location(&self, waiter: Waiter) -> Option<String> {
+        self.waits.iter().find(|wait| wait.waiter == waiter)?.frames.user_location()
     }
 
-    /// Takes out the waits whose word has changed. Lab threads say so when they change one, so that
-    /// was an OS thread outside the world: the lock of the standard output, say. As a last hope
-    /// such threads get a little wall time to let go.
-    pub(super) fn changed(&mut self, is_last_hope: bool) -> Vec<Waiter> {
-        const LOOKS: u32 = 50;
-        if self.waiting.is_empty() {
+    /// Removes and returns the waiters whose futex value has changed.
+    ///
+    /// Lab threads wake the waiters when they change a futex. Any other change therefore comes from
+    /// an OS thread outside the simulation, which may have released the lock of stdout, for
+    /// example. If `should_retry` is true, this function polls for a short wall-clock time, so that
+    /// such a thread can release its lock.
+    pub(super) fn take_changed(&mut self, should_retry: bool) -> Vec<Waiter> {
+        const MAX_ATTEMPTS: u32 = 50;
+        if self.waits.is_empty() {
             return Vec::new();
         }
-        for look in 0..LOOKS {
-            if look > 0 {
+        for attempt in 0..MAX_ATTEMPTS {
+            if attempt > 0 {
                 std::thread::sleep(Duration::from_millis(2));
             }
-            let has_changed = |wait: &mut Wait| os::futex_word(wait.address) != wait.value;
-            let changed: Vec<Waiter> =
-                self.waiting.extract_if(.., has_changed).map(|wait| wait.waiter).collect();
-            if !changed.is_empty() || !is_last_hope {
-                return changed;
+            let has_changed = |wait: &mut FutexWait| os::read_futex(wait.address) != wait.value;
+            let waiters: Vec<Waiter> =
+                self.waits.extract_if(.., has_changed).map(|wait| wait.waiter).collect();
+            if !waiters.is_empty() || !should_retry {
+                return waiters;
             }
         }
         Vec::new()
@@ -55,36 +60,38 @@ impl Futexes {
 }
 
 impl Sim {
-    /// Parks the running thread until it is woken at `address`, where it has found `value`, or the
-    /// virtual nanosecond `deadline` has come; `false` in the latter case.
+    /// Blocks the running thread on the futex at `address`, whose current value is `value`.
+    /// `deadline` is in simulated nanoseconds. Returns `true` if the thread was woken, and `false`
+    /// if the wait timed out.
     pub(crate) fn futex_wait(&self, address: usize, value: u32, deadline: Option<u64>) -> bool {
-        let waiter = self.waiter();
+        let waiter = self.next_waiter();
         let frames = Frames::capture();
-        let at = {
+        let location = {
             let mut core = self.core.borrow_mut();
-            core.futexes.waiting.push(Wait { address, value, waiter, frames });
-            core.tasks.get(core.slot).at
+            core.futexes.waits.push(FutexWait { address, value, waiter, frames });
+            core.tasks.get(core.current_slot).location
         };
-        let woken = self.block(WaitFor::StdLock, 0, deadline, at);
-        if woken == Woken::TimedOut {
-            self.core.borrow_mut().futexes.waiting.retain(|wait| wait.waiter != waiter);
+        let wake_reason = self.block(WaitFor::StdLock, 0, deadline, location);
+        if wake_reason == WakeReason::TimedOut {
+            self.core.borrow_mut().futexes.waits.retain(|wait| wait.waiter != waiter);
         }
-        woken != Woken::TimedOut
+        wake_reason != WakeReason::TimedOut
     }
 
-    /// Wakes up to `count` threads that wait at `address`; returns how many.
+    /// Wakes up to `count` threads that are waiting on the futex at `address`. Returns the number
+    /// of woken threads.
     pub(crate) fn futex_wake(&self, address: usize, count: usize) -> usize {
-        let mut woken = 0;
-        while woken < count {
+        let mut woken_count = 0;
+        while woken_count < count {
             let mut core = self.core.borrow_mut();
-            let waiting = &mut core.futexes.waiting;
-            let Some(index) = waiting.iter().position(|wait| wait.address == address) else {
+            let waits = &mut core.futexes.waits;
+            let Some(index) = waits.iter().position(|wait| wait.address == address) else {
                 break;
             };
-            let waiter = waiting.remove(index).waiter;
+            let waiter = waits.remove(index).waiter;
             drop(core);
-            woken += usize::from(self.wake(waiter, 0));
+            woken_count += usize::from(self.wake(waiter, 0));
         }
-        woken
+        woken_count
     }
 }

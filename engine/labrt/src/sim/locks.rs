@@ -1,63 +1,69 @@
-//! The locks of a simulated world: who holds each, and who waits for it.
+//! Tracks which threads hold each lock in a simulation, and which threads are waiting for it.
 //!
-//! They live in one table rather than in the locks themselves, so that a cycle of waits can be
-//! followed the moment it closes. A lock is not handed over: whoever is woken tries again, and a
-//! thread that runs at the right moment may come first, as with the locks of the standard library.
-//! As there, and in Go, nobody begins to read while a writer waits.
+//! This state is stored in one table instead of inside the locks, so that a deadlock can be
+//! detected as soon as it occurs.
+//!
+//! A released lock is not handed to a waiter. A woken thread tries again, and another thread may
+//! take the lock first, as with the standard library's locks. New readers must wait while a writer
+//! is waiting, as in the standard library and in Go.
 
 use std::panic::Location;
 
 use super::policy::Policy;
 use super::task::{TaskRef, Waiter};
 
-/// Shared by any number of readers, or held by one.
+/// The mode in which a lock is held. Any number of readers can share a lock, or one writer can hold
+/// it exclusively.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
     Shared,
     Exclusive,
 }
 
-/// One thread's hold on a lock.
+/// A record that one thread holds a lock.
 #[derive(Clone, Copy)]
-pub(crate) struct Hold {
+pub(crate) struct LockHold {
     pub(crate) task: TaskRef,
-    /// Where it was taken.
-    pub(crate) at: &'static Location<'static>,
+    /// The source location at which the lock was taken.
+    pub(crate) taken_at: &'static Location<'static>,
 }
 
-/// A mutex or a read-write lock.
+/// The state of a mutex or a read-write lock.
 #[derive(Default)]
 pub(crate) struct Lock {
-    holds: Vec<Hold>,
-    exclusive: bool,
-    waiting: Vec<Waiter>,
-    /// Whether one of those who wait wants to share the lock.
-    wants_share: bool,
-    /// Whether one of those who wait wants it alone.
-    wants_alone: bool,
+    holds: Vec<LockHold>,
+    is_exclusive: bool,
+    waiters: Vec<Waiter>,
+    /// Whether a waiting thread needs shared (read) access.
+    has_waiting_reader: bool,
+    /// Whether a waiting thread needs exclusive (write) access.
+    has_waiting_writer: bool,
 }
 
 impl Lock {
-    /// Takes the lock when it is free for this kind of access.
+    /// Takes the lock if it is available for this kind of access. Returns `true` on success.
     #[inline]
-    pub(crate) fn try_take(&mut self, access: Access, hold: Hold) -> bool {
-        let free = match access {
+    pub(crate) fn try_take(&mut self, access: Access, hold: LockHold) -> bool {
+        let is_available = match access {
             Access::Exclusive => self.holds.is_empty(),
-            Access::Shared => self.holds.is_empty() || !self.exclusive && !self.wants_alone,
+            Access::Shared => {
+                self.holds.is_empty() || !self.is_exclusive && !self.has_waiting_writer
+            }
         };
-        if free {
-            self.exclusive = access == Access::Exclusive;
+        if is_available {
+            self.is_exclusive = access == Access::Exclusive;
             self.holds.push(hold);
         }
-        free
+        is_available
     }
 
-    /// Whether readers share it, and others have to wait because somebody wants to write.
-    pub(crate) fn keeps_readers_out(&self) -> bool {
-        !self.holds.is_empty() && !self.exclusive && self.wants_alone
+    /// Returns whether readers hold the lock and a waiting writer prevents new readers from taking
+    /// it.
+    pub(crate) fn blocks_new_readers(&self) -> bool {
+        !self.holds.is_empty() && !self.is_exclusive && self.has_waiting_writer
     }
 
-    /// Lets go of one hold of `task`.
+    /// Releases the lock once for `task`. A thread can hold a read lock several times.
     #[inline]
     pub(crate) fn release(&mut self, task: TaskRef) {
         if let Some(index) = self.holds.iter().position(|hold| hold.task == task) {
@@ -65,90 +71,93 @@ impl Lock {
         }
     }
 
-    /// Takes those out of the queue who may try, now that nobody holds the lock: one that `policy`
-    /// picks, or all of them when several may go on together. Waking all always would cost the
-    /// square of their number.
+    /// Removes and returns the waiters that may retry the lock. Returns no waiters while the lock
+    /// is still held.
+    ///
+    /// If a reader is waiting, all waiters are returned, because several of them may succeed.
+    /// Otherwise, `policy` picks one waiter. Always waking all waiters would take quadratic time.
     #[inline]
-    pub(crate) fn admit(&mut self, policy: &mut dyn Policy) -> Vec<Waiter> {
-        if self.waiting.is_empty() || !self.holds.is_empty() {
+    pub(crate) fn take_waiters_to_wake(&mut self, policy: &mut dyn Policy) -> Vec<Waiter> {
+        if self.waiters.is_empty() || !self.holds.is_empty() {
             return Vec::new();
         }
-        if std::mem::take(&mut self.wants_share) {
-            self.wants_alone = false;
-            return std::mem::take(&mut self.waiting);
+        if std::mem::take(&mut self.has_waiting_reader) {
+            self.has_waiting_writer = false;
+            return std::mem::take(&mut self.waiters);
         }
-        let index = policy.pick(&self.waiting);
-        let admitted = self.waiting.remove(index);
-        self.wants_alone = !self.waiting.is_empty();
-        vec![admitted]
+        let index = policy.pick_waiter(&self.waiters);
+        let waiter = self.waiters.remove(index);
+        self.has_waiting_writer = !self.waiters.is_empty();
+        vec![waiter]
     }
 
-    /// Queues for the lock; a thread that was woken and came too late goes to the front.
-    pub(crate) fn enqueue(&mut self, waiter: Waiter, access: Access, again: bool) {
+    /// Adds `waiter` to the lock's queue. If `is_retry` is true, the thread was woken before but
+    /// lost the race for the lock, so it goes to the front.
+    pub(crate) fn enqueue(&mut self, waiter: Waiter, access: Access, is_retry: bool) {
         match access {
-            Access::Shared => self.wants_share = true,
-            Access::Exclusive => self.wants_alone = true,
+            Access::Shared => self.has_waiting_reader = true,
+            Access::Exclusive => self.has_waiting_writer = true,
         }
-        let place = if again { 0 } else { self.waiting.len() };
-        self.waiting.insert(place, waiter);
+        let index = if is_retry { 0 } else { self.waiters.len() };
+        self.waiters.insert(index, waiter);
     }
 
-    /// Whether those who hold it read.
+    /// Returns whether the lock is held for reading rather than for writing.
     pub(crate) fn is_shared(&self) -> bool {
-        !self.exclusive
+        !self.is_exclusive
     }
 
-    /// The threads that hold it.
-    pub(crate) fn holds(&self) -> &[Hold] {
+    /// Returns the current holders of the lock.
+    pub(crate) fn holds(&self) -> &[LockHold] {
         &self.holds
     }
 
-    /// The number of threads that wait for it.
-    pub(crate) fn waiting(&self) -> usize {
-        self.waiting.len()
+    /// Returns the number of threads that are waiting for the lock.
+    pub(crate) fn waiter_count(&self) -> usize {
+        self.waiters.len()
     }
 
-    /// The thread that waits for it first.
-    pub(crate) fn first_waiting(&self) -> Option<Waiter> {
-        self.waiting.first().copied()
+    /// Returns the first thread in the lock's queue.
+    pub(crate) fn first_waiter(&self) -> Option<Waiter> {
+        self.waiters.first().copied()
     }
 }
 
-/// Things of one kind, each under a number that is used again when the thing is gone, so that a
-/// program which makes and drops locks forever does not grow.
+/// A table of values that are addressed by ID. The IDs of removed values are reused, so the table
+/// does not grow if a program keeps creating and dropping locks.
 #[derive(Default)]
-pub(crate) struct Table<T> {
-    places: Vec<T>,
-    free: Vec<u32>,
+pub(crate) struct Slab<T> {
+    entries: Vec<T>,
+    free_ids: Vec<u32>,
 }
 
-impl<T: Default> Table<T> {
-    /// A number for a new thing.
+impl<T: Default> Slab<T> {
+    /// Adds a default value to the table, and returns its ID.
     pub(crate) fn add(&mut self) -> u32 {
-        self.free.pop().unwrap_or_else(|| {
-            self.places.push(T::default());
-            self.places.len() as u32 - 1
+        self.free_ids.pop().unwrap_or_else(|| {
+            self.entries.push(T::default());
+            self.entries.len() as u32 - 1
         })
     }
 
-    /// Forgets a thing and returns it.
-    pub(crate) fn remove(&mut self, number: u32) -> T {
-        self.free.push(number);
-        std::mem::take(&mut self.places[number as usize])
+    /// Removes and returns the value with this ID. The ID can then be reused.
+    pub(crate) fn remove(&mut self, id: u32) -> T {
+        self.free_ids.push(id);
+        std::mem::take(&mut self.entries[id as usize])
     }
 
     #[inline]
-    pub(crate) fn get(&self, number: u32) -> &T {
-        &self.places[number as usize]
+    pub(crate) fn get(&self, id: u32) -> &T {
+        &self.entries[id as usize]
     }
 
     #[inline]
-    pub(crate) fn get_mut(&mut self, number: u32) -> &mut T {
-        &mut self.places[number as usize]
+    pub(crate) fn get_mut(&mut self, id: u32) -> &mut T {
+        &mut self.entries[id as usize]
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &T> {
-        self.places.iter()
+        self.entries.iter()
     }
 }
 
@@ -157,12 +166,12 @@ mod tests {
     use super::super::policy::fifo::Fifo;
     use super::*;
 
-    fn hold(slot: u32) -> Hold {
-        Hold { task: TaskRef { slot, ordinal: slot }, at: Location::caller() }
+    fn hold(slot: u32) -> LockHold {
+        LockHold { task: TaskRef { slot, ordinal: slot }, taken_at: Location::caller() }
     }
 
     fn waiter(slot: u32) -> Waiter {
-        Waiter { slot, wait: 0 }
+        Waiter { slot, wait_id: 0 }
     }
 
     #[test]
@@ -186,7 +195,7 @@ mod tests {
         assert!(!lock.try_take(Access::Shared, hold(3)));
         lock.enqueue(waiter(3), Access::Shared, false);
         lock.release(hold(1).task);
-        assert_eq!(lock.admit(&mut Fifo::default()), [waiter(2), waiter(3)]);
+        assert_eq!(lock.take_waiters_to_wake(&mut Fifo::default()), [waiter(2), waiter(3)]);
         assert!(lock.try_take(Access::Shared, hold(3)), "who comes first");
         assert!(lock.try_take(Access::Shared, hold(1)));
     }
@@ -196,11 +205,11 @@ mod tests {
         let mut lock = Lock::default();
         lock.enqueue(waiter(1), Access::Exclusive, false);
         lock.enqueue(waiter(2), Access::Exclusive, false);
-        assert_eq!(lock.admit(&mut Fifo::default()), [waiter(1)]);
+        assert_eq!(lock.take_waiters_to_wake(&mut Fifo::default()), [waiter(1)]);
         lock.enqueue(waiter(1), Access::Exclusive, true);
-        assert_eq!(lock.admit(&mut Fifo::default()), [waiter(1)]);
-        assert_eq!(lock.admit(&mut Fifo::default()), [waiter(2)]);
-        assert_eq!(lock.admit(&mut Fifo::default()), []);
+        assert_eq!(lock.take_waiters_to_wake(&mut Fifo::default()), [waiter(1)]);
+        assert_eq!(lock.take_waiters_to_wake(&mut Fifo::default()), [waiter(2)]);
+        assert_eq!(lock.take_waiters_to_wake(&mut Fifo::default()), []);
     }
 
     #[test]
@@ -208,12 +217,12 @@ mod tests {
         let mut lock = Lock::default();
         lock.enqueue(waiter(1), Access::Exclusive, false);
         lock.enqueue(waiter(2), Access::Shared, false);
-        assert_eq!(lock.admit(&mut Fifo::default()), [waiter(1), waiter(2)]);
+        assert_eq!(lock.take_waiters_to_wake(&mut Fifo::default()), [waiter(1), waiter(2)]);
     }
 
     #[test]
     fn a_number_is_used_again_with_nothing_left_of_the_thing_before() {
-        let mut table = Table::<Vec<u8>>::default();
+        let mut table = Slab::<Vec<u8>>::default();
         assert_eq!((table.add(), table.add()), (0, 1));
         table.get_mut(0).push(7);
         assert_eq!(table.remove(0), [7]);

@@ -1,110 +1,128 @@
-//! The machines that are paused, or whose clocks have drifted.
+//! Simulates paused servers and drifting clocks.
 //!
-//! *Local* time is what the clock of a thread's machine shows. Deadlines are local, and the timers
-//! that wake threads are in the world's time.
+//! *Local* time is the time on the clock of a thread's server. *Global* time is the time on the
+//! simulation's own clock. Deadlines are in local time, and the timers that wake threads are in
+//! global time.
 
 use super::Sim;
 use super::coroutine;
-use super::state::{Core, NEVER};
+use super::state::{NEVER, SimCore};
 use super::task::{Slot, Task};
 
-/// A server's machine, from its first fault on.
+/// The simulated machine of a server. It is created when the server is first paused or its clock
+/// drift is set.
 pub(super) struct Machine {
     server: Box<str>,
-    clock: Clock,
-    /// While it is paused: its threads that are ready to run.
-    parked: Option<Vec<Slot>>,
-    /// The world's time at which its last pause began.
+    clock: DriftingClock,
+    /// The runnable threads that are held back while the machine is paused. `None` if the machine
+    /// is not paused.
+    parked_threads: Option<Vec<Slot>>,
+    /// The global time at which the machine's most recent pause started.
     paused_at: u64,
 }
 
-/// A clock that showed `local` at the world's time `world`, and has run at one rate since.
+/// A server's clock. It showed `local` at the global time `global`, and has run at a constant rate
+/// since then.
 #[derive(Clone, Copy)]
-struct Clock {
-    world: u64,
+struct DriftingClock {
+    global: u64,
     local: u64,
-    /// Local nanoseconds for 100 of the world's.
-    rate: i128,
+    /// Number of nanoseconds that this clock advances for every 100 nanoseconds of global time.
+    rate_percent: i128,
 }
 
-impl Clock {
-    const EXACT: Self = Self { world: 0, local: 0, rate: 100 };
+impl DriftingClock {
+    const NO_DRIFT: Self = Self { global: 0, local: 0, rate_percent: 100 };
 
-    fn to_local(self, world: u64) -> u64 {
-        let passed = (i128::from(world) - i128::from(self.world)) * self.rate;
-        saturated(i128::from(self.local) + passed.div_euclid(100))
+    fn to_local(self, global: u64) -> u64 {
+        let scaled_elapsed = (i128::from(global) - i128::from(self.global)) * self.rate_percent;
+        clamp_to_u64(i128::from(self.local) + scaled_elapsed.div_euclid(100))
     }
 
-    /// The first moment of the world at which the clock shows `local` or later.
-    fn to_world(self, local: u64) -> u64 {
-        let passed = (i128::from(local) - i128::from(self.local)) * 100;
-        saturated(i128::from(self.world) + (passed + self.rate - 1).div_euclid(self.rate))
+    /// Returns the earliest global time at which this clock shows `local` or later.
+    fn to_global(self, local: u64) -> u64 {
+        let scaled_elapsed = (i128::from(local) - i128::from(self.local)) * 100;
+        clamp_to_u64(
+            i128::from(self.global)
+                + (scaled_elapsed + self.rate_percent - 1).div_euclid(self.rate_percent),
+        )
     }
 }
 
-fn saturated(nanos: i128) -> u64 {
+fn clamp_to_u64(nanos: i128) -> u64 {
     u64::try_from(nanos.max(0)).unwrap_or(NEVER)
 }
 
-/// The place among `machines` of the one that `task` runs on.
+/// Returns the index in `machines` of the machine that `task` runs on, if any.
 #[inline]
-fn machine_of(machines: &[Machine], task: &Task) -> Option<usize> {
-    if machines.is_empty() || task.is_outside {
+fn machine_index(machines: &[Machine], task: &Task) -> Option<usize> {
+    if machines.is_empty() || task.is_off_machine {
         return None;
     }
     let server = task.server.as_deref()?;
     machines.iter().position(|machine| *machine.server == *server)
 }
 
-impl Core {
+impl SimCore {
     #[inline]
-    fn clock(&self) -> Option<Clock> {
-        machine_of(&self.machines, self.tasks.get(self.slot)).map(|it| self.machines[it].clock)
+    fn local_clock(&self) -> Option<DriftingClock> {
+        machine_index(&self.machines, self.tasks.get(self.current_slot))
+            .map(|index| self.machines[index].clock)
     }
 
-    /// Converts a moment of the world to the running thread's clock. The end of time stays.
+    /// Converts a global time to the time on the running thread's clock. `NEVER` is returned
+    /// unchanged.
     #[inline]
-    pub(super) fn to_local(&self, world: u64) -> u64 {
-        self.clock().filter(|_| world != NEVER).map_or(world, |clock| clock.to_local(world))
+    pub(super) fn to_local(&self, global: u64) -> u64 {
+        self.local_clock()
+            .filter(|_| global != NEVER)
+            .map_or(global, |clock| clock.to_local(global))
     }
 
-    /// Converts a moment on the running thread's clock to the world's. The end of time stays.
+    /// Converts a time on the running thread's clock to global time. `NEVER` is returned unchanged.
     #[inline]
-    pub(super) fn to_world(&self, local: u64) -> u64 {
-        self.clock().filter(|_| local != NEVER).map_or(local, |clock| clock.to_world(local))
+    pub(super) fn to_global(&self, local: u64) -> u64 {
+        self.local_clock().filter(|_| local != NEVER).map_or(local, |clock| clock.to_global(local))
     }
 
-    /// Sets a ready thread aside if its machine is paused, and says whether it did.
+    /// Holds back the runnable thread in `slot` if its server is paused. Returns `true` if the
+    /// thread was held back.
     #[inline]
-    pub(super) fn park(&mut self, slot: Slot) -> bool {
-        let machine = machine_of(&self.machines, self.tasks.get(slot));
-        let parked = machine.and_then(|it| self.machines[it].parked.as_mut());
+    pub(super) fn park_if_paused(&mut self, slot: Slot) -> bool {
+        let machine = machine_index(&self.machines, self.tasks.get(slot));
+        let parked = machine.and_then(|index| self.machines[index].parked_threads.as_mut());
         parked.map(|parked| parked.push(slot)).is_some()
     }
 
-    /// Takes the pauses that still last out of the waits of their machines' threads.
-    pub(super) fn discount_pauses(&mut self) {
-        for machine in self.machines.iter_mut().filter(|it| it.parked.is_some()) {
+    /// Excludes the ongoing pauses of servers from the measured wait times of their threads.
+    pub(super) fn exclude_pauses_from_waits(&mut self) {
+        for machine in self.machines.iter_mut().filter(|machine| machine.parked_threads.is_some()) {
             let paused_at = std::mem::replace(&mut machine.paused_at, self.now);
-            for task in self.tasks.iter_mut().filter(|task| task.is_of(&machine.server)) {
-                task.discount(paused_at, self.now);
+            for task in self.tasks.iter_mut().filter(|task| task.belongs_to(&machine.server)) {
+                task.exclude_from_wait(paused_at, self.now);
             }
         }
     }
 
-    /// The place of the machine of `server`, which is added if it is new.
-    fn machine(&mut self, server: &str) -> usize {
-        let known = self.machines.iter().position(|machine| *machine.server == *server);
-        known.unwrap_or_else(|| {
+    /// Returns the index of the machine of `server`. Adds the machine if it does not exist yet.
+    fn find_or_add_machine(&mut self, server: &str) -> usize {
+        let existing = self.machines.iter().position(|machine| *machine.server == *server);
+        existing.unwrap_or_else(|| {
             let server = server.into();
-            self.machines.push(Machine { server, clock: Clock::EXACT, parked: None, paused_at: 0 });
+            self.machines.push(Machine {
+                server,
+                clock: DriftingClock::NO_DRIFT,
+                parked_threads: None,
+                paused_at: 0,
+            });
             self.machines.len() - 1
         })
     }
 }
 
 impl Sim {
-    /// Virtual nanoseconds on the running thread's clock. No point of choice.
+    /// Returns the current time on the running thread's clock, in simulated nanoseconds. This is
+    /// not a scheduling point.
     #[inline]
     pub(crate) fn local_now(&self) -> u64 {
         let core = self.core.borrow();
@@ -113,60 +131,67 @@ impl Sim {
 
     pub(crate) fn pause_machine(&self, server: &str) {
         let mut core = self.core.borrow_mut();
-        let machine = core.machine(server);
-        if core.machines[machine].parked.is_none() {
-            core.machines[machine].parked = Some(Vec::new());
+        let machine = core.find_or_add_machine(server);
+        if core.machines[machine].parked_threads.is_none() {
+            core.machines[machine].parked_threads = Some(Vec::new());
             core.machines[machine].paused_at = core.now;
         }
     }
 
     pub(crate) fn resume_machine(&self, server: &str) {
         let mut core = self.core.borrow_mut();
-        let machine = core.machine(server);
-        core.discount_pauses();
-        for slot in core.machines[machine].parked.take().unwrap_or_default() {
-            core.policy.ready(slot);
+        let machine = core.find_or_add_machine(server);
+        core.exclude_pauses_from_waits();
+        for slot in core.machines[machine].parked_threads.take().unwrap_or_default() {
+            core.policy.mark_ready(slot);
         }
     }
 
     pub(crate) fn crash_machine(&self, server: &str) {
         let mut core = self.core.borrow_mut();
-        // A long wait before the crash is the server's own doing.
-        core.note_threads_that_wait_long(Some(server));
-        for task in core.tasks.iter_mut().filter(|task| task.is_of(server)) {
+        // Report long waits before marking the threads as crashed, because the crash did not cause
+        // those waits.
+        core.note_long_lock_waits(Some(server));
+        for task in core.tasks.iter_mut().filter(|task| task.belongs_to(server)) {
             task.is_crashed = true;
         }
     }
 
     pub(crate) fn set_drift(&self, server: &str, percent: i32) {
         let core = &mut *self.core.borrow_mut();
-        let machine = core.machine(server);
+        let machine = core.find_or_add_machine(server);
         let local = core.machines[machine].clock.to_local(core.now);
-        let clock = Clock { world: core.now, local, rate: (100 + percent).into() };
+        let clock = DriftingClock { global: core.now, local, rate_percent: (100 + percent).into() };
         core.machines[machine].clock = clock;
-        let Core { tasks, machines, timers, .. } = core;
+        let SimCore { tasks, machines, timers, .. } = core;
         timers.reschedule(|waiter| {
             let task = tasks.get(waiter.slot);
-            let moves = tasks.is_waiting(waiter) && machine_of(machines, task) == Some(machine);
-            (moves && task.deadline != NEVER).then(|| clock.to_world(task.deadline))
+            let is_affected =
+                tasks.is_waiting(waiter) && machine_index(machines, task) == Some(machine);
+            (is_affected && task.deadline != NEVER).then(|| clock.to_global(task.deadline))
         });
     }
 
-    /// Takes the running thread off its machine, or puts it back; returns whether it was off.
-    pub(crate) fn set_outside(&self, is_outside: bool) -> bool {
-        let before = {
+    /// Sets whether the running thread is exempt from the pauses and the clock drift of its server.
+    /// Returns the previous setting.
+    pub(crate) fn set_off_machine(&self, is_off_machine: bool) -> bool {
+        let previous = {
             let core = &mut *self.core.borrow_mut();
-            std::mem::replace(&mut core.tasks.get_mut(core.slot).is_outside, is_outside)
+            std::mem::replace(
+                &mut core.tasks.get_mut(core.current_slot).is_off_machine,
+                is_off_machine,
+            )
         };
         self.wait_while_paused();
-        before
+        previous
     }
 
-    /// Stops the running thread, which has just come onto its machine, while that is paused.
+    /// Suspends the running thread while its server is paused. Called after the thread has moved to
+    /// a server's machine.
     pub(super) fn wait_while_paused(&self) {
         let mut core = self.core.borrow_mut();
-        let slot = core.slot;
-        if !std::thread::panicking() && core.park(slot) {
+        let slot = core.current_slot;
+        if !std::thread::panicking() && core.park_if_paused(slot) {
             drop(core);
             coroutine::suspend();
         }
@@ -182,15 +207,16 @@ mod tests {
     proptest! {
         #[test]
         fn a_timer_fires_at_the_first_moment_that_its_clock_shows_the_deadline(
-            world in 0_u64..1 << 40,
+            global in 0_u64..1 << 40,
             local in 0_u64..1 << 40,
             rate in 90_i128..=110,
             wait in 1_u64..1 << 40,
         ) {
-            let (clock, deadline) = (Clock { world, local, rate }, local + wait);
-            let fires = clock.to_world(deadline);
-            prop_assert!(clock.to_local(fires) >= deadline);
-            prop_assert!(clock.to_local(fires - 1) < deadline);
+            let clock = DriftingClock { global, local, rate_percent: rate };
+            let deadline = local + wait;
+            let fire_time = clock.to_global(deadline);
+            prop_assert!(clock.to_local(fire_time) >= deadline);
+            prop_assert!(clock.to_local(fire_time - 1) < deadline);
         }
     }
 }

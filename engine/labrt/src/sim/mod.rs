@@ -1,28 +1,30 @@
-//! The simulated world: lab threads as coroutines on one OS thread, under a virtual clock.
+//! Implements the simulation. Lab threads are coroutines on one OS thread, and the clock is
+//! simulated.
 //!
-//! *World*: one run of one program, from its main thread's first step to its end. *Lab thread*: a
-//! coroutine that runs the program's code. *Step*: what a thread does between two points of choice;
-//! each costs a fixed virtual time. *Point of choice*: a call into labrt at which another thread
-//! may be chosen to run.
+//! - A *simulation* is one run of one program, from the first step of its main thread to the end.
+//! - A *lab thread*, or *task*, is a coroutine that runs the program's code.
+//! - A *scheduling point* is a call into labrt at which another thread may be chosen to run.
+//! - A *step* is the work of a thread between two scheduling points. Each step takes a fixed amount
+//!   of simulated time.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`state`] | all that changes: threads, clock, timers, and who runs next |
-//! | [`scheduler`] | the main loop, and how threads step, block and wake |
-//! | [`policy`] | who runs next |
-//! | [`task`] | the table of lab threads |
-//! | [`coroutine`] | the stacks they run on |
-//! | [`timers`] | who is to be woken when |
-//! | [`locks`] | who holds and who waits for which lock |
-//! | [`sync`] | taking locks and letting go of them, condition variables |
-//! | [`deadlock`] | cycles of waits, found when they close |
-//! | [`findings`] | problems that are found, as verdicts and notes |
-//! | [`futex`] | waits of the standard library's own locks |
-//! | [`busy`] | threads that look again and again instead of waiting |
-//! | [`clues`] | mistakes that may explain a failure, such as a sleep under a lock |
-//! | [`probe`] | branches and watched steps, for `grader replay --why` |
-//! | [`machines`] | servers that are paused, and clocks that drift |
-//! | [`outside`] | a world beside others: its host, and standing still |
+//! | [`state`] | holds the mutable state, such as threads, clock and timers |
+//! | [`scheduler`] | runs the main loop, and blocks and wakes threads |
+//! | [`policy`] | decides which thread runs next |
+//! | [`task`] | stores the table of lab threads |
+//! | [`coroutine`] | provides the coroutines and stacks that lab threads run on |
+//! | [`timers`] | stores the deadlines of blocked threads |
+//! | [`locks`] | tracks the holders and waiters of each lock |
+//! | [`sync`] | implements the operations on locks and condition variables |
+//! | [`deadlock`] | finds cycles of waiting threads, and describes threads |
+//! | [`findings`] | turns detected problems into failures and notes |
+//! | [`futex`] | simulates the futexes that the standard library's locks use |
+//! | [`busy`] | detects busy-waiting threads |
+//! | [`clues`] | records mistakes that may explain a failure, such as sleeping with a lock held |
+//! | [`probe`] | reseeds a run or records its steps, for `grader replay --why` |
+//! | [`machines`] | simulates paused servers and drifting clocks |
+//! | [`hosting`] | coordinates host and guest simulations that share a clock |
 
 mod busy;
 mod clues;
@@ -30,9 +32,9 @@ pub(crate) mod coroutine;
 mod deadlock;
 mod findings;
 pub(crate) mod futex;
+mod hosting;
 pub(crate) mod locks;
 mod machines;
-mod outside;
 pub(crate) mod policy;
 mod probe;
 mod scheduler;
@@ -55,33 +57,35 @@ use rand_xoshiro::Xoshiro256PlusPlus;
 use crate::group::Group;
 use crate::guest::Host;
 use crate::os::{self, Frames};
-use crate::time::nanos;
+use crate::time::to_nanos;
 use crate::trace::{self, Kind, Recorder};
 use crate::verdict::{RuntimeFailure, VerdictKind};
 use crate::waits::{self, Call};
-use crate::world::{Config, Ending};
+use crate::world::{Config, EndReason};
 
 use coroutine::RESERVE_BYTES;
-pub(crate) use state::Core;
+pub(crate) use state::SimCore;
 pub(crate) use sync::ObjectKind;
 use task::{Job, TaskRef, ThreadIdentity, Waiter};
 
-/// Virtual nanoseconds that a step costs.
+/// The simulated time that one step of a thread takes, in nanoseconds.
 pub(crate) const STEP_NS: u64 = 1_000;
-/// The most lab threads that may live at once: each takes two of the 65 530 memory mappings that a
-/// Linux process has by default, and some are left for everything else.
+/// Maximum number of live lab threads. Each thread needs two of the 65 530 memory mappings that a
+/// Linux process may have by default. The remaining mappings are left for other uses.
 const MAX_THREADS: usize = 30_000;
 
-/// Threads wait and objects are numbered per world, so an object must know its own.
-static NEXT_WORLD: AtomicU64 = AtomicU64::new(1);
+/// The ID of the next simulation. Waiters and object IDs are valid only within one simulation, so
+/// each object stores the ID of its simulation.
+static NEXT_SIM_ID: AtomicU64 = AtomicU64::new(1);
 
-/// How far a world has come, for its supervisor on another OS thread or in another process.
+/// The progress of a simulation, which a watchdog reads from another OS thread or process.
 #[derive(Debug, Default)]
 pub(crate) struct Progress {
     steps: AtomicU64,
     now_ns: AtomicU64,
-    /// The world stands still, and its OS thread waits for somebody else.
-    stands_still: AtomicBool,
+    /// Whether the simulation is intentionally suspended, for example while it waits for another
+    /// process.
+    is_suspended: AtomicBool,
 }
 
 impl Progress {
@@ -91,37 +95,40 @@ impl Progress {
         self.now_ns.store(now_ns, Ordering::Relaxed);
     }
 
-    /// Steps so far.
+    /// Returns the number of steps that all threads have taken so far.
     pub(crate) fn steps(&self) -> u64 {
         self.steps.load(Ordering::Relaxed)
     }
 
-    /// Whether the world waits for somebody else, who gives it time or takes it.
-    pub(crate) fn stands_still(&self) -> bool {
-        self.stands_still.load(Ordering::Relaxed)
+    /// Returns whether the simulation is intentionally suspended, for example while it waits for
+    /// its host or for a guest. The watchdog does not treat a suspended simulation as stuck.
+    pub(crate) fn is_suspended(&self) -> bool {
+        self.is_suspended.load(Ordering::Relaxed)
     }
 
-    /// The world takes no further step, and that is all right.
-    pub(crate) fn stand_still(&self) {
-        self.stands_still.store(true, Ordering::Relaxed);
+    /// Tells the watchdog that the simulation will intentionally take no further steps.
+    pub(crate) fn mark_suspended(&self) {
+        self.is_suspended.store(true, Ordering::Relaxed);
     }
 
-    /// Virtual nanoseconds so far.
+    /// Returns the current simulated time, in nanoseconds.
     pub(crate) fn now_ns(&self) -> u64 {
         self.now_ns.load(Ordering::Relaxed)
     }
 }
 
-/// A simulated world.
+/// A simulation, which runs lab threads as coroutines under a simulated clock.
 pub(crate) struct Sim {
-    /// The world's number within the process; at least 1.
+    /// The ID of the simulation. It is unique within the process, and at least 1.
     id: u64,
-    core: RefCell<Core>,
-    in_task: Cell<bool>,
-    /// Where the runtime's part of the running thread's stack begins.
-    reserve: Cell<usize>,
+    core: RefCell<SimCore>,
+    is_in_task: Cell<bool>,
+    /// The start address of the part of the running thread's stack that is reserved for the
+    /// runtime.
+    stack_reserve_start: Cell<usize>,
     progress: &'static Progress,
-    /// Gives a guest its time; none in any other world.
+    /// The host that grants time slices to this simulation. `None` unless the simulation is a
+    /// guest.
     host: RefCell<Option<Box<dyn Host>>>,
 }
 
@@ -132,242 +139,261 @@ impl Sim {
         trace: Option<File>,
         progress: &'static Progress,
     ) -> Self {
-        // Independent streams, each from the world's seed, so that drawing from one does not shift
-        // another.
+        // Derive independent generators from the seed, so that using one generator does not change
+        // the output of another.
         let mut seeds = ChaCha8Rng::seed_from_u64(config.seed);
-        let policy = policy::make(config.policy, seeds.next_u64());
-        let choices = Xoshiro256PlusPlus::seed_from_u64(seeds.next_u64());
-        let user = ChaCha8Rng::from_rng(&mut seeds);
-        let system = ChaCha8Rng::from_rng(&mut seeds);
-        let limit = config.time_limit.map_or(u64::MAX, nanos);
+        let policy = policy::from_config(config.policy, seeds.next_u64());
+        let choice_rng = Xoshiro256PlusPlus::seed_from_u64(seeds.next_u64());
+        let user_rng = ChaCha8Rng::from_rng(&mut seeds);
+        let system_rng = ChaCha8Rng::from_rng(&mut seeds);
+        let time_limit = config.time_limit.map_or(u64::MAX, to_nanos);
         let recorder = Recorder::new(trace);
-        let mut core = Core::new(policy, choices, user, system, limit, recorder, progress);
+        let mut core =
+            SimCore::new(policy, choice_rng, user_rng, system_rng, time_limit, recorder, progress);
         if host.is_some() {
-            core.horizon = 0;
+            core.turn_end = 0;
         }
         Self {
-            id: NEXT_WORLD.fetch_add(1, Ordering::Relaxed),
+            id: NEXT_SIM_ID.fetch_add(1, Ordering::Relaxed),
             core: RefCell::new(core),
-            in_task: Cell::new(false),
-            reserve: Cell::new(0),
+            is_in_task: Cell::new(false),
+            stack_reserve_start: Cell::new(0),
             progress,
             host: RefCell::new(host),
         }
     }
 
-    /// The world's number within the process; at least 1.
+    /// Returns the ID of the simulation. It is unique within the process, and at least 1.
     pub(crate) fn id(&self) -> u64 {
         self.id
     }
 
-    /// Whether one of its lab threads is running, rather than the scheduler between two steps.
+    /// Returns `true` if a lab thread is running, and `false` if the scheduler is running.
     #[inline]
-    pub(crate) fn in_task(&self) -> bool {
-        self.in_task.get()
+    pub(crate) fn is_in_task(&self) -> bool {
+        self.is_in_task.get()
     }
 
-    /// Whether the runtime is using the world's state, so that nobody else may change it.
+    /// Returns whether the runtime has borrowed the simulation's state, so that no other code may
+    /// modify it.
     #[inline]
-    pub(crate) fn is_at_work(&self) -> bool {
+    pub(crate) fn is_core_borrowed(&self) -> bool {
         self.core.try_borrow_mut().is_err()
     }
 
-    /// Virtual nanoseconds since the world began. No point of choice.
+    /// Returns the simulated nanoseconds since the simulation started. This is not a scheduling
+    /// point.
     pub(crate) fn now(&self) -> u64 {
         self.core.borrow().now
     }
 
-    /// The running thread's name for people.
+    /// Returns the display name of the running thread.
     pub(crate) fn label(&self) -> String {
         let core = self.core.borrow();
-        core.tasks.get(core.slot).label()
+        core.tasks.get(core.current_slot).label()
     }
 
-    /// The running thread's number.
+    /// Returns the creation number of the running thread.
     pub(crate) fn ordinal(&self) -> u32 {
         let core = self.core.borrow();
-        core.tasks.get(core.slot).ordinal
+        core.tasks.get(core.current_slot).ordinal
     }
 
-    /// Whom the running thread works for, if somebody was named.
-    pub(crate) fn works_for(&self) -> Option<u32> {
+    /// Returns the ID of the caller on whose behalf the running thread works, if one was set.
+    pub(crate) fn caller_id(&self) -> Option<u32> {
         let core = self.core.borrow();
-        core.tasks.get(core.slot).works_for
+        core.tasks.get(core.current_slot).caller_id
     }
 
-    /// Writes the running thread's name for people, without allocating.
-    pub(crate) fn write_label(&self, to: &mut dyn fmt::Write) -> fmt::Result {
+    /// Writes the display name of the running thread, without allocating.
+    pub(crate) fn write_label(&self, writer: &mut dyn fmt::Write) -> fmt::Result {
         let core = self.core.borrow();
-        write!(to, "{}", core.tasks.get(core.slot).name())
+        write!(writer, "{}", core.tasks.get(core.current_slot).borrowed_label())
     }
 
-    /// Changes the server that the running thread belongs to; returns the one before.
+    /// Sets the server that the running thread belongs to, and returns the previous server. Blocks
+    /// while the new server is paused.
     pub(crate) fn set_server(&self, server: Option<Arc<str>>) -> Option<Arc<str>> {
-        let before = {
+        let previous = {
             let core = &mut *self.core.borrow_mut();
-            let task = core.tasks.get_mut(core.slot);
+            let task = core.tasks.get_mut(core.current_slot);
             task.is_crashed = false;
-            let before = std::mem::replace(&mut task.server, server);
+            let previous = std::mem::replace(&mut task.server, server);
             core.show_to_debugger();
-            before
+            previous
         };
         self.wait_while_paused();
-        before
+        previous
     }
 
-    /// Changes the call that the running thread is in; returns the one before.
+    /// Sets the high-level call, such as an RPC, that the running thread is executing. Returns the
+    /// previous call.
     pub(crate) fn set_call(&self, call: Option<Call>) -> Option<Call> {
         let mut core = self.core.borrow_mut();
-        if let Some(at) = call.and_then(|call| call.at) {
-            core.watch_arrival(at);
+        if let Some(location) = call.and_then(|call| call.at) {
+            core.watch_new_location(location);
         }
-        let slot = core.slot;
+        let slot = core.current_slot;
         std::mem::replace(&mut core.tasks.get_mut(slot).call, call)
     }
 
-    /// Starts a thread. The thread's server and group are those of the running thread unless
-    /// `identity` names them; `at` is the place where it was started.
+    /// Spawns a thread. It inherits the server and the group of the running thread, unless
+    /// `identity` specifies them. `location` is the source location of the spawn call.
     pub(crate) fn spawn(
         &'static self,
         mut identity: ThreadIdentity,
-        at: &'static Location<'static>,
+        location: &'static Location<'static>,
         job: Job,
     ) -> TaskRef {
         let is_crashed = {
             let core = self.core.borrow();
-            let starter = core.tasks.get(core.slot);
-            identity.server = identity.server.or_else(|| starter.server.clone());
-            identity.group = identity.group.or_else(|| starter.group.clone());
-            starter.is_crashed && identity.server == starter.server
+            let parent = core.tasks.get(core.current_slot);
+            identity.server = identity.server.or_else(|| parent.server.clone());
+            identity.group = identity.group.or_else(|| parent.group.clone());
+            parent.is_crashed && identity.server == parent.server
         };
-        match self.add_thread(identity, at, job) {
+        match self.add_thread(identity, location, job) {
             Ok(task) => {
                 self.core.borrow_mut().tasks.get_mut(task.slot).is_crashed = is_crashed;
-                self.point(trace::SPAWN, task.ordinal, 0, at);
+                self.scheduling_point(trace::SPAWN, task.ordinal, 0, location);
                 task
             }
-            Err(verdict) => self.end(Ending::Verdict(verdict.at(at))),
+            Err(verdict) => self.end(EndReason::Verdict(verdict.with_location(location))),
         }
     }
 
-    /// The threads and what each is doing, in order of creation; only those of `group`, if given.
+    /// Returns the state of each thread, in order of creation. If `group` is given, only its
+    /// members are included.
     pub(crate) fn threads(&self, group: Option<&Group>) -> Vec<waits::Thread> {
         self.core.borrow().threads(group)
     }
 
-    /// One line for each thread of `group`, in order of creation.
-    pub(crate) fn describe(&self, group: &Group) -> Vec<String> {
+    /// Returns a one-line description of each thread in `group`, in order of creation.
+    pub(crate) fn describe_group(&self, group: &Group) -> Vec<String> {
         let core = self.core.borrow();
-        core.members(Some(group)).map(|task| core.describe(task)).collect()
+        core.live_tasks(Some(group)).map(|task| core.describe(task)).collect()
     }
 
-    /// Steps of all threads so far.
+    /// Returns the number of steps that all threads have taken so far.
     pub(crate) fn steps(&self) -> u64 {
         self.core.borrow().steps
     }
 
-    /// A number for a new object, in order of creation.
-    pub(crate) fn new_object(&self) -> u32 {
+    /// Returns the ID for a new object, such as a channel. IDs are assigned in order of creation.
+    pub(crate) fn next_object_id(&self) -> u32 {
         let mut core = self.core.borrow_mut();
-        core.objects += 1;
-        core.objects
+        core.object_count += 1;
+        core.object_count
     }
 
-    /// Adds a note to what the run leaves behind.
-    pub(crate) fn note(&self, note: String) {
-        self.core.borrow_mut().note(note);
+    /// Adds a note to the statistics of the run.
+    pub(crate) fn add_note(&self, note: String) {
+        self.core.borrow_mut().add_note(note);
     }
 
     /// Adds an event to the trace.
     pub(crate) fn emit(&self, kind: Kind, object: u32, data: u64, text: fmt::Arguments<'_>) {
-        self.core.borrow_mut().record(kind, object, data, text);
+        self.core.borrow_mut().record_event(kind, object, data, text);
     }
 
-    /// Adds a line to the full trace, and nothing to the hash.
-    pub(crate) fn remark(&self, kind: Kind, object: u32, data: u64, text: fmt::Arguments<'_>) {
-        self.core.borrow_mut().remark(kind, object, data, text);
-    }
-
-    /// Adds a line to the full trace, with another time and another thread than the running one's.
-    pub(crate) fn relay(
+    /// Adds a line to the full trace without changing the trace hash.
+    pub(crate) fn add_trace_line(
         &self,
-        at: u64,
+        kind: Kind,
+        object: u32,
+        data: u64,
+        text: fmt::Arguments<'_>,
+    ) {
+        self.core.borrow_mut().add_trace_line(kind, object, data, text);
+    }
+
+    /// Adds a line to the full trace on behalf of a thread in another process, with the given time
+    /// and thread name.
+    pub(crate) fn relay_trace_line(
+        &self,
+        time: u64,
         thread: &str,
         kind: Kind,
         object: u32,
         text: fmt::Arguments<'_>,
     ) {
-        self.core.borrow_mut().relay(at, thread, kind, object, text);
+        self.core.borrow_mut().relay_trace_line(time, thread, kind, object, text);
     }
 
-    /// Whether the full trace is written.
+    /// Returns whether the full trace is being written to a file.
     pub(crate) fn writes_full_trace(&self) -> bool {
         self.core.borrow().writes_full_trace()
     }
 
-    /// Chooses one of `count` things that are equally possible; 0 when there are none.
-    pub(crate) fn choose(&self, count: usize) -> usize {
+    /// Returns a uniformly random index below `count`, or 0 if `count` is 0.
+    pub(crate) fn random_index(&self, count: usize) -> usize {
         if count < 2 {
             return 0;
         }
-        self.core.borrow_mut().choices.random_range(0..count)
+        self.core.borrow_mut().choice_rng.random_range(0..count)
     }
 
-    /// Draws from the generator that programs see.
-    pub(crate) fn random(&self) -> u64 {
+    /// Returns the next number from the generator behind `labrt::rand`, and records it in the
+    /// trace.
+    pub(crate) fn next_random(&self) -> u64 {
         let mut core = self.core.borrow_mut();
-        let drawn = core.user_random.next_u64();
-        core.record(trace::RANDOM, 0, drawn, format_args!(""));
-        drawn
+        let value = core.user_rng.next_u64();
+        core.record_event(trace::RANDOM, 0, value, format_args!(""));
+        value
     }
 
-    /// Answers a request for the system's randomness. `None` while the scheduler itself is at work.
-    pub(crate) fn system_random(&self, buffer: &mut [u8]) -> Option<()> {
-        self.core.try_borrow_mut().ok()?.system_random.fill_bytes(buffer);
+    /// Fills `buffer` with seeded random bytes in place of the operating system's randomness.
+    /// Returns `None` if the runtime has borrowed the simulation's state.
+    pub(crate) fn fill_system_random(&self, buffer: &mut [u8]) -> Option<()> {
+        self.core.try_borrow_mut().ok()?.system_rng.fill_bytes(buffer);
         Some(())
     }
 
-    /// Ends the world from one of its threads.
-    pub(crate) fn end(&self, ending: Ending) -> ! {
+    /// Ends the simulation from one of its lab threads. The calling thread never continues.
+    pub(crate) fn end(&self, ending: EndReason) -> ! {
         self.core.borrow_mut().ending.get_or_insert(ending);
         loop {
             coroutine::suspend();
         }
     }
 
-    /// Ends the world with a verdict on the running thread, which called from `frames`.
+    /// Ends the simulation with a failure of the running thread. The message is the thread's label
+    /// followed by `text`, and `frames` is the thread's backtrace.
     #[cold]
-    pub(crate) fn verdict(&self, kind: VerdictKind, text: &str, frames: &Frames) -> ! {
+    pub(crate) fn fail(&self, kind: VerdictKind, text: &str, frames: &Frames) -> ! {
         let verdict = RuntimeFailure::new(kind, format!("{} {text}", self.label()));
-        self.end(Ending::Verdict(verdict.on_stack(frames)))
+        self.end(EndReason::Verdict(verdict.with_backtrace(frames)))
     }
 
-    /// A waiter for the wait that the running thread is about to begin.
-    pub(crate) fn waiter(&self) -> Waiter {
+    /// Returns the handle with which the running thread can be woken from its next wait.
+    pub(crate) fn next_waiter(&self) -> Waiter {
         let core = self.core.borrow();
-        Waiter { slot: core.slot, wait: core.tasks.get(core.slot).wait }
+        Waiter { slot: core.current_slot, wait_id: core.tasks.get(core.current_slot).wait_id }
     }
 
-    /// Ends the world if the running thread has used up its stack, but for the runtime's part.
+    /// Ends the simulation if the running thread's stack has grown into the part that is reserved
+    /// for the runtime.
     #[inline]
     pub(crate) fn check_stack(&self) {
-        let here = (&raw const self).addr();
-        if here.wrapping_sub(self.reserve.get()) < RESERVE_BYTES {
-            self.stack_overflow(&Frames::capture());
+        let stack_address = (&raw const self).addr();
+        if stack_address.wrapping_sub(self.stack_reserve_start.get()) < RESERVE_BYTES {
+            self.fail_with_overflow(&Frames::capture());
         }
     }
 
-    /// Ends the world: the running thread, which called from `frames`, has used up its stack.
+    /// Ends the simulation with a stack overflow failure. `frames` is the backtrace of the running
+    /// thread.
     #[cold]
-    pub(crate) fn stack_overflow(&self, frames: &Frames) -> ! {
-        self.verdict(VerdictKind::StackOverflow, &os::overflow::used_up(), frames)
+    pub(crate) fn fail_with_overflow(&self, frames: &Frames) -> ! {
+        self.fail(VerdictKind::StackOverflow, &os::overflow::overflow_message(), frames)
     }
 
-    /// The running thread's name and the place where it last called into labrt, for a handler that
-    /// interrupted it; `None` when the scheduler was at work.
-    pub(crate) fn try_describe(&self) -> Option<(String, &'static Location<'static>)> {
+    /// Returns the running thread's label and the source location of its last call into labrt, for
+    /// use in a signal handler. Returns `None` if the signal interrupted the scheduler while it was
+    /// modifying its state.
+    pub(crate) fn try_label_and_location(&self) -> Option<(String, &'static Location<'static>)> {
         let core = self.core.try_borrow().ok()?;
-        let task = core.tasks.get(core.slot);
-        Some((task.label(), task.at))
+        let task = core.tasks.get(core.current_slot);
+        Some((task.label(), task.location))
     }
 }

@@ -1,4 +1,5 @@
-//! A world under a [`Probe`]: it branches off its usual run, or tells which lines its threads pass.
+//! Applies a [`Probe`] to a simulation. A probe either reseeds the run at a given time, or records
+//! the source lines that the threads execute.
 
 use std::panic::Location;
 
@@ -8,28 +9,29 @@ use protocol::trace::TraceEvent;
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 
-use super::{Core, Sim};
-use crate::os::places;
+use super::{Sim, SimCore};
+use crate::os::source_paths;
 
-/// A guest passes on no more steps of one turn, so that its report fits a frame.
-const MOST_STEPS: usize = 2000;
+/// Maximum number of steps that a guest simulation reports for one time slice. The limit ensures
+/// that the report fits in one protocol frame.
+const MAX_REPORTED_STEPS: usize = 2000;
 
-/// The probe of a world, and what has come of it.
+/// The probe of a simulation, and its results so far.
 #[derive(Default)]
-pub(super) struct Probing {
+pub(super) struct ProbeState {
     probe: Option<Probe>,
     has_branched: bool,
-    /// The steps that a guest has yet to pass on.
-    steps: Vec<ThreadStep>,
+    /// Recorded steps that a guest simulation has not yet sent to its host.
+    pending_steps: Vec<ThreadStep>,
 }
 
-impl Core {
-    /// Seeds all generators anew, if the clock has reached the probe's branch.
+impl SimCore {
+    /// Reseeds all random number generators once the clock reaches the time of a `Probe::Branch`.
     #[inline]
     pub(super) fn branch_if_due(&mut self) {
-        if let Some(Probe::Branch { at_ns, seed }) = self.probing.probe
+        if let Some(Probe::Branch { at_ns, seed }) = self.probe_state.probe
             && self.now >= at_ns
-            && !self.probing.has_branched
+            && !self.probe_state.has_branched
         {
             self.branch(seed);
         }
@@ -37,72 +39,75 @@ impl Core {
 
     #[cold]
     fn branch(&mut self, seed: u64) {
-        self.probing.has_branched = true;
-        // All guests of a run get the same seed, and must not draw the same numbers.
-        let mut seeds = ChaCha8Rng::seed_from_u64(seed ^ self.user_random.next_u64());
+        self.probe_state.has_branched = true;
+        // Mix in a number from this simulation. All guests of a run receive the same seed, but they
+        // must not generate the same numbers.
+        let mut seeds = ChaCha8Rng::seed_from_u64(seed ^ self.user_rng.next_u64());
         self.policy.reseed(seeds.next_u64());
-        self.choices = SeedableRng::from_rng(&mut seeds);
-        self.user_random = SeedableRng::from_rng(&mut seeds);
-        self.system_random = SeedableRng::from_rng(&mut seeds);
+        self.choice_rng = SeedableRng::from_rng(&mut seeds);
+        self.user_rng = SeedableRng::from_rng(&mut seeds);
+        self.system_rng = SeedableRng::from_rng(&mut seeds);
     }
 
-    /// Like [`watch`](Self::watch), but only if the thread comes from another place. So a
-    /// breakpoint at such a step is hit, and not passed already.
+    /// Like [`watch_step`](Self::watch_step), but only if the thread's previous step was at a
+    /// different source location. This ensures that a breakpoint at the recorded step is hit, and
+    /// has not been passed already.
     #[inline]
-    pub(super) fn watch_arrival(&mut self, at: &'static Location<'static>) {
-        if self.probing.probe.is_some() {
-            let task = self.tasks.get(self.slot);
-            if task.call.is_none() && !std::ptr::eq(task.at, at) {
-                self.watch(at, 0);
+    pub(super) fn watch_new_location(&mut self, location: &'static Location<'static>) {
+        if self.probe_state.probe.is_some() {
+            let task = self.tasks.get(self.current_slot);
+            if task.call.is_none() && !std::ptr::eq(task.location, location) {
+                self.watch_step(location, 0);
             }
         }
     }
 
-    /// Tells that the running thread is `at` this place, if the probe watches this moment.
+    /// Records that the running thread is at `location`, if the current time is within the window
+    /// of a `Probe::Watch`.
     #[inline]
-    pub(super) fn watch(&mut self, at: &'static Location<'static>, delay_ns: u64) {
-        if let Some(Probe::Watch { from_ns, to_ns }) = self.probing.probe
+    pub(super) fn watch_step(&mut self, location: &'static Location<'static>, delay_ns: u64) {
+        if let Some(Probe::Watch { from_ns, to_ns }) = self.probe_state.probe
             && (from_ns..=to_ns).contains(&self.now)
         {
-            self.tell_step(at, (delay_ns / 1000) as u32);
+            self.record_step(location, (delay_ns / 1000) as u32);
         }
     }
 
     #[cold]
-    fn tell_step(&mut self, at: &'static Location<'static>, delay_us: u32) {
-        let task = self.tasks.get(self.slot);
-        let at = task.call.and_then(|call| call.at).unwrap_or(at);
-        if task.is_crashed || !places::is_submissions(at.file()) {
+    fn record_step(&mut self, location: &'static Location<'static>, delay_us: u32) {
+        let task = self.tasks.get(self.current_slot);
+        let location = task.call.and_then(|call| call.at).unwrap_or(location);
+        if task.is_crashed || !source_paths::is_submission_code(location.file()) {
             return;
         }
-        let place = format_args!("{}:{}", at.file(), at.line());
+        let file_and_line = format_args!("{}:{}", location.file(), location.line());
         if !self.is_guest() {
-            self.remark(TraceEvent::ThreadStep.into(), delay_us, 0, place);
-        } else if self.probing.steps.len() < MOST_STEPS {
-            let step = ThreadStep::new(self.now, task.label(), place.to_string(), delay_us);
-            self.probing.steps.push(step);
+            self.add_trace_line(TraceEvent::ThreadStep.into(), delay_us, 0, file_and_line);
+        } else if self.probe_state.pending_steps.len() < MAX_REPORTED_STEPS {
+            let step = ThreadStep::new(self.now, task.label(), file_and_line.to_string(), delay_us);
+            self.probe_state.pending_steps.push(step);
         }
     }
 }
 
 impl Sim {
     pub(crate) fn set_probe(&self, probe: Probe) {
-        self.core.borrow_mut().probing.probe = Some(probe);
+        self.core.borrow_mut().probe_state.probe = Some(probe);
     }
 
     pub(crate) fn local_probe(&self) -> Option<Probe> {
         let core = self.core.borrow();
-        let probe = core.probing.probe?;
-        let lead_ns = core.to_local(core.now).wrapping_sub(core.now).cast_signed();
-        Some(probe.on_clock(|ns| ns.saturating_add_signed(lead_ns)))
+        let probe = core.probe_state.probe?;
+        let offset_ns = core.to_local(core.now).wrapping_sub(core.now).cast_signed();
+        Some(probe.on_clock(|ns| ns.saturating_add_signed(offset_ns)))
     }
 
     pub(crate) fn has_branched(&self) -> bool {
-        self.core.borrow().probing.has_branched
+        self.core.borrow().probe_state.has_branched
     }
 
-    pub(crate) fn take_news(&self) -> (Vec<ThreadStep>, Option<Clue>) {
+    pub(crate) fn take_diagnostics(&self) -> (Vec<ThreadStep>, Option<Clue>) {
         let mut core = self.core.borrow_mut();
-        (std::mem::take(&mut core.probing.steps), core.clues.first.take())
+        (std::mem::take(&mut core.probe_state.pending_steps), core.clues.first.take())
     }
 }

@@ -1,7 +1,7 @@
-//! The table of lab threads of a simulated world.
+//! Stores the lab threads of a simulation in a table.
 //!
-//! A *slot* is a place in the table and is used again after its thread has ended; an *ordinal* is
-//! the thread's number in order of creation and never is. Traces and hashes speak of ordinals.
+//! A *slot* is an index into the table, and is reused after its thread exits. An *ordinal* is a
+//! thread's number in order of creation, and is never reused. Traces and hashes use ordinals.
 
 use std::fmt;
 use std::panic::Location;
@@ -12,63 +12,65 @@ use crate::group::Group;
 use crate::os::Frames;
 use crate::waits::Call;
 
-/// A place in the table of threads.
+/// An index into the table of threads.
 pub(crate) type Slot = u32;
 
 /// The code that a lab thread runs.
 pub(crate) type Job = Box<dyn FnOnce()>;
 
-/// One wait of one thread. When the wait has ended, the waiter is stale and wakes nobody.
+/// A handle to one specific wait of one thread. After that wait has ended, the handle is stale, and
+/// waking it has no effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Waiter {
     pub(crate) slot: Slot,
-    /// The thread's count of waits when this one began.
-    pub(crate) wait: u32,
+    /// The value of the thread's wait counter when this wait started.
+    pub(crate) wait_id: u32,
 }
 
-/// A thread that may have ended: its slot, and its ordinal to tell it from a successor.
+/// A reference to a thread that may have exited. The ordinal distinguishes the thread from later
+/// threads in the same slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct TaskRef {
     pub(crate) slot: Slot,
     pub(crate) ordinal: u32,
 }
 
-/// How a wait ended.
+/// The reason why a blocked thread was woken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Woken {
-    /// Somebody woke the thread, and passed this along.
-    By(u32),
-    /// The deadline came first.
+pub(crate) enum WakeReason {
+    /// The thread was woken explicitly, with this token.
+    Notified(u32),
+    /// The deadline was reached before the thread was woken.
     TimedOut,
 }
 
-/// Reason why a thread is blocked.
+/// The reason why a thread is blocked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum WaitFor {
-    /// A delay that the policy chose.
+    /// The scheduling policy has delayed the thread.
     Delay,
-    /// A pause, which lasts until its group is resumed.
+    /// The thread is paused until its group is resumed.
     Pause,
     Sleep,
-    /// A mutex, or a read-write lock; the number is the lock's.
+    /// The thread waits for the mutex or read-write lock with this ID.
     Lock(u32),
     Condvar,
     Send,
     Receive,
     Select,
-    /// The value of a slot: an RPC's reply.
+    /// The thread waits for the value of a `sync::Slot`, such as the reply to an RPC.
     Reply,
-    /// The end of another thread.
+    /// The thread waits for another thread to exit.
     Join(TaskRef),
-    /// A lock or condition variable of the standard library.
+    /// The thread waits on a lock or condition variable of the standard library.
     StdLock,
-    /// Something from outside the world.
-    Outside,
+    /// The thread waits for an event from outside the simulation.
+    External,
 }
 
 impl WaitFor {
-    /// For people: "waits for …".
-    pub(crate) fn text(self) -> &'static str {
+    /// Returns a description that completes the phrase "waits for …" in messages.
+    pub(crate) fn description(self) -> &'static str {
         match self {
             Self::Delay => "its turn",
             Self::Pause => "being resumed",
@@ -81,89 +83,97 @@ impl WaitFor {
             Self::Reply => "a reply",
             Self::Join(_) => "the end of a thread",
             Self::StdLock => "a lock or condition variable of std",
-            Self::Outside => "something from outside",
+            Self::External => "something from outside",
         }
     }
 }
 
-/// State of a slot and its thread.
+/// The state of a slot in the thread table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Status {
-    /// Nobody lives in this slot.
+    /// The slot contains no live thread.
     Free,
-    /// Running, or ready to.
+    /// The thread is running or ready to run.
     Runnable,
-    /// Waiting.
+    /// The thread is blocked for the given reason.
     Blocked(WaitFor),
 }
 
-/// Name, server and group of a new thread, and whom it works for.
+/// The name, server, group and caller ID of a new thread.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ThreadIdentity {
     pub(crate) name: Option<Arc<str>>,
     pub(crate) server: Option<Arc<str>>,
     pub(crate) group: Option<Group>,
-    pub(crate) works_for: Option<u32>,
+    pub(crate) caller_id: Option<u32>,
 }
 
-/// One lab thread.
+/// The state of one lab thread in a simulation.
 pub(crate) struct Task {
     pub(crate) ordinal: u32,
     pub(crate) status: Status,
-    /// Counts waits; the current or next one has this number.
-    pub(crate) wait: u32,
-    pub(crate) woken: Woken,
-    /// When the current wait began, in virtual nanoseconds; later by the pauses of its machine.
-    pub(crate) since: u64,
-    /// The deadline of its last wait that had one, in virtual nanoseconds on its own clock.
+    /// The ID of the thread's current or next wait. It is incremented whenever a wait ends.
+    pub(crate) wait_id: u32,
+    pub(crate) wake_reason: WakeReason,
+    /// The start of the current wait, in simulated nanoseconds. It is moved forward to exclude the
+    /// pauses of the thread's server.
+    pub(crate) wait_start: u64,
+    /// The deadline of the most recent wait with a timeout, in simulated nanoseconds on the
+    /// thread's local clock.
     pub(crate) deadline: u64,
-    /// Whether it is [off its machine](crate::machine::outside).
-    pub(crate) is_outside: bool,
-    /// Whether it is left over from a server that has [crashed](crate::machine::crash).
+    /// Whether the thread is [exempt](crate::machine::outside) from the pauses and the clock drift
+    /// of its server.
+    pub(crate) is_off_machine: bool,
+    /// Whether the thread belongs to a server that has [crashed](crate::machine::crash).
     pub(crate) is_crashed: bool,
-    /// Where the thread last called into labrt.
-    pub(crate) at: &'static Location<'static>,
-    /// The thread's stack, while it sleeps by the standard library.
-    pub(crate) stack: Option<Box<Frames>>,
-    /// Steps since its last [rest](super::busy).
-    pub(crate) steps: u32,
-    /// Once these are many: the first place in the source at which it made one.
-    pub(crate) busy_at: Option<&'static Location<'static>>,
-    /// How many locks it holds.
-    pub(crate) holds: u32,
-    /// The call that it is in, where one was announced.
+    /// The source location of the thread's last call into labrt.
+    pub(crate) location: &'static Location<'static>,
+    /// The thread's backtrace. It is set only while the thread sleeps through the standard library.
+    pub(crate) sleep_backtrace: Option<Box<Frames>>,
+    /// Number of steps since the thread last blocked, which is used to detect
+    /// [busy-waiting](super::busy).
+    pub(crate) busy_steps: u32,
+    /// The source location to report if the thread is busy-waiting. Among the thread's steps after
+    /// the warning threshold, this is the location that comes first in the source code.
+    pub(crate) busy_location: Option<&'static Location<'static>>,
+    /// Number of locks that the thread holds.
+    pub(crate) held_lock_count: u32,
+    /// The high-level call, such as an RPC, that the thread is executing. It is set by
+    /// `Call::during`.
     pub(crate) call: Option<Call>,
     pub(crate) name: Option<Arc<str>>,
     pub(crate) server: Option<Arc<str>>,
     pub(crate) group: Option<Group>,
-    pub(crate) works_for: Option<u32>,
+    pub(crate) caller_id: Option<u32>,
     pub(crate) job: Option<Job>,
     pub(crate) worker: Option<Worker>,
 }
 
 impl Task {
-    /// Whether the thread belongs to `server`.
-    pub(crate) fn is_of(&self, server: &str) -> bool {
+    /// Returns whether the thread belongs to `server`.
+    pub(crate) fn belongs_to(&self, server: &str) -> bool {
         self.server.as_deref() == Some(server)
     }
 
-    /// Takes the time `from` one virtual nanosecond up `to` another out of the current wait.
-    pub(crate) fn discount(&mut self, from: u64, to: u64) {
-        self.since += to.saturating_sub(from.max(self.since));
+    /// Excludes the interval between `from` and `to`, in simulated nanoseconds, from the duration
+    /// of the current wait.
+    pub(crate) fn exclude_from_wait(&mut self, from: u64, to: u64) {
+        self.wait_start += to.saturating_sub(from.max(self.wait_start));
     }
 
-    /// The thread's name for people: `server 2/ticker`, `main`, `thread 7`.
+    /// Returns the display name of the thread, such as `server 2/ticker`, `main` or `thread 7`.
     pub(crate) fn label(&self) -> String {
-        self.name().to_string()
+        self.borrowed_label().to_string()
     }
 
-    /// The same, to be formatted without allocating.
-    pub(crate) fn name(&self) -> Label<'_> {
+    /// Returns the display name of the thread as a value that can be formatted without allocating.
+    pub(crate) fn borrowed_label(&self) -> Label<'_> {
         Label { server: self.server.as_deref(), name: self.name.as_deref(), ordinal: self.ordinal }
     }
 }
 
-/// A thread's name for people, from the server it belongs to, its own name, and its number.
+/// The display name of a thread. It consists of the thread's server, and its name or creation
+/// number.
 #[derive(Clone, Copy)]
 pub(crate) struct Label<'a> {
     pub(crate) server: Option<&'a str>,
@@ -183,55 +193,55 @@ impl fmt::Display for Label<'_> {
     }
 }
 
-/// All lab threads of a world.
+/// The table of all lab threads in a simulation.
 #[derive(Default)]
 pub(crate) struct Tasks {
     slots: Vec<Task>,
-    free: Vec<Slot>,
-    created: u32,
-    live: usize,
+    free_slots: Vec<Slot>,
+    created_count: u32,
+    live_count: usize,
 }
 
 impl Tasks {
-    /// Adds a thread that is ready to run, in a free slot.
+    /// Adds a runnable thread to the table. Reuses a free slot if there is one.
     pub(crate) fn add(
         &mut self,
         identity: ThreadIdentity,
-        at: &'static Location<'static>,
+        location: &'static Location<'static>,
         job: Job,
         worker: Worker,
     ) -> TaskRef {
-        let ThreadIdentity { name, server, group, works_for } = identity;
+        let ThreadIdentity { name, server, group, caller_id } = identity;
         if let Some(group) = &group {
-            group.joined();
+            group.add_thread();
         }
-        let ordinal = self.created;
-        self.created += 1;
-        self.live += 1;
-        let reused = self.free.pop();
+        let ordinal = self.created_count;
+        self.created_count += 1;
+        self.live_count += 1;
+        let reused_slot = self.free_slots.pop();
         let task = Task {
             ordinal,
             status: Status::Runnable,
-            wait: reused.map_or(0, |slot| self.slots[slot as usize].wait),
-            woken: Woken::By(0),
-            since: 0,
+            wait_id: reused_slot.map_or(0, |slot| self.slots[slot as usize].wait_id),
+            wake_reason: WakeReason::Notified(0),
+            wait_start: 0,
             deadline: 0,
-            is_outside: false,
+            is_off_machine: false,
             is_crashed: false,
-            at,
-            stack: None,
-            steps: 0,
-            busy_at: None,
-            holds: 0,
+            location,
+            sleep_backtrace: None,
+            busy_steps: 0,
+            busy_location: None,
+            held_lock_count: 0,
             call: None,
             name,
             server,
             group,
-            works_for,
+            caller_id,
             job: Some(job),
             worker: Some(worker),
         };
-        let slot = if let Some(slot) = reused {
+        let slot = if let Some(slot) = reused_slot {
             self.slots[slot as usize] = task;
             slot
         } else {
@@ -241,17 +251,18 @@ impl Tasks {
         TaskRef { slot, ordinal }
     }
 
-    /// Takes the thread out of its slot; its waiters are stale from now on. Returns its worker.
+    /// Removes the thread in `slot`, and returns its worker. All waiters of the thread become
+    /// stale.
     pub(crate) fn remove(&mut self, slot: Slot) -> Option<Worker> {
         let task = self.get_mut(slot);
         task.status = Status::Free;
-        task.wait = task.wait.wrapping_add(1);
+        task.wait_id = task.wait_id.wrapping_add(1);
         if let Some(group) = task.group.take() {
-            group.left();
+            group.remove_thread();
         }
         let worker = task.worker.take();
-        self.free.push(slot);
-        self.live -= 1;
+        self.free_slots.push(slot);
+        self.live_count -= 1;
         worker
     }
 
@@ -265,51 +276,51 @@ impl Tasks {
         &mut self.slots[slot as usize]
     }
 
-    /// The thread, unless it has ended.
-    pub(crate) fn alive(&self, task: TaskRef) -> Option<&Task> {
+    /// Returns the thread that `task` refers to, or `None` if the thread has exited.
+    pub(crate) fn get_if_alive(&self, task: TaskRef) -> Option<&Task> {
         let candidate = self.slots.get(task.slot as usize)?;
         (candidate.status != Status::Free && candidate.ordinal == task.ordinal).then_some(candidate)
     }
 
-    /// Whether the wait is still going on.
+    /// Returns whether the thread is still blocked in the wait that `waiter` refers to.
     #[inline]
     pub(crate) fn is_waiting(&self, waiter: Waiter) -> bool {
         let task = self.get(waiter.slot);
-        task.wait == waiter.wait && matches!(task.status, Status::Blocked(_))
+        task.wait_id == waiter.wait_id && matches!(task.status, Status::Blocked(_))
     }
 
-    /// The current wait of a thread of this table.
+    /// Returns the waiter for the current wait of `task`, which must be in this table.
     pub(crate) fn waiter(&self, task: &Task) -> Waiter {
         let slot = self.slots.iter().position(|other| other.ordinal == task.ordinal);
-        Waiter { slot: slot.unwrap_or_default() as Slot, wait: task.wait }
+        Waiter { slot: slot.unwrap_or_default() as Slot, wait_id: task.wait_id }
     }
 
-    /// Counts a lock that the thread holds no longer.
+    /// Decrements the number of locks that the thread holds.
     #[inline]
-    pub(crate) fn let_go(&mut self, task: TaskRef) {
+    pub(crate) fn record_unlock(&mut self, task: TaskRef) {
         let holder = self.get_mut(task.slot);
         if holder.ordinal == task.ordinal {
-            holder.holds = holder.holds.saturating_sub(1);
+            holder.held_lock_count = holder.held_lock_count.saturating_sub(1);
         }
     }
 
-    /// Takes the workers away from all threads: nothing of theirs will run any more.
+    /// Removes and returns the workers of all threads. The threads cannot run afterwards.
     pub(crate) fn take_workers(&mut self) -> Vec<Worker> {
         self.slots.iter_mut().filter_map(|task| task.worker.take()).collect()
     }
 
-    /// How many threads live.
-    pub(crate) fn live(&self) -> usize {
-        self.live
+    /// Returns the number of live threads.
+    pub(crate) fn live_count(&self) -> usize {
+        self.live_count
     }
 
-    /// The living threads, in any order.
+    /// Returns the live threads, in no particular order.
     pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Task> {
         self.slots.iter_mut().filter(|task| task.status != Status::Free)
     }
 
-    /// The living threads, in order of creation.
-    pub(crate) fn by_age(&self) -> Vec<&Task> {
+    /// Returns the live threads, in order of creation.
+    pub(crate) fn in_creation_order(&self) -> Vec<&Task> {
         let mut tasks: Vec<&Task> =
             self.slots.iter().filter(|task| task.status != Status::Free).collect();
         tasks.sort_by_key(|task| task.ordinal);

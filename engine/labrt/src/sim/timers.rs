@@ -1,60 +1,65 @@
-//! The timers of a simulated world: who is to be woken when.
+//! Stores the timers of a simulation, which wake blocked threads at their deadlines.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use super::task::Waiter;
 
-/// A queue of wake-ups, by deadline and then by the order in which they were set.
+/// A queue of timers, ordered by deadline. Timers with the same deadline fire in the order in which
+/// they were set.
 ///
-/// A timer belongs to one wait of one thread. When that wait ends otherwise, its timer stays behind
-/// and is skipped when it comes up.
+/// Each timer belongs to one wait of one thread. If the wait ends early, the timer becomes stale.
+/// It stays in the queue, and is skipped when it reaches the front.
 #[derive(Default)]
 pub(crate) struct Timers {
     heap: BinaryHeap<Reverse<(u64, u64, Waiter)>>,
-    set: u64,
+    sequence: u64,
 }
 
 impl Timers {
-    /// Sets a timer for `waiter` at `deadline`, in virtual nanoseconds.
+    /// Sets a timer for `waiter` at `deadline`, in simulated nanoseconds.
     pub(crate) fn set(&mut self, deadline: u64, waiter: Waiter) {
-        self.set += 1;
-        self.heap.push(Reverse((deadline, self.set, waiter)));
+        self.sequence += 1;
+        self.heap.push(Reverse((deadline, self.sequence, waiter)));
     }
 
-    /// The earliest deadline, in virtual nanoseconds; `u64::MAX` when there is none.
+    /// Returns the earliest deadline in simulated nanoseconds, or `u64::MAX` if there are no
+    /// timers.
     #[inline]
-    pub(crate) fn next(&self) -> u64 {
-        self.heap.peek().map_or(u64::MAX, |Reverse((at, ..))| *at)
+    pub(crate) fn next_deadline(&self) -> u64 {
+        self.heap.peek().map_or(u64::MAX, |Reverse((deadline, ..))| *deadline)
     }
 
-    /// Takes the earliest timer when its deadline is not after `now`.
+    /// Removes the earliest timer and returns its waiter, if its deadline is at or before `now`.
     pub(crate) fn pop_due(&mut self, now: u64) -> Option<Waiter> {
-        if self.next() > now {
+        if self.next_deadline() > now {
             return None;
         }
         self.heap.pop().map(|Reverse((.., waiter))| waiter)
     }
 
-    /// How many timers there are, with those that are left behind.
+    /// Returns the number of timers, including stale timers.
     pub(crate) fn len(&self) -> usize {
         self.heap.len()
     }
 
-    /// Drops the timers whose waiter is not to be kept.
+    /// Keeps only the timers for whose waiter `keep` returns `true`.
     pub(crate) fn retain(&mut self, keep: impl Fn(Waiter) -> bool) {
         self.heap.retain(|Reverse((.., waiter))| keep(*waiter));
     }
 
-    /// Moves each timer for whose waiter `deadline` has a new one.
-    pub(crate) fn reschedule(&mut self, deadline: impl Fn(Waiter) -> Option<u64>) {
-        let moved =
-            |Reverse((at, order, waiter))| Reverse((deadline(waiter).unwrap_or(at), order, waiter));
-        self.heap = self.heap.drain().map(moved).collect();
+    /// Calls `new_deadline` for the waiter of each timer, and moves the timer if the result is
+    /// `Some`.
+    pub(crate) fn reschedule(&mut self, new_deadline: impl Fn(Waiter) -> Option<u64>) {
+        let move_timer = |Reverse((deadline, order, waiter))| {
+            Reverse((new_deadline(waiter).unwrap_or(deadline), order, waiter))
+        };
+        self.heap = self.heap.drain().map(move_timer).collect();
     }
 
-    /// Drops the timers at the front that `is_stale`, so that time never jumps to one of them.
-    pub(crate) fn skip(&mut self, is_stale: impl Fn(Waiter) -> bool) {
+    /// Removes stale timers from the front of the queue, so that the clock never jumps to the
+    /// deadline of a stale timer.
+    pub(crate) fn skip_stale(&mut self, is_stale: impl Fn(Waiter) -> bool) {
         while let Some(Reverse((.., waiter))) = self.heap.peek() {
             if !is_stale(*waiter) {
                 return;
@@ -71,7 +76,7 @@ mod tests {
     use super::*;
 
     fn waiter(slot: u32) -> Waiter {
-        Waiter { slot, wait: 0 }
+        Waiter { slot, wait_id: 0 }
     }
 
     #[test]
@@ -80,11 +85,12 @@ mod tests {
         for (deadline, slot) in [(20, 1), (10, 2), (20, 3), (10, 4)] {
             timers.set(deadline, waiter(slot));
         }
-        assert_eq!(timers.next(), 10);
+        assert_eq!(timers.next_deadline(), 10);
         assert_eq!(timers.pop_due(9), None);
-        let order: Vec<u32> = std::iter::from_fn(|| timers.pop_due(20)).map(|w| w.slot).collect();
+        let order: Vec<u32> =
+            std::iter::from_fn(|| timers.pop_due(20)).map(|waiter| waiter.slot).collect();
         assert_eq!(order, [2, 4, 1, 3]);
-        assert_eq!(timers.next(), u64::MAX);
+        assert_eq!(timers.next_deadline(), u64::MAX);
     }
 
     proptest! {
@@ -99,7 +105,8 @@ mod tests {
             let mut expected: Vec<(u64, u32)> = deadlines.into_iter().zip(0..).collect();
             expected.sort_by_key(|(deadline, _)| *deadline);
             let expected: Vec<u32> = expected.into_iter().map(|(_, slot)| slot).collect();
-            let order = std::iter::from_fn(|| timers.pop_due(u64::MAX - 1)).map(|w| w.slot);
+            let order =
+                std::iter::from_fn(|| timers.pop_due(u64::MAX - 1)).map(|waiter| waiter.slot);
             prop_assert_eq!(order.collect::<Vec<_>>(), expected);
         }
     }
@@ -118,7 +125,7 @@ mod tests {
         let mut timers = Timers::default();
         timers.set(10, waiter(1));
         timers.set(30, waiter(2));
-        timers.skip(|w| w.slot == 1);
-        assert_eq!(timers.next(), 30);
+        timers.skip_stale(|waiter| waiter.slot == 1);
+        assert_eq!(timers.next_deadline(), 30);
     }
 }

@@ -1,8 +1,9 @@
-//! Atomics that are points of choice.
+//! Atomic types whose operations are scheduling points, so that a simulation may switch threads
+//! there.
 //!
-//! An atomic of the standard library works in a lab thread as well, but the scheduler does not see
-//! it: a loop that spins on one never lets another thread run in a simulated world. These do.
-//! On the real clock they are the standard library's.
+//! The standard library's atomics also work in lab threads, but the scheduler does not see them. In
+//! a simulation, a loop that spins on a std atomic never lets another thread run. The types in this
+//! module avoid that problem. On the real clock, they behave like the standard library's types.
 //!
 //! ```
 //! use std::sync::Arc;
@@ -12,7 +13,7 @@
 //! use labrt::time::Duration;
 //! use labrt::world::{Config, run};
 //!
-//! // A server's ticker ends when a test kills the server.
+//! // A server's ticker thread exits when the test kills the server.
 //! let outcome = run(Config::sim(1), || {
 //!     let killed = Arc::new(AtomicBool::new(false));
 //!     let flag = Arc::clone(&killed);
@@ -34,14 +35,14 @@ use std::sync::atomic;
 
 pub use std::sync::atomic::Ordering;
 
-use crate::context::{self, Current};
+use crate::context::{self, Runtime};
 use crate::trace;
 
 #[track_caller]
 #[inline]
-fn point() {
-    if let Current::Sim(sim) = context::current() {
-        sim.point(trace::ATOMIC, 0, 0, Location::caller());
+fn scheduling_point() {
+    if let Runtime::Sim(sim) = context::runtime() {
+        sim.scheduling_point(trace::ATOMIC, 0, 0, Location::caller());
     }
 }
 
@@ -52,36 +53,36 @@ macro_rules! atomics {
         pub struct $name(atomic::$name);
 
         impl $name {
-            /// An atomic that holds `value`.
+            /// Creates an atomic with the initial value `value`.
             pub const fn new(value: $value) -> Self {
                 Self(atomic::$name::new(value))
             }
 
-            /// The value.
+            /// Returns the current value.
             #[track_caller]
             pub fn load(&self, order: Ordering) -> $value {
-                point();
+                scheduling_point();
                 self.0.load(order)
             }
 
-            /// Sets the value.
+            /// Stores `value` in the atomic.
             #[track_caller]
             pub fn store(&self, value: $value, order: Ordering) {
-                point();
+                scheduling_point();
                 self.0.store(value, order);
             }
 
-            /// Sets the value and returns the one before.
+            /// Stores `value` in the atomic, and returns the previous value.
             #[track_caller]
             pub fn swap(&self, value: $value, order: Ordering) -> $value {
-                point();
+                scheduling_point();
                 self.0.swap(value, order)
             }
 
-            /// Sets the value to `new` if it is `current`.
+            /// Stores `new` if the value equals `current`, and returns the previous value.
             ///
             /// # Errors
-            /// The value, when it is another.
+            /// Returns the actual value if it differs from `current`.
             #[track_caller]
             pub fn compare_exchange(
                 &self,
@@ -90,11 +91,11 @@ macro_rules! atomics {
                 success: Ordering,
                 failure: Ordering,
             ) -> Result<$value, $value> {
-                point();
+                scheduling_point();
                 self.0.compare_exchange(current, new, success, failure)
             }
 
-            /// The value, without the atomic.
+            /// Consumes the atomic, and returns its value.
             pub fn into_inner(self) -> $value {
                 self.0.into_inner()
             }
@@ -106,24 +107,24 @@ macro_rules! numbers {
     ($($name:ident $value:ty;)*) => {
         atomics! { $($name $value;)* }
         $(impl $name {
-            /// Adds to the value, wrapping around, and returns the one before.
+            /// Adds `value`, wrapping around on overflow, and returns the previous value.
             #[track_caller]
             pub fn fetch_add(&self, value: $value, order: Ordering) -> $value {
-                point();
+                scheduling_point();
                 self.0.fetch_add(value, order)
             }
 
-            /// Subtracts from the value, wrapping around, and returns the one before.
+            /// Subtracts `value`, wrapping around on overflow, and returns the previous value.
             #[track_caller]
             pub fn fetch_sub(&self, value: $value, order: Ordering) -> $value {
-                point();
+                scheduling_point();
                 self.0.fetch_sub(value, order)
             }
 
-            /// Sets the value to the greater of itself and `value`, and returns the one before.
+            /// Stores the maximum of the current value and `value`, and returns the previous value.
             #[track_caller]
             pub fn fetch_max(&self, value: $value, order: Ordering) -> $value {
-                point();
+                scheduling_point();
                 self.0.fetch_max(value, order)
             }
         })*

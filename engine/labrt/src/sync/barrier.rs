@@ -1,8 +1,8 @@
-//! A point that several threads pass together.
+//! Provides a barrier, at which several threads wait for each other.
 
 use super::{Condvar, Mutex};
 
-/// Lets a number of threads wait for each other, as [`std::sync::Barrier`].
+/// Blocks threads until a given number of them have arrived, like [`std::sync::Barrier`].
 ///
 /// ```
 /// let ready = std::sync::Arc::new(labrt::sync::Barrier::new(2));
@@ -20,17 +20,19 @@ pub struct Barrier {
 #[derive(Debug)]
 struct State {
     arrived: usize,
-    /// Counts how often the barrier was passed, so that nobody passes twice at once.
+    /// Number of times that the barrier has opened. Waiting threads use it to distinguish one round
+    /// from the next.
     round: u64,
 }
 
 impl Barrier {
-    /// A barrier for `threads` threads; with 0 or 1 nobody ever waits.
+    /// Creates a barrier for `threads` threads. If `threads` is 0 or 1, `wait` never blocks.
     pub const fn new(threads: usize) -> Self {
         Self { threads, state: Mutex::new(State { arrived: 0, round: 0 }), passed: Condvar::new() }
     }
 
-    /// Waits until all threads have come; `true` in exactly one of them.
+    /// Blocks until all threads have reached the barrier. Returns `true` in exactly one of the
+    /// threads.
     #[track_caller]
     pub fn wait(&self) -> bool {
         let mut state = self.state.lock();

@@ -1,19 +1,19 @@
-//! Condition variables.
+//! Provides a condition variable that works in a simulation and on the real clock.
 
 use std::panic::Location;
 use std::sync::{self, PoisonError};
 
 use super::mutex::MutexGuard;
 use super::object::ObjectId;
-use crate::context::{self, Current};
+use crate::context::{self, Runtime};
 use crate::sim::ObjectKind;
-use crate::sim::task::{WaitFor, Woken};
-use crate::time::{Duration, nanos};
+use crate::sim::task::{WaitFor, WakeReason};
+use crate::time::{Duration, to_nanos};
 
-/// A condition variable, as [`std::sync::Condvar`].
+/// A condition variable, like [`std::sync::Condvar`].
 ///
-/// A wait may end without a notification on the real clock, so it belongs in a loop that looks at
-/// its condition again, as ever.
+/// On the real clock, a thread can wake up without a notification. Always wait in a loop that
+/// checks the condition again.
 ///
 /// ```
 /// use std::sync::Arc;
@@ -22,10 +22,10 @@ use crate::time::{Duration, nanos};
 /// use labrt::thread;
 ///
 /// let committed = Arc::new((Mutex::new(0), Condvar::new()));
-/// let of_leader = Arc::clone(&committed);
+/// let shared = Arc::clone(&committed);
 /// thread::spawn(move || {
-///     *of_leader.0.lock() = 3;
-///     of_leader.1.notify_all();
+///     *shared.0.lock() = 3;
+///     shared.1.notify_all();
 /// });
 /// let mut index = committed.0.lock();
 /// while *index < 3 {
@@ -39,32 +39,34 @@ pub struct Condvar {
 }
 
 impl Condvar {
-    /// A condition variable that nobody waits for.
+    /// Creates a condition variable with no waiting threads.
     pub const fn new() -> Self {
         Self { id: ObjectId::new(ObjectKind::Condvar), real: sync::Condvar::new() }
     }
 
-    /// Lets go of the guard's lock, waits for a notification, and takes the lock again.
+    /// Releases the guard's lock, blocks until a notification arrives, and then takes the lock
+    /// again.
     #[track_caller]
     pub fn wait<'a, T>(&self, guard: MutexGuard<'a, T>) -> MutexGuard<'a, T> {
-        self.wait_until(guard, None, Location::caller()).0
+        self.wait_with_timeout(guard, None, Location::caller()).0
     }
 
-    /// Waits as long as `condition` is true of the data.
+    /// Blocks as long as `condition` returns `true` for the protected data.
     #[track_caller]
     pub fn wait_while<'a, T>(
         &self,
         mut guard: MutexGuard<'a, T>,
         mut condition: impl FnMut(&mut T) -> bool,
     ) -> MutexGuard<'a, T> {
-        let at = Location::caller();
+        let location = Location::caller();
         while condition(&mut guard) {
-            guard = self.wait_until(guard, None, at).0;
+            guard = self.wait_with_timeout(guard, None, location).0;
         }
         guard
     }
 
-    /// As [`wait`](Self::wait), for `timeout` at most; `true` comes with a wait that timed out.
+    /// Like [`wait`](Self::wait), but blocks for no longer than `timeout`. The returned flag is
+    /// `true` if the wait timed out.
     ///
     /// ```
     /// use labrt::sync::{Condvar, Mutex};
@@ -85,29 +87,30 @@ impl Condvar {
         guard: MutexGuard<'a, T>,
         timeout: Duration,
     ) -> (MutexGuard<'a, T>, bool) {
-        self.wait_until(guard, Some(timeout), Location::caller())
+        self.wait_with_timeout(guard, Some(timeout), Location::caller())
     }
 
-    fn wait_until<'a, T>(
+    fn wait_with_timeout<'a, T>(
         &self,
         mut guard: MutexGuard<'a, T>,
         timeout: Option<Duration>,
-        at: &'static Location<'static>,
+        location: &'static Location<'static>,
     ) -> (MutexGuard<'a, T>, bool) {
         let mutex = guard.mutex();
-        let Current::Sim(sim) = context::current() else {
+        let Runtime::Sim(sim) = context::runtime() else {
             let (data, timed_out) = self.wait_real(guard.into_std(), timeout);
-            return (MutexGuard::from_std(data, mutex, at), timed_out);
+            return (MutexGuard::from_std(data, mutex, location), timed_out);
         };
         let condvar = self.id.get(sim);
-        let deadline = timeout.map(|timeout| sim.local_now().saturating_add(nanos(timeout)));
+        let deadline = timeout.map(|timeout| sim.local_now().saturating_add(to_nanos(timeout)));
         let waiter = sim.enqueue_condvar(condvar);
-        guard.let_go();
-        let timed_out = sim.block(WaitFor::Condvar, condvar, deadline, at) == Woken::TimedOut;
+        guard.release();
+        let timed_out =
+            sim.block(WaitFor::Condvar, condvar, deadline, location) == WakeReason::TimedOut;
         if timed_out {
             sim.leave_condvar(condvar, waiter);
         }
-        (mutex.lock_at(at), timed_out)
+        (mutex.lock_at(location), timed_out)
     }
 
     fn wait_real<'a, T>(
@@ -125,23 +128,23 @@ impl Condvar {
         }
     }
 
-    /// Wakes one thread that waits, if one does.
+    /// Wakes one waiting thread. Does nothing if no thread is waiting.
     #[track_caller]
     pub fn notify_one(&self) {
         self.notify(false, Location::caller());
     }
 
-    /// Wakes all threads that wait.
+    /// Wakes all threads that are waiting on this condition variable.
     #[track_caller]
     pub fn notify_all(&self) {
         self.notify(true, Location::caller());
     }
 
-    fn notify(&self, all: bool, at: &'static Location<'static>) {
-        match context::current() {
-            Current::Sim(sim) => sim.notify(self.id.get(sim), all, at),
-            Current::Real if all => self.real.notify_all(),
-            Current::Real => self.real.notify_one(),
+    fn notify(&self, wake_all: bool, location: &'static Location<'static>) {
+        match context::runtime() {
+            Runtime::Sim(sim) => sim.notify(self.id.get(sim), wake_all, location),
+            Runtime::Real if wake_all => self.real.notify_all(),
+            Runtime::Real => self.real.notify_one(),
         }
     }
 }

@@ -1,17 +1,18 @@
-//! Locks and the like, in the shape of the standard library's.
+//! Locks and other synchronization primitives, with an API that mirrors the standard library.
 //!
-//! Nothing here is poisoned: a panic that leaves a lab thread ends its world, so nobody is left to
-//! see the data it had locked. `lock` therefore returns the guard itself.
+//! The locks are never poisoned. An uncaught panic in a lab thread ends the whole run, so no thread
+//! can observe the data that the panicking thread had locked. `lock` therefore returns the guard
+//! directly, without a `Result`.
 //!
-//! | module | what |
+//! | module | contents |
 //! | --- | --- |
 //! | [`mutex`] | [`Mutex`] |
 //! | [`rwlock`] | [`RwLock`] |
 //! | [`condvar`] | [`Condvar`] |
 //! | [`barrier`] | [`Barrier`] |
 //! | [`wait_group`] | [`WaitGroup`] |
-//! | [`slot`] | [`Slot`]: a value handed over once, an RPC's reply for instance |
-//! | [`atomic`] | atomics that are points of choice |
+//! | [`slot`] | [`Slot`], which passes a single value, such as the reply to an RPC |
+//! | [`atomic`] | atomic types whose operations are scheduling points |
 
 pub mod atomic;
 pub mod barrier;

@@ -1,4 +1,4 @@
-//! Mutual exclusion.
+//! Provides a mutex that works in a simulation and on the real clock.
 
 use std::fmt;
 use std::ops::{Deref, DerefMut};
@@ -6,17 +6,17 @@ use std::panic::Location;
 use std::sync::{self, PoisonError, TryLockError};
 
 use super::object::ObjectId;
-use crate::context::{self, Current};
+use crate::context::{self, Runtime};
 use crate::real::pool;
 use crate::sim::locks::Access;
 use crate::sim::{ObjectKind, Sim};
 use crate::trace;
 
-/// A lock around data, as [`std::sync::Mutex`], without poisoning.
+/// A mutual exclusion lock, like [`std::sync::Mutex`] but without poisoning.
 ///
-/// In a simulated world, taking it and letting go of it are points of choice; taking it again in
-/// the thread that holds it, and any cycle of threads that wait for each other's locks, is a
-/// deadlock and ends the world at once.
+/// In a simulation, locking and unlocking are scheduling points. A deadlock ends the simulation
+/// immediately. A deadlock occurs if a thread locks a mutex that it already holds, or if threads
+/// wait for each other's locks in a cycle.
 ///
 /// ```
 /// use labrt::sync::Mutex;
@@ -26,7 +26,7 @@ use crate::trace;
 /// *votes.lock() += 1;
 /// assert_eq!(*votes.lock(), 2);
 ///
-/// // The guard `before` still holds the lock that the next line wants.
+/// // This deadlocks, because the guard `before` still holds the lock when it is locked again.
 /// let outcome = run(Config::sim(1), move || {
 ///     let before = votes.lock();
 ///     *votes.lock() = *before + 1;
@@ -35,71 +35,71 @@ use crate::trace;
 /// ```
 pub struct Mutex<T: ?Sized> {
     id: ObjectId,
-    /// The data, in a lock that is never contended in a simulated world: the scheduler has granted
-    /// the access before.
+    /// The protected data. In a simulation, this inner mutex is never contended, because the
+    /// scheduler grants access before it is locked.
     data: sync::Mutex<T>,
 }
 
-/// Access to the data of a [`Mutex`], until it is dropped.
+/// A guard that gives access to the data of a [`Mutex`]. Dropping the guard releases the lock.
 pub struct MutexGuard<'a, T: ?Sized> {
-    /// There until the guard lets go.
+    /// The guard of the inner std mutex. It is `None` after the lock has been released.
     data: Option<sync::MutexGuard<'a, T>>,
     mutex: &'a Mutex<T>,
-    /// The world and the lock's number in it; `None` in the real world.
-    held: Option<(&'static Sim, u32)>,
-    at: &'static Location<'static>,
+    /// The simulation and the ID of the lock in it. `None` on the real clock.
+    sim_lock: Option<(&'static Sim, u32)>,
+    location: &'static Location<'static>,
 }
 
 impl<T> Mutex<T> {
-    /// A lock around `data`.
+    /// Creates an unlocked mutex that protects `data`.
     pub const fn new(data: T) -> Self {
         Self { id: ObjectId::new(ObjectKind::Lock), data: sync::Mutex::new(data) }
     }
 
-    /// The data, without the lock.
+    /// Consumes the mutex, and returns the protected data.
     pub fn into_inner(self) -> T {
         self.data.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl<T: ?Sized> Mutex<T> {
-    /// Waits until no other thread holds the lock, and takes it.
+    /// Takes the lock. Blocks while another thread holds it.
     #[inline]
     #[track_caller]
     pub fn lock(&self) -> MutexGuard<'_, T> {
         self.lock_at(Location::caller())
     }
 
-    /// Takes the lock on behalf of a call at `at`.
+    /// Takes the lock, and records `location` as the source location of the call.
     #[inline]
-    pub(super) fn lock_at(&self, at: &'static Location<'static>) -> MutexGuard<'_, T> {
-        let held = match context::current() {
-            Current::Real => {
-                pool::locks(at);
+    pub(super) fn lock_at(&self, location: &'static Location<'static>) -> MutexGuard<'_, T> {
+        let sim_lock = match context::runtime() {
+            Runtime::Real => {
+                pool::record_lock(location);
                 None
             }
-            Current::Sim(sim) => {
+            Runtime::Sim(sim) => {
                 let lock = self.id.get(sim);
-                sim.lock(lock, Access::Exclusive, at);
+                sim.lock(lock, Access::Exclusive, location);
                 Some((sim, lock))
             }
         };
         let data = self.data.lock().unwrap_or_else(PoisonError::into_inner);
-        MutexGuard { data: Some(data), mutex: self, held, at }
+        MutexGuard { data: Some(data), mutex: self, sim_lock, location }
     }
 
-    /// Takes the lock unless another thread holds it.
+    /// Takes the lock without blocking. Returns `None` if the lock is already held.
     #[track_caller]
     pub fn try_lock(&self) -> Option<MutexGuard<'_, T>> {
-        let at = Location::caller();
-        let held = match context::current() {
-            Current::Real => {
-                pool::locks(at);
+        let location = Location::caller();
+        let sim_lock = match context::runtime() {
+            Runtime::Real => {
+                pool::record_lock(location);
                 None
             }
-            Current::Sim(sim) => {
+            Runtime::Sim(sim) => {
                 let lock = self.id.get(sim);
-                if !sim.try_lock(lock, Access::Exclusive, at) {
+                if !sim.try_lock(lock, Access::Exclusive, location) {
                     return None;
                 }
                 Some((sim, lock))
@@ -110,52 +110,54 @@ impl<T: ?Sized> Mutex<T> {
             Err(TryLockError::Poisoned(poisoned)) => poisoned.into_inner(),
             Err(TryLockError::WouldBlock) => return None,
         };
-        Some(MutexGuard { data: Some(data), mutex: self, held, at })
+        Some(MutexGuard { data: Some(data), mutex: self, sim_lock, location })
     }
 
-    /// The data; nobody else can have the lock meanwhile.
+    /// Returns a mutable reference to the data. No locking is needed, because `&mut self`
+    /// guarantees exclusive access.
     pub fn get_mut(&mut self) -> &mut T {
         self.data.get_mut().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl<'a, T: ?Sized> MutexGuard<'a, T> {
-    /// The lock that this guard holds.
+    /// Returns the mutex that this guard has locked.
     pub(super) fn mutex(&self) -> &'a Mutex<T> {
         self.mutex
     }
 
-    /// Lets go of the data and of the lock, without a point of choice.
+    /// Releases the lock without a scheduling point. In a simulation, returns the simulation and
+    /// the ID of the released lock.
     #[inline]
-    pub(super) fn let_go(&mut self) -> Option<(&'static Sim, u32)> {
+    pub(super) fn release(&mut self) -> Option<(&'static Sim, u32)> {
         self.data = None;
-        let held = self.held.take();
-        if let Some((sim, lock)) = held {
+        let sim_lock = self.sim_lock.take();
+        if let Some((sim, lock)) = sim_lock {
             sim.unlock(lock);
         }
-        held
+        sim_lock
     }
 
-    /// The guard of the standard library's lock; this one lets go of nothing any more.
+    /// Converts this guard into the guard of the inner std mutex, which stays locked.
     pub(super) fn into_std(mut self) -> sync::MutexGuard<'a, T> {
         self.data.take().expect("a guard holds its data")
     }
 
-    /// A guard around that of the standard library.
+    /// Wraps a guard of the inner std mutex. Used on the real clock.
     pub(super) fn from_std(
         data: sync::MutexGuard<'a, T>,
         mutex: &'a Mutex<T>,
-        at: &'static Location<'static>,
+        location: &'static Location<'static>,
     ) -> Self {
-        Self { data: Some(data), mutex, held: None, at }
+        Self { data: Some(data), mutex, sim_lock: None, location }
     }
 }
 
 impl<T: ?Sized> Drop for MutexGuard<'_, T> {
     #[inline]
     fn drop(&mut self) {
-        if let Some((sim, lock)) = self.let_go() {
-            sim.point(trace::UNLOCK, lock, 0, self.at);
+        if let Some((sim, lock)) = self.release() {
+            sim.scheduling_point(trace::UNLOCK, lock, 0, self.location);
         }
     }
 }
@@ -188,8 +190,8 @@ impl<T: ?Sized + fmt::Display> fmt::Display for MutexGuard<'_, T> {
     }
 }
 
-/// Shows the data unless somebody holds the lock. No point of choice: what is logged must not
-/// change the schedule.
+/// Shows the data unless the mutex is locked. This is not a scheduling point, because logging must
+/// not change the schedule.
 impl<T: ?Sized + fmt::Debug> fmt::Debug for Mutex<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.data.try_lock() {

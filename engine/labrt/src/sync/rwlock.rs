@@ -1,4 +1,4 @@
-//! Many readers or one writer.
+//! Provides a read-write lock, which allows either many readers or one writer.
 
 use std::fmt;
 use std::ops::{Deref, DerefMut};
@@ -6,7 +6,7 @@ use std::panic::Location;
 use std::sync::{self, PoisonError, TryLockError, TryLockResult};
 
 use super::object::ObjectId;
-use crate::context::{self, Current};
+use crate::context::{self, Runtime};
 use crate::real::pool;
 use crate::sim::locks::Access;
 use crate::sim::{ObjectKind, Sim};
@@ -19,10 +19,10 @@ use crate::trace;
 ///
 /// ```
 /// let term = labrt::sync::RwLock::new(1);
-/// let (one, other) = (term.read(), term.read());
-/// assert_eq!(*one + *other, 2);
+/// let (first, second) = (term.read(), term.read());
+/// assert_eq!(*first + *second, 2);
 /// assert!(term.try_write().is_none());
-/// drop((one, other));
+/// drop((first, second));
 /// *term.write() += 1;
 /// ```
 pub struct RwLock<T: ?Sized> {
@@ -30,11 +30,12 @@ pub struct RwLock<T: ?Sized> {
     data: sync::RwLock<T>,
 }
 
-/// Somebody else has the lock.
-struct NotFree;
+/// The error for a lock that cannot be taken without blocking.
+struct LockUnavailable;
 
-/// The guard, whether or not the lock is poisoned; `None` when the lock is not to be had.
-fn unpoisoned<G>(result: TryLockResult<G>) -> Option<G> {
+/// Returns the guard even if the lock is poisoned. Returns `None` if the lock could not be taken
+/// without blocking.
+fn ignore_poison<G>(result: TryLockResult<G>) -> Option<G> {
     match result {
         Ok(guard) => Some(guard),
         Err(TryLockError::Poisoned(poisoned)) => Some(poisoned.into_inner()),
@@ -42,18 +43,18 @@ fn unpoisoned<G>(result: TryLockResult<G>) -> Option<G> {
     }
 }
 
-/// A hold on the lock in a simulated world.
-struct Held {
+/// A record that the current thread holds a read-write lock in a simulation.
+struct SimHold {
     sim: &'static Sim,
     lock: u32,
-    at: &'static Location<'static>,
+    location: &'static Location<'static>,
 }
 
-impl Held {
-    fn let_go(held: Option<Self>) {
-        if let Some(Self { sim, lock, at }) = held {
+impl SimHold {
+    fn release(held: Option<Self>) {
+        if let Some(Self { sim, lock, location }) = held {
             sim.unlock(lock);
-            sim.point(trace::UNLOCK, lock, 0, at);
+            sim.scheduling_point(trace::UNLOCK, lock, 0, location);
         }
     }
 }
@@ -62,15 +63,15 @@ macro_rules! guard {
     ($(#[$doc:meta])* $name:ident, $std:ident) => {
         $(#[$doc])*
         pub struct $name<'a, T: ?Sized> {
-            /// There until the guard is dropped.
+            /// The guard of the inner std lock. It is `Some` until this guard is dropped.
             data: Option<sync::$std<'a, T>>,
-            held: Option<Held>,
+            held: Option<SimHold>,
         }
 
         impl<T: ?Sized> Drop for $name<'_, T> {
             fn drop(&mut self) {
                 self.data = None;
-                Held::let_go(self.held.take());
+                SimHold::release(self.held.take());
             }
         }
 
@@ -91,12 +92,14 @@ macro_rules! guard {
 }
 
 guard! {
-    /// Shared access to the data of a [`RwLock`], until it is dropped.
+    /// A guard that gives shared access to the data of a [`RwLock`]. Dropping the guard releases
+    /// the lock.
     RwLockReadGuard, RwLockReadGuard
 }
 
 guard! {
-    /// Access to the data of a [`RwLock`] for one, until it is dropped.
+    /// A guard that gives exclusive access to the data of a [`RwLock`]. Dropping the guard releases
+    /// the lock.
     RwLockWriteGuard, RwLockWriteGuard
 }
 
@@ -107,85 +110,93 @@ impl<T: ?Sized> DerefMut for RwLockWriteGuard<'_, T> {
 }
 
 impl<T> RwLock<T> {
-    /// A lock around `data`.
+    /// Creates an unlocked read-write lock that protects `data`.
     pub const fn new(data: T) -> Self {
         Self { id: ObjectId::new(ObjectKind::Lock), data: sync::RwLock::new(data) }
     }
 
-    /// The data, without the lock.
+    /// Consumes the lock, and returns the protected data.
     pub fn into_inner(self) -> T {
         self.data.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl<T: ?Sized> RwLock<T> {
-    /// Waits until no writer has the lock, and shares it.
+    /// Takes the lock for reading. Blocks while a writer holds the lock, and may also block while a
+    /// writer is waiting for it.
     #[track_caller]
     pub fn read(&self) -> RwLockReadGuard<'_, T> {
-        let held = self.hold(Access::Shared, Location::caller());
+        let held = self.acquire(Access::Shared, Location::caller());
         let data = self.data.read().unwrap_or_else(PoisonError::into_inner);
         RwLockReadGuard { data: Some(data), held }
     }
 
-    /// Waits until nobody has the lock, and takes it.
+    /// Takes the lock for writing. Blocks while any reader or writer holds the lock.
     #[track_caller]
     pub fn write(&self) -> RwLockWriteGuard<'_, T> {
-        let held = self.hold(Access::Exclusive, Location::caller());
+        let held = self.acquire(Access::Exclusive, Location::caller());
         let data = self.data.write().unwrap_or_else(PoisonError::into_inner);
         RwLockWriteGuard { data: Some(data), held }
     }
 
-    /// Shares the lock unless a writer has it.
+    /// Takes the lock for reading without blocking. Returns `None` if a writer holds the lock, and
+    /// may also return `None` if a writer is waiting for it.
     #[track_caller]
     pub fn try_read(&self) -> Option<RwLockReadGuard<'_, T>> {
-        let held = self.try_hold(Access::Shared, Location::caller()).ok()?;
-        let data = unpoisoned(self.data.try_read())?;
+        let held = self.try_acquire(Access::Shared, Location::caller()).ok()?;
+        let data = ignore_poison(self.data.try_read())?;
         Some(RwLockReadGuard { data: Some(data), held })
     }
 
-    /// Takes the lock unless anybody has it.
+    /// Takes the lock for writing without blocking. Returns `None` if any reader or writer holds
+    /// the lock.
     #[track_caller]
     pub fn try_write(&self) -> Option<RwLockWriteGuard<'_, T>> {
-        let held = self.try_hold(Access::Exclusive, Location::caller()).ok()?;
-        let data = unpoisoned(self.data.try_write())?;
+        let held = self.try_acquire(Access::Exclusive, Location::caller()).ok()?;
+        let data = ignore_poison(self.data.try_write())?;
         Some(RwLockWriteGuard { data: Some(data), held })
     }
 
-    /// The data; nobody else can have the lock meanwhile.
+    /// Returns a mutable reference to the data. No locking is needed, because `&mut self`
+    /// guarantees exclusive access.
     pub fn get_mut(&mut self) -> &mut T {
         self.data.get_mut().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn hold(&self, access: Access, at: &'static Location<'static>) -> Option<Held> {
-        let Current::Sim(sim) = context::current() else {
-            pool::locks(at);
+    fn acquire(&self, access: Access, location: &'static Location<'static>) -> Option<SimHold> {
+        let Runtime::Sim(sim) = context::runtime() else {
+            pool::record_lock(location);
             return None;
         };
         let lock = self.id.get(sim);
-        sim.lock(lock, access, at);
-        Some(Held { sim, lock, at })
+        sim.lock(lock, access, location);
+        Some(SimHold { sim, lock, location })
     }
 
-    /// An error when the lock is not to be had; `None` in the real world, where the standard
-    /// library decides.
-    fn try_hold(
+    /// Tries to take the lock in the simulation, and returns an error if it is unavailable. Returns
+    /// `Ok(None)` on the real clock, where the inner std lock decides.
+    fn try_acquire(
         &self,
         access: Access,
-        at: &'static Location<'static>,
-    ) -> Result<Option<Held>, NotFree> {
-        let Current::Sim(sim) = context::current() else {
-            pool::locks(at);
+        location: &'static Location<'static>,
+    ) -> Result<Option<SimHold>, LockUnavailable> {
+        let Runtime::Sim(sim) = context::runtime() else {
+            pool::record_lock(location);
             return Ok(None);
         };
         let lock = self.id.get(sim);
-        if sim.try_lock(lock, access, at) { Ok(Some(Held { sim, lock, at })) } else { Err(NotFree) }
+        if sim.try_lock(lock, access, location) {
+            Ok(Some(SimHold { sim, lock, location }))
+        } else {
+            Err(LockUnavailable)
+        }
     }
 }
 
-/// Shows the data unless a writer has the lock. No point of choice.
+/// Shows the data unless a writer holds the lock. This is not a scheduling point.
 impl<T: ?Sized + fmt::Debug> fmt::Debug for RwLock<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match unpoisoned(self.data.try_read()) {
+        match ignore_poison(self.data.try_read()) {
             Some(data) => f.debug_tuple("RwLock").field(&&*data).finish(),
             None => f.write_str("RwLock(<locked>)"),
         }

@@ -1,4 +1,4 @@
-//! A value that is handed over once.
+//! Provides `Slot`, which passes a single value from one thread to another.
 
 use std::fmt;
 use std::panic::Location;
@@ -7,17 +7,19 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::Thread;
 use std::time::{Duration, Instant};
 
-use crate::context::{self, Current};
-use crate::foreign;
+use crate::context::{self, Runtime};
+use crate::foreign_thread;
 use crate::real::pool;
 use crate::sim::Sim;
 use crate::sim::task::{WaitFor, Waiter};
 
-/// How long a waiting thread spins on the real clock when the value is likely near.
-const SPIN: Duration = Duration::from_micros(30);
+/// How long a waiting thread spins on the real clock if the value is likely to arrive soon.
+const SPIN_DURATION: Duration = Duration::from_micros(30);
 
-/// A place for one value that one thread waits for: the reply of an RPC, the result of a thread.
-/// Clones share the place. What is set first counts.
+/// A container for a single value that one thread waits for, such as the reply to an RPC or the
+/// result of a thread.
+///
+/// Clones refer to the same slot. Only the first value that is set is stored.
 ///
 /// ```
 /// use labrt::sync::Slot;
@@ -25,8 +27,8 @@ const SPIN: Duration = Duration::from_micros(30);
 ///
 /// let vote = Slot::new();
 /// assert_eq!(vote.wait_timeout(Duration::from_millis(1)), None);
-/// let of_peer = vote.clone();
-/// labrt::thread::spawn(move || of_peer.set("granted"));
+/// let peer = vote.clone();
+/// labrt::thread::spawn(move || peer.set("granted"));
 /// assert_eq!(vote.wait(), "granted");
 /// assert!(!vote.set("refused"));
 /// ```
@@ -36,32 +38,32 @@ pub struct Slot<T> {
 
 struct Shared<T> {
     state: Mutex<State<T>>,
-    /// Whether a value was set, for a waiting thread that spins.
+    /// Whether a value was set. A spinning thread can read this flag without taking the lock.
     is_set: AtomicBool,
 }
 
 struct State<T> {
     value: Option<T>,
-    waiting: Waiting,
+    waiting: WaitingThread,
 }
 
-enum Waiting {
+enum WaitingThread {
     Nobody,
-    /// In the simulated world of this number.
+    /// A lab thread is waiting in the simulation with this ID.
     Sim(u64, Waiter),
     Real(Thread),
 }
 
 impl<T> Slot<T> {
-    /// An empty slot.
+    /// Creates an empty slot.
     pub fn new() -> Self {
-        let state = State { value: None, waiting: Waiting::Nobody };
+        let state = State { value: None, waiting: WaitingThread::Nobody };
         let shared = Shared { state: Mutex::new(state), is_set: AtomicBool::new(false) };
         Self { shared: Arc::new(shared) }
     }
 
-    /// Sets the value and wakes who waits for it. Returns `false`, and drops the value, when
-    /// another was set before. No point of choice.
+    /// Sets the value, and wakes the waiting thread. If a value was already set, drops `value` and
+    /// returns `false`. This is not a scheduling point.
     pub fn set(&self, value: T) -> bool {
         let mut state = self.state();
         if self.is_set() {
@@ -69,57 +71,58 @@ impl<T> Slot<T> {
         }
         state.value = Some(value);
         self.shared.is_set.store(true, Ordering::Release);
-        let waiting = std::mem::replace(&mut state.waiting, Waiting::Nobody);
+        let waiting = std::mem::replace(&mut state.waiting, WaitingThread::Nobody);
         drop(state);
         match waiting {
-            Waiting::Nobody => {}
-            Waiting::Sim(world, waiter) => match context::current() {
-                Current::Sim(sim) if sim.id() == world => {
+            WaitingThread::Nobody => {}
+            WaitingThread::Sim(sim_id, waiter) => match context::runtime() {
+                Runtime::Sim(sim) if sim.id() == sim_id => {
                     sim.wake(waiter, 0);
                 }
-                _ => foreign::misused("a slot"),
+                _ => foreign_thread::panic_on_outside_use("a slot"),
             },
-            Waiting::Real(thread) => thread.unpark(),
+            WaitingThread::Real(thread) => thread.unpark(),
         }
         true
     }
 
-    /// Whether a value was set. No point of choice.
+    /// Returns whether a value was set. This is not a scheduling point.
     pub fn is_set(&self) -> bool {
         self.shared.is_set.load(Ordering::Acquire)
     }
 
-    /// Waits for the value and takes it.
+    /// Blocks until the value is set, and takes it.
     ///
     /// # Panics
-    /// When the value was taken before.
+    /// Panics if the value was already taken.
     #[track_caller]
     pub fn wait(&self) -> T {
         self.wait_for(WaitFor::Reply, Location::caller())
     }
 
-    /// As [`wait`](Self::wait), for at most `timeout`; none when no value has come by then.
+    /// Like [`wait`](Self::wait), but blocks for no longer than `timeout`. Returns `None` if no
+    /// value is available by then.
     #[track_caller]
     pub fn wait_timeout(&self, timeout: Duration) -> Option<T> {
         if !self.is_set() {
-            match context::current() {
-                Current::Sim(sim) => {
+            match context::runtime() {
+                Runtime::Sim(sim) => {
                     let ns = u64::try_from(timeout.as_nanos()).unwrap_or(u64::MAX);
-                    let until = sim.local_now().saturating_add(ns);
-                    self.wait_sim(sim, WaitFor::Reply, Some(until), Location::caller());
+                    let deadline = sim.local_now().saturating_add(ns);
+                    self.wait_sim(sim, WaitFor::Reply, Some(deadline), Location::caller());
                 }
-                Current::Real => self.wait_real(Some(Instant::now() + timeout)),
+                Runtime::Real => self.wait_real(Some(Instant::now() + timeout)),
             }
         }
         self.state().value.take()
     }
 
-    /// As [`wait`](Self::wait), for what `wait` says.
-    pub(crate) fn wait_for(&self, wait: WaitFor, at: &'static Location<'static>) -> T {
+    /// Like [`wait`](Self::wait), but diagnostics show `reason` as the reason for the wait.
+    pub(crate) fn wait_for(&self, reason: WaitFor, location: &'static Location<'static>) -> T {
         if !self.is_set() {
-            match context::current() {
-                Current::Sim(sim) => self.wait_sim(sim, wait, None, at),
-                Current::Real => self.wait_real(None),
+            match context::runtime() {
+                Runtime::Sim(sim) => self.wait_sim(sim, reason, None, location),
+                Runtime::Real => self.wait_real(None),
             }
         }
         self.state().value.take().expect("a slot's value is taken once")
@@ -128,16 +131,16 @@ impl<T> Slot<T> {
     fn wait_sim(
         &self,
         sim: &Sim,
-        wait: WaitFor,
-        until: Option<u64>,
-        at: &'static Location<'static>,
+        reason: WaitFor,
+        deadline: Option<u64>,
+        location: &'static Location<'static>,
     ) {
-        self.state().waiting = Waiting::Sim(sim.id(), sim.waiter());
-        sim.block(wait, 0, until, at);
+        self.state().waiting = WaitingThread::Sim(sim.id(), sim.next_waiter());
+        sim.block(reason, 0, deadline, location);
     }
 
-    fn wait_real(&self, until: Option<Instant>) {
-        if pool::last_was_hot() && pool::spin_until(SPIN, || self.is_set()) {
+    fn wait_real(&self, deadline: Option<Instant>) {
+        if pool::last_worker_was_spinning() && pool::spin_until(SPIN_DURATION, || self.is_set()) {
             return;
         }
         {
@@ -145,13 +148,13 @@ impl<T> Slot<T> {
             if self.is_set() {
                 return;
             }
-            state.waiting = Waiting::Real(std::thread::current());
+            state.waiting = WaitingThread::Real(std::thread::current());
         }
         while !self.is_set() {
-            match until.map(|until| until.saturating_duration_since(Instant::now())) {
+            match deadline.map(|deadline| deadline.saturating_duration_since(Instant::now())) {
                 None => std::thread::park(),
                 Some(Duration::ZERO) => return,
-                Some(left) => std::thread::park_timeout(left),
+                Some(remaining) => std::thread::park_timeout(remaining),
             }
         }
     }

@@ -1,11 +1,11 @@
-//! Waiting for a number of threads to be done.
+//! Provides `WaitGroup`, which waits for several threads to finish their work.
 
 use std::sync::Arc;
 
 use super::{Condvar, Mutex};
 
-/// Waits until every clone is gone, in the manner of Go's `sync.WaitGroup`: each thread gets a
-/// clone and drops it when it is done.
+/// Waits until all clones have been dropped, similar to Go's `sync.WaitGroup`. Give each thread a
+/// clone, and let the thread drop it when its work is done.
 ///
 /// ```
 /// use std::sync::Arc;
@@ -31,22 +31,22 @@ pub struct WaitGroup {
 #[derive(Debug)]
 struct Shared {
     members: Mutex<usize>,
-    alone: Condvar,
+    all_done: Condvar,
 }
 
 impl WaitGroup {
-    /// A group with one member: the caller.
+    /// Creates a group whose only member is the returned value.
     pub fn new() -> Self {
-        Self { shared: Arc::new(Shared { members: Mutex::new(1), alone: Condvar::new() }) }
+        Self { shared: Arc::new(Shared { members: Mutex::new(1), all_done: Condvar::new() }) }
     }
 
-    /// Leaves the group and waits until all others have left.
+    /// Leaves the group, and blocks until all other members have been dropped.
     #[track_caller]
     pub fn wait(self) {
         let shared = Arc::clone(&self.shared);
         drop(self);
         let members = shared.members.lock();
-        drop(shared.alone.wait_while(members, |members| *members > 0));
+        drop(shared.all_done.wait_while(members, |members| *members > 0));
     }
 }
 
@@ -67,10 +67,10 @@ impl Drop for WaitGroup {
     fn drop(&mut self) {
         let mut members = self.shared.members.lock();
         *members -= 1;
-        let alone = *members == 0;
+        let is_empty = *members == 0;
         drop(members);
-        if alone {
-            self.shared.alone.notify_all();
+        if is_empty {
+            self.shared.all_done.notify_all();
         }
     }
 }

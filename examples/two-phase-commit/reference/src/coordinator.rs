@@ -1,4 +1,4 @@
-//! The coordinator collects the votes and decides.
+//! Implements the coordinator, which collects the votes and decides each transaction.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,7 +21,8 @@ pub struct Coordinator {
 
 struct State {
     log: Log,
-    /// The transactions whose votes are being collected. A crash aborts them.
+    /// The transactions whose votes are being collected. This set is not persisted, so a crash
+    /// aborts these transactions.
     voting: BTreeSet<Txn>,
 }
 
@@ -41,7 +42,8 @@ impl Coordinator {
         thread::spawn(move || this.decide(txn, this.collect_votes(txn)));
     }
 
-    /// Phase one. Each participant has a thread, since an RPC can hang beyond the deadline.
+    /// Runs phase one, which collects the votes, and returns the decision. Each participant is
+    /// queried on a separate thread, because an RPC can block beyond the deadline.
     fn collect_votes(&self, txn: Txn) -> Decision {
         let deadline = Instant::now() + VOTE_TIMEOUT;
         let participants = &self.env.peers[1..];
@@ -51,7 +53,8 @@ impl Coordinator {
             thread::spawn(move || {
                 while Instant::now() < deadline {
                     if let Ok(vote) = peer.call::<_, Vote>("Participant.Prepare", &txn) {
-                        // Nobody listens after a no or the deadline.
+                        // Ignore a send error, because the receiver is dropped after a no vote or
+                        // after the deadline.
                         let _ = sender.send(vote);
                         return;
                     }
@@ -64,7 +67,8 @@ impl Coordinator {
         if unanimous { Decision::Commit } else { Decision::Abort }
     }
 
-    /// Phase two. The save is the commit point.
+    /// Runs phase two, which persists the decision and sends it to the participants. Persisting the
+    /// decision is the commit point.
     fn decide(&self, txn: Txn, decision: Decision) {
         let mut state = self.state.lock();
         state.log.write(&self.env, Event::Decided(txn, decision));
@@ -76,7 +80,8 @@ impl Coordinator {
         }
     }
 
-    /// The decision, or none yet. Without a record, an earlier life crashed before it could commit.
+    /// Returns the decision for `txn`, or `None` while the votes are being collected. If the log
+    /// has no decision, the coordinator crashed before it could commit, so the result is `Abort`.
     fn inquire(&self, txn: Txn) -> Option<Decision> {
         let state = self.state.lock();
         (!state.voting.contains(&txn)).then(|| state.log.decision(txn).unwrap_or(Decision::Abort))

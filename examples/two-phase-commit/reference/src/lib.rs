@@ -1,7 +1,8 @@
-//! Two-phase commit with presumed abort.
+//! Implements two-phase commit with presumed abort.
 //!
-//! The coordinator saves only decisions, and sends each once. A prepared participant asks until it
-//! learns the decision, which covers lost messages and crashes on either side.
+//! The coordinator persists only decisions, and sends each decision once. A prepared participant
+//! polls the coordinator until it learns the decision. This polling handles lost messages and
+//! crashes of either server.
 
 mod coordinator;
 mod log;
@@ -47,7 +48,7 @@ impl Object<TwoPhaseCommit> for Server {
     }
 }
 
-/// The reference solution.
+/// Returns the reference solution as a submission.
 pub fn submission() -> contracts::Submission {
     contracts::Submission::new("reference").implement::<TwoPhaseCommit, _>(Server::new)
 }

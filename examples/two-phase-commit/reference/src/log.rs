@@ -1,4 +1,4 @@
-//! A server's persistent log: the events of each transaction.
+//! Implements a server's persistent log, which stores the events of each transaction.
 
 use std::collections::BTreeMap;
 
@@ -8,14 +8,16 @@ use two_phase_commit_api::{Decision, Event, Txn};
 pub struct Log(BTreeMap<Txn, Vec<Event>>);
 
 impl Log {
-    /// Loads the log and emits it again, as the contract asks.
+    /// Loads the log from storage and emits all its events again, as the contract requires after a
+    /// restart.
     pub fn recover(env: &Env<Event>) -> Self {
         let log = Self(decode(&env.storage.load()).unwrap_or_default());
         log.0.values().flatten().for_each(|&event| env.events.emit(event));
         log
     }
 
-    /// Saves first, so that nobody hears of something that a crash can undo.
+    /// Appends `event` to the log, persists the log, and then emits the event. Persisting first
+    /// ensures that a crash cannot undo an emitted event.
     pub fn write(&mut self, env: &Env<Event>, event: Event) {
         let (Event::Prepared(txn) | Event::Decided(txn, _)) = event;
         self.0.entry(txn).or_default().push(event);
@@ -34,7 +36,7 @@ impl Log {
         }
     }
 
-    /// The transactions that are prepared and not decided.
+    /// Returns the transactions that are prepared but not yet decided.
     pub fn in_doubt(&self) -> Vec<Txn> {
         self.0.keys().copied().filter(|&txn| self.decision(txn).is_none()).collect()
     }

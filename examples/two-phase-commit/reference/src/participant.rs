@@ -1,4 +1,5 @@
-//! A participant votes, and after a yes waits for the coordinator's decision.
+//! Implements a participant, which votes on transactions. After voting yes, the participant waits
+//! for the coordinator's decision.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +22,8 @@ pub struct Participant {
 
 struct State {
     log: Log,
-    /// Votes that were not asked for yet. A crash turns them into no.
+    /// The votes that the coordinator has not requested yet. They are not persisted, so after a
+    /// crash the participant votes no on these transactions.
     votes: BTreeMap<Txn, Vote>,
 }
 
@@ -46,7 +48,8 @@ impl Participant {
         self.state.lock().votes.insert(txn, vote);
     }
 
-    /// Answers from the log, because the request may be a repetition or arrive after the decision.
+    /// Handles a `Prepare` request and returns the vote. The vote is derived from the log, because
+    /// the request may be a duplicate or may arrive after the decision.
     fn prepare(self: &Arc<Self>, txn: Txn) -> Vote {
         let mut state = self.state.lock();
         if !state.log.contains(txn) {
@@ -68,7 +71,9 @@ impl Participant {
         }
     }
 
-    /// Never gives up: a silent coordinator may have decided either way.
+    /// Spawns a thread that polls the coordinator until the decision for `txn` is known. The thread
+    /// never gives up, because an unreachable coordinator may have decided either to commit or to
+    /// abort.
     fn await_decision(self: &Arc<Self>, txn: Txn) {
         let this = Arc::clone(self);
         thread::spawn(move || {

@@ -1,4 +1,4 @@
-//! Checks atomicity at every event, and knows which decisions are still due.
+//! Checks atomicity after every event, and tracks which servers still have to emit a decision.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,20 +7,21 @@ use labkit::cluster::ServerId;
 use labkit::expect::violation;
 use two_phase_commit_api::{COORDINATOR, Decision, Event, Txn, Vote};
 
-/// The events seen for one transaction.
+/// The events that the checker has observed for one transaction.
 #[derive(Default)]
 struct History {
     /// The participants that the test has told to vote yes.
-    willing: BTreeSet<ServerId>,
+    yes_voters: BTreeSet<ServerId>,
     prepared: BTreeSet<ServerId>,
     decided: BTreeMap<ServerId, Decision>,
-    /// Whether the coordinator has begun it in its present life.
-    begun: bool,
-    /// The latest event of each server in its present life.
-    latest: BTreeMap<ServerId, Event>,
+    /// Whether the coordinator has started this transaction since the coordinator's last restart.
+    has_begun: bool,
+    /// The latest event that each server has emitted for this transaction since that server's last
+    /// restart.
+    latest_events: BTreeMap<ServerId, Event>,
 }
 
-/// The histories of all transactions of a run.
+/// A checker that records the history of every transaction in a run.
 pub struct Checker {
     servers: usize,
     txns: BTreeMap<Txn, History>,
@@ -31,50 +32,56 @@ impl Checker {
         Self { servers, txns: BTreeMap::new() }
     }
 
-    /// Adds a transaction with the votes of servers 1, 2 and so on.
-    pub fn add(&mut self, votes: &[Vote], begun: bool) -> Txn {
+    /// Adds a transaction and returns its ID. `votes` contains the votes of servers 1, 2 and so on.
+    pub fn add(&mut self, votes: &[Vote], has_begun: bool) -> Txn {
         let txn = self.txns.len() as Txn + 1;
-        let willing = (1..self.servers).filter(|server| votes[server - 1] == Vote::Yes).collect();
-        self.txns.insert(txn, History { willing, begun, ..History::default() });
+        let yes_voters =
+            (1..self.servers).filter(|server| votes[server - 1] == Vote::Yes).collect();
+        self.txns.insert(txn, History { yes_voters, has_begun, ..History::default() });
         txn
     }
 
-    /// A new life of `server` has to show that it still knows what it has saved.
-    pub fn started(&mut self, server: ServerId) {
+    /// Records that `server` has started or restarted. Its latest events are forgotten, because the
+    /// server must emit them again to show that it has persisted them.
+    pub fn record_start(&mut self, server: ServerId) {
         for history in self.txns.values_mut() {
-            history.latest.remove(&server);
-            history.begun &= server != COORDINATOR;
+            history.latest_events.remove(&server);
+            history.has_begun &= server != COORDINATOR;
         }
     }
 
-    /// Records an event, and fails if it breaks atomicity.
+    /// Records an event of `server`. Returns an error if the event violates atomicity.
     pub fn observe(&mut self, server: ServerId, event: Event) -> Result {
         let (Event::Prepared(txn) | Event::Decided(txn, _)) = event;
-        let violated = |property: &str, why: String| {
-            Err(violation(property, format!("server {server} emits {event:?}, but {why}")))
+        let violated = |property: &str, reason: String| {
+            Err(violation(property, format!("server {server} emits {event:?}, but {reason}")))
         };
         let Some(history) = self.txns.get_mut(&txn) else {
             return violated("validity", "there is no such transaction".into());
         };
-        let remembers = history.latest.insert(server, event).is_some();
+        let has_earlier_event = history.latest_events.insert(server, event).is_some();
         let Event::Decided(_, decision) = event else {
-            if !history.willing.contains(&server) {
+            if !history.yes_voters.contains(&server) {
                 return violated("validity", "it was not told to vote yes".into());
             }
             history.prepared.insert(server);
             return Ok(());
         };
-        if let Some(earlier) = history.decided.get(&server).filter(|it| **it != decision) {
+        if let Some(earlier) =
+            history.decided.get(&server).filter(|previous| **previous != decision)
+        {
             return violated("stability", format!("it has decided {earlier:?} before"));
         }
-        if let Some((other, theirs)) = history.decided.iter().find(|(_, it)| **it != decision) {
-            return violated("agreement", format!("server {other} has decided {theirs:?}"));
+        if let Some((other, other_decision)) =
+            history.decided.iter().find(|(_, value)| **value != decision)
+        {
+            return violated("agreement", format!("server {other} has decided {other_decision:?}"));
         }
         let unprepared = (1..self.servers).find(|other| !history.prepared.contains(other));
         if let (Decision::Commit, Some(other)) = (decision, unprepared) {
             return violated("validity", format!("server {other} has not prepared"));
         }
-        if decision == Decision::Commit && server != COORDINATOR && !remembers {
+        if decision == Decision::Commit && server != COORDINATOR && !has_earlier_event {
             return violated("durability", "it has not emitted Prepared since it restarted".into());
         }
         history.decided.insert(server, decision);
@@ -85,17 +92,21 @@ impl Checker {
         self.txns[&txn].decided.values().next().copied()
     }
 
-    /// A server that owes a decision. One that never prepared need not hear of an abort.
+    /// Returns a server that still has to emit a decision, together with the transaction. A
+    /// participant that never prepared does not have to learn about an abort.
     pub fn undecided(&self) -> Option<(ServerId, Txn)> {
         self.txns.iter().find_map(|(&txn, history)| {
-            let owes = |server: &ServerId| {
+            let must_decide = |server: &ServerId| {
                 history.prepared.contains(server)
                     || history.decided.contains_key(server)
                     || self.decision(txn) == Some(Decision::Commit)
-                    || (*server == COORDINATOR && history.begun)
+                    || (*server == COORDINATOR && history.has_begun)
             };
-            let knows = |it: &ServerId| matches!(history.latest.get(it), Some(Event::Decided(..)));
-            (0..self.servers).find(|it| owes(it) && !knows(it)).map(|server| (server, txn))
+            let has_decided =
+                |id: &ServerId| matches!(history.latest_events.get(id), Some(Event::Decided(..)));
+            (0..self.servers)
+                .find(|id| must_decide(id) && !has_decided(id))
+                .map(|server| (server, txn))
         })
     }
 }

@@ -1,4 +1,5 @@
-//! A cluster under the checker, with the steps that tests and scenarios share.
+//! Connects a cluster to the checker, and provides the steps that the tests and the scenarios
+//! share.
 
 use std::sync::Arc;
 
@@ -15,7 +16,8 @@ use two_phase_commit_api::{COORDINATOR, Call, Decision, TwoPhaseCommit, Txn, Vot
 
 use crate::checker::Checker;
 
-/// Generous, since an RPC sent before the network healed can take 7 s to fail.
+/// Time limit for deciding a transaction on a healthy network. The limit is generous, because an
+/// RPC that was sent before the network healed can take 7 s to fail.
 pub const DECIDE: Limit = Limit::new("decide-s", 15.0, "seconds to decide on a healthy network");
 const CALL_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -27,21 +29,22 @@ pub struct Harness {
 impl Harness {
     pub fn new(ctx: &Context, servers: usize) -> Result<Self> {
         let checker = Arc::new(Lock::new(Checker::new(servers)));
-        let (lives, events) = (Arc::clone(&checker), Arc::clone(&checker));
+        let (on_start, on_event) = (Arc::clone(&checker), Arc::clone(&checker));
         let init = move |server| {
-            lives.lock().started(server);
+            on_start.lock().record_start(server);
             server
         };
-        let check = move |server, event| events.lock().observe(server, event);
+        let check = move |server, event| on_event.lock().observe(server, event);
         let topology = Topology::new().group("coordinator", 1).group("participants", servers - 1);
         let cluster = Cluster::with_topology(ctx, &topology, || Objects::new(init, check))?;
         Ok(Self { cluster, checker })
     }
 
-    /// Starts a transaction in which servers 1, 2 and so on vote like this.
+    /// Starts a transaction and returns its ID. `votes` contains the votes of servers 1, 2 and so
+    /// on.
     pub fn begin(&self, votes: &[Vote]) -> Txn {
-        let begun = self.cluster.is_running(COORDINATOR);
-        let txn = self.checker.lock().add(votes, begun);
+        let has_begun = self.cluster.is_running(COORDINATOR);
+        let txn = self.checker.lock().add(votes, has_begun);
         for (server, &vote) in (1..).zip(votes) {
             self.cluster.call(server, &Call::Execute(txn, vote), CALL_TIMEOUT);
         }
@@ -49,7 +52,8 @@ impl Harness {
         txn
     }
 
-    /// Runs a transaction that only its votes may decide, and waits for all earlier ones too.
+    /// Runs a transaction, and checks that it commits if all `votes` are yes and aborts otherwise.
+    /// Also waits until all earlier transactions are decided.
     pub fn transact(&self, votes: &[Vote]) -> Result {
         let txn = self.begin(votes);
         self.settle()?;
@@ -57,24 +61,27 @@ impl Harness {
     }
 
     pub fn expect(&self, txn: Txn, decision: Decision) -> Result {
-        let seen = self.checker.lock().decision(txn);
-        equal(&format!("the decision of transaction {txn}"), seen, Some(decision))
+        let actual = self.checker.lock().decision(txn);
+        equal(&format!("the decision of transaction {txn}"), actual, Some(decision))
     }
 
-    /// Waits until no server owes a decision.
+    /// Waits until every server has emitted all decisions that are required of it. Fails if the
+    /// time limit `DECIDE` expires first.
     pub fn settle(&self) -> Result {
-        let (began, limit) = (Instant::now(), DECIDE.time());
+        let (start, limit) = (Instant::now(), DECIDE.time());
         loop {
             let Some((server, txn)) = self.checker.lock().undecided() else { return Ok(()) };
-            if began.elapsed() > limit {
-                let what = format!("server {server} has emitted no decision of transaction {txn}");
-                return Err(self.cluster.ctx().overdue(format!("{what} within {limit:?}")));
+            if start.elapsed() > limit {
+                let problem =
+                    format!("server {server} has emitted no decision of transaction {txn}");
+                return Err(self.cluster.ctx().overdue(format!("{problem} within {limit:?}")));
             }
             sleep(Duration::from_millis(10));
         }
     }
 
-    /// Mostly yes, because only a commit can be lost.
+    /// Returns a random vote for each participant. Most votes are yes, because only a commit can be
+    /// lost.
     pub fn random_votes(&self) -> Vec<Vote> {
         let vote = |_| if rng().random_bool(0.9) { Vote::Yes } else { Vote::No };
         (1..self.cluster.size()).map(vote).collect()
@@ -95,7 +102,8 @@ impl Workload for &Harness {
     }
 }
 
-/// Plays a scenario. Afterwards its transactions must be decided, and a new one must commit.
+/// Runs a fault scenario. Afterwards, all transactions of the scenario must be decided, and a new
+/// transaction must commit.
 pub fn play(ctx: &Context, scenario: &Scenario) -> Result {
     let harness = Harness::new(ctx, scenario.servers)?;
     Player::new(&harness.cluster, &harness).play_and_heal(scenario)?;

@@ -28,7 +28,7 @@ use crate::terminal::Activity;
 /// A change: file, what stands there, what is to stand there instead.
 type Change = (&'static str, &'static str, &'static str);
 
-const VOTE: &str = "let vote_granted = !self.killed && self.grants(args);";
+const VOTE: &str = "let vote_granted = !self.killed && self.try_grant_vote(args);";
 
 /// The class: folder, and what is changed.
 const CLASS: [(&str, Option<Change>); 10] = [

@@ -1,4 +1,5 @@
-//! Durable broadcast: each server delivers every message once, also after a crash.
+//! Implements durable broadcast. Each server must deliver every message exactly once, even after a
+//! crash.
 
 use std::sync::Arc;
 
@@ -6,14 +7,16 @@ use labapi::{Env, Object};
 use labrpc::Service;
 use {{ library }}_api::{Broadcast, Delivered, Post};
 
-/// One server.
+/// The state of one broadcast server.
 pub struct Server {
-    /// Peers, storage, and `events.emit(Delivered(…))`.
+    /// The server's peers, storage and event sender. Report a delivery with
+    /// `env.events.emit(Delivered(…))`.
     env: Env<Delivered>,
 }
 
 impl Server {
-    /// Starts a server. After a crash, `env.storage.load()` has what it had saved.
+    /// Starts a server. After a crash, `env.storage.load()` returns the data that the server had
+    /// saved.
     pub fn new((): (), env: Env<Delivered>) -> Arc<Self> {
         Arc::new(Self { env })
     }

@@ -1,60 +1,61 @@
-//! A bank's operations and answers, as values.
+//! Represents a bank's operations, results and errors as serializable values.
 
 use std::error::Error;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// An account's number.
+/// The number that identifies an account.
 pub type AccountId = u32;
 
-/// An amount of money, or a balance, in the bank's smallest unit.
+/// An amount of money or a balance, in the bank's smallest currency unit.
 pub type Amount = i64;
 
-/// An operation of a bank.
+/// A request to perform one operation on a bank.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Call {
-    /// Opens the account of this number. Answered by [`Answer::Done`].
+    /// Opens an account with the given ID. The response is [`Answer::Done`].
     Create(AccountId),
-    /// Adds the amount to the account. Answered by [`Answer::Done`].
+    /// Adds the amount to the account. The response is [`Answer::Done`].
     Deposit(AccountId, Amount),
-    /// Takes the amount from the account. Answered by [`Answer::Was`].
+    /// Withdraws the amount from the account. The response is [`Answer::Was`].
     Withdraw(AccountId, Amount),
-    /// Moves the amount from the first account to the second; the first may fall below 0 if the
-    /// last says so. Answered by [`Answer::Was`].
+    /// Transfers the amount from the first account to the second account. If the flag is `true`,
+    /// the balance of the first account may become negative. The response is [`Answer::Was`].
     Transfer(AccountId, AccountId, Amount, bool),
-    /// Adds the first amount to the account, and compares its balance with the second. Answered by
-    /// [`Answer::Was`].
+    /// Adds the first amount to the account, and compares the new balance with the second amount.
+    /// The response is [`Answer::Was`].
     DepositAndCompare(AccountId, Amount, Amount),
-    /// Looks at the account. Answered by [`Answer::Is`].
+    /// Reads the account's balance. The response is [`Answer::Is`].
     Balance(AccountId),
 }
 
-/// Answer of an operation that did not fail.
+/// The result of a bank operation that did not fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Answer {
-    /// Nothing.
+    /// The operation succeeded and has no return value.
     Done,
-    /// Whether it was done, or whether the threshold was reached.
+    /// The boolean result of an operation. For a withdrawal or a transfer, `true` means that the
+    /// money was moved. For `DepositAndCompare`, `true` means that the threshold was reached.
     Was(bool),
-    /// A balance.
+    /// The balance of the requested account.
     Is(Amount),
 }
 
-/// Why an operation failed. It has changed nothing.
+/// The reason why a bank operation failed. A failed operation changes nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BankError {
-    /// There is an account of this number already.
+    /// An account with this ID already exists.
     DuplicateAccount(AccountId),
-    /// There is no account of this number.
+    /// No account with this ID exists.
     UnknownAccount(AccountId),
-    /// The amount is below 0.
+    /// The amount is negative.
     NegativeAmount(Amount),
-    /// The balance of this account would leave the range of [`Amount`].
+    /// The balance of this account would overflow the range of [`Amount`].
     Overflow(AccountId),
 }
 
-/// As a call of the contract's function.
+/// Formats the operation like a call of the `Bank` method, for example `deposit(1, 50)`.
 impl fmt::Display for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

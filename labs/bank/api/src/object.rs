@@ -1,4 +1,5 @@
-//! A bank as an object that a node can host. Solutions need nothing of this.
+//! Wraps a bank in a `labapi::Object`, so that a node can host it. Solutions do not need this
+//! module.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -7,7 +8,7 @@ use labapi::{Contract, Object, Submission};
 
 use crate::{Answer, Bank, BankError, Call};
 
-/// The contract of a bank that begins without accounts.
+/// The `labapi` contract of the bank lab. The bank starts without accounts.
 #[derive(Debug)]
 pub struct Accounts;
 
@@ -30,7 +31,7 @@ impl Object<Accounts> for Arc<dyn Bank> {
     }
 }
 
-/// Adds the banks that `make` makes to `submission`.
+/// Registers a bank solution in `submission`. The function `make` creates each bank.
 pub fn implement(
     submission: Submission,
     make: impl Fn() -> Arc<dyn Bank> + Send + Sync + 'static,

@@ -1,17 +1,17 @@
-//! The operations, and the contract.
+//! Implements the `Bank` trait with operations that follow configurable rules.
 
 use contracts::bank::BankError::{DuplicateAccount, NegativeAmount, Overflow, UnknownAccount};
 use contracts::bank::{AccountId, Amount, Bank, BankError};
 
-use crate::rules::{Moment, rules};
+use crate::rules::{UnlockPoint, rules};
 use crate::shards::Shards;
 
-/// A bank that follows the rules of this process.
-pub(crate) struct Branch {
+/// A bank whose behaviour depends on the `Rules` that were selected for this process.
+pub(crate) struct ConfigurableBank {
     shards: Shards,
 }
 
-impl Bank for Branch {
+impl Bank for ConfigurableBank {
     fn new() -> Self {
         Self { shards: Shards::default() }
     }
@@ -21,13 +21,13 @@ impl Bank for Branch {
     }
 
     fn deposit(&self, id: AccountId, amount: Amount) -> Result<(), BankError> {
-        self.add(id, amount).map(drop).inspect_err(Self::log_error)
+        self.try_deposit(id, amount).map(drop).inspect_err(Self::log_error)
     }
 
     fn withdraw(&self, id: AccountId, amount: Amount) -> Result<bool, BankError> {
-        let left = self.take(id, amount).inspect_err(Self::log_error)?;
-        Self::log_overdraft(id, left);
-        Ok(left.is_some())
+        let new_balance = self.try_withdraw(id, amount).inspect_err(Self::log_error)?;
+        Self::log_overdraft(id, new_balance);
+        Ok(new_balance.is_some())
     }
 
     fn transfer(
@@ -37,9 +37,10 @@ impl Bank for Branch {
         amount: Amount,
         allow_overdraw: bool,
     ) -> Result<bool, BankError> {
-        let left = self.shift(from, to, amount, allow_overdraw).inspect_err(Self::log_error)?;
-        Self::log_overdraft(from, left);
-        Ok(left.is_some())
+        let new_balance =
+            self.try_transfer(from, to, amount, allow_overdraw).inspect_err(Self::log_error)?;
+        Self::log_overdraft(from, new_balance);
+        Ok(new_balance.is_some())
     }
 
     fn deposit_and_compare(
@@ -48,41 +49,41 @@ impl Bank for Branch {
         amount: Amount,
         threshold: Amount,
     ) -> Result<bool, BankError> {
-        let mut balance = self.add(id, amount).inspect_err(Self::log_error)?;
-        if rules().unlocks == Some(Moment::Comparing) {
+        let mut balance = self.try_deposit(id, amount).inspect_err(Self::log_error)?;
+        if rules().unlock_point == Some(UnlockPoint::Comparing) {
             balance = self.balance(id)?;
         }
         Ok(balance >= threshold)
     }
 
     fn balance(&self, id: AccountId) -> Result<Amount, BankError> {
-        let balance = self.shards.hold_one(id).balance(id).ok_or(UnknownAccount(id));
+        let balance = self.shards.lock_account(id).balance(id).ok_or(UnknownAccount(id));
         balance.inspect_err(Self::log_error)
     }
 }
 
-impl Branch {
+impl ConfigurableBank {
     fn open(&self, id: AccountId) -> Result<(), BankError> {
-        let mut held = self.shards.hold_one(id);
-        if !(rules().may_open)(held.balance(id).is_some()) {
+        let mut locked = self.shards.lock_account(id);
+        if !(rules().may_open)(locked.balance(id).is_some()) {
             return Err(DuplicateAccount(id));
         }
-        if rules().unlocks == Some(Moment::Adding) {
-            held.let_go();
+        if rules().unlock_point == Some(UnlockPoint::Adding) {
+            locked.relock();
         }
-        held.set(id, 0);
+        locked.set(id, 0);
         Ok(())
     }
 
-    /// Adds `amount`; the new balance.
-    fn add(&self, id: AccountId, amount: Amount) -> Result<Amount, BankError> {
-        let new = self.change(id, amount, |_| true, amount)?;
-        Ok(new.expect("nothing keeps a deposit out"))
+    /// Adds `amount` to the account and returns the new balance.
+    fn try_deposit(&self, id: AccountId, amount: Amount) -> Result<Amount, BankError> {
+        let new_balance = self.update_balance(id, amount, |_| true, amount)?;
+        Ok(new_balance.expect("nothing keeps a deposit out"))
     }
 
-    /// Takes `amount` if the bank may; the new balance, none if it may not.
-    fn take(&self, id: AccountId, amount: Amount) -> Result<Option<Amount>, BankError> {
-        self.change(
+    /// Withdraws `amount`. Returns the new balance, or `None` if the rules refuse the withdrawal.
+    fn try_withdraw(&self, id: AccountId, amount: Amount) -> Result<Option<Amount>, BankError> {
+        self.update_balance(
             id,
             amount,
             |balance| (rules().may_withdraw)(balance, amount),
@@ -90,67 +91,75 @@ impl Branch {
         )
     }
 
-    /// Adds `change`, which is `amount` or what is below 0 by it, if the balance `may` change.
-    fn change(
+    /// Adds `delta`, which is `amount` or `-amount`, to the account's balance. Returns the new
+    /// balance, or `None` if `is_allowed` returns `false` for the current balance.
+    fn update_balance(
         &self,
         id: AccountId,
         amount: Amount,
-        may: impl Fn(Amount) -> bool,
-        change: Amount,
+        is_allowed: impl Fn(Amount) -> bool,
+        delta: Amount,
     ) -> Result<Option<Amount>, BankError> {
-        Self::check(amount)?;
-        let mut held = self.shards.hold_one(id);
-        let balance = held.balance(id).ok_or(UnknownAccount(id))?;
-        if !may(balance) {
+        Self::validate_amount(amount)?;
+        let mut locked = self.shards.lock_account(id);
+        let balance = locked.balance(id).ok_or(UnknownAccount(id))?;
+        if !is_allowed(balance) {
             return Ok(None);
         }
-        let new = (rules().changed)(balance, change).ok_or(Overflow(id))?;
-        if rules().unlocks == Some(Moment::Writing) {
-            held.let_go();
+        let new_balance = (rules().apply_change)(balance, delta).ok_or(Overflow(id))?;
+        if rules().unlock_point == Some(UnlockPoint::Writing) {
+            locked.relock();
         }
-        held.set(id, new);
-        Ok(Some(new))
+        locked.set(id, new_balance);
+        Ok(Some(new_balance))
     }
 
-    /// Moves `amount` if the bank may; what is left to who pays, none if it may not.
-    fn shift(
+    /// Transfers `amount`. Returns the sender's new balance, or `None` if the rules refuse the
+    /// transfer.
+    fn try_transfer(
         &self,
         from: AccountId,
         to: AccountId,
         amount: Amount,
         allow_overdraw: bool,
     ) -> Result<Option<Amount>, BankError> {
-        Self::check(amount)?;
-        let mut order = (rules().order)(Shards::number(from), Shards::number(to)).to_vec();
+        Self::validate_amount(amount)?;
+        let mut order = (rules().lock_order)(Shards::index_of(from), Shards::index_of(to)).to_vec();
         if rules().locks_once {
             order.dedup();
         }
-        let mut held = self.shards.hold(order);
-        let balance = held.balance(from).ok_or(UnknownAccount(from))?;
+        let mut locked = self.shards.lock(order);
+        let balance = locked.balance(from).ok_or(UnknownAccount(from))?;
         if !(rules().may_transfer)(balance, amount, allow_overdraw) {
             return Ok(None);
         }
-        let left = (rules().changed)(balance, amount.wrapping_neg()).ok_or(Overflow(from))?;
-        let early = held.balance(to);
-        if rules().looks_first {
-            Self::paid(to, early, amount)?;
+        let new_balance =
+            (rules().apply_change)(balance, amount.wrapping_neg()).ok_or(Overflow(from))?;
+        let before_debit = locked.balance(to);
+        if rules().checks_before_debit {
+            Self::credited_balance(to, before_debit, amount)?;
         }
-        held.set(from, left);
-        if rules().unlocks == Some(Moment::Moving) {
-            held.let_go();
+        locked.set(from, new_balance);
+        if rules().unlock_point == Some(UnlockPoint::Moving) {
+            locked.relock();
         }
-        let late = if rules().reads_late { held.balance(to) } else { early };
-        held.set(to, Self::paid(to, late, amount)?);
-        Ok(Some(left))
+        let to_balance = if rules().reads_after_debit { locked.balance(to) } else { before_debit };
+        locked.set(to, Self::credited_balance(to, to_balance, amount)?);
+        Ok(Some(new_balance))
     }
 
-    /// The balance of an account, if there is one, after it is paid `amount`.
-    fn paid(id: AccountId, balance: Option<Amount>, amount: Amount) -> Result<Amount, BankError> {
-        (rules().changed)(balance.ok_or(UnknownAccount(id))?, amount).ok_or(Overflow(id))
+    /// Returns `balance` plus `amount`. Fails if the sum overflows, or if `balance` is `None`,
+    /// which means that the account does not exist.
+    fn credited_balance(
+        id: AccountId,
+        balance: Option<Amount>,
+        amount: Amount,
+    ) -> Result<Amount, BankError> {
+        (rules().apply_change)(balance.ok_or(UnknownAccount(id))?, amount).ok_or(Overflow(id))
     }
 
-    fn check(amount: Amount) -> Result<(), BankError> {
-        if (rules().is_valid)(amount) { Ok(()) } else { Err(NegativeAmount(amount)) }
+    fn validate_amount(amount: Amount) -> Result<(), BankError> {
+        if (rules().is_valid_amount)(amount) { Ok(()) } else { Err(NegativeAmount(amount)) }
     }
 
     fn log_error(error: &BankError) {
@@ -159,9 +168,10 @@ impl Branch {
         }
     }
 
-    /// `left` is what is left to who paid; none if he was refused.
+    /// Logs a payment that was refused or that made the balance negative. `left` is the payer's
+    /// remaining balance, or `None` if the payment was refused.
     fn log_overdraft(id: AccountId, left: Option<Amount>) {
-        if rules().logs_overdrafts && left.is_none_or(|left| left < 0) {
+        if rules().logs_overdrafts && left.is_none_or(|balance| balance < 0) {
             tracing::info!(account = id, left, "overdraft");
         }
     }

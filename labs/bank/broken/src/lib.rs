@@ -1,12 +1,14 @@
-//! A second bank, built unlike the reference, in which each rule is a value. A bug replaces one of
-//! them. `grader audit` and the toolkit's tests both run these bugs.
+//! Implements a bank into which bugs can be injected. Its design differs from the reference bank.
 //!
-//! | module | what |
+//! Each rule of the bank is a field of `Rules`, and each bug replaces one field. Both
+//! `grader audit` and the toolkit's tests run these bugs.
+//!
+//! | module | purpose |
 //! | --- | --- |
-//! | `rules` | the rules, and the correct ones |
-//! | `bugs` | the broken rules, by name |
+//! | `rules` | the configurable rules, and their correct values |
+//! | `bugs` | the name and the rules of each bug |
 //! | `shards` | the accounts and their locks |
-//! | `branch` | the operations, the contract |
+//! | `branch` | the operations, which implement the `Bank` trait |
 
 mod branch;
 mod bugs;
@@ -15,19 +17,19 @@ mod shards;
 
 use contracts::Submission;
 
-/// The name of the bank that breaks no rule.
+/// The submission name of the bank that has no bug.
 pub const RIGHT: &str = "bank-shards";
 
-/// The names of all bugs.
+/// Returns the names of all bugs.
 pub fn bugs() -> impl Iterator<Item = &'static str> {
     bugs::ALL.iter().map(|(name, _)| *name)
 }
 
-/// The bank with the bug `name`, or [`RIGHT`].
+/// Returns a submission whose bank has the bug `name`. If `name` is [`RIGHT`], the bank has no bug.
 ///
 /// # Panics
-/// When there is none of that name, or this process has already made another.
+/// Panics if no bug has this name, or if this process has already selected a different bug.
 pub fn submission(name: &str) -> Submission {
-    rules::choose(bugs::find(name));
-    Submission::new(name).bank::<branch::Branch>()
+    rules::select_rules(bugs::rules_by_name(name));
+    Submission::new(name).bank::<branch::ConfigurableBank>()
 }

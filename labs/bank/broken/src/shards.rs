@@ -1,77 +1,78 @@
-//! The accounts, in a few shards with a lock each.
+//! Stores the accounts in a fixed number of shards. Each shard has its own lock.
 
 use std::collections::BTreeMap;
 
 use contracts::bank::{AccountId, Amount};
 use labrt::sync::{Mutex, MutexGuard};
 
-/// The accounts of a shard.
+/// The balances of the accounts in one shard.
 type Accounts = BTreeMap<AccountId, Amount>;
 
-const SHARDS: usize = 16;
+const SHARD_COUNT: usize = 16;
 
-/// All accounts: each in the shard whose number [`Shards::number`] says.
+/// All accounts of the bank, split into shards. [`Shards::index_of`] returns the shard of an
+/// account.
 #[derive(Default)]
-pub(crate) struct Shards([Mutex<Accounts>; SHARDS]);
+pub(crate) struct Shards([Mutex<Accounts>; SHARD_COUNT]);
 
 impl Shards {
-    /// The number of the shard of an account.
-    pub(crate) fn number(id: AccountId) -> usize {
-        id as usize % SHARDS
+    /// Returns the index of the shard that stores the account `id`.
+    pub(crate) fn index_of(id: AccountId) -> usize {
+        id as usize % SHARD_COUNT
     }
 
-    /// Locks shards, in this order.
+    /// Locks the shards whose indices are listed in `order`, in that order.
     #[track_caller]
-    pub(crate) fn hold(&self, order: Vec<usize>) -> Held<'_> {
-        let mut held = Held { shards: self, order, guards: Vec::new() };
-        held.take();
-        held
+    pub(crate) fn lock(&self, order: Vec<usize>) -> LockedShards<'_> {
+        let mut locked = LockedShards { shards: self, order, guards: Vec::new() };
+        locked.acquire_locks();
+        locked
     }
 
-    /// Locks the shard of one account.
+    /// Locks the shard that stores the account `id`.
     #[track_caller]
-    pub(crate) fn hold_one(&self, id: AccountId) -> Held<'_> {
-        self.hold(vec![Self::number(id)])
+    pub(crate) fn lock_account(&self, id: AccountId) -> LockedShards<'_> {
+        self.lock(vec![Self::index_of(id)])
     }
 }
 
-/// Shards that are locked.
-pub(crate) struct Held<'a> {
+/// A guard that keeps one or more shards locked.
+pub(crate) struct LockedShards<'a> {
     shards: &'a Shards,
     order: Vec<usize>,
-    /// In that order.
+    /// The lock guards, one for each shard index in `order`.
     guards: Vec<MutexGuard<'a, Accounts>>,
 }
 
-impl Held<'_> {
-    /// The balance of an account; none when there is no such account in these shards.
+impl LockedShards<'_> {
+    /// Returns the balance of the account `id`, or `None` if the account does not exist.
     pub(crate) fn balance(&self, id: AccountId) -> Option<Amount> {
-        self.guards[self.place(id)].get(&id).copied()
+        self.guards[self.guard_position(id)].get(&id).copied()
     }
 
-    /// Replaces the balance, or adds the account.
+    /// Sets the balance of the account `id`, and adds the account if it does not exist.
     pub(crate) fn set(&mut self, id: AccountId, balance: Amount) {
-        let place = self.place(id);
-        self.guards[place].insert(id, balance);
+        let position = self.guard_position(id);
+        self.guards[position].insert(id, balance);
     }
 
-    /// Lets go of all, and takes them again.
+    /// Releases all shard locks and acquires them again.
     #[track_caller]
-    pub(crate) fn let_go(&mut self) {
+    pub(crate) fn relock(&mut self) {
         self.guards.clear();
-        self.take();
+        self.acquire_locks();
     }
 
     #[track_caller]
-    fn take(&mut self) {
-        for number in &self.order {
-            self.guards.push(self.shards.0[*number].lock());
+    fn acquire_locks(&mut self) {
+        for index in &self.order {
+            self.guards.push(self.shards.0[*index].lock());
         }
     }
 
-    fn place(&self, id: AccountId) -> usize {
-        let number = Shards::number(id);
-        let place = self.order.iter().position(|held| *held == number);
-        place.expect("who names an account holds its shard")
+    fn guard_position(&self, id: AccountId) -> usize {
+        let index = Shards::index_of(id);
+        let position = self.order.iter().position(|locked| *locked == index);
+        position.expect("who names an account holds its shard")
     }
 }

@@ -1,9 +1,10 @@
-//! One account: its balance behind its lock, and the arithmetic on it.
+//! Defines an account, whose balance is protected by a mutex, and checked arithmetic on the
+//! balance.
 
 use contracts::bank::{AccountId, Amount, BankError};
 use labrt::sync::{Mutex, MutexGuard};
 
-/// An account.
+/// A bank account, whose balance is protected by a mutex.
 #[derive(Debug)]
 pub(crate) struct Account {
     id: AccountId,
@@ -11,59 +12,62 @@ pub(crate) struct Account {
 }
 
 impl Account {
-    /// An account with a balance of 0.
+    /// Creates an account with a balance of 0.
     pub(crate) fn new(id: AccountId) -> Self {
         Self { id, balance: Mutex::new(0) }
     }
 
-    /// Waits until nobody else looks at the balance, and keeps others from it.
+    /// Locks the account's balance. Blocks while another thread holds the lock.
     #[track_caller]
     pub(crate) fn lock(&self) -> Balance<'_> {
         Balance { id: self.id, amount: self.balance.lock() }
     }
 
-    /// Locks two accounts, the one with the lower number first. They must not be the same.
+    /// Locks two different accounts, and returns their balances in the order `(self, other)`. The
+    /// account with the lower ID is locked first, to prevent deadlocks.
     #[track_caller]
     pub(crate) fn lock_both<'a>(&'a self, other: &'a Self) -> (Balance<'a>, Balance<'a>) {
         assert_ne!(self.id, other.id, "the second lock would never come");
         if self.id < other.id {
-            let mine = self.lock();
-            (mine, other.lock())
+            let self_balance = self.lock();
+            (self_balance, other.lock())
         } else {
-            let theirs = other.lock();
-            (self.lock(), theirs)
+            let other_balance = other.lock();
+            (self.lock(), other_balance)
         }
     }
 }
 
-/// The balance of an account that is locked until this is dropped.
+/// A guard that gives access to an account's balance. The account stays locked until the guard is
+/// dropped.
 pub(crate) struct Balance<'a> {
     id: AccountId,
     amount: MutexGuard<'a, Amount>,
 }
 
 impl Balance<'_> {
-    /// The balance.
+    /// Returns the current balance.
     pub(crate) fn amount(&self) -> Amount {
         *self.amount
     }
 
-    /// Whether the account has `amount`. Compared, not subtracted: the difference may not fit.
+    /// Returns whether the balance is at least `amount`. The method compares instead of
+    /// subtracting, because the difference could overflow.
     pub(crate) fn covers(&self, amount: Amount) -> bool {
         *self.amount >= amount
     }
 
-    /// Returns the balance plus `amount`; the account does not change.
+    /// Returns the balance plus `amount`, or an error on overflow. Does not change the account.
     pub(crate) fn plus(&self, amount: Amount) -> Result<Amount, BankError> {
         self.amount.checked_add(amount).ok_or(BankError::Overflow(self.id))
     }
 
-    /// Returns the balance minus `amount`; the account does not change.
+    /// Returns the balance minus `amount`, or an error on overflow. Does not change the account.
     pub(crate) fn minus(&self, amount: Amount) -> Result<Amount, BankError> {
         self.amount.checked_sub(amount).ok_or(BankError::Overflow(self.id))
     }
 
-    /// Replaces the balance.
+    /// Sets the balance to `amount`.
     pub(crate) fn set(&mut self, amount: Amount) {
         *self.amount = amount;
     }
@@ -95,10 +99,10 @@ mod tests {
 
     #[test]
     fn both_balances_come_in_the_order_of_the_call() {
-        let (one, two) = (with_balance(1, 10), with_balance(2, 20));
-        for (first, second) in [(&one, &two), (&two, &one)] {
-            let (mine, theirs) = first.lock_both(second);
-            assert_eq!((mine.id, theirs.id), (first.id, second.id));
+        let (lower, higher) = (with_balance(1, 10), with_balance(2, 20));
+        for (first, second) in [(&lower, &higher), (&higher, &lower)] {
+            let (first_balance, second_balance) = first.lock_both(second);
+            assert_eq!((first_balance.id, second_balance.id), (first.id, second.id));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The accounts, and the operations on them.
+//! Stores the accounts and implements the bank's operations.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -10,11 +10,11 @@ use labrt::sync::RwLock;
 use crate::account::Account;
 use crate::log;
 
-/// The bank.
+/// The reference implementation of the bank.
 #[derive(Debug, Default)]
 pub struct Bank {
-    /// Accounts are added and never taken away, so one that was found stays what it is when the
-    /// lock is released.
+    /// The accounts by ID. Accounts are never removed, so an account that was looked up stays valid
+    /// after this lock is released.
     accounts: RwLock<BTreeMap<AccountId, Arc<Account>>>,
 }
 
@@ -24,21 +24,21 @@ impl contracts::bank::Bank for Bank {
     }
 
     fn create_account(&self, id: AccountId) -> Result<(), BankError> {
-        self.open(id).inspect_err(|error| log::failed("creating an account", *error))
+        self.open(id).inspect_err(|error| log::failure("creating an account", *error))
     }
 
     fn deposit(&self, id: AccountId, amount: Amount) -> Result<(), BankError> {
-        self.add(id, amount).map(drop).inspect_err(|error| log::failed("deposit", *error))
+        self.try_deposit(id, amount).map(drop).inspect_err(|error| log::failure("deposit", *error))
     }
 
     fn withdraw(&self, id: AccountId, amount: Amount) -> Result<bool, BankError> {
-        let done = self.take(id, amount);
-        match done {
+        let result = self.try_withdraw(id, amount);
+        match result {
             Ok(true) => {}
-            Ok(false) => log::refused("withdrawal", id, amount),
-            Err(error) => log::failed("withdrawal", error),
+            Ok(false) => log::refusal("withdrawal", id, amount),
+            Err(error) => log::failure("withdrawal", error),
         }
-        done
+        result
     }
 
     fn transfer(
@@ -48,14 +48,14 @@ impl contracts::bank::Bank for Bank {
         amount: Amount,
         allow_overdraw: bool,
     ) -> Result<bool, BankError> {
-        let left = self.shift(from, to, amount, allow_overdraw);
-        match left {
-            Ok(Some(balance)) if balance < 0 => log::overdrawn(from, balance),
+        let result = self.try_transfer(from, to, amount, allow_overdraw);
+        match result {
+            Ok(Some(balance)) if balance < 0 => log::overdraft(from, balance),
             Ok(Some(_)) => {}
-            Ok(None) => log::refused("transfer", from, amount),
-            Err(error) => log::failed("transfer", error),
+            Ok(None) => log::refusal("transfer", from, amount),
+            Err(error) => log::failure("transfer", error),
         }
-        left.map(|left| left.is_some())
+        result.map(|balance| balance.is_some())
     }
 
     fn deposit_and_compare(
@@ -64,67 +64,69 @@ impl contracts::bank::Bank for Bank {
         amount: Amount,
         threshold: Amount,
     ) -> Result<bool, BankError> {
-        // What the deposit itself made of the balance: by now another one may have changed it.
-        let balance = self.add(id, amount).inspect_err(|error| log::failed("deposit", *error))?;
+        // Compare the balance that the deposit returned. Reading the balance again would be wrong,
+        // because another thread may have changed it since the deposit.
+        let balance =
+            self.try_deposit(id, amount).inspect_err(|error| log::failure("deposit", *error))?;
         Ok(balance >= threshold)
     }
 
     fn balance(&self, id: AccountId) -> Result<Amount, BankError> {
-        let account = self.account(id).inspect_err(|error| log::failed("balance", *error))?;
+        let account = self.account(id).inspect_err(|error| log::failure("balance", *error))?;
         Ok(account.lock().amount())
     }
 }
 
 impl Bank {
-    /// The account of this number.
+    /// Looks up the account with the given ID.
     fn account(&self, id: AccountId) -> Result<Arc<Account>, BankError> {
         self.accounts.read().get(&id).cloned().ok_or(BankError::UnknownAccount(id))
     }
 
-    /// Adds an account, looking for one of its number and adding it under one lock.
+    /// Adds an account. The duplicate check and the insertion happen under the same write lock.
     fn open(&self, id: AccountId) -> Result<(), BankError> {
         match self.accounts.write().entry(id) {
             Entry::Occupied(_) => Err(BankError::DuplicateAccount(id)),
-            Entry::Vacant(place) => {
-                place.insert(Arc::new(Account::new(id)));
+            Entry::Vacant(entry) => {
+                entry.insert(Arc::new(Account::new(id)));
                 Ok(())
             }
         }
     }
 
-    /// Adds money; the balance that this makes.
-    fn add(&self, id: AccountId, amount: Amount) -> Result<Amount, BankError> {
-        check(amount)?;
+    /// Adds `amount` to the account and returns the new balance.
+    fn try_deposit(&self, id: AccountId, amount: Amount) -> Result<Amount, BankError> {
+        validate_amount(amount)?;
         let account = self.account(id)?;
         let mut balance = account.lock();
-        let new = balance.plus(amount)?;
-        balance.set(new);
-        Ok(new)
+        let new_balance = balance.plus(amount)?;
+        balance.set(new_balance);
+        Ok(new_balance)
     }
 
-    /// Takes money if it is there; whether it was.
-    fn take(&self, id: AccountId, amount: Amount) -> Result<bool, BankError> {
-        check(amount)?;
+    /// Withdraws `amount` if the balance is sufficient. Returns whether the money was withdrawn.
+    fn try_withdraw(&self, id: AccountId, amount: Amount) -> Result<bool, BankError> {
+        validate_amount(amount)?;
         let account = self.account(id)?;
         let mut balance = account.lock();
         if !balance.covers(amount) {
             return Ok(false);
         }
-        let new = balance.minus(amount)?;
-        balance.set(new);
+        let new_balance = balance.minus(amount)?;
+        balance.set(new_balance);
         Ok(true)
     }
 
-    /// Moves money if it is there, or if it need not be; what the sender then has, none if it was
-    /// refused.
-    fn shift(
+    /// Transfers `amount` if the sender's balance is sufficient or `allow_overdraw` is `true`.
+    /// Returns the sender's new balance, or `None` if the transfer is refused.
+    fn try_transfer(
         &self,
         from: AccountId,
         to: AccountId,
         amount: Amount,
         allow_overdraw: bool,
     ) -> Result<Option<Amount>, BankError> {
-        check(amount)?;
+        validate_amount(amount)?;
         let (sender, receiver) = (self.account(from)?, self.account(to)?);
         if from == to {
             let balance = sender.lock();
@@ -134,14 +136,14 @@ impl Bank {
         if !(sender.covers(amount) || allow_overdraw) {
             return Ok(None);
         }
-        let (left, received) = (sender.minus(amount)?, receiver.plus(amount)?);
-        sender.set(left);
-        receiver.set(received);
-        Ok(Some(left))
+        let (debited, credited) = (sender.minus(amount)?, receiver.plus(amount)?);
+        sender.set(debited);
+        receiver.set(credited);
+        Ok(Some(debited))
     }
 }
 
-/// Whether this is an amount that can be moved.
-fn check(amount: Amount) -> Result<(), BankError> {
+/// Returns an error if `amount` is negative.
+fn validate_amount(amount: Amount) -> Result<(), BankError> {
     if amount < 0 { Err(BankError::NegativeAmount(amount)) } else { Ok(()) }
 }

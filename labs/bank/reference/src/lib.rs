@@ -1,26 +1,27 @@
-//! The reference bank.
+//! Implements the reference solution of the bank lab.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `bank` | the accounts, and the operations on them |
-//! | `account` | one balance behind its lock, and the arithmetic on it |
-//! | `log` | the lines of the log: errors and overdrafts |
+//! | `bank` | the map of accounts, and the bank's operations |
+//! | `account` | one balance protected by a mutex, with checked arithmetic |
+//! | `log` | the log messages for errors and overdrafts |
 //!
-//! # Who holds which lock
+//! # Locking
 //!
-//! There are two kinds of locks, as in the course's scaffold. The bank's, which readers share, is
-//! around the map from numbers to accounts, and is held only to look one up or to add one. Each
-//! account has one of its own around its balance. An operation holds it from the first look at the
-//! balance to the last, so that what it decides by is still true when it writes.
+//! There are two kinds of locks, as in the course's starter code. The bank has a read-write lock
+//! that protects the map from IDs to accounts. An operation holds this lock only to look up or add
+//! an account. Each account also has a mutex that protects its balance. An operation holds that
+//! mutex from its first access to the balance until its last access, so the balance cannot change
+//! between a check and a write.
 //!
-//! A transfer holds two. Everybody who does takes the account with the lower number first, so
-//! nobody who holds the higher one ever waits for the lower one, and no circle of transfers can
-//! wait for each other. A transfer from an account to itself takes its one lock once.
+//! A transfer locks two accounts, and always locks the account with the lower ID first. A thread
+//! that holds the higher account therefore never waits for the lower account, so transfers cannot
+//! deadlock. A transfer from an account to itself locks the account only once.
 //!
 //! # Why an error changes nothing
 //!
-//! Whatever can fail comes before the first write: amounts are checked, accounts are looked up, and
-//! new balances are computed before either is stored.
+//! Every step that can fail happens before the first write. An operation validates the amount,
+//! looks up the accounts, and computes all new balances before it stores any balance.
 
 mod account;
 mod bank;
@@ -28,7 +29,7 @@ mod log;
 
 pub use bank::Bank;
 
-/// The reference as a submission.
+/// Returns the reference bank as a submission.
 pub fn submission() -> contracts::Submission {
     contracts::Submission::new("reference-bank").bank::<Bank>()
 }

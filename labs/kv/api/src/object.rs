@@ -1,4 +1,5 @@
-//! Servers and clients as objects that a node can host. Solutions need nothing of this.
+//! Wraps key/value servers and clients so that a node process can host them. Solutions do not need
+//! this module.
 
 use std::sync::Arc;
 
@@ -12,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{ClientConfig, ClientId, KvClient, KvServer, ServerConfig};
 
-/// The contract of one life of a server or a client.
+/// The contract between a test and one incarnation of a key/value server or client.
 #[derive(Debug)]
 pub struct Kv;
 
@@ -31,7 +32,8 @@ impl Contract for Kv {
     }
 }
 
-/// [`Kv`] for a test that runs Raft's checkers: an [`Init::ReportingServer`] has events.
+/// A variant of the [`Kv`] contract for tests that run the Raft checkers. A server that is started
+/// with [`Init::ReportingServer`] reports each Raft update as an event.
 #[derive(Debug)]
 pub struct ReportingKv;
 
@@ -48,42 +50,43 @@ impl Contract for ReportingKv {
     }
 }
 
-/// A node's role and its arguments.
+/// Specifies whether a node runs a server or a client, and with which arguments.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub enum Init {
-    /// The server of this number, and its [`ServerConfig::snapshot_every`].
+    /// Runs a server with this ID and this value of [`ServerConfig::snapshot_every`].
     Server(ServerId, Option<u64>),
-    /// The client of this number.
+    /// Runs a client with this ID.
     Client(ClientId),
-    /// A [`Server`](Self::Server) that reports each update of its Raft, for [`ReportingKv`].
+    /// Runs a [`Server`](Self::Server) that also reports each update from its Raft, for use with
+    /// [`ReportingKv`].
     ReportingServer(ServerId, Option<u64>),
 }
 
-/// A test's request to a node.
+/// A request from a test to a key/value client or server.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Call {
-    /// A client reads this key.
+    /// Makes a client read the value of this key.
     Get(String),
-    /// A client replaces the value of a key.
+    /// Makes a client set a key (first field) to a value (second field).
     Put(String, String),
-    /// A client adds to the value of a key.
+    /// Makes a client append a string (second field) to the value of a key (first field).
     Append(String, String),
-    /// A server says its term, and whether it leads it.
+    /// Asks a server for its current term, and whether it is the leader.
     Leads,
-    /// The life is over.
+    /// Shuts down a server's Raft. Has no effect on a client.
     Kill,
 }
 
-/// A node's answer to a call.
+/// The response of a key/value client or server to a test's `Call`.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Answer {
-    /// The value that was read; empty for the other calls.
+    /// The value that `Call::Get` has read. The string is empty for other calls.
     Value(String),
-    /// The answer to [`Call::Leads`].
+    /// The response to [`Call::Leads`]: the current term, and whether the server is the leader.
     Leads(Term, bool),
 }
 
-/// Adds a service to `submission`.
+/// Adds a key/value service with the server type `S` and the client type `C` to `submission`.
 pub fn implement<S: KvServer, C: KvClient>(submission: Submission) -> Submission {
     submission.implement::<ReportingKv, Node<S, C>>(|init, Env { peers, storage, events }| {
         Arc::new(match init {
@@ -120,8 +123,8 @@ impl<S: KvServer, C: KvClient> Object<ReportingKv> for Node<S, C> {
             (Self::Client(client), Call::Put(key, value)) => client.lock().put(&key, &value),
             (Self::Client(client), Call::Append(key, value)) => client.lock().append(&key, &value),
             (Self::Server(raft, _), Call::Leads) => {
-                let (term, leads) = raft.state();
-                return Answer::Leads(term, leads);
+                let (term, is_leader) = raft.state();
+                return Answer::Leads(term, is_leader);
             }
             (Self::Server(raft, _), Call::Kill) => raft.kill(),
             _ => {}

@@ -1,4 +1,4 @@
-//! A client finds the leader, and tries until it has an answer.
+//! Implements the client, which finds the leader and retries each request until it succeeds.
 
 use contracts::kv::{ClientConfig, ClientId, KvClient};
 use labrpc::ClientEnd;
@@ -7,17 +7,18 @@ use labrt::time::Duration;
 
 use crate::rpc::{Action, EXECUTE, Reply, Request};
 
-/// The pause after all servers were asked in vain: an election takes a few of these.
-const PAUSE: Duration = Duration::from_millis(100);
+/// Delay before the client retries, after a request has failed on every server. An election takes a
+/// few times as long.
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 
-/// A client of the service.
+/// A client of the key/value service.
 #[derive(Debug)]
 pub struct Client {
     id: ClientId,
     servers: Vec<ClientEnd>,
-    /// The number of the latest call.
+    /// The sequence number of the client's most recent request.
     sequence: u64,
-    /// The server that answered last, and is asked first.
+    /// Index of the server that answered the last request. The client tries this server first.
     leader: usize,
 }
 
@@ -34,7 +35,7 @@ impl Client {
                     }
                 }
             }
-            thread::sleep(PAUSE);
+            thread::sleep(RETRY_DELAY);
         }
     }
 }

@@ -1,11 +1,12 @@
-//! The reference key/value service, as in §8 of the extended Raft paper. Reads go through the log.
+//! Implements the reference key/value service, as described in §8 of the extended Raft paper. Reads
+//! also go through the Raft log.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `rpc` | what a client asks, and a server answers |
-//! | `client` | finds the leader, and tries until it has an answer |
-//! | `store` | the replicated state: values, and the table that filters duplicates |
-//! | `server` | puts requests into the log, applies them, and takes snapshots |
+//! | `rpc` | the requests of clients and the replies of servers |
+//! | `client` | finds the leader, and retries a request until it succeeds |
+//! | `store` | the replicated state: the values, and the table that detects duplicate requests |
+//! | `server` | appends requests to the log, applies them, and takes snapshots |
 
 mod client;
 mod rpc;
@@ -15,7 +16,7 @@ mod store;
 pub use client::Client;
 pub use server::Server;
 
-/// The service as a submission.
+/// Returns the reference key/value service as a submission.
 pub fn submission() -> contracts::Submission {
     contracts::Submission::new("reference-kv").kv::<Server, Client>()
 }

@@ -1,16 +1,17 @@
-//! The messages between clients and servers.
+//! Defines the RPC messages between clients and servers.
 
 use contracts::kv::ClientId;
 use serde::{Deserialize, Serialize};
 
-/// The one method: it takes a [`Request`] and returns a [`Reply`].
+/// The name of the service's only RPC method, which takes a [`Request`] and returns a [`Reply`].
 pub(crate) const EXECUTE: &str = "Kv.Execute";
 
-/// A client's call. It is also the command in Raft's log.
+/// A client's request. The server also stores this value as the command in the Raft log.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Request {
     pub(crate) client: ClientId,
-    /// Counts the client's calls from 1. A retry has the same number.
+    /// The request's sequence number. Each client numbers its requests from 1, and a retry reuses
+    /// the number.
     pub(crate) sequence: u64,
     pub(crate) key: String,
     pub(crate) action: Action,
@@ -25,8 +26,9 @@ pub(crate) enum Action {
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Reply {
-    /// The request has taken effect. A get has its value here.
+    /// The request has been applied. For a `Get`, the string is the key's value.
     Done(String),
-    /// The server does not lead, or does not know the outcome: ask another.
+    /// The server is not the leader, or does not know whether the request was applied. The client
+    /// should try another server.
     Retry,
 }

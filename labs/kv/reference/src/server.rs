@@ -1,4 +1,5 @@
-//! A server puts requests into the log, applies them, and takes snapshots.
+//! Implements the server, which appends requests to the Raft log, applies committed requests, and
+//! takes snapshots.
 
 use std::sync::Arc;
 
@@ -13,24 +14,24 @@ use labrt::time::{Duration, Instant};
 use crate::rpc::{Reply, Request};
 use crate::store::Store;
 
-/// How long a request waits for its entry. A leader that is cut off never commits it, and its
-/// client must get the chance to ask another.
-const PATIENCE: Duration = Duration::from_millis(500);
+/// Maximum time that a request waits for its log entry to be applied. A partitioned leader never
+/// commits the entry, so the timeout lets the client try another server.
+const APPLY_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// A server of the service.
+/// A server of the key/value service.
 #[derive(Debug)]
 pub struct Server {
     raft: Arc<kv_raft::Server>,
     state: Mutex<State>,
-    /// Notified after each update.
+    /// Condition variable that is notified each time the server has applied an update from Raft.
     applied: Condvar,
 }
 
 #[derive(Debug, Default)]
 struct State {
     store: Store,
-    /// The last index that `store` includes.
-    index: LogIndex,
+    /// Index of the last log entry that has been applied to `store`.
+    last_applied: LogIndex,
 }
 
 impl KvServer for Server {
@@ -40,7 +41,9 @@ impl KvServer for Server {
         let ServerConfig { raft, updates, snapshot_every, .. } = config;
         let server = Arc::new(Self { raft, state: Mutex::default(), applied: Condvar::new() });
         let applier = Arc::clone(&server);
-        Builder::new().name("service").spawn(move || applier.apply_all(&updates, snapshot_every));
+        Builder::new()
+            .name("service")
+            .spawn(move || applier.apply_updates(&updates, snapshot_every));
         server
     }
 
@@ -54,33 +57,36 @@ impl Server {
     fn execute(&self, request: &Request) -> Reply {
         let bytes = postcard::to_stdvec(request).expect("a request can be encoded");
         let Some(started) = self.raft.start(Command::from(&bytes[..])) else { return Reply::Retry };
-        let state = self.wait_for(started.index);
-        // Another leader's entry may stand at that index, so only the table tells. A get may read a
-        // later state than that of its entry: that is still a moment within the call.
+        let state = self.wait_until_applied(started.index);
+        // Check the duplicate table, because another leader may have put a different entry at this
+        // index. A `Get` may read a newer state than the state at its log entry. That is correct,
+        // because the newer state also existed during the client's call.
         if state.store.has_applied(request) {
-            Reply::Done(state.store.answer(request))
+            Reply::Done(state.store.reply_value(request))
         } else {
             Reply::Retry
         }
     }
 
-    /// The state once `index` is applied, or after [`PATIENCE`].
-    fn wait_for(&self, index: LogIndex) -> MutexGuard<'_, State> {
-        let (mut state, began) = (self.state.lock(), Instant::now());
-        while state.index < index
-            && let Some(left) = PATIENCE.checked_sub(began.elapsed()).filter(|left| !left.is_zero())
+    /// Waits until the log entry at `index` has been applied or [`APPLY_TIMEOUT`] expires, and
+    /// returns the locked state.
+    fn wait_until_applied(&self, index: LogIndex) -> MutexGuard<'_, State> {
+        let (mut state, start) = (self.state.lock(), Instant::now());
+        while state.last_applied < index
+            && let Some(remaining) =
+                APPLY_TIMEOUT.checked_sub(start.elapsed()).filter(|remaining| !remaining.is_zero())
         {
-            state = self.applied.wait_timeout(state, left).0;
+            state = self.applied.wait_timeout(state, remaining).0;
         }
         state
     }
 
-    /// Applies what Raft commits, until Raft is killed.
-    fn apply_all(&self, updates: &Receiver<Update>, snapshot_every: Option<u64>) {
+    /// Applies the commands and snapshots that Raft delivers, until Raft is killed.
+    fn apply_updates(&self, updates: &Receiver<Update>, snapshot_every: Option<u64>) {
         let mut last_snapshot = 0;
         while let Ok(update) = updates.recv() {
             let mut state = self.state.lock();
-            state.index = update.index();
+            state.last_applied = update.index();
             match update {
                 Update::Command(message) => state.apply(&message.command),
                 Update::Snapshot(snapshot) => {
@@ -89,8 +95,9 @@ impl Server {
                 }
             }
             self.applied.notify_all();
-            if snapshot_every.is_some_and(|every| state.index - last_snapshot >= every) {
-                last_snapshot = state.index;
+            if snapshot_every.is_some_and(|interval| state.last_applied - last_snapshot >= interval)
+            {
+                last_snapshot = state.last_applied;
                 let data = postcard::to_stdvec(&state.store).expect("a store can be encoded");
                 drop(state);
                 self.raft.snapshot(Snapshot { index: last_snapshot, data: data.into() });
@@ -100,7 +107,8 @@ impl Server {
 }
 
 impl State {
-    /// Applies the request in `command`. Raft's own entries hold none.
+    /// Applies the client request in `command`. Entries that Raft itself appended contain no
+    /// request, and are skipped.
     fn apply(&mut self, command: &Command) {
         if let Some(Ok(request)) = command.to_bytes().map(|bytes| postcard::from_bytes(&bytes)) {
             self.store.apply(request);

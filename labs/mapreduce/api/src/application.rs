@@ -1,15 +1,19 @@
-//! The application that a job runs: its map and its reduce function.
+//! Defines the `Application` trait, which provides the map function and the reduce function of a
+//! job.
 
 use super::Error;
 
-/// A map and a reduce function (§2). Both are pure: a task that runs twice gives the same output.
+/// A map function and a reduce function (§2). Both functions are pure, so a task that runs twice
+/// produces the same output.
 pub trait Application: Send + Sync + 'static {
-    /// Maps one input file to pairs of key and value, each of which it hands to `emit`. `file` is
-    /// the file's name as the job was given it, `contents` all of its text. Keys and values may
-    /// have spaces, but neither tabs nor line breaks.
+    /// Maps one input file to key/value pairs, and calls `emit` for each pair.
+    ///
+    /// `file` is the file's name as it was passed to the job, and `contents` is the file's whole
+    /// text. Keys and values may contain spaces, but no tabs or line breaks.
     ///
     /// # Errors
-    /// When the input is not what the application expects; the job fails.
+    /// Fails if the input does not have the format that the application expects. The job then
+    /// fails.
     fn map(
         &self,
         file: &str,
@@ -17,20 +21,21 @@ pub trait Application: Send + Sync + 'static {
         emit: &mut dyn FnMut(&str, &str),
     ) -> Result<(), Error>;
 
-    /// Reduces the values of one key to one text. The values come in no particular order.
+    /// Reduces all values of one key to a single string. The values arrive in no particular order.
     ///
     /// # Errors
-    /// When the values are not what the application expects; the job fails.
+    /// Fails if the values do not have the format that the application expects. The job then fails.
     fn reduce(&self, key: &str, values: &mut dyn Values) -> Result<String, Error>;
 }
 
-/// The values of one key, one after the other: there may be more of them than fit in memory.
+/// A stream of the values of one key. The values are read one at a time, because they may not all
+/// fit in memory.
 pub trait Values {
-    /// The next value; `None` when there are no more.
+    /// Returns the next value, or `None` if there are no more values.
     fn next(&mut self) -> Option<&str>;
 }
 
-/// Values that are all in memory.
+/// An implementation of `Values` that reads from a slice in memory.
 ///
 /// ```
 /// use mapreduce_api::{Application, Listed, apps::WordCount};
@@ -42,7 +47,7 @@ pub trait Values {
 pub struct Listed<'a, S>(std::slice::Iter<'a, S>);
 
 impl<'a, S> Listed<'a, S> {
-    /// Those of `values`, from the front.
+    /// Creates a stream that yields the elements of `values` in order.
     pub fn new(values: &'a [S]) -> Self {
         Self(values.iter())
     }
@@ -54,11 +59,11 @@ impl<S: AsRef<str>> Values for Listed<'_, S> {
     }
 }
 
-/// The reduce task of `key` in a job with `reduces` of them: its 32-bit FNV-1a hash with the sign
-/// bit cleared, modulo `reduces`.
+/// Returns the number of the reduce task that handles `key`, in a job with `reduces` reduce tasks.
+/// The number is the key's 32-bit FNV-1a hash with the sign bit cleared, modulo `reduces`.
 ///
 /// # Panics
-/// When `reduces` is 0.
+/// Panics if `reduces` is 0.
 ///
 /// ```
 /// use mapreduce_api::bucket;
@@ -79,7 +84,8 @@ mod tests {
 
     #[test]
     fn the_hash_is_fnv_1a() {
-        // Published test vectors of the 32-bit FNV-1a: "a" is e40c292c, "foobar" is bf9cf968.
+        // These are published test vectors of 32-bit FNV-1a ("a" is e40c292c, "foobar" is
+        // bf9cf968), with the sign bit cleared.
         assert_eq!(bucket("a", u32::MAX), 0x640c_292c);
         assert_eq!(bucket("foobar", u32::MAX), 0x3f9c_f968);
     }

@@ -1,10 +1,10 @@
-//! The applications that the course gives.
+//! Implements the MapReduce applications that the course provides.
 
 use std::collections::BTreeSet;
 
 use super::{Application, Error, Values};
 
-/// Counts how often each word occurs. A word is a run of letters, as Unicode has them.
+/// An application that counts how often each word occurs. A word is a sequence of Unicode letters.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct WordCount;
 
@@ -28,7 +28,8 @@ impl Application for WordCount {
     }
 }
 
-/// Lists the documents in which each word occurs: `2 one.txt,two.txt`.
+/// An application that lists the documents in which each word occurs. The output is the number of
+/// documents and their names, for example `2 one.txt,two.txt`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Indexer;
 
@@ -56,7 +57,7 @@ impl Application for Indexer {
     }
 }
 
-/// The runs of letters in `text`.
+/// Splits `text` into words. A word is a sequence of letters.
 fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty())
 }
@@ -66,7 +67,7 @@ mod tests {
     use super::*;
     use crate::Listed;
 
-    fn mapped(app: &dyn Application, text: &str) -> Vec<(String, String)> {
+    fn run_map(app: &dyn Application, text: &str) -> Vec<(String, String)> {
         let mut pairs = Vec::new();
         app.map("a.txt", text, &mut |key, value| pairs.push((key.to_owned(), value.to_owned())))
             .expect("any text will do");
@@ -75,7 +76,7 @@ mod tests {
 
     #[test]
     fn a_word_is_a_run_of_letters() {
-        let words: Vec<String> = mapped(&WordCount, "It's naïve:\r\n42 Ελλάδα_x")
+        let words: Vec<String> = run_map(&WordCount, "It's naïve:\r\n42 Ελλάδα_x")
             .into_iter()
             .map(|pair| pair.0)
             .collect();
@@ -90,7 +91,7 @@ mod tests {
 
     #[test]
     fn an_index_names_each_document_once_and_in_order() {
-        assert_eq!(mapped(&Indexer, "b a b").len(), 2);
+        assert_eq!(run_map(&Indexer, "b a b").len(), 2);
         let mut documents = Listed::new(&["two.txt", "one.txt"]);
         let list = Indexer.reduce("x", &mut documents).expect("a list");
         assert_eq!(list, "2 one.txt,two.txt");

@@ -1,4 +1,4 @@
-//! Coordinator and worker.
+//! Defines the interfaces of the MapReduce coordinator and worker.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -6,68 +6,71 @@ use std::time::Duration;
 
 use super::{Application, Error};
 
-/// A job for a coordinator.
+/// The description of a MapReduce job, which is passed to the coordinator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Job {
-    /// The input files. Each is the input of one map task.
+    /// The input files. Each file is the input of one map task.
     pub files: Vec<PathBuf>,
     /// Number of reduce tasks, at least 1.
     pub reduces: u32,
-    /// The folder that coordinator and workers share. Intermediate files and output go there.
+    /// The folder for intermediate files and output files. The coordinator and the workers share
+    /// this folder.
     pub folder: PathBuf,
-    /// Where the coordinator listens: a Unix-domain socket that it creates. It replaces one that a
-    /// coordinator left behind which no longer listens there.
+    /// Path of the Unix-domain socket that the coordinator creates and listens on. The coordinator
+    /// replaces a stale socket file on which no process listens.
     pub socket: PathBuf,
-    /// How long after it was handed out a task that is not finished goes to another worker; the
-    /// course has 10 s.
+    /// Time after which an assigned but unfinished task is reassigned to another worker. The course
+    /// uses 10 s.
     pub reissue_after: Duration,
 }
 
-/// The process that hands out tasks.
+/// The coordinator of a job, which assigns tasks to workers.
 ///
-/// No reduce task starts before the last map task has ended. A task that is not finished in time is
-/// handed to another worker; what its first worker may still deliver does no harm.
+/// No reduce task may start before all map tasks have finished. A task that is not finished in time
+/// is reassigned to another worker. A late result from the first worker must do no harm.
 pub trait Coordinator: Send + Sync + 'static {
-    /// Creates the socket and starts to serve. When it returns, workers can connect; the work goes
-    /// on in threads.
+    /// Creates the socket and starts serving requests on background threads. Workers can connect as
+    /// soon as this function returns.
     ///
     /// # Errors
-    /// When an input file cannot be read, the folder cannot be written, or another coordinator
-    /// listens at the socket. The error names the file or socket.
+    /// Fails if an input file cannot be read, the folder is not writable, or another coordinator
+    /// listens on the socket. The error message includes the path of the file or socket.
     fn make(job: Job) -> Result<Self, Error>
     where
         Self: Sized;
 
-    /// Whether the whole output is there. The coordinator's process asks now and then, and ends
-    /// when it is.
+    /// Returns whether the job's output is complete. The coordinator's process polls this method,
+    /// and exits when the result is `true`.
     ///
     /// # Errors
-    /// When the job has failed: it cannot be finished, and the process ends with the error.
+    /// Fails if the job cannot be finished. The process then exits with this error.
     fn done(&self) -> Result<bool, Error>;
 }
 
-/// Where a worker works.
+/// The paths that a worker needs: the shared folder and the coordinator's socket.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Workplace {
     /// The folder that coordinator and workers share.
     pub folder: PathBuf,
-    /// Where the coordinator listens.
+    /// Path of the Unix-domain socket on which the coordinator listens.
     pub socket: PathBuf,
 }
 
-/// A worker's process: `worker(application, workplace)`.
+/// The main function of a worker process: `worker(application, workplace)`.
 ///
-/// It asks the coordinator for a task, runs it, says so, and asks again. It waits without spinning
-/// while there is none, and returns when the job is done or the coordinator cannot be reached (any
-/// more). The output of reduce task `Y` is the file [`output_file`]`(Y)`, one line `key value` for
-/// each call of the reduce function. It appears there as a whole or not at all. Intermediate files
-/// of map task `X` may be called `mr-X-Y`.
+/// The worker repeatedly requests a task from the coordinator, runs the task, and reports that it
+/// has finished. While no task is available, the worker waits without spinning. It returns when the
+/// job is done or the coordinator is unreachable.
+///
+/// The output of reduce task `Y` is the file [`output_file`]`(Y)`, with one line `key value` for
+/// each call of the reduce function. The file must appear atomically, so that it is never partly
+/// written. The intermediate files of map task `X` may be named `mr-X-Y`.
 ///
 /// # Errors
-/// When a file cannot be read or written; the error names it.
+/// Fails if a file cannot be read or written. The error message includes the file's path.
 pub type Worker = fn(Arc<dyn Application>, Workplace) -> Result<(), Error>;
 
-/// The name of the output of the reduce task with this number, counted from 0.
+/// Returns the name of the output file of reduce task number `reduce`, counted from 0.
 pub fn output_file(reduce: u32) -> String {
     format!("mr-out-{reduce}")
 }

@@ -1,19 +1,20 @@
-//! A book, whose words are as unequally frequent as those of a language.
+//! Generates a random book with the word frequencies of a natural language.
 
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 
 use crate::vocabulary::Vocabulary;
 
-/// A line ends with the first word that goes beyond this many bytes.
+/// Target length of a line, in bytes. A line ends after the first word that reaches this length.
 const LINE_BYTES: usize = 66;
 
-/// A book of about that many bytes: it ends with the first sentence that reaches `bytes`. In UTF-8,
-/// with chapters, paragraphs, lines, punctuation, and some letters that are not ASCII.
+/// Generates a book of about `bytes` bytes. The book ends with the first sentence that reaches this
+/// size. The text is UTF-8, and has chapters, paragraphs, lines, punctuation, and some non-ASCII
+/// letters.
 ///
-/// The words follow Zipf's law: the one that is the `r`-th most frequent comes about `1 / r` times
-/// as often as the most frequent one. Books of other seeds have other words, but for the most
-/// frequent ones.
+/// The word frequencies follow Zipf's law: the `r`-th most frequent word occurs about `1 / r` times
+/// as often as the most frequent word. Books with different seeds share the most frequent words,
+/// but their other words differ.
 ///
 /// ```
 /// let book = inputs::book(7, 10_000);
@@ -23,68 +24,79 @@ const LINE_BYTES: usize = 66;
 pub fn book(seed: u64, bytes: usize) -> String {
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
     let vocabulary = Vocabulary::new(&mut rng);
-    let mut page = Page { text: String::with_capacity(bytes + 1000), line_bytes: 0, bytes };
+    let mut writer = BookWriter {
+        text: String::with_capacity(bytes + 1000),
+        line_bytes: 0,
+        target_bytes: bytes,
+    };
     for chapter in 1_u32.. {
-        if page.is_full() {
+        if writer.is_full() {
             break;
         }
-        page.heading(chapter);
+        writer.write_heading(chapter);
         for _ in 0..rng.random_range(20..60) {
-            paragraph(&vocabulary, &mut page, &mut rng);
+            write_paragraph(&vocabulary, &mut writer, &mut rng);
         }
     }
-    page.text
+    writer.text
 }
 
-/// Some sentences, as many of them as still have room.
-fn paragraph(vocabulary: &Vocabulary, page: &mut Page, rng: &mut ChaCha8Rng) {
-    if page.is_full() {
+/// Writes a paragraph with a random number of sentences. Stops early if the book reaches its target
+/// size.
+fn write_paragraph(vocabulary: &Vocabulary, writer: &mut BookWriter, rng: &mut ChaCha8Rng) {
+    if writer.is_full() {
         return;
     }
-    page.text.push('\n');
+    writer.text.push('\n');
     let (opening, closing) = if rng.random_ratio(1, 4) { ("“", "”") } else { ("", "") };
-    sentence(vocabulary, page, opening, rng);
+    write_sentence(vocabulary, writer, opening, rng);
     for _ in 0..rng.random_range(1..9) {
-        if !page.is_full() {
-            sentence(vocabulary, page, "", rng);
+        if !writer.is_full() {
+            write_sentence(vocabulary, writer, "", rng);
         }
     }
-    page.text.push_str(closing);
-    page.end_line();
+    writer.text.push_str(closing);
+    writer.end_line();
 }
 
-/// A sentence behind this `opening`.
-fn sentence(vocabulary: &Vocabulary, page: &mut Page, opening: &str, rng: &mut ChaCha8Rng) {
-    page.space();
-    page.text.push_str(opening);
-    page.capitalised(vocabulary.draw(rng));
-    // One draw for all the places where a comma may stand.
+/// Writes the string `opening`, followed by a random sentence.
+fn write_sentence(
+    vocabulary: &Vocabulary,
+    writer: &mut BookWriter,
+    opening: &str,
+    rng: &mut ChaCha8Rng,
+) {
+    writer.write_separator();
+    writer.text.push_str(opening);
+    writer.write_capitalised(vocabulary.sample_word(rng));
+    // Generate all comma positions of the sentence at once, as a bit mask. Each bit is set with
+    // probability 1/8.
     let commas = rng.random::<u32>() & rng.random::<u32>() & rng.random::<u32>();
-    for place in 0..rng.random_range(2..24) {
-        if commas >> place & 1 == 1 {
-            page.text.push(',');
+    for position in 0..rng.random_range(2..24) {
+        if commas >> position & 1 == 1 {
+            writer.text.push(',');
         }
-        page.space();
-        page.word(vocabulary.draw(rng));
+        writer.write_separator();
+        writer.write_word(vocabulary.sample_word(rng));
     }
-    page.text.push('.');
+    writer.text.push('.');
 }
 
-/// The part of the book that is written so far.
-struct Page {
+/// A buffer that collects the text of the book and wraps its lines.
+struct BookWriter {
     text: String,
-    /// Bytes in the last line, without punctuation.
+    /// Length of the current line in bytes, not counting punctuation.
     line_bytes: usize,
-    /// Bytes that the whole book is to have.
-    bytes: usize,
+    /// Target size of the whole book, in bytes.
+    target_bytes: usize,
 }
 
-impl Page {
+impl BookWriter {
     fn is_full(&self) -> bool {
-        self.text.len() >= self.bytes
+        self.text.len() >= self.target_bytes
     }
 
-    fn heading(&mut self, chapter: u32) {
+    fn write_heading(&mut self, chapter: u32) {
         if chapter > 1 {
             self.text.push('\n');
         }
@@ -93,20 +105,20 @@ impl Page {
         self.end_line();
     }
 
-    fn word(&mut self, word: &str) {
+    fn write_word(&mut self, word: &str) {
         self.text.push_str(word);
         self.line_bytes += word.len() + 1;
     }
 
-    fn capitalised(&mut self, word: &str) {
+    fn write_capitalised(&mut self, word: &str) {
         let mut letters = word.chars();
         let first = letters.next().into_iter().flat_map(char::to_uppercase);
         self.text.extend(first);
-        self.word(letters.as_str());
+        self.write_word(letters.as_str());
     }
 
-    /// Separates two words by a space or a line break.
-    fn space(&mut self) {
+    /// Writes a space between two words, or a line break if the line is full.
+    fn write_separator(&mut self) {
         match self.line_bytes {
             0 => {}
             1..LINE_BYTES => self.text.push(' '),
@@ -152,8 +164,8 @@ mod tests {
         let book = book(5, BYTES);
         assert!(book.contains("\n\nCHAPTER 2\n\n"));
         assert!(book.contains("don't") && book.contains(", ") && book.contains(".”\n"));
-        let strange = words(&book).filter(|word| !word.is_ascii()).count();
-        assert!(strange > words(&book).count() / 1000, "{strange} words are not ASCII");
+        let non_ascii = words(&book).filter(|word| !word.is_ascii()).count();
+        assert!(non_ascii > words(&book).count() / 1000, "{non_ascii} words are not ASCII");
         let longest = book.lines().map(str::len).max().expect("lines");
         assert!(longest < 120, "{longest} bytes in a line");
         let capitals = words(&book).filter(|word| word.starts_with(char::is_uppercase)).count();

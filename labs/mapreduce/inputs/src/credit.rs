@@ -1,4 +1,4 @@
-//! A table of credit scores.
+//! Generates a random CSV table of credit scores.
 
 use std::fmt::Write;
 
@@ -6,14 +6,14 @@ use rand::rngs::ChaCha8Rng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
-/// The agencies of the course.
+/// The names of the credit agencies that the course uses.
 pub const AGENCIES: [&str; 4] = ["Equifax", "Experian", "TransUnion", "Yellow Banana"];
 
-/// A table in CSV of `rows` rows below the header `User ID,Agency,Year,Credit Score`: one row for
-/// each user, in a random order.
+/// Generates a CSV table with the header `User ID,Agency,Year,Credit Score` and `rows` data rows.
+/// There is one row for each user, in random order.
 ///
-/// Years are 2020 to 2025, half of them 2023. Scores are 300 to 850; many are 400 or 401, between
-/// which the course's question draws its line.
+/// Years range from 2020 to 2025, and about half of them are 2023. Scores range from 300 to 850.
+/// Many scores are 400 or 401, because the lab's task counts the scores above 400.
 ///
 /// ```
 /// let table = inputs::credit(7, 100);
@@ -23,7 +23,7 @@ pub const AGENCIES: [&str; 4] = ["Equifax", "Experian", "TransUnion", "Yellow Ba
 pub fn credit(seed: u64, rows: usize) -> String {
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
     let mut text = String::from("User ID,Agency,Year,Credit Score\n");
-    for user in shuffled(rows, &mut rng) {
+    for user in shuffled_user_ids(rows, &mut rng) {
         let agency = AGENCIES.choose(&mut rng).expect("some agencies");
         let year = if rng.random() { 2023 } else { rng.random_range(2020..=2025) };
         let score = match rng.random_range(0..10) {
@@ -36,8 +36,8 @@ pub fn credit(seed: u64, rows: usize) -> String {
     text
 }
 
-/// The numbers from 1 to `rows`.
-fn shuffled(rows: usize, rng: &mut ChaCha8Rng) -> Vec<usize> {
+/// Returns the numbers from 1 to `rows` in random order.
+fn shuffled_user_ids(rows: usize, rng: &mut ChaCha8Rng) -> Vec<usize> {
     use rand::seq::SliceRandom;
 
     let mut users: Vec<usize> = (1..=rows).collect();

@@ -1,11 +1,11 @@
-//! Texts to run MapReduce over, made from a seed: the same seed gives the same text, on any
-//! machine.
+//! Generates input texts for MapReduce jobs from a seed. The same seed produces the same text on
+//! every machine.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`book`](mod@book) | a book, whose words are as unequally frequent as those of a language |
-//! | [`credit`](mod@credit) | a table of credit scores |
-//! | `vocabulary` | the words of a book, and how often each comes |
+//! | [`book`](mod@book) | generates a book with the word frequencies of a natural language |
+//! | [`credit`](mod@credit) | generates a table of credit scores |
+//! | `vocabulary` | the words of a book and their frequencies |
 
 pub mod book;
 pub mod credit;

@@ -1,4 +1,4 @@
-//! Commands of clients for the replicated state machine, and the message that applies one.
+//! Defines client commands, and the message that delivers a committed command to the state machine.
 
 use std::fmt;
 use std::sync::Arc;
@@ -7,14 +7,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::LogIndex;
 
-/// A client's command. To Raft it is opaque: it is stored, sent and applied, never looked into.
+/// A client's command for the state machine. Raft stores, sends and applies commands, but never
+/// interprets them.
 ///
-/// The courses' testers use integers and long strings; cloning either is cheap.
+/// The courses' testers use integers and long strings. Both variants are cheap to clone.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Command {
-    /// A number.
+    /// An integer command.
     Int(i64),
-    /// A text; its length counts towards the byte limits.
+    /// A string command. Its length counts towards the tests' byte limits.
     Text(Arc<str>),
 }
 
@@ -30,8 +31,8 @@ impl From<&str> for Command {
     }
 }
 
-/// Bytes travel as a text with one character for each, U+0000 to U+00FF. So a Raft that was written
-/// for numbers and texts carries them, too.
+/// Converts bytes to a `Text` command with one character per byte, in the range U+0000 to U+00FF. A
+/// Raft that was written for integers and strings can therefore also replicate arbitrary bytes.
 impl From<&[u8]> for Command {
     fn from(bytes: &[u8]) -> Self {
         Self::Text(bytes.iter().copied().map(char::from).collect::<String>().into())
@@ -39,8 +40,8 @@ impl From<&[u8]> for Command {
 }
 
 impl Command {
-    /// Returns the bytes that the command was made from; `None` for a number, or for a text with a
-    /// character above U+00FF.
+    /// Returns the bytes that the command was created from. Returns `None` for an integer command,
+    /// and for a string with a character above U+00FF.
     ///
     /// ```
     /// use labapi::{decode, encode};
@@ -56,27 +57,29 @@ impl Command {
     }
 }
 
-/// A number as it is; a text in quotes, shortened when it is long.
+/// Formats an integer as a plain number, and a string in quotes. Long strings are truncated.
 impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        const SHOWN: usize = 16;
+        const MAX_DISPLAY_CHARS: usize = 16;
         match self {
             Self::Int(value) => write!(f, "{value}"),
-            Self::Text(text) if text.chars().count() <= SHOWN => write!(f, "{text:?}"),
+            Self::Text(text) if text.chars().count() <= MAX_DISPLAY_CHARS => write!(f, "{text:?}"),
             Self::Text(text) => {
-                let start: String = text.chars().take(SHOWN).collect();
-                write!(f, "{start:?}… ({} bytes)", text.len())
+                let prefix: String = text.chars().take(MAX_DISPLAY_CHARS).collect();
+                write!(f, "{prefix:?}… ({} bytes)", text.len())
             }
         }
     }
 }
 
-/// Message that a server sends to its state machine for each committed entry, in log order and
-/// without a gap (§5.3, "applies log entries to its state machine"). A server that restarts applies
-/// anew from index 1.
+/// The message that a server sends to its state machine for each committed entry (§5.3, "applies
+/// log entries to its state machine").
+///
+/// The messages must be sent in log order and without gaps. After a restart, a server applies the
+/// entries again, starting at index 1.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApplyMsg {
-    /// The entry's position in the log; the first is 1.
+    /// The log index of the committed entry. The first entry has index 1.
     pub index: LogIndex,
     /// The command to apply.
     pub command: Command,
@@ -90,7 +93,7 @@ mod tests {
     fn a_command_carries_any_bytes() {
         let bytes: Vec<u8> = (0..=u8::MAX).collect();
         assert_eq!(Command::from(&bytes[..]).to_bytes(), Some(bytes));
-        assert_eq!([Command::Int(1), "€".into()].map(|it| it.to_bytes()), [None, None]);
+        assert_eq!([Command::Int(1), "€".into()].map(|command| command.to_bytes()), [None, None]);
     }
 
     #[test]

@@ -1,5 +1,5 @@
-//! A server with a state machine that takes snapshots, as an object that a node can host. Solutions
-//! need nothing of this.
+//! Wraps a Raft server and a test state machine that takes snapshots, so that a node process can
+//! host them. Solutions do not need this module.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -16,10 +16,10 @@ use serde::{Deserialize, Serialize};
 use crate::object::{Answer, Call, Server};
 use crate::{Command, Config, LogIndex, ServerId, Snapshot, Snapshots, Update, Updates};
 
-/// Makes a server.
+/// A function that creates a Raft server with snapshot support.
 pub type Make = Arc<dyn Fn(Config<Updates>) -> Arc<dyn Snapshots> + Send + Sync>;
 
-/// The contract of one life of one server.
+/// The contract between a test and one incarnation of a Raft server with snapshot support.
 #[derive(Debug)]
 pub struct Compacting;
 
@@ -36,60 +36,67 @@ impl Contract for Compacting {
     }
 }
 
-/// When a state machine takes snapshots.
+/// Settings that control when the test's state machine takes snapshots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Compaction {
-    /// After so many commands since its last.
+    /// Number of commands between two snapshots.
     pub every: u64,
-    /// Whether it then hands in the snapshot before once more, as a slow thread of a service might.
+    /// Whether the state machine passes the new snapshot and the previous snapshot to Raft a second
+    /// time, after each new snapshot. This imitates a slow thread in a service.
     pub repeats: bool,
 }
 
 /// An event that a state machine reports to its test.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Event {
-    /// The state machine received this update from its server.
+    /// The state machine received this update from its Raft server.
     Got(Update),
-    /// It takes a snapshot at this index.
+    /// The state machine is taking a snapshot at this log index.
     Takes(LogIndex),
 }
 
-/// The state of a state machine: a hash of its commands, by which a test can check a snapshot.
+/// The state of the test's state machine. It contains a hash of all applied commands, which lets a
+/// test verify a snapshot.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Digest {
     index: LogIndex,
     hash: u64,
-    /// The least size of its snapshots in bytes; 0 for a few bytes.
-    size: u64,
+    /// Minimum size of a snapshot in bytes. With 0, snapshots are not padded and have only a few
+    /// bytes.
+    min_size: u64,
 }
 
 impl Digest {
-    /// The prefix of the command that [`resize`](Self::resize) makes.
-    const RESIZE: &str = "snapshot size ";
+    /// The prefix of the command that [`resize`](Self::resize) returns.
+    const RESIZE_PREFIX: &str = "snapshot size ";
 
-    /// A command after which snapshots have between `bytes` and a quarter more.
+    /// Returns a command that changes the size of later snapshots. Their size is then at least
+    /// `bytes`, and up to about 25 % more.
     pub fn resize(bytes: u32) -> Command {
-        Command::from(format!("{}{bytes}", Self::RESIZE).as_str())
+        Command::from(format!("{}{bytes}", Self::RESIZE_PREFIX).as_str())
     }
 
-    /// The state after one more command.
+    /// Returns the state that results from applying `command`.
     #[must_use]
     pub fn after(self, command: &Command) -> Self {
         let hash = labrt::trace::payload_hash(&encode(&(self.hash, command)));
-        let size = match command {
-            Command::Text(text) => text.strip_prefix(Self::RESIZE).and_then(|it| it.parse().ok()),
+        let new_size = match command {
+            Command::Text(text) => {
+                text.strip_prefix(Self::RESIZE_PREFIX).and_then(|digits| digits.parse().ok())
+            }
             Command::Int(_) => None,
         };
-        Self { index: self.index + 1, hash, size: size.unwrap_or(self.size) }
+        Self { index: self.index + 1, hash, min_size: new_size.unwrap_or(self.min_size) }
     }
 
-    /// Encodes the state as a snapshot. The data is text, so that it fits into JSON.
+    /// Encodes the state as a snapshot. The data is a string, so that it can be embedded in JSON.
     pub fn snapshot(self) -> Snapshot {
-        let Self { index, hash, size } = self;
+        let Self { index, hash, min_size: size } = self;
         let mut data = format!("{index}:{hash:x}");
         if size > 0 {
             let length = (size + hash % size.div_ceil(4)) as usize;
-            // Each block differs from all others, so a chunk in the wrong place shows.
+            // Pad with numbered blocks, so that a snapshot chunk at the wrong offset can be
+            // detected.
             let mut block = 0_u64;
             while block == 0 || data.len() < length {
                 data.extend([format!(":{size}:{block}"), format!(":{hash:x}").repeat(15)]);
@@ -99,81 +106,91 @@ impl Digest {
         Snapshot { index, data: data.into_bytes().into() }
     }
 
-    /// The state in the data of a snapshot; none for data that no state machine has made.
+    /// Parses the state from the data of a snapshot. Returns `None` if the data is malformed.
     pub fn read(data: &[u8]) -> Option<Self> {
         let mut fields = str::from_utf8(data).ok()?.split(':');
         Some(Self {
             index: fields.next()?.parse().ok()?,
             hash: u64::from_str_radix(fields.next()?, 16).ok()?,
-            size: fields.next().map_or(Some(0), |size| size.parse().ok())?,
+            min_size: fields.next().map_or(Some(0), |size| size.parse().ok())?,
         })
     }
 
-    /// The number of its commands.
+    /// Returns the number of commands that have been applied.
     pub fn index(self) -> LogIndex {
         self.index
     }
 }
 
-/// Adds a Raft with snapshots to `submission`.
+/// Adds a Raft implementation with snapshot support to `submission`.
 pub fn implement(submission: Submission, make: Make) -> Submission {
     submission.implement::<Compacting, _>(move |(me, compaction), env| {
         let Env { peers, storage, events } = env;
         let (apply, updates) = channel::bounded(0);
         let raft = make(Config { peers, me, persister: storage, apply: apply.into() });
-        Arc::new(Running { raft, compaction, updates, events, pace_ns: AtomicU64::new(0) })
+        Arc::new(HostedServer {
+            raft,
+            compaction,
+            updates,
+            events,
+            apply_delay_ns: AtomicU64::new(0),
+        })
     })
 }
 
-struct Running {
+struct HostedServer {
     raft: Arc<dyn Snapshots>,
     compaction: Compaction,
     updates: Receiver<Update>,
     events: Events<Event>,
-    pace_ns: AtomicU64,
+    /// Time for which the state machine sleeps after each update, in nanoseconds.
+    apply_delay_ns: AtomicU64,
 }
 
-impl Running {
+impl HostedServer {
     fn run_state_machine(&self) {
-        let (mut state, mut saved) = (Digest::default(), Digest::default());
+        let (mut state, mut last_snapshot) = (Digest::default(), Digest::default());
         while let Ok(update) = self.updates.recv() {
             match &update {
                 Update::Command(message) => state = state.after(&message.command),
-                // The test refuses other data.
+                // Malformed snapshot data is not reported here, because the test checks the data
+                // itself.
                 Update::Snapshot(snapshot) => {
                     state = Digest::read(&snapshot.data).unwrap_or_default();
-                    saved = state;
+                    last_snapshot = state;
                 }
             }
             self.events.emit(Event::Got(update));
-            let pace_ns = self.pace_ns.load(Ordering::Relaxed);
-            if pace_ns > 0 {
-                thread::sleep(Duration::from_nanos(pace_ns));
+            let delay_ns = self.apply_delay_ns.load(Ordering::Relaxed);
+            if delay_ns > 0 {
+                thread::sleep(Duration::from_nanos(delay_ns));
             }
-            if state.index - saved.index >= self.compaction.every {
+            if state.index - last_snapshot.index >= self.compaction.every {
                 self.events.emit(Event::Takes(state.index));
                 self.raft.snapshot(state.snapshot());
-                if self.compaction.repeats && saved.index > 0 {
+                if self.compaction.repeats && last_snapshot.index > 0 {
                     self.raft.snapshot(state.snapshot());
-                    self.raft.snapshot(saved.snapshot());
+                    self.raft.snapshot(last_snapshot.snapshot());
                 }
-                saved = state;
+                last_snapshot = state;
             }
         }
     }
 }
 
-impl Object<Compacting> for Running {
+impl Object<Compacting> for HostedServer {
     fn call(&self, call: Call) -> Answer {
         match call {
             Call::Start(command) => return Answer::Started(self.raft.start(command)),
             Call::Leads => {
-                let (term, leads) = self.raft.state();
-                return Answer::Leads(term, leads);
+                let (term, is_leader) = self.raft.state();
+                return Answer::Leads(term, is_leader);
             }
             Call::Inspect => return Answer::Inspected(self.raft.inspect()),
             Call::Kill => self.raft.kill(),
-            Call::Pace(pace) => self.pace_ns.store(pace.as_nanos() as u64, Ordering::Relaxed),
+            Call::Pace(pace) => {
+                self.apply_delay_ns.store(pace.as_nanos() as u64, Ordering::Relaxed)
+            }
             _ => return Answer::Declined,
         }
         Answer::Done

@@ -1,42 +1,48 @@
-//! The white-box trait of `p2unit`: a server in a given state, one function called at a time.
+//! Defines the white-box trait for the `p2unit` suite. That suite builds a server in a given state,
+//! and calls one function at a time.
 
 use labrt::time::Duration;
 
 use super::{AppendEntriesArgs, AppendEntriesReply, RequestVoteArgs, RequestVoteReply, ServerId};
 pub use super::{Follower, Role, State};
 
-/// White-box access to a server that has neither peers nor threads.
+/// White-box access to a Raft server that has no peers and no threads.
 ///
-/// Replies are injected: no method of this trait sends an RPC and waits for its answer. A resend or
-/// an advance of the commit index during a call is allowed.
+/// The test supplies all RPC replies. No method of this trait may send an RPC and wait for the
+/// reply. A method is allowed to resend a request or to advance the commit index.
 pub trait RaftInternals: Send + Sync + 'static {
-    /// A server in exactly this state. Its election timer is set anew.
+    /// Creates a server in exactly the given state, with a newly started election timer.
     fn build(state: State) -> Self
     where
         Self: Sized;
 
-    /// The server's state now. Nobody asks a server that was [killed](super::Raft::kill).
+    /// Returns the server's current state. Never called after the server has been
+    /// [killed](super::Raft::kill).
     fn state(&self) -> State;
 
-    /// How long until the server's election timer runs out, on the world's clock; zero when it has.
-    /// It lets the tests see which calls restart the timer. A leader has no timer to speak of, and
-    /// what it answers means nothing.
+    /// Returns the time until the election timer expires, measured on the `labrt` clock. Returns
+    /// zero if the timer has already expired.
+    ///
+    /// The tests use this value to check which calls restart the timer. The value is ignored for a
+    /// leader, which does not use its election timer.
     fn election_timer(&self) -> Duration;
 
-    /// Handles an incoming RequestVote (§5.2, §5.4.1).
+    /// Handles an incoming RequestVote request and returns the reply (§5.2, §5.4.1).
     fn request_vote(&self, args: RequestVoteArgs) -> RequestVoteReply;
 
-    /// Handles an incoming AppendEntries (§5.3).
+    /// Handles an incoming AppendEntries request and returns the reply (§5.3).
     fn append_entries(&self, args: AppendEntriesArgs) -> AppendEntriesReply;
 
-    /// The election timer has run out: becomes a candidate of a new term and returns the ballot
-    /// that it sends to every other server (§5.2).
+    /// Makes the server a candidate in a new term, as if its election timer had expired. Returns
+    /// the RequestVote request for all other servers (§5.2).
     fn start_election(&self) -> RequestVoteArgs;
 
-    /// Handles the `reply` of server `from` to `args` (§5.2).
+    /// Handles `reply`, which server `from` sent in response to the RequestVote request `args`
+    /// (§5.2).
     fn handle_vote_reply(&self, from: ServerId, args: RequestVoteArgs, reply: RequestVoteReply);
 
-    /// Handles the `reply` of server `from` to `args` (§5.3).
+    /// Handles `reply`, which server `from` sent in response to the AppendEntries request `args`
+    /// (§5.3).
     fn handle_append_reply(
         &self,
         from: ServerId,
@@ -44,7 +50,8 @@ pub trait RaftInternals: Send + Sync + 'static {
         reply: AppendEntriesReply,
     );
 
-    /// As a leader, advances the commit index as far as, or one step towards, what the replicas
-    /// allow (last rule for leaders in Figure 2, §5.4.2).
+    /// Advances a leader's commit index according to the followers' match indices (Figure 2, last
+    /// rule for leaders; §5.4.2). An implementation may advance it as far as possible, or by one
+    /// step per call.
     fn update_commit_index(&self);
 }

@@ -1,4 +1,4 @@
-//! A server as an object that a node can host. Solutions need nothing of this.
+//! Wraps a Raft server so that a node process can host it. Solutions do not need this module.
 
 #![allow(clippy::disallowed_types, reason = "a host's own locks are no points of choice")]
 
@@ -20,15 +20,16 @@ use crate::{
     needs_description,
 };
 
-/// Makes a server.
+/// A function that creates a Raft server.
 pub type Make = Arc<dyn Fn(Config) -> RaftInstance + Send + Sync>;
-/// Builds a server in a given state, without peers or threads.
+/// A function that builds a Raft server in a given state, without peers or threads.
 pub type Build = Arc<dyn Fn(State) -> Box<dyn RaftInternals> + Send + Sync>;
 
-/// The feature of a [`Server`] that answers the calls which look inside.
+/// The name of the feature that a [`Server`] reports if it supports white-box calls
+/// (`RaftInternals`).
 pub const OPEN: &str = "open";
 
-/// The contract of one life of one server.
+/// The contract between a test and one incarnation of a Raft server.
 #[derive(Debug)]
 pub struct Server;
 
@@ -52,7 +53,8 @@ impl Contract for Server {
     }
 }
 
-/// The contract of a server in a given state, which only answers the calls that look inside.
+/// The contract between a test and a Raft server that is built in a given state. Such a server
+/// supports only white-box calls (`RaftInternals`).
 #[derive(Debug)]
 pub struct Internals;
 
@@ -69,14 +71,15 @@ impl Contract for Internals {
     }
 }
 
-/// A method of [`Raft`](crate::Raft) or [`RaftInternals`], with its arguments.
+/// A test's call to a method of [`Raft`](crate::Raft) or [`RaftInternals`], with its arguments.
 #[derive(Debug, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the traits say what each does")]
 pub enum Call {
     Start(Command),
     Leads,
     Kill,
-    /// The whole state, for a caller that has this version of the log.
+    /// Requests the server's full state. The argument is the version of the log that the caller has
+    /// cached.
     State(u64),
     Timer,
     RequestVote(RequestVoteArgs),
@@ -85,19 +88,21 @@ pub enum Call {
     VoteReply(ServerId, RequestVoteArgs, RequestVoteReply),
     AppendReply(ServerId, AppendEntriesArgs, AppendEntriesReply),
     Commit,
-    /// From now on the state machine takes so long for a command before it reads the next.
+    /// Sets the time for which the state machine waits after each command, before it reads the next
+    /// command.
     Pace(Duration),
     Inspect,
 }
 
-/// The result of a call.
+/// The server's response to a `Call`.
 #[derive(Debug, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the traits say what each is")]
 pub enum Answer {
     Done,
     Started(Option<Started>),
     Leads(Term, bool),
-    /// The state, without the first `kept` entries of its log: the caller has those.
+    /// The server's state. The first `kept` log entries are omitted, because the caller has cached
+    /// them.
     State {
         version: u64,
         kept: usize,
@@ -108,47 +113,64 @@ pub enum Answer {
     Append(AppendEntriesReply),
     Ballot(RequestVoteArgs),
     Inspected(Option<Compacted>),
-    /// The server does not take that call.
+    /// The server does not support the call.
     Declined,
 }
 
-/// Adds a Raft to `submission`. A suite in the same process calls `make` directly, which is faster.
+/// Adds a Raft implementation to `submission`. A suite that runs in the same process calls `make`
+/// directly, which is faster than encoding each call.
 pub fn implement(submission: Submission, make: Make) -> Submission {
     let submission = submission.provide(Server::KIND, Arc::clone(&make));
     submission.implement::<Server, _>(move |me, Env { peers, storage, events }| {
-        let (apply, applied) = channel::bounded(0);
+        let (apply, apply_receiver) = channel::bounded(0);
         let instance = make(Config { peers, me, persister: storage, apply });
-        let inside = instance.internals.clone().map(Inside::new);
-        Arc::new(Running { instance, inside, applied, events, pace_ns: AtomicU64::new(0) })
+        let internals = instance.internals.clone().map(HostedInternals::new);
+        Arc::new(HostedServer {
+            instance,
+            internals,
+            apply_receiver,
+            events,
+            apply_delay_ns: AtomicU64::new(0),
+        })
     })
 }
 
-/// Adds Raft's internals to `submission`.
+/// Adds the white-box interface of a Raft implementation to `submission`.
 pub fn implement_internals(submission: Submission, build: Build) -> Submission {
     let submission = submission.provide(Internals::KIND, Arc::clone(&build));
-    submission.implement::<Internals, _>(move |state, _| Arc::new(Inside::new(build(state).into())))
+    submission.implement::<Internals, _>(move |state, _| {
+        Arc::new(HostedInternals::new(build(state).into()))
+    })
 }
 
-struct Running {
+struct HostedServer {
     instance: RaftInstance,
-    inside: Option<Inside>,
-    applied: Receiver<ApplyMsg>,
+    internals: Option<HostedInternals>,
+    apply_receiver: Receiver<ApplyMsg>,
     events: Events<ApplyMsg>,
-    pace_ns: AtomicU64,
+    /// Time for which the state machine sleeps after each command, in nanoseconds.
+    apply_delay_ns: AtomicU64,
 }
 
-impl Object<Server> for Running {
+impl Object<Server> for HostedServer {
     fn call(&self, call: Call) -> Answer {
         let raft = &self.instance.raft;
         match call {
             Call::Start(command) => return Answer::Started(raft.start(command)),
             Call::Leads => {
-                let (term, leads) = raft.state();
-                return Answer::Leads(term, leads);
+                let (term, is_leader) = raft.state();
+                return Answer::Leads(term, is_leader);
             }
             Call::Kill => raft.kill(),
-            Call::Pace(pace) => self.pace_ns.store(pace.as_nanos() as u64, Ordering::Relaxed),
-            call => return self.inside.as_ref().map_or(Answer::Declined, |it| it.call(call)),
+            Call::Pace(pace) => {
+                self.apply_delay_ns.store(pace.as_nanos() as u64, Ordering::Relaxed)
+            }
+            call => {
+                return self
+                    .internals
+                    .as_ref()
+                    .map_or(Answer::Declined, |internals| internals.call(call));
+            }
         }
         Answer::Done
     }
@@ -158,40 +180,44 @@ impl Object<Server> for Running {
     }
 
     fn features(&self) -> Vec<String> {
-        self.inside.iter().map(|_| OPEN.to_owned()).collect()
+        self.internals.iter().map(|_| OPEN.to_owned()).collect()
     }
 
     fn ready(self: Arc<Self>) {
         Builder::new().name("state machine").spawn(move || {
-            while let Ok(message) = self.applied.recv() {
+            while let Ok(message) = self.apply_receiver.recv() {
                 self.events.emit(message);
-                let pace_ns = self.pace_ns.load(Ordering::Relaxed);
-                if pace_ns > 0 {
-                    thread::sleep(Duration::from_nanos(pace_ns));
+                let delay_ns = self.apply_delay_ns.load(Ordering::Relaxed);
+                if delay_ns > 0 {
+                    thread::sleep(Duration::from_nanos(delay_ns));
                 }
             }
         });
     }
 }
 
-struct Inside {
+struct HostedInternals {
     server: Arc<dyn RaftInternals>,
-    told: Mutex<ToldLog>,
+    reported_log: Mutex<ReportedLog>,
 }
 
-impl Inside {
+impl HostedInternals {
     fn new(server: Arc<dyn RaftInternals>) -> Self {
-        Self { server, told: Mutex::default() }
+        Self { server, reported_log: Mutex::default() }
     }
 }
 
-impl Object<Internals> for Inside {
+impl Object<Internals> for HostedInternals {
     fn call(&self, call: Call) -> Answer {
         let server = &self.server;
         match call {
-            Call::State(known) => {
+            Call::State(cached_version) => {
                 let state = server.state();
-                return self.told.lock().unwrap_or_else(PoisonError::into_inner).tell(state, known);
+                return self
+                    .reported_log
+                    .lock()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .report_state(state, cached_version);
             }
             Call::Timer => return Answer::Timer(server.election_timer()),
             Call::RequestVote(args) => return Answer::Vote(server.request_vote(args)),
@@ -208,22 +234,27 @@ impl Object<Internals> for Inside {
     }
 }
 
-/// The log as it was last told. Checkers ask after every message, so only what differs is sent.
+/// A copy of the log that was last reported to the test. The checkers request the state after every
+/// message, so this copy is used to send only the entries that have changed.
 #[derive(Default)]
-struct ToldLog {
+struct ReportedLog {
     version: u64,
-    /// Each entry with the version since which it stands there; these never fall.
+    /// Each log entry, paired with the log version in which it was added. The versions never
+    /// decrease along the list.
     entries: Vec<(u64, Entry)>,
 }
 
-impl ToldLog {
-    fn tell(&mut self, mut state: State, known: u64) -> Answer {
+impl ReportedLog {
+    /// Updates the copy from `state.log`. Returns the state without the entries that the caller
+    /// already has in `cached_version` of the log.
+    fn report_state(&mut self, mut state: State, cached_version: u64) -> Answer {
         let pairs = self.entries.iter().zip(&state.log);
-        let same = pairs.take_while(|((_, told), entry)| told == *entry).count();
-        self.entries.truncate(same);
-        self.version += u64::from(same < state.log.len());
-        self.entries.extend(state.log[same..].iter().map(|entry| (self.version, entry.clone())));
-        let kept = self.entries.partition_point(|(since, _)| *since <= known);
+        let unchanged_count = pairs.take_while(|((_, reported), entry)| reported == *entry).count();
+        self.entries.truncate(unchanged_count);
+        self.version += u64::from(unchanged_count < state.log.len());
+        self.entries
+            .extend(state.log[unchanged_count..].iter().map(|entry| (self.version, entry.clone())));
+        let kept = self.entries.partition_point(|(added_in, _)| *added_in <= cached_version);
         state.log.drain(..kept);
         Answer::State { version: self.version, kept, state }
     }

@@ -1,4 +1,4 @@
-//! The black-box trait: what every integration suite asks of a Raft server.
+//! Defines the black-box trait through which all integration suites use a Raft server.
 
 use std::fmt;
 use std::sync::Arc;
@@ -11,74 +11,83 @@ use labrt::waits::Thread;
 pub use super::Started;
 use super::{ApplyMsg, Command, Persister, RaftInternals, ServerId, Term};
 
-/// Configuration of a new server. One that takes [snapshots](crate::Snapshots) has another `apply`.
+/// Configuration of a new Raft server. A server that supports [snapshots](crate::Snapshots) uses a
+/// different type for `apply`.
 #[derive(Debug)]
 pub struct Config<A = Sender<ApplyMsg>> {
-    /// One client end to each server of the cluster, by its number. The end at `me` leads back to
-    /// the server itself and need not be used. The cluster's size is the length of this list.
+    /// One client end for each server in the cluster, indexed by server ID. The length of this list
+    /// is the cluster size. The end at index `me` connects to this server itself, and does not have
+    /// to be used.
     pub peers: Vec<ClientEnd>,
-    /// This server's own number, an index into `peers`.
+    /// This server's ID, which is its index in `peers`.
     pub me: ServerId,
-    /// This server's stable storage: empty on the first start, else what the instance before it
-    /// had saved when it crashed.
+    /// This server's stable storage. It is empty on the first start. After a crash, it contains the
+    /// data that the server saved last.
     pub persister: Persister,
-    /// Where committed entries go, each once and in log order. A send may block.
+    /// The channel that delivers committed entries to the state machine. Send each entry once, in
+    /// log order. A send may block.
     pub apply: A,
 }
 
 /// A Raft server.
 ///
-/// The same instance is called from many threads at once. Servers share nothing but RPCs.
+/// Many threads call the same server at the same time. Servers must communicate only through RPCs.
 pub trait Raft: Send + Sync + 'static {
-    /// Creates a server, restores what its persister holds, and starts its threads. It returns at
-    /// once; long work belongs to the threads.
+    /// Creates a server, restores its state from `config.persister`, and starts its threads. This
+    /// function must return quickly, so long-running work belongs in the threads.
     fn make(config: Config) -> Arc<Self>
     where
         Self: Sized;
 
-    /// Asks for agreement on `command`. A leader appends it to its log, starts to replicate it and
-    /// returns at once, without waiting for an RPC; there is no promise that the command is ever
-    /// committed (§5.3, §8). Any other server, and a killed one, returns `None`.
+    /// Starts agreement on `command` (§5.3, §8).
+    ///
+    /// A leader appends the command to its log, starts replicating it, and returns without waiting
+    /// for any RPC. There is no guarantee that the command will ever be committed. A server that is
+    /// not the leader, or that has been killed, returns `None`.
     fn start(&self, command: Command) -> Option<Started>;
 
-    /// The current term, and whether this server believes to be its leader (§5.1).
+    /// Returns the current term, and whether this server believes that it is the leader (§5.1).
     fn state(&self) -> (Term, bool);
 
-    /// Tells the server that it is no longer needed. It returns at once; the server's threads end
-    /// soon after, the last of them closes its apply channel, and it no longer answers.
+    /// Shuts the server down, and returns without waiting.
+    ///
+    /// The server must stop responding to requests, and its threads must exit soon afterwards. The
+    /// last thread to exit closes the `apply` channel.
     fn kill(&self);
 
-    /// The RPC services of this server: at least [`SERVICE`](super::SERVICE) with its two methods.
+    /// Returns this server's RPC services. They must include [`SERVICE`](super::SERVICE), with the
+    /// methods RequestVote and AppendEntries.
     fn services(self: Arc<Self>) -> Vec<Service>;
 
-    /// For the toolkit's proxies of servers in other processes, which may merge writes: each of the
-    /// next `count` saves must reach the persister by itself.
+    /// Makes each of the next `count` saves reach the persister separately. Only the toolkit's
+    /// proxies for servers in other processes need this method, because they may merge consecutive
+    /// saves.
     #[doc(hidden)]
     fn separate_saves(&self, count: u32) {
         let _ = count;
     }
 }
 
-/// A server that was made, as far as its submission opens it.
+/// A running Raft server, with optional access to its internals and its process.
 #[derive(Clone)]
 pub struct RaftInstance {
-    /// The server.
+    /// The server's black-box interface.
     pub raft: Arc<dyn Raft>,
-    /// The server's internals; none when the submission keeps them closed.
+    /// The server's white-box interface, or `None` if the submission does not expose it.
     pub internals: Option<Arc<dyn RaftInternals>>,
-    /// The process that hosts it; none when that is the test's own.
+    /// The process that hosts the server, or `None` if the server runs in the test's process.
     pub process: Option<Arc<dyn Process>>,
 }
 
-/// Requests that a test may make to the process that hosts a server. The process lives as long as
-/// somebody holds this or the server.
+/// A handle through which a test controls the process that hosts a server. The process keeps
+/// running as long as this handle or the server is referenced.
 pub trait Process: Send + Sync {
-    /// Returns what each living thread that the server has started is doing; none where that is not
-    /// known.
+    /// Returns the status of each running thread that the server has started. Returns `None` if
+    /// this information is not available.
     fn threads(&self) -> Option<Vec<Thread>>;
 
-    /// Makes the state machine take `pace` for each command from now on, before it reads the next.
-    /// Returns whether it will.
+    /// Makes the state machine wait for the duration `pace` after each command, before it reads the
+    /// next command. Returns `true` if the delay will be applied.
     fn slow_down(&self, pace: Duration) -> bool;
 }
 

@@ -1,4 +1,4 @@
-//! Log compaction (§7), an optional part of the contract.
+//! Defines the optional API for log compaction (§7).
 
 use std::sync::Arc;
 
@@ -8,27 +8,30 @@ use serde::{Deserialize, Serialize};
 
 use crate::{ApplyMsg, Config, LogIndex, Raft, State, Term};
 
-/// The state of a state machine after the entry at `index`.
+/// The state of a state machine after it has applied all entries up to and including `index`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Snapshot {
-    /// The last entry that it includes.
+    /// Index of the last log entry that the snapshot includes.
     pub index: LogIndex,
-    /// The state machine's bytes, which are opaque to Raft.
+    /// The serialized state of the state machine. Raft does not interpret these bytes.
     pub data: Arc<[u8]>,
 }
 
-/// A server's update to its state machine. Indices only rise: a command follows the index before
-/// it, and a snapshot skips ahead.
+/// A command or snapshot that a Raft server sends to its state machine.
+///
+/// The indices of successive updates must increase. A command has the index directly after the
+/// previous update. A snapshot may skip ahead.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Update {
     /// The next committed entry.
     Command(ApplyMsg),
-    /// Replaces the whole state. A server that restarts with a snapshot sends that first.
+    /// A snapshot that replaces the state machine's whole state. A server that restarts with a
+    /// saved snapshot must send that snapshot first.
     Snapshot(Snapshot),
 }
 
 impl Update {
-    /// Returns the index that a state machine has reached once it has applied this update.
+    /// Returns the last log index that the state machine has applied after this update.
     pub fn index(&self) -> LogIndex {
         match self {
             Self::Command(ApplyMsg { index, .. }) | Self::Snapshot(Snapshot { index, .. }) => {
@@ -50,10 +53,10 @@ impl From<Snapshot> for Update {
     }
 }
 
-/// The sender through which a Raft hands commands and snapshots to its state machine.
+/// The sender through which a Raft server passes commands and snapshots to its state machine.
 ///
-/// Make it from the sender of a channel of [`Update`]s. A plain [`Config`] converts into one with
-/// this, so that a Raft needs only one constructor.
+/// Create it from the sender of a channel of [`Update`]s. A plain [`Config`] can also be converted
+/// into a `Config<Updates>`, so a Raft needs only one constructor.
 ///
 /// ```
 /// use raft_api::{Snapshot, Update, Updates};
@@ -67,45 +70,52 @@ impl From<Snapshot> for Update {
 #[derive(Clone, Debug)]
 pub struct Updates {
     channel: Channel,
-    /// Where the checkers learn of each update, in a lab that builds on Raft.
+    /// A callback that reports each update to the Raft checkers, in a lab that builds on Raft.
     report: Option<Events<Update>>,
 }
 
 #[derive(Clone, Debug)]
 enum Channel {
     Commands(Sender<ApplyMsg>),
-    All(Sender<Update>),
+    Updates(Sender<Update>),
 }
 
-/// The error of [`Updates::send`]: the state machine has dropped its receiver.
+/// The error that [`Updates::send`] returns if the state machine has dropped its receiver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Closed;
 
 impl Updates {
-    /// Also calls `report` with each update, before the state machine gets it. A reported snapshot
-    /// has no data. A lab that builds on Raft passes the updates on to Raft's checkers.
+    /// Adds the callback `report`, which is called with each update before the state machine
+    /// receives it. Snapshots are reported without their data. A lab that builds on Raft uses the
+    /// callback to forward updates to the Raft checkers.
     #[must_use]
     pub fn reporting(self, report: impl Fn(Update) + Send + Sync + 'static) -> Self {
         Self { report: Some(Events::new(report)), ..self }
     }
 
-    /// Hands a command or a snapshot to the state machine. It may block, and meanwhile the state
-    /// machine may call [`Snapshots::snapshot`]: do not hold the server's lock.
+    /// Sends a command or a snapshot to the state machine.
+    ///
+    /// Do not hold the server's lock while calling this method. The call may block, and the state
+    /// machine may call [`Snapshots::snapshot`] in the meantime.
     ///
     /// # Errors
-    /// When the state machine has ended.
+    /// Returns `Closed` if the state machine has dropped its receiver.
     #[track_caller]
     pub fn send(&self, update: impl Into<Update>) -> Result<(), Closed> {
         let update = update.into();
         if let Some(report) = &self.report {
             report.emit(match &update {
                 Update::Command(_) => update.clone(),
-                Update::Snapshot(it) => Snapshot { index: it.index, data: Arc::default() }.into(),
+                Update::Snapshot(snapshot) => {
+                    Snapshot { index: snapshot.index, data: Arc::default() }.into()
+                }
             });
         }
         match (&self.channel, update) {
-            (Channel::All(to), update) => to.send(update).map_err(|_| Closed),
-            (Channel::Commands(to), Update::Command(it)) => to.send(it).map_err(|_| Closed),
+            (Channel::Updates(sender), update) => sender.send(update).map_err(|_| Closed),
+            (Channel::Commands(sender), Update::Command(message)) => {
+                sender.send(message).map_err(|_| Closed)
+            }
             (Channel::Commands(_), Update::Snapshot(_)) => {
                 panic!("a snapshot is sent to a state machine that has never taken one")
             }
@@ -115,7 +125,7 @@ impl Updates {
 
 impl From<Sender<Update>> for Updates {
     fn from(sender: Sender<Update>) -> Self {
-        Self { channel: Channel::All(sender), report: None }
+        Self { channel: Channel::Updates(sender), report: None }
     }
 }
 
@@ -126,16 +136,18 @@ impl From<Config> for Config<Updates> {
     }
 }
 
-/// A Raft that compacts its log. It serves [`INSTALL_SNAPSHOT`](crate::INSTALL_SNAPSHOT), too.
+/// A Raft server that supports log compaction. It must also serve
+/// [`INSTALL_SNAPSHOT`](crate::INSTALL_SNAPSHOT).
 ///
-/// Term, vote, snapshot and log go into one [`save`](crate::Persister::save): a crash between two
-/// saves would leave a log that does not fit its snapshot.
+/// Write the term, vote, snapshot and log in a single [`save`](crate::Persister::save). A crash
+/// between two separate saves would leave a log that does not match the snapshot.
 pub trait Snapshots: Raft {
-    /// Creates a server from `config`, restores what its persister holds, and starts its threads.
-    /// It returns at once. [`Raft::make`] can be `Self::make_with_snapshots(config.into())`.
+    /// Creates a server, restores its state from `config.persister`, and starts its threads. This
+    /// function must return quickly. You can implement [`Raft::make`] as
+    /// `Self::make_with_snapshots(config.into())`.
     ///
-    /// A lab that builds on Raft calls it where its own server is made. That server must also offer
-    /// [`Raft::services`] to its peers, and leave the storage to Raft.
+    /// A lab that builds on Raft calls this function when it creates its own server. That server
+    /// must also offer [`Raft::services`] to its peers, and must leave the stable storage to Raft.
     ///
     /// ```
     /// use std::sync::Arc;
@@ -148,7 +160,7 @@ pub trait Snapshots: Raft {
     /// fn start_raft<R: Snapshots>(me: ServerId, env: Env<Update>) -> (Arc<R>, Receiver<Update>) {
     ///     let Env { peers, storage, events, .. } = env;
     ///     let (sender, updates) = channel::bounded(0);
-    ///     // Raft's checkers learn of each update as an event.
+    ///     // Report each update to the Raft checkers as an event.
     ///     let apply = Updates::from(sender).reporting(move |update| events.emit(update));
     ///     (R::make_with_snapshots(Config { peers, me, persister: storage, apply }), updates)
     /// }
@@ -157,24 +169,25 @@ pub trait Snapshots: Raft {
     where
         Self: Sized;
 
-    /// The state machine has taken `snapshot`: the server saves it and discards the entries that it
-    /// includes. One that is no later than the server's own changes nothing.
+    /// Saves a `snapshot` that the state machine has taken, and discards the log entries that it
+    /// includes. Does nothing if the snapshot is not newer than the server's current snapshot.
     fn snapshot(&self, snapshot: Snapshot);
 
-    /// Returns the server's state for the checkers. With `None`, the default, they judge only its
-    /// traffic. Nobody asks a server that was killed.
+    /// Returns the server's state for the checkers. The default returns `None`, in which case the
+    /// checkers verify only the server's network traffic. Never called after the server has been
+    /// killed.
     fn inspect(&self) -> Option<Compacted> {
         None
     }
 }
 
-/// The state of a server whose log begins after a snapshot.
+/// The state of a server whose log may have been shortened by a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Compacted {
-    /// The last index that the snapshot includes; 0 where there is none.
+    /// Index of the last entry that the snapshot includes, or 0 if there is no snapshot.
     pub last_included_index: LogIndex,
-    /// Term of the entry there.
+    /// Term of the entry at `last_included_index`.
     pub last_included_term: Term,
-    /// The state, whose `log` has only the entries after that.
+    /// The server's state. Its `log` contains only the entries after `last_included_index`.
     pub state: State,
 }

@@ -1,4 +1,4 @@
-//! The state of one Raft server, as tests that look inside write it down and read it.
+//! Defines the representation of a Raft server's state that white-box tests set and inspect.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,51 +7,55 @@ use crate::{Entry, LogIndex, ServerId, Term};
 /// A server's role (§5.1, Figure 4).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Role {
-    /// Answers to leaders and candidates.
+    /// A passive server that responds to requests from leaders and candidates.
     Follower,
-    /// Runs for leader.
+    /// A server that is trying to be elected leader.
     Candidate,
-    /// Handles all client requests.
+    /// The elected server, which handles all client requests.
     Leader,
 }
 
-/// A leader's knowledge of one *other* server (Figure 2, "Volatile state on leaders").
+/// The replication state that a leader keeps for one *other* server (Figure 2, "Volatile state on
+/// leaders").
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Follower {
-    /// The other server's number.
+    /// The follower's server ID.
     pub id: ServerId,
-    /// Index of the next entry to send to it; at least 1.
+    /// Index of the next entry to send to the follower. Always at least 1.
     pub next_index: LogIndex,
-    /// Index of the highest entry known to be replicated on it; 0 when none is.
+    /// Index of the highest entry known to be replicated on the follower, or 0 if no entry is known
+    /// to be replicated.
     pub match_index: LogIndex,
 }
 
 /// The whole state of a server (Figure 2, "State").
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct State {
-    /// The server's own number.
+    /// This server's ID.
     pub me: ServerId,
     /// The server's role.
     pub role: Role,
-    /// Latest term it has seen.
+    /// The latest term that the server has seen.
     pub current_term: Term,
-    /// The candidate that received its vote in the current term.
+    /// The candidate that the server voted for in the current term, if any.
     pub voted_for: Option<ServerId>,
-    /// The entries of the log; the one at position `i` of this list has log index `i + 1`.
+    /// The log entries. `log[i]` is the entry with log index `i + 1`.
     pub log: Vec<Entry>,
     /// Index of the highest entry known to be committed.
     pub commit_index: LogIndex,
-    /// Index of the highest entry that was handed to the state machine.
+    /// Index of the highest entry that has been sent to the state machine.
     pub last_applied: LogIndex,
-    /// One item for each other server, in order of their numbers, whatever the role: the cluster's
-    /// size is its length + 1. The indices mean something on a leader only.
+    /// The replication state of each other server, ordered by ID. The list is complete in every
+    /// role, so the cluster size is `followers.len() + 1`. The next and match indices are only
+    /// meaningful on a leader.
     pub followers: Vec<Follower>,
 }
 
-/// A leader's answer to a client that starts a command.
+/// The log position of a command that a leader has accepted in `Raft::start`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Started {
-    /// The index at which the command will stand if it is ever committed; the first is 1.
+    /// The log index that the command will have if it is ever committed. The first entry has index
+    /// 1.
     pub index: LogIndex,
     /// The leader's current term.
     pub term: Term,

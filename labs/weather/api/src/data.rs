@@ -1,33 +1,34 @@
-//! The data of the weather stations.
+//! Defines the data types of the weather lab.
 
 use serde::{Deserialize, Serialize};
 
-/// Which of a submission's two aggregators.
+/// Selects one of a submission's two aggregators.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Solution {
-    /// The one with channels and no lock.
+    /// The aggregator that uses channels and no lock.
     Channels,
-    /// The one with locks.
+    /// The aggregator that uses locks.
     Mutex,
 }
 
-/// Answer of a station, or report of an aggregator.
+/// A temperature report. This type is used both for a station's answer and for an aggregator's
+/// output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct WeatherReport {
-    /// The temperature; in an aggregator's report, the average over the stations that answered in
-    /// time, and NaN when none did.
+    /// The temperature. In an aggregator's report, this value is the average over the stations that
+    /// answered in time, or NaN if no station did.
     pub value: f64,
-    /// The station's number; an aggregator's report may hold anything here.
+    /// The station's number. In an aggregator's report, this field may have any value.
     pub id: usize,
-    /// The batch, counted from 0.
+    /// The number of the batch that this report belongs to, counted from 0.
     pub batch: usize,
 }
 
-/// Where a function is to be found.
+/// The symbol name and the source file of a function.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Function {
     /// The function's symbol in the compiled code.
     pub symbol: Option<String>,
-    /// The file in which it was written, as an absolute path.
+    /// The absolute path of the source file that defines the function.
     pub file: Option<String>,
 }

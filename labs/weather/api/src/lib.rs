@@ -1,11 +1,11 @@
-//! The weather contract: CS350 HW1.
+//! Defines the contract of the weather lab (CS350 HW1).
 //!
-//! There are `k` weather stations, numbered `0..k`. Every period the aggregator asks each of them
-//! once for its temperature and reports the average of the answers that came within the period. A
-//! station may answer late, or never.
+//! There are `k` weather stations, numbered `0..k`. In each period, the aggregator queries every
+//! station once for its temperature. It then reports the average of the answers that arrived within
+//! the period. A station may answer late, or never.
 //!
-//! There are two solutions with one signature, [`Aggregator`]: one that uses channels and no lock,
-//! and one that uses locks.
+//! A submission has two solutions with the same signature, [`Aggregator`]. One solution uses
+//! channels and no lock, and the other uses locks.
 
 mod data;
 pub mod object;
@@ -18,20 +18,22 @@ use labrt::waits::Thread;
 
 pub use self::data::{Function, Solution, WeatherReport};
 
-/// Asks the station of the first number for its report in the batch of the second: an RPC, which
-/// blocks until the station answers. It may never answer.
+/// An RPC that queries a weather station: `get_weather_data(station, batch)`. The call blocks until
+/// the station answers, which may never happen.
 pub type GetWeatherData = Arc<dyn Fn(usize, usize) -> WeatherReport + Send + Sync>;
 
-/// A solution: `aggregator(k, average_period, get_weather_data, out, quit)`.
+/// The signature of a solution: `aggregator(k, average_period, get_weather_data, out, quit)`.
 ///
-/// It asks the stations `0..k` at the start of each batch, each once, and sends one report to `out`
-/// at the end of each, which is `average_period` after the last. An answer that comes later than
-/// the end of its batch is ignored. It returns at once when a message comes from `quit`, even while
-/// nobody takes its report from `out`; no report follows, and every thread that it started ends as
-/// soon as the call that it is in returns.
+/// At the start of each batch, the aggregator queries each of the stations `0..k` once. At the end
+/// of each batch, it sends one report to `out`. Each batch ends `average_period` after the previous
+/// batch. An answer that arrives after the end of its batch is ignored.
+///
+/// When a message arrives on `quit`, the aggregator returns immediately, even if it is blocked
+/// sending a report to `out`. It sends no further report. Every thread that it spawned must exit as
+/// soon as that thread's current call returns.
 pub type Aggregator = fn(usize, Duration, GetWeatherData, Sender<WeatherReport>, Receiver<()>);
 
-/// The two solutions of a submission.
+/// The two weather aggregators of a submission.
 #[derive(Clone, Copy, Debug)]
 pub struct Aggregators {
     /// The solution that uses channels and no lock.
@@ -41,7 +43,7 @@ pub struct Aggregators {
 }
 
 impl Aggregators {
-    /// This one of the two.
+    /// Returns the aggregator that `solution` selects.
     pub fn of(self, solution: Solution) -> Aggregator {
         match solution {
             Solution::Channels => self.channels,
@@ -50,26 +52,28 @@ impl Aggregators {
     }
 }
 
-/// The host of an aggregator for a test, in this process or in another. It has the other ends of
-/// the aggregator's channels.
+/// Interface through which a test controls an aggregator, which runs in this process or in another
+/// process. The host owns the other ends of the aggregator's channels.
 pub trait AggregatorHost: Send + Sync {
-    /// Runs it; returns when it has returned. Only the first call does anything.
+    /// Runs the aggregator and blocks until it returns. Only the first call has an effect.
     fn run(&self);
 
-    /// Takes its next report; none when there is none within `timeout`, or there will be no more.
+    /// Receives the aggregator's next report. Returns `None` if no report arrives within `timeout`,
+    /// or if the aggregator will send no more reports.
     fn report(&self, timeout: Duration) -> Option<WeatherReport>;
 
-    /// Tells it to quit, and does not wait until it has.
+    /// Tells the aggregator to quit, without waiting for it to return.
     fn quit(&self);
 
-    /// Returns what each living thread that the aggregator has started is doing; none where that is
-    /// not known.
+    /// Returns the state of each live thread that the aggregator has spawned, or `None` if this
+    /// information is not available.
     fn threads(&self) -> Option<Vec<Thread>>;
 
-    /// Returns where one of its threads first took a lock that the runtime knows, if one did; none
-    /// where that is not known.
+    /// Returns the source location at which a thread of the aggregator first took a `labrt` lock.
+    /// Returns `Some(None)` if no thread took such a lock, and `None` if this information is not
+    /// available.
     fn locked_at(&self) -> Option<Option<String>>;
 
-    /// Returns where the aggregator is to be found.
+    /// Returns the symbol name and the source file of the aggregator function.
     fn function(&self) -> Function;
 }

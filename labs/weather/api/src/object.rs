@@ -1,4 +1,5 @@
-//! An aggregator as an object that a node can host. Solutions need nothing of this.
+//! Wraps an aggregator in a `labapi::Object`, so that a node can host it. Solutions do not need
+//! this module.
 
 #![allow(clippy::disallowed_types, reason = "a host's own lock is no point of choice")]
 
@@ -17,16 +18,20 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Aggregator, Aggregators, Function, GetWeatherData, Solution, WeatherReport};
 
-/// The contract of an aggregator that does not run yet. Its only peer answers for all stations: it
-/// takes the numbers of a station and a batch, and gives a [`WeatherReport`].
+/// The `labapi` contract of the weather lab. The aggregator does not start until it receives
+/// `Call::Run`.
+///
+/// The object has one peer, which answers for all stations. That peer receives a station number and
+/// a batch number, and returns a [`WeatherReport`].
 #[derive(Debug)]
 pub struct Weather;
 
 impl Contract for Weather {
     const KIND: &'static str = "weather";
-    // Simultaneous calls have no order, and time that a node gains or loses would show.
+    // Let calls overlap without time passing, because simultaneous calls have no defined order, and
+    // the tests would notice any time that the node gains or loses.
     const GATHERS_CALLS: bool = true;
-    /// The solution, the number of stations and the period.
+    /// The solution to run, the number of stations, and the averaging period.
     type Init = (Solution, usize, Duration);
     type Call = Call;
     type Answer = Answer;
@@ -37,7 +42,7 @@ impl Contract for Weather {
     }
 }
 
-/// A method of [`AggregatorHost`](crate::AggregatorHost), with its arguments.
+/// A call of an [`AggregatorHost`](crate::AggregatorHost) method, with its arguments.
 #[derive(Debug, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the trait says what each does")]
 pub enum Call {
@@ -49,7 +54,7 @@ pub enum Call {
     Function,
 }
 
-/// The result of a call.
+/// The return value of an `AggregatorHost` method.
 #[derive(Debug, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the trait says what each is")]
 pub enum Answer {
@@ -60,8 +65,8 @@ pub enum Answer {
     Function(Function),
 }
 
-/// Adds the two aggregators to `submission`.
-pub fn implement(submission: Submission, both: Aggregators) -> Submission {
+/// Registers the two weather aggregators in `submission`.
+pub fn implement(submission: Submission, aggregators: Aggregators) -> Submission {
     submission.implement::<Weather, _>(move |(solution, k, period), Env { peers, .. }| {
         let get_weather_data: GetWeatherData = Arc::new(move |station, batch| {
             let call = waits::Call { awaits: "the answer of a weather station", at: None };
@@ -69,63 +74,67 @@ pub fn implement(submission: Submission, both: Aggregators) -> Submission {
             reply.ok().and_then(|reply| decode(&reply)).expect("stations answer or hang")
         });
         let (out, reports) = channel::bounded(0);
-        let (quit, quitting) = channel::bounded(1);
-        let aggregator = both.of(solution);
-        let main = Box::new(move || aggregator(k, period, get_weather_data, out, quitting));
+        let (quit, quit_receiver) = channel::bounded(1);
+        let aggregator = aggregators.of(solution);
+        let main = Box::new(move || aggregator(k, period, get_weather_data, out, quit_receiver));
         let (main, group) = (Mutex::new(Some(main as _)), Group::new());
-        Arc::new(Hosted { aggregator, main, reports, quit, group })
+        Arc::new(HostedAggregator { aggregator, main, reports, quit, group })
     })
 }
 
-struct Hosted {
+struct HostedAggregator {
     aggregator: Aggregator,
-    /// Runs the aggregator; none once it runs.
+    /// The closure that runs the aggregator. It is `None` after the aggregator has been started.
     main: Mutex<Option<Box<dyn FnOnce() + Send>>>,
     reports: Receiver<WeatherReport>,
     quit: Sender<()>,
-    /// The aggregator's threads, without those that only wait for it.
+    /// The aggregator's threads. The group excludes the host's threads, which only wait for the
+    /// aggregator.
     group: Group,
 }
 
-impl Object<Weather> for Hosted {
+impl Object<Weather> for HostedAggregator {
     fn call(&self, call: Call) -> Answer {
         match call {
             Call::Run => {
                 let main = self.main.lock().unwrap_or_else(PoisonError::into_inner).take();
-                // A panic has ended the world.
+                // Ignore the result of `join`, because a panic in the aggregator has already ended
+                // the run.
                 main.map(|main| Builder::new().name("main").group(&self.group).spawn(main).join());
                 Answer::Done
             }
             Call::Report(timeout) => Answer::Report(self.reports.recv_timeout(timeout).ok()),
             Call::Quit => {
-                // There is room for one, and more than one says the same.
+                // Ignore a full channel, because it already contains a quit message.
                 let _ = self.quit.try_send(());
                 Answer::Done
             }
             Call::Threads => Answer::Threads(without_our_places(self.group.threads())),
             Call::LockedAt => Answer::Place(self.group.locked_at().map(ToString::to_string)),
-            Call::Function => Answer::Function(function(self.aggregator)),
+            Call::Function => Answer::Function(locate_function(self.aggregator)),
         }
     }
 }
 
-/// Bytes of stack for a look at debugging information: a lab thread has little.
+/// Stack size for reading debug information, in bytes. The normal stack of a `labrt` thread is too
+/// small for that work.
 const STACK_BYTES: usize = 16 << 20;
 
-/// Where this program's debugging information has `aggregator`.
-fn function(aggregator: Aggregator) -> Function {
-    let mut found = Function::default();
-    // An address is taken for that of a return, which lies behind the call. Of calls that were
-    // inlined there, the function's own frame is the last.
-    let within = aggregator as usize + 1;
+/// Looks up the symbol name and the source file of `aggregator` in this program's debug
+/// information.
+fn locate_function(aggregator: Aggregator) -> Function {
+    let mut function = Function::default();
+    // Add 1, because `look_up` expects a return address, which points just after an instruction. If
+    // calls were inlined at this address, the aggregator's own frame is reported last.
+    let address = aggregator as usize + 1;
     labrt::with_stack(STACK_BYTES, || {
-        labrt::symbols::look_up(within, |frame| {
+        labrt::symbols::look_up(address, |frame| {
             let file = frame.file.filter(|file| file.is_absolute());
-            found = Function {
+            function = Function {
                 symbol: frame.name.map(str::to_owned),
                 file: file.and_then(Path::to_str).map(str::to_owned),
             };
         });
     });
-    found
+    function
 }

@@ -1,5 +1,5 @@
-//! An aggregator that is built unlike the reference: all batches share one channel, each answer
-//! says to which batch it belongs, and a ticker says when a batch ends.
+//! Implements an aggregator whose design differs from the reference solution. All batches share one
+//! channel, and each answer carries its batch number. A ticker signals the end of each batch.
 
 use std::sync::Arc;
 
@@ -11,15 +11,18 @@ use labrt::{select, thread};
 
 use crate::rules::rules;
 
-/// Sum of the stations' values in one batch, and their number.
+/// The sum and the count of the temperatures that were received in one batch.
 #[derive(Default)]
 struct Sum {
     value: f64,
     count: usize,
 }
 
-/// Serves as both solutions, so that a bug shows in the tests of both. `LOCKS` adds the lock that
-/// one must take and the other must not.
+/// Runs an aggregator that follows the selected rules. This function implements both solutions, so
+/// that a bug appears in the tests of both.
+///
+/// If `LOCKS` is `true`, the aggregator takes a lock. The mutex solution must take a lock, and the
+/// channel solution must not.
 pub(crate) fn aggregator<const LOCKS: bool>(
     k: usize,
     period: Duration,
@@ -27,8 +30,8 @@ pub(crate) fn aggregator<const LOCKS: bool>(
     out: Sender<WeatherReport>,
     quit: Receiver<()>,
 ) {
-    let (answer, answers) = channel::unbounded::<WeatherReport>();
-    let ends = channel::tick((rules().batch_time)(period));
+    let (answer_sender, answers) = channel::unbounded::<WeatherReport>();
+    let ticker = channel::tick((rules().batch_time)(period));
     if rules().leaks_a_thread {
         thread::spawn(move || {
             loop {
@@ -38,19 +41,19 @@ pub(crate) fn aggregator<const LOCKS: bool>(
     }
     let mut batch = 0;
     let mut sum = Sum::default();
-    ask(k, batch, &get_weather_data, &answer);
+    query_stations(k, batch, &get_weather_data, &answer_sender);
     loop {
         select! {
             recv(answers) -> answer => if let Ok(report) = answer
                 && (report.batch == batch || !rules().drops_late_answers)
             {
-                add(&mut sum, report.value, LOCKS);
+                add_temperature(&mut sum, report.value, LOCKS);
             },
-            recv(ends) -> _ => {
+            recv(ticker) -> _ => {
                 let Sum { value, count } = std::mem::take(&mut sum);
                 let count = (rules().divisor)(count, k);
                 let report = WeatherReport { value: value / count as f64, id: 0, batch };
-                if rules().hears_quit_while_sending {
+                if rules().can_quit_while_sending {
                     select! {
                         send(out, report) -> _ => {}
                         recv(quit) -> _ => return,
@@ -59,22 +62,27 @@ pub(crate) fn aggregator<const LOCKS: bool>(
                     let _ = out.send(report);
                 }
                 batch += 1;
-                ask(k, batch, &get_weather_data, &answer);
+                query_stations(k, batch, &get_weather_data, &answer_sender);
             },
             recv(quit) -> _ => return,
         }
     }
 }
 
-fn add(sum: &mut Sum, value: f64, locks: bool) {
-    let value = if locks { *Mutex::new(value).lock() } else { value };
+fn add_temperature(sum: &mut Sum, value: f64, takes_lock: bool) {
+    let value = if takes_lock { *Mutex::new(value).lock() } else { value };
     sum.value += value;
     sum.count += 1;
 }
 
-fn ask(k: usize, batch: usize, get_weather_data: &GetWeatherData, answer: &Sender<WeatherReport>) {
-    for id in (0..k).chain(rules().asks_again) {
-        let (answer, get_weather_data) = (answer.clone(), Arc::clone(get_weather_data));
-        thread::spawn(move || answer.send(get_weather_data(id, batch)));
+fn query_stations(
+    k: usize,
+    batch: usize,
+    get_weather_data: &GetWeatherData,
+    sender: &Sender<WeatherReport>,
+) {
+    for id in (0..k).chain(rules().station_queried_twice) {
+        let (sender, get_weather_data) = (sender.clone(), Arc::clone(get_weather_data));
+        thread::spawn(move || sender.send(get_weather_data(id, batch)));
     }
 }

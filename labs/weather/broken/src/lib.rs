@@ -1,18 +1,21 @@
-//! A second pair of weather aggregators, in which each rule is a value. A bug replaces one of them.
-//! `grader audit` and the toolkit's tests both run these bugs.
+//! Implements a pair of weather aggregators into which bugs can be injected.
 //!
-//! | module | what |
+//! Each rule of the aggregators is a field of `Rules`, and each bug replaces one field. Both
+//! `grader audit` and the toolkit's tests run these bugs.
+//!
+//! | module | purpose |
 //! | --- | --- |
-//! | `rules` | the rules, and the correct ones |
-//! | `bugs` | the broken rules, by name |
+//! | `rules` | the configurable rules, and their correct values |
+//! | `bugs` | the name and the rules of each bug |
 //! | `aggregator` | the aggregator that follows the rules |
-//! | [`std_lock`] | an aggregator with a lock that the runtime does not see |
+//! | [`std_lock`] | an aggregator with a lock that the runtime cannot detect |
 
 mod aggregator;
 mod bugs;
 mod rules;
-// The grader looks for locks only in a submission's own crate, so `bugs/hides-a-lock` links to this
-// file and the audit compiles it in place of the reference's.
+// The grader searches for locks only in a submission's own crate. Therefore `bugs/hides-a-lock`
+// contains a symlink to this module's file, which the audit compiles in place of the reference's
+// `channels.rs`.
 #[expect(clippy::disallowed_types, reason = "the lock is the bug")]
 pub mod std_lock;
 
@@ -22,25 +25,26 @@ use contracts::weather::Aggregator;
 use aggregator::aggregator;
 use rules::{Lock, rules};
 
-/// The name of the pair that breaks no rule.
+/// The submission name of the pair of aggregators that has no bug.
 pub const RIGHT: &str = "plain-weather";
 
-/// The names of all bugs.
+/// Returns the names of all bugs.
 pub fn bugs() -> impl Iterator<Item = &'static str> {
     bugs::ALL.iter().map(|(name, _)| *name)
 }
 
-/// The pair with the bug `name`, or [`RIGHT`].
+/// Returns a submission whose aggregators have the bug `name`. If `name` is [`RIGHT`], the
+/// aggregators have no bug.
 ///
 /// # Panics
-/// When there is none of that name, or this process has already made another.
+/// Panics if no bug has this name, or if this process has already selected a different bug.
 pub fn submission(name: &str) -> Submission {
-    rules::choose(bugs::find(name));
+    rules::select_rules(bugs::rules_by_name(name));
     let channels: Aggregator = match rules().channels_lock {
         Lock::None => aggregator::<false>,
         Lock::Labrt => aggregator::<true>,
         Lock::Std => std_lock::aggregator,
     };
-    let mutex = if rules().mutex_locks { aggregator::<true> } else { aggregator::<false> };
+    let mutex = if rules().mutex_takes_lock { aggregator::<true> } else { aggregator::<false> };
     Submission::new(name).weather(channels, mutex)
 }

@@ -1,31 +1,31 @@
-//! The rules of an aggregator, as values.
+//! Represents the rules of an aggregator as data, so that a bug can replace one rule.
 
 use std::sync::OnceLock;
 
 use labrt::time::Duration;
 
-/// The decisions that an aggregator can get wrong.
+/// The configurable behaviour of an aggregator. Each field is a decision that a bug can get wrong.
 #[expect(clippy::struct_excessive_bools, reason = "the rules are independent")]
 pub(crate) struct Rules {
-    /// Whether an answer is dropped once its batch is over.
+    /// Whether the aggregator drops an answer that arrives after the end of its batch.
     pub(crate) drops_late_answers: bool,
-    /// Whether it listens for quit while a report waits for its reader.
-    pub(crate) hears_quit_while_sending: bool,
-    /// The number that the sum is divided by.
+    /// Whether the aggregator listens on `quit` while it is blocked sending a report.
+    pub(crate) can_quit_while_sending: bool,
+    /// Returns the number by which the sum of the temperatures is divided to compute the average.
     pub(crate) divisor: fn(answers: usize, stations: usize) -> usize,
-    /// A station that is asked a second time in each batch.
-    pub(crate) asks_again: Option<usize>,
-    /// Whether it starts a thread that never ends.
+    /// The ID of a station that is queried twice in each batch. The correct value is `None`.
+    pub(crate) station_queried_twice: Option<usize>,
+    /// Whether the aggregator spawns a thread that never exits.
     pub(crate) leaks_a_thread: bool,
-    /// The length of a batch.
+    /// Returns the duration of a batch for the given averaging period.
     pub(crate) batch_time: fn(period: Duration) -> Duration,
-    /// The lock of the solution with channels.
+    /// The kind of lock that the channel solution takes. The correct value is `Lock::None`.
     pub(crate) channels_lock: Lock,
-    /// Whether the solution with locks takes one.
-    pub(crate) mutex_locks: bool,
+    /// Whether the mutex solution takes a lock.
+    pub(crate) mutex_takes_lock: bool,
 }
 
-/// A kind of lock.
+/// The kind of lock that an aggregator takes: no lock, a `labrt` mutex, or a `std` mutex.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Lock {
     None,
@@ -35,24 +35,25 @@ pub(crate) enum Lock {
 
 pub(crate) const CORRECT: Rules = Rules {
     drops_late_answers: true,
-    hears_quit_while_sending: true,
+    can_quit_while_sending: true,
     divisor: |answers, _| answers,
-    asks_again: None,
+    station_queried_twice: None,
     leaks_a_thread: false,
     batch_time: |period| period,
     channels_lock: Lock::None,
-    mutex_locks: true,
+    mutex_takes_lock: true,
 };
 
-/// A static, because an aggregator is a plain function.
-static CHOSEN: OnceLock<&Rules> = OnceLock::new();
+/// The rules that were selected for this process. They are stored in a static because an aggregator
+/// is a plain function, which cannot capture them.
+static SELECTED: OnceLock<&Rules> = OnceLock::new();
 
-/// Sets the rules of this process, and panics if it has others already.
-pub(crate) fn choose(rules: &'static Rules) {
-    assert!(std::ptr::eq(*CHOSEN.get_or_init(|| rules), rules), "a process has only one bug");
+/// Selects the rules for this process. Panics if different rules were already selected.
+pub(crate) fn select_rules(rules: &'static Rules) {
+    assert!(std::ptr::eq(*SELECTED.get_or_init(|| rules), rules), "a process has only one bug");
 }
 
-/// The rules of this process.
+/// Returns the rules that were selected for this process.
 pub(crate) fn rules() -> &'static Rules {
-    CHOSEN.get().expect("a submission has chosen them")
+    SELECTED.get().expect("a submission has chosen them")
 }

@@ -1,5 +1,5 @@
-//! A solution with channels that keeps its sum under a lock of the standard library's: the runtime
-//! does not see it, the source does.
+//! Implements a faulty channel solution that protects its sum with a lock from the standard
+//! library. The runtime cannot detect this lock, so only the check of the source code finds it.
 
 use std::sync::{Arc, Mutex};
 
@@ -8,10 +8,11 @@ use labrt::channel::{Receiver, RecvTimeoutError, Sender};
 use labrt::time::Duration;
 use labrt::{select, thread};
 
-/// The sum and the number of the answers of a batch.
+/// The sum and the count of the temperatures that were received in one batch.
 type Sums = Arc<Mutex<(f64, u32)>>;
 
-/// Reports the average temperature of the stations `0..k` every `period`, until `quit`.
+/// Reports the average temperature of the stations `0..k` every `period`, until a message arrives
+/// on `quit`.
 pub fn aggregator(
     k: usize,
     period: Duration,

@@ -1,8 +1,8 @@
-//! The solution that uses channels and no lock.
+//! Implements the aggregator that uses channels and no lock.
 //!
-//! Each batch has a channel of its own. When the batch is over its receiver is dropped, and with it
-//! every answer that is still to come: a late one cannot get into another batch, and the thread
-//! that brings it finds that nobody listens and ends.
+//! Each batch has a separate channel, whose receiver is dropped when the batch ends. A late answer
+//! therefore cannot reach another batch. Sending the late answer fails, and the sending thread
+//! exits.
 
 use std::sync::Arc;
 
@@ -12,12 +12,13 @@ use labrt::time::{Duration, Instant};
 use labrt::{select, thread};
 
 use crate::average::Average;
-use crate::delivery::{Delivered, deliver};
+use crate::delivery::{DeliveryOutcome, deliver};
 
-/// An answer, and when it came.
-type Answer = (Instant, WeatherReport);
+/// A station's answer, together with the time at which the answer arrived.
+type TimedAnswer = (Instant, WeatherReport);
 
-/// Reports the average temperature of the stations `0..k` every `average_period`, until `quit`.
+/// Reports the average temperature of the stations `0..k` every `average_period`, until a message
+/// arrives on `quit`.
 pub fn aggregator(
     k: usize,
     average_period: Duration,
@@ -25,37 +26,49 @@ pub fn aggregator(
     out: Sender<WeatherReport>,
     quit: Receiver<()>,
 ) {
-    let mut begin = Instant::now();
+    let mut batch_start = Instant::now();
     for batch in 0.. {
-        let end = begin + average_period;
-        let (answer, answers) = channel::unbounded();
-        ask(k, batch, &get_weather_data, &answer);
-        let Some(average) = collect(&answers, end, &quit) else { return };
+        let end = batch_start + average_period;
+        let (sender, answers) = channel::unbounded();
+        query_stations(k, batch, &get_weather_data, &sender);
+        let Some(average) = collect_answers(&answers, end, &quit) else { return };
         drop(answers);
         let report = WeatherReport { value: average.value(), id: 0, batch };
         match deliver(report, end, &out, &quit) {
-            Delivered::Next(next) => begin = next,
-            Delivered::Quit => return,
+            DeliveryOutcome::Next(next) => batch_start = next,
+            DeliveryOutcome::Quit => return,
         }
     }
 }
 
-/// Asks every station, each in a thread of its own, which hands the answer to `answer`.
-fn ask(k: usize, batch: usize, get_weather_data: &GetWeatherData, answer: &Sender<Answer>) {
+/// Spawns one thread for each station. Each thread queries its station and sends the answer to
+/// `sender`.
+fn query_stations(
+    k: usize,
+    batch: usize,
+    get_weather_data: &GetWeatherData,
+    sender: &Sender<TimedAnswer>,
+) {
     for id in 0..k {
-        let (answer, get_weather_data) = (answer.clone(), Arc::clone(get_weather_data));
+        let (sender, get_weather_data) = (sender.clone(), Arc::clone(get_weather_data));
         thread::spawn(move || {
             let report = get_weather_data(id, batch);
-            // Nobody listens any more when the batch is over.
-            let _ = answer.send((Instant::now(), report));
+            // Ignore a send error, which only means that the batch has ended and its receiver was
+            // dropped.
+            let _ = sender.send((Instant::now(), report));
         });
     }
 }
 
-/// The average of the answers that come until `end`; none when `quit` comes first.
-fn collect(answers: &Receiver<Answer>, end: Instant, quit: &Receiver<()>) -> Option<Average> {
+/// Returns the average of the answers that arrive until `end`. Returns `None` if a message arrives
+/// on `quit` first.
+fn collect_answers(
+    answers: &Receiver<TimedAnswer>,
+    end: Instant,
+    quit: &Receiver<()>,
+) -> Option<Average> {
     let mut average = Average::default();
-    let is_over = channel::after(end.duration_since(Instant::now()));
+    let timer = channel::after(end.duration_since(Instant::now()));
     loop {
         select! {
             recv(answers) -> answer => {
@@ -63,14 +76,14 @@ fn collect(answers: &Receiver<Answer>, end: Instant, quit: &Receiver<()>) -> Opt
                     average.add(report.value);
                 }
             }
-            recv(is_over) -> _ => break,
+            recv(timer) -> _ => break,
             recv(quit) -> _ => return None,
         }
     }
-    // Several things may be ready together at the end, and a select takes any of them. What came in
-    // time counts all the same.
-    for (came, report) in answers.try_iter() {
-        if came <= end {
+    // If the timer and an answer are ready at the same time, `select!` may choose the timer. Drain
+    // the channel, so that every answer that arrived in time is included.
+    for (arrived_at, report) in answers.try_iter() {
+        if arrived_at <= end {
             average.add(report.value);
         }
     }

@@ -1,18 +1,19 @@
-//! Threads run in the order in which they became ready.
+//! Implements the FIFO policy, which runs threads in the order in which they became runnable.
 
 use std::collections::VecDeque;
 
 use super::Policy;
 use crate::sim::task::Slot;
 
-/// First ready, first run. At every point of choice the running thread goes to the back.
+/// A first-in, first-out scheduling policy. At every scheduling point, the running thread moves to
+/// the back of the queue.
 #[derive(Default)]
 pub(crate) struct Fifo {
     ready: VecDeque<Slot>,
 }
 
 impl Policy for Fifo {
-    fn ready(&mut self, slot: Slot) {
+    fn mark_ready(&mut self, slot: Slot) {
         self.ready.push_back(slot);
     }
 
@@ -20,7 +21,7 @@ impl Policy for Fifo {
         !self.ready.is_empty()
     }
 
-    fn next(&mut self) -> Option<Slot> {
+    fn next_thread(&mut self) -> Option<Slot> {
         self.ready.pop_front()
     }
 }

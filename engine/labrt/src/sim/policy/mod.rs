@@ -1,9 +1,10 @@
-//! Policies for which thread runs next. The scheduler never chooses, a policy does.
+//! Defines the scheduling policies. The scheduler leaves every choice of the next thread to a
+//! policy.
 //!
 //! | module | policy |
 //! | --- | --- |
-//! | [`fifo`] | in order of becoming ready, never delayed |
-//! | [`random`] | uniformly at random, and now and then a thread is delayed |
+//! | [`fifo`] | runs threads in the order in which they became runnable, without delays |
+//! | [`random`] | picks a thread uniformly at random, and occasionally delays a thread |
 //! | [`pct`] | probabilistic concurrency testing: random priorities with a few random changes |
 
 pub(crate) mod fifo;
@@ -13,41 +14,46 @@ pub(crate) mod random;
 use super::task::{Slot, Waiter};
 use crate::world;
 
-/// A scheduling policy. It holds the threads that are ready to run, and picks one when asked.
+/// A scheduling policy. It stores the runnable threads, and chooses which of them runs next.
 pub(crate) trait Policy {
-    /// A new thread was created in this slot; [`ready`](Self::ready) follows.
-    fn spawned(&mut self, _slot: Slot) {}
+    /// Called when a new thread is created in this slot. A call to [`mark_ready`](Self::mark_ready)
+    /// follows.
+    fn on_spawn(&mut self, _slot: Slot) {}
 
-    /// A thread has become ready to run, or stays ready at a point of choice.
-    fn ready(&mut self, slot: Slot);
+    /// Adds a thread to the runnable set. Called when a thread becomes runnable, and when it stays
+    /// runnable at a scheduling point.
+    fn mark_ready(&mut self, slot: Slot);
 
-    /// Chooses one of the ready threads and takes it out; `None` when there is none.
-    fn next(&mut self) -> Option<Slot>;
+    /// Chooses a runnable thread and removes it from the runnable set. Returns `None` if no thread
+    /// is runnable.
+    fn next_thread(&mut self) -> Option<Slot>;
 
-    /// Whether any thread is ready.
+    /// Returns whether any thread is runnable.
     fn any_ready(&self) -> bool;
 
-    /// Chooses one of `waiting`, which is not empty and in order of arrival: the position of the
-    /// thread that gets a lock's next try, or the next notification. First come, first served,
-    /// unless the policy knows better.
-    fn pick(&mut self, _waiting: &[Waiter]) -> usize {
+    /// Chooses which waiter retries a lock or receives a notification, and returns its index. The
+    /// list of waiters is not empty and is in order of arrival. By default, the first waiter is
+    /// chosen.
+    fn pick_waiter(&mut self, _waiters: &[Waiter]) -> usize {
         0
     }
 
-    /// The running thread has come to a point of choice: virtual nanoseconds by which to delay it.
-    fn delay(&mut self) -> Option<u64> {
+    /// Called at a scheduling point. Returns the number of simulated nanoseconds by which to delay
+    /// the running thread, or `None` for no delay.
+    fn next_delay(&mut self) -> Option<u64> {
         None
     }
 
-    /// The running thread offers to let others go first.
-    fn yielded(&mut self, _slot: Slot) {}
+    /// Called when the running thread yields.
+    fn on_yield(&mut self, _slot: Slot) {}
 
-    /// Draws all choices that lie ahead from `seed`, also those that it has drawn in advance.
+    /// Makes all future choices depend on `seed`. Choices that the policy has generated in advance
+    /// are generated again.
     fn reseed(&mut self, _seed: u64) {}
 }
 
-/// The policy that `config` names, seeded with `seed`.
-pub(crate) fn make(config: world::Policy, seed: u64) -> Box<dyn Policy> {
+/// Creates the policy that `config` specifies, seeded with `seed`.
+pub(crate) fn from_config(config: world::Policy, seed: u64) -> Box<dyn Policy> {
     match config {
         world::Policy::Fifo => Box::new(fifo::Fifo::default()),
         world::Policy::Random { delay_one_in } => Box::new(random::Random::new(seed, delay_one_in)),
@@ -72,22 +78,23 @@ mod tests {
     }
 
     proptest! {
-        /// Whatever becomes ready is chosen once, and nothing else is.
+        /// Checks that a policy chooses each runnable thread once, and never chooses a thread that
+        /// is not runnable.
         #[test]
         fn a_policy_loses_and_invents_no_thread(
             policy in policies(),
             seed: u64,
             steps in proptest::collection::vec((0_u32..8, any::<bool>()), 0..200),
         ) {
-            let mut policy = make(policy, seed);
-            (0..8).for_each(|slot| policy.spawned(slot));
+            let mut policy = from_config(policy, seed);
+            (0..8).for_each(|slot| policy.on_spawn(slot));
             let mut ready = BTreeSet::new();
             for (slot, is_ready) in steps {
                 prop_assert_eq!(policy.any_ready(), !ready.is_empty());
                 if is_ready && ready.insert(slot) {
-                    policy.ready(slot);
+                    policy.mark_ready(slot);
                 } else if !is_ready {
-                    let chosen = policy.next();
+                    let chosen = policy.next_thread();
                     prop_assert_eq!(chosen.is_some(), !ready.is_empty());
                     prop_assert!(chosen.is_none_or(|slot| ready.remove(&slot)));
                 }
@@ -100,10 +107,10 @@ mod tests {
             seed: u64,
             count in 1_u32..8,
         ) {
-            let mut policy = make(policy, seed);
-            (0..8).for_each(|slot| policy.spawned(slot));
-            let waiting: Vec<Waiter> = (0..count).map(|slot| Waiter { slot, wait: 0 }).collect();
-            prop_assert!(policy.pick(&waiting) < waiting.len());
+            let mut policy = from_config(policy, seed);
+            (0..8).for_each(|slot| policy.on_spawn(slot));
+            let waiters: Vec<Waiter> = (0..count).map(|slot| Waiter { slot, wait_id: 0 }).collect();
+            prop_assert!(policy.pick_waiter(&waiters) < waiters.len());
         }
     }
 }

@@ -1,11 +1,15 @@
-//! Probabilistic concurrency testing, after Burckhardt, Kothari, Musuvathi and Nagarakatte (ASPLOS
-//! 2010): each thread draws a random priority when it is created, the ready thread of the highest
-//! priority runs, and at a few random steps the running thread's priority drops below all others.
+//! Implements probabilistic concurrency testing (PCT), based on Burckhardt, Kothari, Musuvathi and
+//! Nagarakatte (ASPLOS 2010).
 //!
-//! Their bound on the probability of finding a bug needs a fixed set of threads and a known length.
-//! Here threads are born with every RPC and the length is only declared, so no bound is claimed.
-//! Two further rules keep the world alive: a thread that yields, or that has run for very many
-//! steps in a row, drops too.
+//! Each thread gets a random priority when it is created, and the runnable thread with the highest
+//! priority runs. At a few random steps, the running thread's priority drops below all others.
+//!
+//! The paper's bound on the probability of finding a bug requires a fixed set of threads and a
+//! known run length. That bound is not claimed here, because every RPC spawns a thread and the
+//! length is only a parameter.
+//!
+//! Two additional rules ensure progress. A thread's priority also drops when it yields, and when it
+//! has run for very many consecutive steps.
 
 use rand::{Rng, RngExt, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
@@ -13,50 +17,53 @@ use rand_xoshiro::Xoshiro256PlusPlus;
 use super::Policy;
 use crate::sim::task::{Slot, Waiter};
 
-/// A thread that runs this many steps in a row drops.
-const MAX_IN_A_ROW: u32 = 10_000;
+/// Number of consecutive steps after which a thread gets the lowest priority.
+const MAX_CONSECUTIVE_STEPS: u32 = 10_000;
 
-/// Random priorities with random changes.
+/// A scheduling policy that gives threads random priorities, and lowers the running thread's
+/// priority at random steps.
 pub(crate) struct Pct {
     rng: Xoshiro256PlusPlus,
     ready: Vec<Slot>,
     priorities: Vec<u64>,
-    /// Steps at which the running thread drops, the last one first.
-    changes: Vec<u64>,
-    /// Dropped priorities go downwards from here, below all that are drawn.
-    lowest: u64,
+    /// The steps at which the running thread gets the lowest priority, sorted in descending order.
+    change_points: Vec<u64>,
+    /// The lowest priority so far. It is decremented for each thread whose priority drops, and is
+    /// below all random priorities.
+    lowest_priority: u64,
     step: u64,
     running: Slot,
-    in_a_row: u32,
+    consecutive_steps: u32,
 }
 
 impl Pct {
-    /// `depth` changes, spread over the first `length` steps.
+    /// Creates a policy with `depth` priority changes, which are placed randomly within the first
+    /// `length` steps.
     pub(crate) fn new(seed: u64, depth: u32, length: u64) -> Self {
         let mut rng = Xoshiro256PlusPlus::seed_from_u64(seed);
-        let mut changes: Vec<u64> =
+        let mut change_points: Vec<u64> =
             (0..depth).map(|_| rng.random_range(1..=length.max(1))).collect();
-        changes.sort_unstable_by(|a, b| b.cmp(a));
+        change_points.sort_unstable_by(|a, b| b.cmp(a));
         Self {
             rng,
             ready: Vec::new(),
             priorities: Vec::new(),
-            changes,
-            lowest: 1 << 32,
+            change_points,
+            lowest_priority: 1 << 32,
             step: 0,
             running: 0,
-            in_a_row: 0,
+            consecutive_steps: 0,
         }
     }
 
     fn drop_priority(&mut self, slot: Slot) {
-        self.lowest -= 1;
-        self.priorities[slot as usize] = self.lowest;
+        self.lowest_priority -= 1;
+        self.priorities[slot as usize] = self.lowest_priority;
     }
 }
 
 impl Policy for Pct {
-    fn spawned(&mut self, slot: Slot) {
+    fn on_spawn(&mut self, slot: Slot) {
         let index = slot as usize;
         if self.priorities.len() <= index {
             self.priorities.resize(index + 1, 0);
@@ -64,7 +71,7 @@ impl Policy for Pct {
         self.priorities[index] = self.rng.next_u64() | (1 << 63);
     }
 
-    fn ready(&mut self, slot: Slot) {
+    fn mark_ready(&mut self, slot: Slot) {
         self.ready.push(slot);
     }
 
@@ -72,19 +79,19 @@ impl Policy for Pct {
         !self.ready.is_empty()
     }
 
-    fn next(&mut self) -> Option<Slot> {
+    fn next_thread(&mut self) -> Option<Slot> {
         self.step += 1;
-        if self.changes.last().is_some_and(|at| *at <= self.step) {
-            self.changes.pop();
+        if self.change_points.last().is_some_and(|step| *step <= self.step) {
+            self.change_points.pop();
             self.drop_priority(self.running);
         }
-        if self.in_a_row >= MAX_IN_A_ROW {
+        if self.consecutive_steps >= MAX_CONSECUTIVE_STEPS {
             self.drop_priority(self.running);
         }
-        let best = (0..self.ready.len())
+        let best_index = (0..self.ready.len())
             .max_by_key(|index| self.priorities[self.ready[*index] as usize])?;
-        let slot = self.ready.swap_remove(best);
-        self.in_a_row = if slot == self.running { self.in_a_row + 1 } else { 0 };
+        let slot = self.ready.swap_remove(best_index);
+        self.consecutive_steps = if slot == self.running { self.consecutive_steps + 1 } else { 0 };
         self.running = slot;
         Some(slot)
     }
@@ -92,19 +99,19 @@ impl Policy for Pct {
     fn reseed(&mut self, seed: u64) {
         self.rng = Xoshiro256PlusPlus::seed_from_u64(seed);
         for slot in 0..self.priorities.len() {
-            self.spawned(slot as Slot);
+            self.on_spawn(slot as Slot);
         }
-        let last = self.changes.first().map_or(0, |last| self.step.max(*last));
-        self.changes.fill_with(|| self.rng.random_range(self.step..=last));
-        self.changes.sort_unstable_by(|a, b| b.cmp(a));
+        let last_step = self.change_points.first().map_or(0, |last_step| self.step.max(*last_step));
+        self.change_points.fill_with(|| self.rng.random_range(self.step..=last_step));
+        self.change_points.sort_unstable_by(|a, b| b.cmp(a));
     }
 
-    fn pick(&mut self, waiting: &[Waiter]) -> usize {
-        let priority = |index: &usize| self.priorities[waiting[*index].slot as usize];
-        (0..waiting.len()).max_by_key(priority).unwrap_or_default()
+    fn pick_waiter(&mut self, waiters: &[Waiter]) -> usize {
+        let priority = |index: &usize| self.priorities[waiters[*index].slot as usize];
+        (0..waiters.len()).max_by_key(priority).unwrap_or_default()
     }
 
-    fn yielded(&mut self, slot: Slot) {
+    fn on_yield(&mut self, slot: Slot) {
         self.drop_priority(slot);
     }
 }
@@ -116,8 +123,8 @@ mod tests {
     fn with_threads(depth: u32, length: u64, threads: Slot) -> Pct {
         let mut policy = Pct::new(3, depth, length);
         for slot in 0..threads {
-            policy.spawned(slot);
-            policy.ready(slot);
+            policy.on_spawn(slot);
+            policy.mark_ready(slot);
         }
         policy
     }
@@ -125,22 +132,22 @@ mod tests {
     #[test]
     fn the_same_thread_runs_on_while_nothing_changes() {
         let mut policy = with_threads(0, 1, 3);
-        let first = policy.next().expect("ready");
+        let first = policy.next_thread().expect("ready");
         for _ in 0..100 {
-            policy.ready(first);
-            assert_eq!(policy.next(), Some(first));
+            policy.mark_ready(first);
+            assert_eq!(policy.next_thread(), Some(first));
         }
     }
 
     #[test]
     fn a_thread_that_yields_lets_all_others_go_first() {
         let mut policy = with_threads(0, 1, 3);
-        let first = policy.next().expect("ready");
-        policy.yielded(first);
-        policy.ready(first);
-        let others = [policy.next(), policy.next()];
+        let first = policy.next_thread().expect("ready");
+        policy.on_yield(first);
+        policy.mark_ready(first);
+        let others = [policy.next_thread(), policy.next_thread()];
         assert!(!others.contains(&Some(first)));
-        assert_eq!(policy.next(), Some(first));
+        assert_eq!(policy.next_thread(), Some(first));
     }
 
     #[test]
@@ -148,9 +155,9 @@ mod tests {
         let mut policy = with_threads(1, 50, 2);
         let mut runs = [0; 2];
         for _ in 0..100 {
-            let slot = policy.next().expect("ready");
+            let slot = policy.next_thread().expect("ready");
             runs[slot as usize] += 1;
-            policy.ready(slot);
+            policy.mark_ready(slot);
         }
         assert!(runs.iter().all(|n| *n > 0), "{runs:?}");
     }
@@ -158,11 +165,11 @@ mod tests {
     #[test]
     fn a_thread_that_never_waits_drops_in_the_end() {
         let mut policy = with_threads(0, 1, 2);
-        let first = policy.next().expect("ready");
-        policy.ready(first);
-        let other_ran = (0..=2 * MAX_IN_A_ROW).any(|_| {
-            let slot = policy.next().expect("ready");
-            policy.ready(slot);
+        let first = policy.next_thread().expect("ready");
+        policy.mark_ready(first);
+        let other_ran = (0..=2 * MAX_CONSECUTIVE_STEPS).any(|_| {
+            let slot = policy.next_thread().expect("ready");
+            policy.mark_ready(slot);
             slot != first
         });
         assert!(other_ran);

@@ -1,8 +1,9 @@
-//! Threads run in a random order, and are now and then delayed.
+//! Implements a policy that runs threads in random order and occasionally delays them.
 //!
-//! In sparse virtual time two threads are rarely ready together, so a choice among the ready ones
-//! alone finds few races. At one point of choice in `delay_one_in` the running thread therefore
-//! sleeps, which lets the others overtake it in the middle of whatever it is doing.
+//! In simulated time, two threads are rarely runnable at the same moment, so a random order alone
+//! finds few races. The running thread is therefore put to sleep at one in `delay_one_in`
+//! scheduling points, on average. This lets other threads run in the middle of its current
+//! operation.
 
 use rand::{Rng, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
@@ -10,12 +11,14 @@ use rand_xoshiro::Xoshiro256PlusPlus;
 use super::Policy;
 use crate::sim::task::{Slot, Waiter};
 
-/// The shortest delay, in virtual nanoseconds.
-const DELAY_NS: u64 = 10_000;
-/// Delays are log-uniform over this many doublings: 10 µs to 10 ms.
-const DOUBLINGS: u64 = 10;
+/// Minimum delay, in simulated nanoseconds.
+const MIN_DELAY_NS: u64 = 10_000;
+/// Number of times that the minimum delay can be doubled. Delays are log-uniformly distributed
+/// between 10 µs and 10 ms.
+const DELAY_DOUBLINGS: u64 = 10;
 
-/// Uniform choice, with delays.
+/// A scheduling policy that picks a runnable thread uniformly at random, and occasionally delays
+/// the running thread.
 pub(crate) struct Random {
     rng: Xoshiro256PlusPlus,
     ready: Vec<Slot>,
@@ -24,7 +27,8 @@ pub(crate) struct Random {
 }
 
 impl Random {
-    /// `delay_one_in` is the mean number of points of choice between two delays; 0 for none.
+    /// Creates the policy. `delay_one_in` is the mean number of scheduling points between two
+    /// delays. A value of 0 disables delays.
     pub(crate) fn new(seed: u64, delay_one_in: u32) -> Self {
         let mut policy = Self {
             rng: Xoshiro256PlusPlus::seed_from_u64(seed),
@@ -32,33 +36,34 @@ impl Random {
             delay_one_in,
             points_until_delay: 0,
         };
-        policy.draw_gap();
+        policy.schedule_next_delay();
         policy
     }
 
-    /// A number below `bound`; the bias of 2⁻³² at most does not matter here.
+    /// Returns a random number below `bound`. The bias of at most 2⁻³² does not matter here.
     #[inline]
-    fn below(&mut self, bound: u64) -> u64 {
+    fn random_below(&mut self, bound: u64) -> u64 {
         ((self.rng.next_u64() >> 32) * bound) >> 32
     }
 
-    /// Uniform around the mean, which keeps the draw a plain integer.
-    fn draw_gap(&mut self) {
+    /// Chooses the number of scheduling points until the next delay. The distribution is uniform
+    /// around the mean, so that only integer arithmetic is needed.
+    fn schedule_next_delay(&mut self) {
         self.points_until_delay = match self.delay_one_in {
             0 => u32::MAX,
-            mean => 1 + self.below(2 * u64::from(mean) - 1) as u32,
+            mean => 1 + self.random_below(2 * u64::from(mean) - 1) as u32,
         };
     }
 
-    fn draw_delay(&mut self) -> u64 {
-        let base = DELAY_NS << self.below(DOUBLINGS);
-        base + self.below(base)
+    fn random_delay(&mut self) -> u64 {
+        let base = MIN_DELAY_NS << self.random_below(DELAY_DOUBLINGS);
+        base + self.random_below(base)
     }
 }
 
 impl Policy for Random {
     #[inline]
-    fn ready(&mut self, slot: Slot) {
+    fn mark_ready(&mut self, slot: Slot) {
         self.ready.push(slot);
     }
 
@@ -67,12 +72,12 @@ impl Policy for Random {
     }
 
     #[inline]
-    fn next(&mut self) -> Option<Slot> {
+    fn next_thread(&mut self) -> Option<Slot> {
         match self.ready.len() {
             0 => None,
             1 => self.ready.pop(),
             len => {
-                let index = self.below(len as u64) as usize;
+                let index = self.random_below(len as u64) as usize;
                 Some(self.ready.swap_remove(index))
             }
         }
@@ -83,12 +88,12 @@ impl Policy for Random {
             Self { ready: std::mem::take(&mut self.ready), ..Self::new(seed, self.delay_one_in) };
     }
 
-    fn pick(&mut self, waiting: &[Waiter]) -> usize {
-        self.below(waiting.len() as u64) as usize
+    fn pick_waiter(&mut self, waiters: &[Waiter]) -> usize {
+        self.random_below(waiters.len() as u64) as usize
     }
 
     #[inline]
-    fn delay(&mut self) -> Option<u64> {
+    fn next_delay(&mut self) -> Option<u64> {
         if self.delay_one_in == 0 {
             return None;
         }
@@ -96,8 +101,8 @@ impl Policy for Random {
         if self.points_until_delay > 0 {
             return None;
         }
-        self.draw_gap();
-        Some(self.draw_delay())
+        self.schedule_next_delay();
+        Some(self.random_delay())
     }
 }
 
@@ -108,27 +113,30 @@ mod tests {
     #[test]
     fn delays_come_about_as_often_as_asked_and_within_their_range() {
         let mut policy = Random::new(7, 50);
-        let delays: Vec<u64> = (0..100_000).filter_map(|_| policy.delay()).collect();
+        let delays: Vec<u64> = (0..100_000).filter_map(|_| policy.next_delay()).collect();
         assert!((1_800..2_200).contains(&delays.len()), "{} delays", delays.len());
-        assert!(delays.iter().all(|d| (10_000..10_240_000).contains(d)));
-        assert!(delays.iter().any(|d| *d < 20_000) && delays.iter().any(|d| *d > 5_000_000));
+        assert!(delays.iter().all(|delay| (10_000..10_240_000).contains(delay)));
+        assert!(
+            delays.iter().any(|delay| *delay < 20_000)
+                && delays.iter().any(|delay| *delay > 5_000_000)
+        );
     }
 
     #[test]
     fn no_delays_when_switched_off() {
         let mut policy = Random::new(7, 0);
-        assert!((0..10_000).all(|_| policy.delay().is_none()));
+        assert!((0..10_000).all(|_| policy.next_delay().is_none()));
     }
 
     #[test]
     fn every_ready_thread_is_chosen_sooner_or_later() {
         let mut policy = Random::new(1, 0);
-        let mut firsts = [0; 4];
+        let mut first_counts = [0; 4];
         for _ in 0..400 {
-            (0..4).for_each(|slot| policy.ready(slot));
-            firsts[policy.next().expect("four are ready") as usize] += 1;
-            while policy.next().is_some() {}
+            (0..4).for_each(|slot| policy.mark_ready(slot));
+            first_counts[policy.next_thread().expect("four are ready") as usize] += 1;
+            while policy.next_thread().is_some() {}
         }
-        assert!(firsts.iter().all(|n| *n > 50), "{firsts:?}");
+        assert!(first_counts.iter().all(|n| *n > 50), "{first_counts:?}");
     }
 }

@@ -1,9 +1,10 @@
-//! Durable broadcast: each server delivers every message once, also after a crash.
+//! Defines the API of the durable broadcast lab. Each server must deliver every message exactly
+//! once, even after a crash.
 
 use labapi::Contract;
 use serde::{Deserialize, Serialize};
 
-/// The contract of one server.
+/// The contract that each broadcast server implements.
 pub struct Broadcast;
 
 impl Contract for Broadcast {
@@ -14,10 +15,10 @@ impl Contract for Broadcast {
     type Event = Delivered;
 }
 
-/// Broadcasts a message. It returns when every server has delivered it.
+/// A request to broadcast a message. The call returns when every server has delivered the message.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Post(pub u64);
 
-/// A server has delivered a message.
+/// The event that a server emits when it delivers a message.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Delivered(pub u64);

@@ -1,4 +1,5 @@
-//! Durable broadcast: a message is sent until it is acknowledged, and saved when it is delivered.
+//! Implements the reference solution of durable broadcast. A server resends each message until the
+//! receiver acknowledges it, and persists each message that it delivers.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -40,7 +41,7 @@ impl Object<Broadcast> for Server {
     }
 }
 
-/// The reference solution.
+/// Returns the reference solution as a submission.
 pub fn submission() -> contracts::Submission {
     contracts::Submission::new("reference").implement::<Broadcast, _>(Server::new)
 }

@@ -1,4 +1,5 @@
-//! The reference Raft with leases, which are kept by reading its messages.
+//! Adds leader leases to the reference Raft. The wrapper tracks the leases by inspecting Raft's RPC
+//! messages.
 
 use std::sync::Arc;
 
@@ -12,52 +13,59 @@ use labrpc::{Answer, Carrier, ClientEnd, Server, Service};
 use labrt::sync::Mutex;
 use labrt::time::{Duration, Instant};
 
-/// For so long after a leader's message, a follower gives no vote. It is Raft's shortest election
-/// timeout, so the follower does not start an election either.
-const PROMISE: Duration = Duration::from_millis(350);
-/// Less than 0.9 / 1.1 of the promise: the leader's clock may be slow, and a follower's fast.
-const LEASE: Duration = Duration::from_millis(280);
+/// Time after a leader's message during which a follower promises not to vote. This value equals
+/// Raft's minimum election timeout, so the follower does not start an election during this time
+/// either.
+const NO_VOTE_PERIOD: Duration = Duration::from_millis(350);
+/// Duration of a leader's lease. It is less than 0.9 / 1.1 of `NO_VOTE_PERIOD`, because the
+/// leader's clock may run slow while a follower's clock runs fast.
+const LEASE_DURATION: Duration = Duration::from_millis(280);
 
-/// For each server, the term and the sending time of the latest AppendEntries that it has answered.
-type Answered = Arc<Mutex<Vec<Option<(Term, Instant)>>>>;
+/// For each server, the term and the send time of the latest `AppendEntries` request that the
+/// server has answered.
+type LatestAcks = Arc<Mutex<Vec<Option<(Term, Instant)>>>>;
 
-/// A Raft that knows for how long it leads.
+/// A Raft server that tracks a lease, during which no other server can become leader.
 #[derive(Debug)]
 pub struct Leasing {
     raft: Arc<kv_raft::Server>,
-    answered: Answered,
-    /// When the promise to the leader ends. Held while a request is handled.
-    promised: Mutex<Instant>,
+    answered: LatestAcks,
+    /// The time until which this server has promised the leader not to vote. The lock is held while
+    /// an RPC is handled.
+    no_vote_until: Mutex<Instant>,
 }
 
 impl Leasing {
-    /// Whether nobody else can have been elected since this server won `term`.
+    /// Returns whether this server still holds its lease for `term`. If so, no other server can
+    /// have been elected since this server won `term`.
     pub(crate) fn still_leads(&self, term: Term) -> bool {
         let answered = self.answered.lock().clone();
-        let holds = |(of, at): &&(Term, Instant)| *of == term && at.elapsed() < LEASE;
-        let promises = answered.iter().flatten().filter(holds).count();
+        let is_fresh = |(ack_term, sent): &&(Term, Instant)| {
+            *ack_term == term && sent.elapsed() < LEASE_DURATION
+        };
+        let promises = answered.iter().flatten().filter(is_fresh).count();
         promises >= answered.len() / 2 && self.raft.state() == (term, true)
     }
 
     fn append_entries(&self, raft: &Server, args: &AppendEntriesArgs) -> AppendEntriesReply {
-        let mut promised = self.promised.lock();
+        let mut no_vote_until = self.no_vote_until.lock();
         if args.term >= self.raft.state().0 {
-            *promised = Instant::now() + PROMISE;
+            *no_vote_until = Instant::now() + NO_VOTE_PERIOD;
         }
-        call(raft, APPEND_ENTRIES, args)
+        call_handler(raft, APPEND_ENTRIES, args)
     }
 
     fn request_vote(&self, raft: &Server, args: &RequestVoteArgs) -> RequestVoteReply {
-        let promised = self.promised.lock();
-        if Instant::now() < *promised {
+        let no_vote_until = self.no_vote_until.lock();
+        if Instant::now() < *no_vote_until {
             return RequestVoteReply { term: self.raft.state().0, vote_granted: false };
         }
-        call(raft, REQUEST_VOTE, args)
+        call_handler(raft, REQUEST_VOTE, args)
     }
 }
 
-/// Calls a handler of the Raft in this process.
-fn call<R: serde::de::DeserializeOwned>(
+/// Calls an RPC handler of the wrapped Raft server directly, without using the network.
+fn call_handler<R: serde::de::DeserializeOwned>(
     raft: &Server,
     method: &str,
     args: &impl serde::Serialize,
@@ -66,11 +74,12 @@ fn call<R: serde::de::DeserializeOwned>(
     decode(&raft.handle(method, &request).expect("Raft serves it")).expect("a reply of ours")
 }
 
-/// The way to one peer, which notes the AppendEntries that it answers.
+/// The connection to one peer. It records the latest `AppendEntries` request that the peer has
+/// answered.
 struct Link {
     peer: ServerId,
     end: ClientEnd,
-    answered: Answered,
+    answered: LatestAcks,
 }
 
 impl Carrier for Link {
@@ -96,10 +105,11 @@ impl Snapshots for Leasing {
             ClientEnd::over(end.name().to_owned(), Arc::new(link))
         };
         let peers = config.peers.iter().enumerate().map(link).collect();
-        // It may have made a promise just before it crashed.
-        let promised = Mutex::new(Instant::now() + PROMISE);
+        // Start with an active promise not to vote, because the server may have made such a promise
+        // just before it crashed.
+        let no_vote_until = Mutex::new(Instant::now() + NO_VOTE_PERIOD);
         let raft = kv_raft::Server::make_with_snapshots(Config { peers, ..config });
-        Arc::new(Self { raft, answered, promised })
+        Arc::new(Self { raft, answered, no_vote_until })
     }
 
     fn snapshot(&self, snapshot: Snapshot) {
@@ -128,10 +138,11 @@ impl Raft for Leasing {
         let services = || Arc::clone(&self.raft).services();
         let raft = || services().into_iter().fold(Server::new(), Server::service);
         let (voter, follower) = ((self.clone(), raft()), (self.clone(), raft()));
-        let ours = Service::new(SERVICE)
+        let overrides = Service::new(SERVICE)
             .method("RequestVote", move |args| voter.0.request_vote(&voter.1, &args))
             .method("AppendEntries", move |args| follower.0.append_entries(&follower.1, &args));
-        // Of two methods with one name, the later one counts.
-        services().into_iter().chain([ours]).collect()
+        // Put the overriding service last, because a later method replaces an earlier method with
+        // the same name.
+        services().into_iter().chain([overrides]).collect()
     }
 }

@@ -1,8 +1,12 @@
-//! Holds up a worker in the middle of writing a file, until the judge lets it go on.
+//! Pauses a worker while it writes a file, until the judge lets the worker continue.
 //!
-//! The first process that gets there follows the first of the judge's plans, the second the second,
-//! and all others go on. A process says in a link in the judge's folder that it is held up, and
-//! looks there for leave to go on: it must not write while it is held up in writing.
+//! The judge provides a list of plans, and each plan is a list of pause points. The first process
+//! that reaches a pause point follows the first plan, the second process follows the second plan,
+//! and so on. When no plan is left, processes are not paused.
+//!
+//! A paused process reports its state by creating a symlink in the judge's folder, because it must
+//! not write to a file during a paused write. It then polls that folder for a file that allows it
+//! to continue.
 
 use std::collections::BTreeSet;
 use std::os::unix::fs::symlink;
@@ -14,108 +18,116 @@ use std::{fs, process, thread};
 use labrt::disk::{Disk, Held};
 use serde::{Deserialize, Serialize};
 
-/// How often a process that is held up looks whether it may go on.
-const TICK: Duration = Duration::from_millis(5);
+/// Interval at which a paused process checks whether it may continue.
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// When which process is held up.
+/// Specifies which worker processes are paused while they write files, and at which points.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Hold {
-    /// Where it says so.
+    /// The folder in which a worker reports that it is paused, and in which the judge allows it to
+    /// continue.
     pub folder: PathBuf,
-    /// It begins with a map of the file of this name, or a reduce of this key.
+    /// The input file name or the key that enables pausing. A worker can be paused only after it
+    /// has called map on this file or reduce on this key.
     pub after: String,
-    /// For each process, one after the other: where it is held up.
+    /// One list of pause points for each worker process, in the order in which the processes reach
+    /// their first pause point.
     pub plans: Vec<Vec<Stop>>,
 }
 
-/// A moment in the first write to a file. The first stop of a plan is in the first file that the
-/// process writes, the second in the second.
+/// A point at which a worker is paused during its first write to a file. The first stop of a plan
+/// applies to the first file that the process writes, the second stop to the second file, and so
+/// on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Stop {
-    /// The file is open, and there is nothing in it.
+    /// The file is open but still empty.
     Before,
-    /// Half of what is to be written is there.
+    /// Half of the bytes of the write are in the file.
     Half,
 }
 
 impl Hold {
-    /// The process that is held up at a stop of a plan, both counted from 0; none before it is.
+    /// Returns the ID of the process that is paused at stop number `stop` of plan number `plan`,
+    /// both counted from 0. Returns `None` if no process has reached that stop yet.
     pub fn held(&self, plan: usize, stop: usize) -> Option<u32> {
-        let place = fs::read_link(place(&self.folder, "held", plan, stop)).ok()?;
-        place.to_str()?.parse().ok()
+        let target = fs::read_link(marker_path(&self.folder, "held", plan, stop)).ok()?;
+        target.to_str()?.parse().ok()
     }
 
-    /// Lets the process go on that is held up at a stop, or will be.
+    /// Allows the process at the given stop to continue. This also works before a process has
+    /// reached the stop.
     ///
     /// # Errors
-    /// When nothing can be written to the folder.
+    /// Fails if the folder is not writable.
     pub fn let_go(&self, plan: usize, stop: usize) -> std::io::Result<()> {
-        fs::write(place(&self.folder, "goes", plan, stop), "")
+        fs::write(marker_path(&self.folder, "goes", plan, stop), "")
     }
 }
 
-fn place(folder: &Path, what: &str, plan: usize, stop: usize) -> PathBuf {
-    folder.join(format!("{what}-{plan}-{stop}"))
+fn marker_path(folder: &Path, prefix: &str, plan: usize, stop: usize) -> PathBuf {
+    folder.join(format!("{prefix}-{plan}-{stop}"))
 }
 
-/// The disk of a worker that may be held up.
-pub(super) struct Holding {
+/// A `Disk` hook that pauses a worker's file writes as a `Hold` specifies.
+pub(super) struct PausingDisk {
     hold: Hold,
     state: Mutex<State>,
 }
 
 #[derive(Default)]
 struct State {
-    /// Whether the call has come after which it begins.
-    began: bool,
-    /// The files that have been written since.
-    files: BTreeSet<u64>,
-    /// The plan that this process follows.
+    /// Whether the worker has made the map or reduce call that enables pausing (see `Hold::after`).
+    is_enabled: bool,
+    /// The inode numbers of the files that were written since pausing was enabled.
+    written_inodes: BTreeSet<u64>,
+    /// Index of the plan (a list of pause points) that this process follows.
     plan: Option<usize>,
 }
 
-impl Holding {
+impl PausingDisk {
     pub(super) fn new(hold: Hold) -> Self {
         Self { hold, state: Mutex::default() }
     }
 
-    /// A function is called for this file or key.
-    pub(super) fn calls(&self, name: &str) {
+    /// Records a map call for the file `name` or a reduce call for the key `name`. Enables pausing
+    /// if the name matches `Hold::after`.
+    pub(super) fn record_call(&self, name: &str) {
         if Path::new(name).file_name().is_some_and(|name| name == self.hold.after.as_str()) {
-            self.state.lock().unwrap_or_else(PoisonError::into_inner).began = true;
+            self.state.lock().unwrap_or_else(PoisonError::into_inner).is_enabled = true;
         }
     }
 
-    /// Where the process is, if it is held up at its `stop`: then it has said so.
-    fn is_held(&self, plan: usize, stop: usize) -> bool {
-        let place = place(&self.hold.folder, "held", plan, stop);
-        symlink(process::id().to_string(), place).is_ok()
+    /// Claims the given stop for this process, by creating a symlink whose target is the process
+    /// ID. Returns `false` if that fails, for example because another process has claimed the stop.
+    fn try_claim_stop(&self, plan: usize, stop: usize) -> bool {
+        let path = marker_path(&self.hold.folder, "held", plan, stop);
+        symlink(process::id().to_string(), path).is_ok()
     }
 }
 
-impl Disk for &'static Holding {
+impl Disk for &'static PausingDisk {
     fn holds_up(&self, inode: u64, bytes: usize) -> Option<Held> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        if !state.began || !state.files.insert(inode) {
+        if !state.is_enabled || !state.written_inodes.insert(inode) {
             return None;
         }
-        let stop = state.files.len() - 1;
+        let stop = state.written_inodes.len() - 1;
         let plans = &self.hold.plans;
         if stop == 0 {
-            state.plan = (0..plans.len()).find(|plan| self.is_held(*plan, 0));
+            state.plan = (0..plans.len()).find(|plan| self.try_claim_stop(*plan, 0));
         }
         let plan = state.plan?;
-        let at = *plans[plan].get(stop)?;
-        if stop > 0 && !self.is_held(plan, stop) {
+        let pause_point = *plans[plan].get(stop)?;
+        if stop > 0 && !self.try_claim_stop(plan, stop) {
             return None;
         }
-        let goes = place(&self.hold.folder, "goes", plan, stop);
+        let resume_marker = marker_path(&self.hold.folder, "goes", plan, stop);
         let wait = move || {
-            while !goes.exists() {
-                thread::sleep(TICK);
+            while !resume_marker.exists() {
+                thread::sleep(POLL_INTERVAL);
             }
         };
-        let after = if at == Stop::Half { bytes / 2 } else { 0 };
+        let after = if pause_point == Stop::Half { bytes / 2 } else { 0 };
         Some(Held { after, wait: Box::new(wait) })
     }
 }

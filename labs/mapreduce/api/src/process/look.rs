@@ -1,8 +1,9 @@
-//! Tells the judge what the threads of a coordinator or a worker wait for, when it asks.
+//! Sends the judge, on request, a dump that shows what the threads of a coordinator or a worker are
+//! waiting for.
 //!
-//! They live on the real clock and use the standard library's threads and locks, so nobody knows by
-//! himself where they are. A thread of ours looks now and then who rests, and interrupts them all
-//! when the judge wants to know.
+//! These processes run on the real clock and use the standard library's threads and locks, so the
+//! runtime does not track their threads. Instead, a background thread periodically samples which
+//! threads are blocked. It interrupts all threads when the judge requests a dump.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -14,70 +15,74 @@ use labrt::survey::Survey;
 use labrt::waits::Thread;
 use serde::{Deserialize, Serialize};
 
-/// How often it is looked who rests.
-const EVERY: Duration = Duration::from_millis(250);
-/// The longest answer, in bytes: several times what a thousand threads take.
-const MOST_BYTES: u64 = 1 << 20;
+/// Interval at which the background thread samples which threads are blocked.
+const SAMPLE_INTERVAL: Duration = Duration::from_millis(250);
+/// Maximum size of a thread dump, in bytes. This is several times the size of a dump of a thousand
+/// threads.
+const MAX_DUMP_BYTES: u64 = 1 << 20;
 
-/// Where the judge asks, and is answered.
+/// A folder through which the judge requests thread dumps from the processes of a job, and receives
+/// the dumps.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct DumpFolder {
-    /// A folder of the judge's.
+    /// Path of the folder, which belongs to the judge.
     pub folder: PathBuf,
 }
 
-/// Answer of a process.
+/// The thread dump that a process writes for the judge.
 #[derive(Serialize, Deserialize)]
 struct Seen {
-    /// Nanoseconds on the clock of what the threads say.
+    /// Time of the dump in nanoseconds, on the same clock as the times in `threads`.
     now: u64,
     threads: Vec<Thread>,
 }
 
 impl DumpFolder {
-    /// Asks all processes. Each answers once.
+    /// Requests a thread dump from all processes. Each process writes its dump once.
     ///
     /// # Errors
-    /// When nothing can be written to the folder.
+    /// Fails if the folder is not writable.
     pub fn ask(&self) -> io::Result<()> {
-        fs::write(self.asked(), "")
+        fs::write(self.request_path(), "")
     }
 
-    /// Returns the answer of a process, and the time at which it was given; none before there is
-    /// one.
+    /// Returns the time and the threads of the dump of the process with ID `process`. Returns
+    /// `None` if that process has not written a dump yet.
     pub fn answer(&self, process: u32) -> Option<(Duration, Vec<Thread>)> {
-        // Any process of the job can write there, so this only ever explains a failure.
-        let answer = files::bytes(&self.told(process), MOST_BYTES, Links::Refused).ok()?;
+        // The dump is untrusted, because any process of the job can write to this folder. It is
+        // therefore used only to explain a failure.
+        let answer = files::bytes(&self.dump_path(process), MAX_DUMP_BYTES, Links::Refused).ok()?;
         let Seen { now, threads } = serde_json::from_slice(&answer).ok()?;
         Some((Duration::from_nanos(now), threads))
     }
 
-    /// Answers in this process, when it is asked.
+    /// Spawns a background thread that writes this process's thread dump when the judge requests
+    /// it.
     pub(super) fn listen(self) {
         thread::spawn(move || {
             let mut survey = Survey::default();
-            while !self.asked().exists() {
+            while !self.request_path().exists() {
                 survey.look();
-                thread::sleep(EVERY);
+                thread::sleep(SAMPLE_INTERVAL);
             }
             let threads = without_our_places(survey.threads());
             let now = u64::try_from(survey.now().as_nanos()).unwrap_or(u64::MAX);
-            // Who cannot write has nothing to say.
-            let _ = publish(&self.told(process::id()), &Seen { now, threads });
+            // Ignore a write error. The judge then gets no dump from this process.
+            let _ = write_atomically(&self.dump_path(process::id()), &Seen { now, threads });
         });
     }
 
-    fn asked(&self) -> PathBuf {
+    fn request_path(&self) -> PathBuf {
         self.folder.join("where")
     }
 
-    fn told(&self, process: u32) -> PathBuf {
+    fn dump_path(&self, process: u32) -> PathBuf {
         self.folder.join(format!("there-{process}"))
     }
 }
 
-fn publish(place: &Path, seen: &Seen) -> io::Result<()> {
-    let part = place.with_extension("part");
-    fs::write(&part, serde_json::to_vec(seen)?)?;
-    fs::rename(part, place)
+fn write_atomically(path: &Path, dump: &Seen) -> io::Result<()> {
+    let temp_path = path.with_extension("part");
+    fs::write(&temp_path, serde_json::to_vec(dump)?)?;
+    fs::rename(temp_path, path)
 }

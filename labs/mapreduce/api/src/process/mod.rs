@@ -1,11 +1,11 @@
-//! A process of a MapReduce job: a coordinator or a worker of the submission.
+//! Runs a submission's coordinator or worker as one process of a MapReduce job.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`wire`] | messages between a worker's application and the judge |
-//! | `remote` | an application that asks the judge for each call |
-//! | [`hold`] | a worker that is held up in the middle of writing a file |
-//! | [`look`] | what the process's threads wait for, told to the judge |
+//! | [`wire`] | the messages between a worker's application and the judge |
+//! | `remote` | an application that forwards each map or reduce call to the judge |
+//! | [`hold`] | pauses a worker while it writes a file |
+//! | [`look`] | reports to the judge what the process's threads are waiting for |
 
 #![allow(
     clippy::disallowed_methods,
@@ -32,96 +32,103 @@ use rustix::process::{Resource, Rlimit, setrlimit};
 use serde::{Deserialize, Serialize};
 
 use crate::{Application, Coordinator, Error, Job, Worker, Workplace};
-use hold::{Hold, Holding};
+use hold::{Hold, PausingDisk};
 use look::DumpFolder;
-use remote::Remote;
+use remote::RemoteApplication;
 
-/// How often a coordinator's process asks whether the job is done.
-const ASK: Duration = Duration::from_millis(50);
+/// Interval at which the coordinator's process checks whether the job is done.
+const DONE_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Error of a worker that should run an application which is not there.
-const NO_CREDIT: &str =
+/// Error message for a worker that must run the `credit` application, if the submission does not
+/// provide that application.
+const MISSING_CREDIT_APP: &str =
     "the submission has no application of its own: add it with `Submission::credit`";
 
-/// The kind of the contract.
+/// The unique name of the MapReduce contract.
 pub const KIND: &str = "map-reduce";
 
-/// A MapReduce.
+/// A submission's MapReduce implementation, which consists of a coordinator and a worker.
 #[derive(Clone, Copy, Debug)]
 pub struct MapReduce {
-    /// [`Coordinator::make`].
+    /// The function that creates the coordinator. It calls [`Coordinator::make`].
     pub coordinator: fn(Job) -> Result<Box<dyn Coordinator>, Error>,
-    /// The worker.
+    /// The main function of a worker process.
     pub worker: Worker,
 }
 
-/// Adds a MapReduce to `submission`, with its application `credit` if it has one.
+/// Registers a MapReduce implementation in `submission`, together with the optional `credit`
+/// application.
 pub fn implement(
     submission: Submission,
-    of: MapReduce,
+    map_reduce: MapReduce,
     credit: Option<Arc<dyn Application>>,
 ) -> Submission {
     let program: Program = Arc::new(move |instructions, judge| {
-        serde_json::from_str::<Part>(instructions)?.play(of, credit.clone(), judge)
+        serde_json::from_str::<Part>(instructions)?.run(map_reduce, credit.clone(), judge)
     });
     submission.provide(KIND, program)
 }
 
-/// Instructions for such a process.
+/// The judge's instructions for one coordinator or worker process.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Part {
-    /// Where the judge asks what its threads wait for.
+    /// The folder through which the judge requests a dump of the process's threads.
     pub look: DumpFolder,
-    /// Role of the process.
+    /// Whether the process runs as the coordinator or as a worker, with the settings for that role.
     pub role: Role,
 }
 
-/// Role of such a process.
+/// The role of a process in a MapReduce job: coordinator or worker.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Role {
-    /// The job's coordinator.
+    /// The process runs the job's coordinator.
     Coordinator(CoordinatorConfig),
-    /// One of its workers.
+    /// The process runs one of the job's workers.
     Worker(Place),
 }
 
-/// Instructions for a coordinator: a [`Job`], and more.
+/// The settings of a coordinator process. They consist of the fields of a [`Job`] and the path of a
+/// file that signals readiness.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct CoordinatorConfig {
-    /// The job's input.
+    /// The job's input files.
     pub files: Vec<PathBuf>,
-    /// How many reduce tasks it has.
+    /// Number of reduce tasks.
     pub reduces: u32,
-    /// Where intermediate and output files go.
+    /// The folder for intermediate files and output files.
     pub folder: PathBuf,
-    /// Where workers reach it.
+    /// Path of the Unix-domain socket on which the coordinator listens.
     pub socket: PathBuf,
-    /// After so long a task goes to another worker.
+    /// Time after which an unfinished task is reassigned to another worker.
     pub reissue_after: Duration,
-    /// A file that it creates once workers can be started.
+    /// Path of a file that the coordinator's process creates to signal that workers can be started.
     pub ready: PathBuf,
 }
 
-/// Instructions for a worker.
+/// The settings of a worker process.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Place {
-    /// Whether it runs the submission's application `credit`; else it asks the judge for each call.
+    /// Whether the worker runs the submission's `credit` application. If `false`, the worker
+    /// forwards each map and reduce call to the judge.
     pub credit: bool,
-    /// Where intermediate and output files go.
+    /// The folder for intermediate files and output files.
     pub folder: PathBuf,
-    /// Where it reaches its coordinator.
+    /// Path of the Unix-domain socket on which the coordinator listens.
     pub socket: PathBuf,
-    /// The longest file that it can write, in bytes: what is longer meets a full disk.
+    /// Maximum size of a file that the worker can write, in bytes. A write beyond this limit fails,
+    /// which simulates a full disk.
     pub disk_bytes: Option<u64>,
-    /// When it is held up while it writes a file; never, if there is nothing.
+    /// Specifies when to pause the worker while it writes a file. If `None`, the worker is never
+    /// paused.
     pub hold: Option<Hold>,
 }
 
 impl Part {
-    /// Plays the role to its end. `judge` is the connection that a worker's application may need.
-    fn play(
+    /// Runs the coordinator or the worker until it finishes. `judge` is the connection through
+    /// which a worker's application can call the judge.
+    fn run(
         self,
-        of: MapReduce,
+        map_reduce: MapReduce,
         credit: Option<Arc<dyn Application>>,
         judge: OwnedFd,
     ) -> Result<(), Error> {
@@ -129,45 +136,47 @@ impl Part {
         match self.role {
             Role::Coordinator(config) => {
                 let ready = config.ready.clone();
-                let coordinator = (of.coordinator)(config.job())?;
+                let coordinator = (map_reduce.coordinator)(config.into_job())?;
                 fs::write(ready, "")?;
                 while !coordinator.done()? {
-                    sleep(ASK);
+                    sleep(DONE_POLL_INTERVAL);
                 }
                 Ok(())
             }
-            Role::Worker(place) => {
-                if let Some(bytes) = place.disk_bytes {
-                    fill_disk(bytes)?;
+            Role::Worker(config) => {
+                if let Some(bytes) = config.disk_bytes {
+                    limit_file_size(bytes)?;
                 }
-                let app: Arc<dyn Application> = if place.credit {
-                    credit.ok_or(NO_CREDIT)?
+                let app: Arc<dyn Application> = if config.credit {
+                    credit.ok_or(MISSING_CREDIT_APP)?
                 } else {
-                    let holding = place.hold.map(|hold| &*Box::leak(Box::new(Holding::new(hold))));
-                    if let Some(holding) = holding {
-                        disk::set(holding);
+                    let pausing_disk =
+                        config.hold.map(|hold| &*Box::leak(Box::new(PausingDisk::new(hold))));
+                    if let Some(pausing_disk) = pausing_disk {
+                        disk::set(pausing_disk);
                     }
-                    Arc::new(Remote::new(judge, holding)?)
+                    Arc::new(RemoteApplication::new(judge, pausing_disk)?)
                 };
-                (of.worker)(app, Workplace { folder: place.folder, socket: place.socket })
+                (map_reduce.worker)(app, Workplace { folder: config.folder, socket: config.socket })
             }
         }
     }
 }
 
 impl CoordinatorConfig {
-    fn job(self) -> Job {
+    fn into_job(self) -> Job {
         let Self { files, reduces, folder, socket, reissue_after, ready: _ } = self;
         Job { files, reduces, folder, socket, reissue_after }
     }
 }
 
-/// From now on no file that this process writes can become longer than `bytes`: writing on is an
-/// error, as on a full disk.
-fn fill_disk(bytes: u64) -> Result<(), Error> {
+/// Limits the files that this process writes to a size of `bytes`. A write beyond the limit fails,
+/// as on a full disk.
+fn limit_file_size(bytes: u64) -> Result<(), Error> {
     let mut signals = SigSet::empty();
     signals.add(Signal::SIGXFSZ);
-    // Threads inherit it, and with it the write fails instead of ending the process.
+    // Block `SIGXFSZ`, so that a write beyond the limit fails instead of killing the process. New
+    // threads inherit the signal mask.
     signals.thread_block()?;
     setrlimit(Resource::Fsize, Rlimit { current: Some(bytes), maximum: Some(bytes) })?;
     Ok(())

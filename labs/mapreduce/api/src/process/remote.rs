@@ -1,4 +1,4 @@
-//! The application of a worker whose functions are the judge's.
+//! Implements a MapReduce application whose map and reduce functions run in the judge's process.
 
 use std::collections::BTreeMap;
 use std::os::fd::OwnedFd;
@@ -10,80 +10,91 @@ use labrt::sync::Mutex;
 use labrt::thread;
 use protocol::node::frame::{Channel, Sender as Frames};
 
-use super::hold::Holding;
+use super::hold::PausingDisk;
 use super::wire::{Answer, Call, Function, Part};
 use crate::{Application, Error, Values};
 
-/// Asks the judge for each call. It knows nothing of what is computed.
-pub(super) struct Remote {
-    to: Mutex<Calls>,
-    waiting: Waiting,
-    /// What may hold up writes after a call.
-    holding: Option<&'static Holding>,
+/// An application that forwards each map and reduce call to the judge. The worker process therefore
+/// does not know what the functions compute.
+pub(super) struct RemoteApplication {
+    sender: Mutex<CallSender>,
+    pending_calls: PendingCalls,
+    /// The disk hook that may pause the worker's writes after a map or reduce call.
+    pausing_disk: Option<&'static PausingDisk>,
 }
 
-struct Calls {
+struct CallSender {
     judge: Frames<UnixStream>,
-    made: u64,
+    call_count: u64,
 }
 
-/// Callers that wait for answers, by the numbers of the calls.
-type Waiting = Arc<Mutex<BTreeMap<u64, Sender<Part>>>>;
+/// The channels of the callers that are waiting for an answer from the judge, by call number.
+type PendingCalls = Arc<Mutex<BTreeMap<u64, Sender<Part>>>>;
 
-impl Remote {
-    /// `judge` is this process's end of its connection.
-    pub(super) fn new(judge: OwnedFd, holding: Option<&'static Holding>) -> Result<Self, Error> {
+impl RemoteApplication {
+    /// Creates the application and spawns a thread that receives the judge's answers. `judge` is
+    /// this process's end of the connection to the judge.
+    pub(super) fn new(
+        judge: OwnedFd,
+        pausing_disk: Option<&'static PausingDisk>,
+    ) -> Result<Self, Error> {
         let judge = UnixStream::from(judge);
-        let waiting = Waiting::default();
-        let (mut from, judge) = Channel::new(judge.try_clone()?, judge).split();
-        let all = Arc::clone(&waiting);
+        let pending_calls = PendingCalls::default();
+        let (mut receiver, judge) = Channel::new(judge.try_clone()?, judge).split();
+        let callers = Arc::clone(&pending_calls);
         thread::spawn(move || {
-            while let Ok(Answer { number, part }) = from.receive() {
-                if let Some(caller) = all.lock().get(&number) {
+            while let Ok(Answer { number, part }) = receiver.receive() {
+                if let Some(caller) = callers.lock().get(&number) {
                     let _ = caller.send(part);
                 }
             }
-            // Nobody else answers.
-            all.lock().clear();
+            // The connection is closed, so no more answers can arrive. Drop the senders to wake up
+            // the waiting callers.
+            callers.lock().clear();
         });
-        Ok(Self { to: Mutex::new(Calls { judge, made: 0 }), waiting, holding })
+        Ok(Self {
+            sender: Mutex::new(CallSender { judge, call_count: 0 }),
+            pending_calls,
+            pausing_disk,
+        })
     }
 
-    /// Calls `function`, hands on what it emits, and gives what it returns.
+    /// Calls `function` in the judge, passes the emitted pairs to `emit`, and returns the
+    /// function's result.
     fn call(&self, function: Function, emit: &mut dyn FnMut(&str, &str)) -> Result<String, Error> {
-        let (number, answers) = self.begin(function)?;
-        let end = loop {
+        let (number, answers) = self.send_call(function)?;
+        let result = loop {
             match answers.recv() {
                 Ok(Part::Emitted(pairs)) => pairs.iter().for_each(|(key, value)| emit(key, value)),
                 Ok(Part::Returned(value)) => break Ok(value),
-                Ok(Part::Refused(why)) => break Err(why.into()),
+                Ok(Part::Refused(reason)) => break Err(reason.into()),
                 Err(_) => break Err("the test no longer answers".into()),
             }
         };
-        self.waiting.lock().remove(&number);
-        end
+        self.pending_calls.lock().remove(&number);
+        result
     }
 
-    fn begin(&self, function: Function) -> Result<(u64, Receiver<Part>), Error> {
+    fn send_call(&self, function: Function) -> Result<(u64, Receiver<Part>), Error> {
         if let (
-            Some(holding),
+            Some(pausing_disk),
             Function::Map { file: name, .. } | Function::Reduce { key: name, .. },
-        ) = (self.holding, &function)
+        ) = (self.pausing_disk, &function)
         {
-            holding.calls(name);
+            pausing_disk.record_call(name);
         }
-        let (answer, answers) = unbounded();
-        let mut to = self.to.lock();
-        to.made += 1;
-        let number = to.made;
-        self.waiting.lock().insert(number, answer);
-        let sent = to.judge.send(&Call { number, function });
-        sent.map_err(|error| format!("cannot ask the test: {error}"))?;
+        let (answer_sender, answers) = unbounded();
+        let mut sender = self.sender.lock();
+        sender.call_count += 1;
+        let number = sender.call_count;
+        self.pending_calls.lock().insert(number, answer_sender);
+        let result = sender.judge.send(&Call { number, function });
+        result.map_err(|error| format!("cannot ask the test: {error}"))?;
         Ok((number, answers))
     }
 }
 
-impl Application for Remote {
+impl Application for RemoteApplication {
     fn map(
         &self,
         file: &str,

@@ -1,54 +1,56 @@
-//! Messages between a worker's process and the judge, when the worker's application is a probe.
+//! Defines the messages between a worker's process and the judge, for tests in which the judge runs
+//! the map and reduce functions.
 //!
-//! They travel as [frames](protocol::node::frame). A process may have several calls under way, told
-//! apart by their numbers.
+//! The messages are sent as [frames](protocol::node::frame). A process may have several calls in
+//! progress, and identifies each call by its number.
 
 use serde::{Deserialize, Serialize};
 
-/// A call of one of the application's functions.
+/// A worker's request that the judge run the application's map or reduce function.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Call {
-    /// Number of the call, another one for each call of the process.
+    /// The call's ID, which is unique within the worker process.
     pub number: u64,
-    /// Function that is called.
+    /// The function to call, with its arguments.
     pub function: Function,
 }
 
-/// A function of the application, with its arguments.
+/// The application's map or reduce function, together with the arguments of one call.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Function {
-    /// Maps an input file.
+    /// A call of the map function on one input file.
     Map {
-        /// Name of the file.
+        /// Name of the input file.
         file: String,
-        /// Text of the file.
+        /// Contents of the input file.
         contents: String,
     },
-    /// Reduces the values of a key.
+    /// A call of the reduce function on the values of one key.
     Reduce {
-        /// The key.
+        /// The key to reduce.
         key: String,
-        /// All values that were emitted for it.
+        /// All values that were emitted for the key.
         values: Vec<String>,
     },
 }
 
-/// One part of the answer to a call.
+/// A message with one part of the judge's answer to a map or reduce call.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Answer {
-    /// Number of the call.
+    /// The ID of the call that this message answers.
     pub number: u64,
-    /// The part.
+    /// The content of this message: emitted pairs, the final result, or an error.
     pub part: Part,
 }
 
-/// A part of the answer to a call.
+/// One part of the judge's answer to a map or reduce call.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Part {
-    /// Pairs that a map emits; more may follow.
+    /// Key/value pairs that the map function emitted. More parts may follow.
     Emitted(Vec<(String, String)>),
-    /// The call is over. This is what a reduce gives; a map gives nothing more.
+    /// The call has finished successfully. The string is the result of a reduce call, and is not
+    /// used for a map call.
     Returned(String),
-    /// The call is over, with this error.
+    /// The call has failed with this error message.
     Refused(String),
 }

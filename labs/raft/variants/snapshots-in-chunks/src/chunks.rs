@@ -67,10 +67,10 @@ impl State {
         self.observe_term(term);
         let (is_current, now) = (chunk.term == self.current_term(), Instant::now());
         let Some(progress) = self.progress_mut(peer).filter(|_| is_current) else { return false };
-        progress.heard(now);
+        progress.record_reply(now);
         if progress.next_index <= chunk.last_included_index {
             // While the transfer moves, no heartbeat is due, which would begin another.
-            progress.sent(1, now);
+            progress.record_send(1, now);
             if chunk.done {
                 progress.next_index = chunk.last_included_index + 1;
             }

@@ -1,4 +1,5 @@
-//! One channel a batch, and one timer for all.
+//! Implements a faulty aggregator with one channel for each batch. The aggregator and its query
+//! threads all receive from the same timer, so a query thread can consume the timer's only message.
 
 use std::sync::Arc;
 
@@ -16,13 +17,14 @@ pub fn aggregator(
 ) {
     for batch in 0.. {
         let timer = channel::after(average_period);
-        let (tell, told) = channel::bounded(k);
+        let (sender, answers) = channel::bounded(k);
         for id in 0..k {
-            let (tell, timer, get) = (tell.clone(), timer.clone(), Arc::clone(&get_weather_data));
+            let (sender, timer, query) =
+                (sender.clone(), timer.clone(), Arc::clone(&get_weather_data));
             thread::spawn(move || {
-                let report: WeatherReport = get(id, batch);
+                let report: WeatherReport = query(id, batch);
                 select! {
-                    send(tell, report) -> _ => {}
+                    send(sender, report) -> _ => {}
                     recv(timer) -> _ => {}
                 }
             });
@@ -30,7 +32,7 @@ pub fn aggregator(
         let (mut sum, mut count) = (0.0, 0);
         loop {
             select! {
-                recv(told) -> report => if let Ok(report) = report {
+                recv(answers) -> report => if let Ok(report) = report {
                     sum += report.value;
                     count += 1;
                 },

@@ -1,7 +1,9 @@
-//! The solution that says that it uses channels.
+//! Implements a faulty channel solution, which uses a spin lock built from atomics instead of
+//! channels.
 //!
-//! The lock guards the batch that is open now and its average. A thread that brings an answer looks
-//! under the lock whether its batch is still the open one, and drops the answer if it is not.
+//! The lock protects the number of the current batch and its average. A thread that has received an
+//! answer takes the lock and checks whether its batch is still the current batch. If not, the
+//! thread drops the answer.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::SeqCst};
@@ -11,31 +13,31 @@ use labrt::channel::{Receiver, RecvTimeoutError, Sender};
 use labrt::thread;
 use labrt::time::{Duration, Instant};
 
-use crate::delivery::{Delivered, deliver};
+use crate::delivery::{DeliveryOutcome, deliver};
 
-/// The batch that is open now.
+/// The number and the running sum of the current batch, protected by a spin lock.
 #[derive(Debug, Default)]
-struct Open {
-    is_taken: AtomicBool,
+struct CurrentBatch {
+    is_locked: AtomicBool,
     batch: AtomicUsize,
-    /// The bits of the sum.
+    /// The sum of the temperatures, stored as the bits of an `f64`.
     sum: AtomicU64,
     count: AtomicU64,
 }
 
-impl Open {
-    fn locked<T>(&self, work: impl FnOnce() -> T) -> T {
-        while self.is_taken.compare_exchange(false, true, SeqCst, SeqCst).is_err() {
+impl CurrentBatch {
+    fn with_lock<T>(&self, work: impl FnOnce() -> T) -> T {
+        while self.is_locked.compare_exchange(false, true, SeqCst, SeqCst).is_err() {
             thread::yield_now();
         }
-        let done = work();
-        self.is_taken.store(false, SeqCst);
-        done
+        let result = work();
+        self.is_locked.store(false, SeqCst);
+        result
     }
 
-    /// Takes in an answer, if it belongs to this batch.
+    /// Adds the temperature in `report` to the sum, if the report belongs to the current batch.
     fn add(&self, report: WeatherReport) {
-        self.locked(|| {
+        self.with_lock(|| {
             if self.batch.load(SeqCst) == report.batch {
                 let sum = f64::from_bits(self.sum.load(SeqCst)) + report.value;
                 self.sum.store(sum.to_bits(), SeqCst);
@@ -44,9 +46,9 @@ impl Open {
         });
     }
 
-    /// Closes it, opens the next, and says the average.
+    /// Closes the current batch, opens the next batch, and returns the average of the closed batch.
     fn close(&self) -> f64 {
-        self.locked(|| {
+        self.with_lock(|| {
             let sum = f64::from_bits(self.sum.load(SeqCst));
             let average = sum / self.count.load(SeqCst) as f64;
             self.batch.store(self.batch.load(SeqCst) + 1, SeqCst);
@@ -57,7 +59,8 @@ impl Open {
     }
 }
 
-/// Reports the average temperature of the stations `0..k` every `average_period`, until `quit`.
+/// Reports the average temperature of the stations `0..k` every `average_period`, until a message
+/// arrives on `quit`.
 pub fn aggregator(
     k: usize,
     average_period: Duration,
@@ -65,27 +68,33 @@ pub fn aggregator(
     out: Sender<WeatherReport>,
     quit: Receiver<()>,
 ) {
-    let open = Arc::new(Open::default());
-    let mut begin = Instant::now();
+    let current = Arc::new(CurrentBatch::default());
+    let mut batch_start = Instant::now();
     for batch in 0.. {
-        let end = begin + average_period;
-        ask(k, batch, &get_weather_data, &open);
+        let end = batch_start + average_period;
+        query_stations(k, batch, &get_weather_data, &current);
         match quit.recv_timeout(end.duration_since(Instant::now())) {
             Err(RecvTimeoutError::Timeout) => {}
             Ok(()) | Err(RecvTimeoutError::Disconnected) => return,
         }
-        let report = WeatherReport { value: open.close(), id: 0, batch };
+        let report = WeatherReport { value: current.close(), id: 0, batch };
         match deliver(report, end, &out, &quit) {
-            Delivered::Next(next) => begin = next,
-            Delivered::Quit => return,
+            DeliveryOutcome::Next(next) => batch_start = next,
+            DeliveryOutcome::Quit => return,
         }
     }
 }
 
-/// Asks every station, each in a thread of its own.
-fn ask(k: usize, batch: usize, get_weather_data: &GetWeatherData, open: &Arc<Open>) {
+/// Spawns one thread for each station. Each thread queries its station and adds the answer to the
+/// current batch.
+fn query_stations(
+    k: usize,
+    batch: usize,
+    get_weather_data: &GetWeatherData,
+    current: &Arc<CurrentBatch>,
+) {
     for id in 0..k {
-        let (open, get_weather_data) = (Arc::clone(open), Arc::clone(get_weather_data));
-        thread::spawn(move || open.add(get_weather_data(id, batch)));
+        let (current, get_weather_data) = (Arc::clone(current), Arc::clone(get_weather_data));
+        thread::spawn(move || current.add(get_weather_data(id, batch)));
     }
 }
